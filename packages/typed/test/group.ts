@@ -22,6 +22,8 @@ export interface Version {
   readonly formats?: Formats;
   readonly formatMax?: number;
   readonly migrations?: readonly string[];
+  /** Whether it is a witness, which runs none of the program. */
+  readonly isWitness?: boolean;
 }
 
 /** One process. */
@@ -70,6 +72,8 @@ export class Group extends MemoryGroup<Running, [version: Version, options?: Opt
   }
 }
 
+const witness: object = { witness: true, stateMachine: undefined };
+
 async function open(process: MemoryProcess, version: Version, options?: Options): Promise<Running> {
   const { id, clock } = process;
   const platform = { clock, isDevelopment: false, findImpurity: () => undefined, warn() {} };
@@ -95,6 +99,7 @@ async function open(process: MemoryProcess, version: Version, options?: Options)
     digestEveryCount: 4,
     flightRecorderBytes: 0,
     handOverTimeoutMs: 0,
+    ...(version.isWitness === true && witness),
     ...options,
   });
   const calls = counter.on(replica);

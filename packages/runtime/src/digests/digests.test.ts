@@ -42,6 +42,7 @@ function newBench(digest: () => Uint8Array | Promise<Uint8Array> = () => Uint8Ar
       events: { emit: (event) => events.push(event) },
       forwarding: { newRequestId: () => ++requestId },
       loop: { fail: (error) => failures.push(error), resume: (work) => work() },
+      isWitness: () => false,
       interrupt: (task) => exclusiveTasks.push(task),
     },
   );

@@ -49,6 +49,8 @@ export interface DigestsDeps {
   readonly events: Pick<Events, "emit">;
   readonly forwarding: Pick<Forwarding, "newRequestId">;
   readonly loop: { fail(error: Error): void; resume(work: () => void): void };
+  /** A witness has no state, so nobody sends it digests or waits for its own. */
+  isWitness(id: NodeId): boolean;
   /** Queues work to be done between applies, and makes sure that it runs. */
   interrupt(task: ExclusiveTask): void;
 }
@@ -185,7 +187,7 @@ export class Digests {
 
   #others(): readonly NodeId[] {
     const { id, confState } = this.#deps.node;
-    return membersOf(confState).filter((member) => member !== id);
+    return membersOf(confState).filter((member) => member !== id && !this.#deps.isWitness(member));
   }
 
   #onTaken(taken: StateDigest): void {

@@ -99,6 +99,7 @@ export function assembleRooms(
     events,
     forwarding,
     loop,
+    isWitness: (id) => members.isWitness(id),
     interrupt: state.interrupt,
   });
   peers.calls.define(methods.entries, entriesMethod(node, disk.reader), "anyone");
