@@ -52,14 +52,17 @@ function leaderSilent(status: ReplicaStatus): readonly Finding[] {
   ];
 }
 
-function notAVoter({ id, confState, peers }: ReplicaStatus): Finding {
+function notAVoter({ id, confState, peers, isWitness }: ReplicaStatus): Finding {
   const voters = votersIn(confState);
   if (voters.length === 0) {
     return {
       code: "not_a_member",
       severity: "warning",
       message: `Node ${id} is not yet a member of any group: it is waiting to be added.`,
-      remedy: `Add it with quorate member add ${id} HOST:PORT, sent to a node of the group.`,
+      remedy:
+        isWitness === true
+          ? "Call members.add or members.replace with its id and address, on a replica of the group."
+          : `Add it with quorate member add ${id} HOST:PORT, sent to a node of the group.`,
     };
   }
   const isLearner = confState.learners.includes(id);

@@ -15,6 +15,9 @@ export type WitnessOptions = Omit<ReplicaOptions<never, never>, "stateMachine" |
 /** A witness needs no room for snapshots, only for elections and changes of members. */
 const reserveBytes = 1024 * 1024;
 
+/** A witness is meant for a small machine, so it keeps a shorter flight record than other replicas. */
+const flightRecorderBytes = 1024 * 1024;
+
 /** The error for a call that only a replica with a state can take. */
 export function lacksState(): RaftError {
   return new RaftError("invalid_argument", "a witness has no state: call one of the other members");
@@ -51,5 +54,11 @@ export function replicaOptionsOf(options: WitnessOptions): ReplicaOptions<never,
   }
   // A witness takes back a campaign by not asking for pre-votes, which leaves its term as it is.
   const raft = { ...options.raft, preVote: true };
-  return { ...options, reserveBytes: options.reserveBytes ?? reserveBytes, raft, stateMachine };
+  return {
+    ...options,
+    reserveBytes: options.reserveBytes ?? reserveBytes,
+    flightRecorderBytes: options.flightRecorderBytes ?? flightRecorderBytes,
+    raft,
+    stateMachine,
+  };
 }
