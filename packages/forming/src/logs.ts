@@ -17,6 +17,7 @@ import {
 import {
   emptyMemberTable,
   foldMembership,
+  isOfWitness,
   type Membership,
   newIncarnation,
   newMemberTable,
@@ -128,11 +129,18 @@ export async function writeRestoredLog(
   return { id, origin };
 }
 
-/** Reads the owner of a fixed member's log. Rejects if the log is so damaged that its id is unknown. */
+/**
+ * Reads the owner of a fixed member's log. Rejects if the log is so damaged that its id is unknown, or if it
+ * is a witness's.
+ */
 export async function readLogOwner(disk: ReadableDisk): Promise<LogOwner> {
   const log = await inspectLog(disk, { keepsEntries: true });
   const { identity, damages, snapshots } = log;
   if (identity === undefined) throw damages[0] ?? new RaftError("corrupt", "the log is unreadable");
+  if (isOfWitness(log.incarnation)) {
+    const reason = `the log of node ${identity.nodeId} is that of a witness, which has no state`;
+    throw new RaftError("wrong_identity", `${reason}: give this instance an empty directory`);
+  }
   const isWhole = damages.length === 0 && snapshots.length > 0;
   return { id: identity.nodeId, origin: isWhole ? originIn(lastMembershipOf(log).table) : "" };
 }

@@ -91,6 +91,7 @@ export { proposeOnce } from "./replica/propose-once.ts";
 export { whileLeader } from "./replica/while-leader.ts";
 export type { AnyStartOptions, StartOptions } from "./replica/options.ts";
 export { openInDirectory, openOnDisk, startGuest, startMember } from "./replica/start.ts";
+export { refuseWitness } from "./replica/validate.ts";
 export { ReplicaWarnings } from "./replica/warnings.ts";
 export { GuestClock, NodeClock } from "./system/clock.ts";
 export { nextTurn, UnfakedClock } from "./system/unfaked-clock.ts";

@@ -66,3 +66,11 @@ test.each([5000, 50_000])("of a command of %i bytes, only the copy is freed", (l
   for (const { buffer } of [command, copy]) port.free(buffer);
   expect([command.length, copy.length]).toEqual([length, 0]);
 });
+
+test("a witness frees its buffers on every version of Node.js, also twice", () => {
+  const copy = new RunWriter(new Runs()).copy(new Uint8Array(50_000), 1, 1);
+  const port = nodeBuffers(true);
+  port?.free(copy.buffer);
+  port?.free(copy.buffer);
+  expect(copy.length).toBe(0);
+});

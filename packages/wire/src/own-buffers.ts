@@ -14,6 +14,6 @@ export function allocateOwn(length: number): Uint8Array {
 }
 
 /** Whether `allocateOwn` has recorded `buffer`. */
-export function isOwnBuffer(buffer: ArrayBufferLike): boolean {
+export function isOwnBuffer(buffer: ArrayBufferLike): buffer is ArrayBuffer {
   return own.has(buffer);
 }

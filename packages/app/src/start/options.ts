@@ -4,6 +4,7 @@ import {
   type DiscoverOptions,
   discovers,
   type OptionNames,
+  refuseWitness,
   restoreVariables,
   type StartOptions,
   warnOfUnreadVariables,
@@ -94,6 +95,7 @@ export type AnyStoreOptions = OpenStoreOptions | InstanceStoreOptions;
 export function checkStoreOptions(options: AnyStoreOptions): void {
   const problem = problemOf(options);
   if (problem !== undefined) throw new RaftError("invalid_options", problem);
+  refuseWitness(options, "the leases of a store need a majority of members that run the store");
   checkFlag("thread", options.thread ?? false);
 }
 

@@ -1,5 +1,5 @@
 import type { Replica } from "@quorate/runtime";
-import type { AnyStartOptions } from "../replica/options.ts";
+import type { AnyStartOptions, WitnessStartOptions } from "../replica/options.ts";
 import { startMember } from "../replica/start.ts";
 import { type DiscoverOptions, type InstanceStartOptions, startInstance } from "./start.ts";
 import { warnOfUnusedOptions } from "./unused-options.ts";
@@ -51,6 +51,12 @@ export function startReplica<Query, Answer>(
   options: AnyStartOptions<Query, Answer> | InstanceStartOptions<Query, Answer>,
 ): Promise<Replica<Query, Answer>>;
 /**
+ * Starts a witness in this process: a fixed member that votes and keeps the log, but has no state machine.
+ * With it, a group of two members with state survives the loss of any one machine. Its replica rejects
+ * commands, reads and snapshots with `invalid_argument`.
+ */
+export function startReplica(options: WitnessStartOptions): Promise<Replica<never, never>>;
+/**
  * Starts one replica of `options.stateMachine` in this process, as a member of a group with fixed
  * members. Types that are derived from `startReplica`, such as `Parameters<typeof startReplica>`,
  * refer to this overload.
@@ -59,9 +65,12 @@ export function startReplica<Query, Answer>(
   options: AnyStartOptions<Query, Answer>,
 ): Promise<Replica<Query, Answer>>;
 export async function startReplica<Query, Answer>(
-  options: AnyStartOptions<Query, Answer> | InstanceStartOptions<Query, Answer>,
+  options:
+    | AnyStartOptions<Query, Answer>
+    | InstanceStartOptions<Query, Answer>
+    | WitnessStartOptions,
 ): Promise<Replica<Query, Answer>> {
-  warnOfUnusedOptions("startReplica", options);
+  warnOfUnusedOptions("startReplica", options, { witness: true });
   warnOfUnreadVariables("startReplica", options);
   if (!discovers(options)) return startMember(options);
   return (await startInstance(options)).instance.joined;

@@ -21,7 +21,12 @@ import { parsePeerAddress } from "../network/options.ts";
 import type { AnyStartOptions } from "../replica/options.ts";
 import { withinProcess } from "../replica/start.ts";
 import { ReplicaWarnings } from "../replica/warnings.ts";
-import { stateMachineOf, validateDataDir, validateFrameBytesMax } from "../replica/validate.ts";
+import {
+  refuseWitness,
+  stateMachineOf,
+  validateDataDir,
+  validateFrameBytesMax,
+} from "../replica/validate.ts";
 import { nodeBuffers } from "../network/buffers.ts";
 import { NodeClock } from "../system/clock.ts";
 import { warnOfWeakSync } from "../system/host.ts";
@@ -196,6 +201,7 @@ export async function startInstance<Query, Answer>(
  */
 export function checkInstanceOptions(options: EarlyOptions): Omit<Prepared, "home"> {
   const { dataDir, discover, ignore, leavesAtSignal = true } = options;
+  refuseWitness(options, "a group that forms itself has its backup target as an arbiter instead");
   validateDataDir(dataDir);
   for (const name of ["id", "cluster", "join"]) {
     if (Reflect.get(options, name) !== undefined) {

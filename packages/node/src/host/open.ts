@@ -17,6 +17,7 @@ import { TcpNetwork } from "../network/tcp.ts";
 import { ReplicaWarnings } from "../replica/warnings.ts";
 import {
   ownAddressIn,
+  refuseWitness,
   validateCluster,
   validateDataDir,
   validateFrameBytesMax,
@@ -70,6 +71,7 @@ export async function openInProcess(options: HostOptions): Promise<Host> {
   if (typeof options !== "object" || options === null) {
     throw new RaftError("invalid_options", `options must be an object: got ${shown(options)}`);
   }
+  refuseWitness(options, "hosts place the copies of their groups themselves");
   warnOfUnusedSettings(options);
   const { id, dataDir, clusterId = "default", join, connections, limits = {} } = options;
   const addresses = validateCluster(options.cluster);

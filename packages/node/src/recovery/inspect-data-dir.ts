@@ -22,7 +22,7 @@ import { type LineageStep, readLineage } from "./lineage.ts";
 import { type LogTrail, trailOf } from "./log-trail.ts";
 import { ReadOnlyDisk } from "../disk/read-only.ts";
 import { UnfakedClock } from "../system/unfaked-clock.ts";
-import type { ArchivedMember } from "./snapshot-archive.ts";
+import { type ArchivedMember, archivedMembers } from "./snapshot-archive.ts";
 
 /** The members of a group, according to a log. */
 export interface LoggedMembers {
@@ -147,7 +147,7 @@ function membersOf(log: InspectedLog, changes: readonly Entry[]): LoggedMembers 
   const { confState, table } = membershipOf(log, changes, commitIndex);
   const lastIndex = changes.findLast(({ index }) => index <= commitIndex)?.index ?? commitIndex + 1;
   const { confState: confStateBefore } = membershipOf(log, changes, lastIndex - 1);
-  const members = table.members.map(({ id, address, priority }) => ({ id, address, priority }));
+  const members = archivedMembers(table);
   const origin = table.origin && readableOrigin(table.origin);
   return { confState, confStateBefore, members, removed: table.removed, origin, changeCountAfter };
 }

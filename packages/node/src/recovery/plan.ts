@@ -13,7 +13,7 @@ import {
   voteResult,
   votersOf,
 } from "@quorate/core";
-import { tellApart } from "@quorate/runtime";
+import { isOfWitness, tellApart } from "@quorate/runtime";
 import type { StoredSnapshot } from "@quorate/wal";
 import { type InspectedDataDir, inspectDataDir } from "./inspect-data-dir.ts";
 import { checkClusterId, newClusterId } from "./lineage.ts";
@@ -152,7 +152,7 @@ export interface RecoveryPlan {
  * - `corrupt` if the log to continue is damaged, and `upToIndex` does not say how much of it to keep;
  * - `diverged` if its snapshot is of a state that differed from the group's;
  * - `invalid_options` if the survivors are a majority, which needs no recovery, if another log reaches
- *   further, if `into` is not empty, or if the options are impossible;
+ *   further, if a directory is a witness's, if `into` is not empty, or if the options are impossible;
  * - `storage_failed`.
  */
 export async function planRecovery(options: RecoverOptions): Promise<RecoveryPlan> {
@@ -209,6 +209,12 @@ async function survey(path: string): Promise<Survivor> {
   if (holder !== undefined) {
     const who = holder.pid === undefined ? "a process" : `process ${holder.pid}`;
     throw new RaftError("locked", `${path} is in use by ${who}: stop it first`);
+  }
+  if (isOfWitness(log.incarnation)) {
+    throw refusal(
+      `${path} is the directory of a witness, which has no state to continue from. If the witness and the ` +
+        "remaining members are a majority, start them: nothing is lost. Otherwise leave this directory out",
+    );
   }
   const [damage] = log.damages;
   if (log.identity === undefined) {

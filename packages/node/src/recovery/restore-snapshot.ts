@@ -3,7 +3,11 @@ import { type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core"
 import { checkClusterId } from "./lineage.ts";
 import { isEmptyDirectory } from "../disk/new-directory.ts";
 import { writeDataDir } from "./seed-data-dir.ts";
-import { openSnapshotArchive, type SnapshotArchive } from "./snapshot-archive.ts";
+import {
+  openSnapshotArchive,
+  type SnapshotArchive,
+  type SnapshotInfo,
+} from "./snapshot-archive.ts";
 import { ownAddressIn, validateCluster } from "../replica/validate.ts";
 
 /** What to create a data directory from. */
@@ -84,7 +88,7 @@ export async function restoreSnapshot(
   }
   try {
     const { info } = archive;
-    if (info.external || info.index === 0) throw noState(archive);
+    if (info.isWitness === true || info.external || info.index === 0) throw noState(archive);
     const clusterId = validateClusterId(options.clusterId, archive, addresses);
     const { index, term, contentBytes } = info;
     const snapshotId = digest(info.id, clusterId).subarray(0, info.id.length);
@@ -138,8 +142,12 @@ function digest(bytes: Uint8Array, text: string): Buffer {
 }
 
 function noState({ path, info }: SnapshotArchive): RaftError {
-  const why = info.external
+  return new RaftError("snapshot_failed", `${path} holds no state: ${whyStateless(info)}`);
+}
+
+function whyStateless({ isWitness, external }: SnapshotInfo): string {
+  if (isWitness === true) return "it is a witness's. Restore the snapshot of another member";
+  return external
     ? "its state machine stores the state itself"
     : "it dates from before the first entry";
-  return new RaftError("snapshot_failed", `${path} holds no state: ${why}`);
 }

@@ -7,8 +7,8 @@ import {
   type OpenedSnapshot,
   openSnapshotIn,
 } from "@quorate/wal";
-import { type GroupOrigin, readableOrigin } from "@quorate/runtime";
-import { decodeMembers } from "@quorate/wire";
+import { type GroupOrigin, isOfWitness, readableOrigin } from "@quorate/runtime";
+import { decodeMembers, type MemberTable } from "@quorate/wire";
 import { isRemoved } from "../disk/busy-files.ts";
 import { openFile } from "../disk/disk.ts";
 import { ReadOnlyDisk } from "../disk/read-only.ts";
@@ -21,6 +21,16 @@ export interface ArchivedMember {
   readonly address: string;
   /** The member's priority for becoming leader, from 0 to 1000; higher is preferred. */
   readonly priority: number;
+  /** Present if the member is known to be a witness. @internal */
+  readonly isWitness?: true;
+}
+
+/** Describes the members of `table`. */
+export function archivedMembers({ members }: MemberTable): ArchivedMember[] {
+  return members.map(({ id, address, priority, incarnation }) => {
+    const member = { id, address, priority };
+    return isOfWitness(incarnation) ? { ...member, isWitness: true } : member;
+  });
 }
 
 /** Describes a snapshot. */
@@ -49,6 +59,8 @@ export interface SnapshotInfo {
    * Whether the state machine keeps the state itself, in which case the snapshot has no content.
    */
   readonly external: boolean;
+  /** Present if the snapshot is a witness's, and so has no state. @internal */
+  readonly isWitness?: true;
 }
 
 /**
@@ -145,10 +157,11 @@ async function openFileArchive(path: string): Promise<SnapshotArchive> {
   }
 }
 
-function infoOf({ identity, reader }: OpenedSnapshot): SnapshotInfo {
+function infoOf({ identity, incarnation, reader }: OpenedSnapshot): SnapshotInfo {
   const { snapshot, id, contentBytes, checksum, external, members: bytes } = reader.stored;
   const { index, term, confState } = snapshot;
-  const { members, removed, origin } = decodeMembers(bytes);
+  const table = decodeMembers(bytes);
+  const { removed, origin } = table;
   return {
     clusterId: identity.clusterId,
     nodeId: identity.nodeId,
@@ -156,15 +169,12 @@ function infoOf({ identity, reader }: OpenedSnapshot): SnapshotInfo {
     index,
     term,
     confState,
-    members: members.map(({ id: member, address, priority }) => ({
-      id: member,
-      address,
-      priority,
-    })),
+    members: archivedMembers(table),
     removed,
     origin: origin && readableOrigin(origin),
     contentBytes,
     checksum,
     external,
+    ...(isOfWitness(incarnation) && { isWitness: true }),
   };
 }

@@ -115,3 +115,15 @@ export interface AnyStartOptions<Query, Answer> extends Omit<
   /** What the group replicates: the result of `replicated`, or a state machine that only this replica has. */
   readonly stateMachine: StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>;
 }
+
+/** The options of `startReplica` for a witness: those of a fixed member, without a state machine. */
+export interface WitnessStartOptions extends Omit<
+  StartOptions<never, never>,
+  "stateMachine" | "companion"
+> {
+  /**
+   * Makes this node a witness: a voter that keeps the log, and has no state machine. Its data directory
+   * belongs to a witness for ever.
+   */
+  readonly witness: true;
+}

@@ -7,6 +7,7 @@ import {
   checkWanted,
   type CompleteMemoryOptions,
   type Disk,
+  isForWitness,
   openReplica,
   type ReadOptions,
   registryOf,
@@ -19,6 +20,8 @@ import {
   retryingTimeoutMsOf,
   setCallTimeout,
   type SnapshotTaken,
+  type StateMachine,
+  type WitnessOptions,
 } from "@quorate/runtime";
 import { type ClaimedDirectory, claimDirectory } from "../disk/claim.ts";
 import type { DirectoryLock } from "../disk/directory-lock.ts";
@@ -32,7 +35,7 @@ import { warnOfWeakSync } from "../system/host.ts";
 import { limitsOfProcess } from "../system/process-memory.ts";
 import { NodeRandom } from "../system/random.ts";
 import { guardedListener, warnThrough } from "../system/warnings.ts";
-import type { AnyStartOptions } from "./options.ts";
+import type { AnyStartOptions, WitnessStartOptions } from "./options.ts";
 import { ReplicaWarnings } from "./warnings.ts";
 import {
   ownAddressIn,
@@ -42,9 +45,9 @@ import {
   validateFrameBytesMax,
 } from "./validate.ts";
 
-/** `startReplica` for a member with a fixed id. */
+/** `startReplica` for a member with a fixed id, which may be a witness. */
 export function startMember<Query, Answer>(
-  options: AnyStartOptions<Query, Answer>,
+  options: AnyStartOptions<Query, Answer> | WitnessStartOptions,
 ): Promise<Replica<Query, Answer>> {
   return start(options, false);
 }
@@ -61,7 +64,7 @@ export function startGuest<Query, Answer>(
 }
 
 async function start<Query, Answer>(
-  options: AnyStartOptions<Query, Answer>,
+  options: AnyStartOptions<Query, Answer> | WitnessStartOptions,
   isGuest: boolean,
   claimed?: ClaimedDirectory,
 ): Promise<Replica<Query, Answer>> {
@@ -85,11 +88,11 @@ async function start<Query, Answer>(
   const addresses = validateCluster(cluster);
   const own = ownAddressIn(addresses, id);
   validateDataDir(dataDir);
-  const stateMachine = stateMachineOf(rest.stateMachine);
   const warn = warnThrough(onError);
   const warnings = new ReplicaWarnings(warn);
-  const registry = registryOf(stateMachine);
-  if (registry !== undefined) registry.warn = warn;
+  const given = isForWitness(rest)
+    ? rest
+    : { ...rest, stateMachine: machineWarningTo(warn, rest.stateMachine) };
   const network = new TcpNetwork({
     ...connections,
     frameBytesMax: validateFrameBytesMax(connections?.frameBytesMax, options.raft),
@@ -103,16 +106,15 @@ async function start<Query, Answer>(
   });
   const mayEnd = isGuest && addresses.size === 1;
   const replica = await openInDirectory(claimed ?? dataDir, guardedListener(onFlightRecord, warn), {
-    ...rest,
+    ...given,
     onFunctionError: warn,
     onMissing: rest.onMissing ?? ((missing) => warn(repairWarning(`node ${id}`, missing))),
-    stateMachine,
     voters: rest.join === true ? [] : [...addresses.keys()],
     addresses: rest.join === true ? new Map() : addresses,
     address: advertise ?? own,
     clusterId,
     network,
-    buffers: nodeBuffers(),
+    buffers: nodeBuffers(isForWitness(rest)),
     clock: mayEnd ? new GuestClock() : new NodeClock(),
   });
   if (mayEnd) network.unref();
@@ -121,11 +123,25 @@ async function start<Query, Answer>(
   return replica;
 }
 
-/** The options of a replica, less what this process provides. */
-type OptionsInProcess<Query, Answer> = Omit<
-  ReplicaOptions<Query, Answer>,
-  "disk" | "random" | "memoryBytesMax"
-> & { readonly memoryBytesMax?: number | undefined };
+/** Returns the state machine that `given` is or makes. Typed state gives its warnings to `warn`. */
+function machineWarningTo<Query, Answer>(
+  warn: (error: unknown) => void,
+  given: AnyStartOptions<Query, Answer>["stateMachine"],
+): StateMachine<Query, Answer> {
+  const stateMachine = stateMachineOf(given);
+  const registry = registryOf(stateMachine);
+  if (registry !== undefined) registry.warn = warn;
+  return stateMachine;
+}
+
+/** `Options`, less what this process provides. */
+type InProcess<Options> = Omit<Options, "disk" | "random" | "memoryBytesMax"> & {
+  readonly memoryBytesMax?: number | undefined;
+};
+
+type OptionsInProcess<Query, Answer> =
+  | InProcess<ReplicaOptions<Query, Answer>>
+  | InProcess<WitnessOptions>;
 
 /** `options`, with the limits of this process where they have none. */
 export function withinProcess<
@@ -145,7 +161,9 @@ export function openOnDisk<Query, Answer>(
   disk: Disk,
   options: OptionsInProcess<Query, Answer>,
 ): Promise<Replica<Query, Answer>> {
-  return openReplica({ ...withinProcess(options), disk, random: new NodeRandom() });
+  const complete = { ...withinProcess(options), disk, random: new NodeRandom() };
+  // The two calls are to different overloads.
+  return isForWitness(complete) ? openReplica(complete) : openReplica(complete);
 }
 
 /**

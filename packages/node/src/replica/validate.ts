@@ -60,6 +60,13 @@ export function validateDataDir(dataDir: string): void {
   throw new RaftError("invalid_options", "dataDir must name a directory");
 }
 
+/** Throws `invalid_options` if `options`, which may come from JavaScript, ask for a witness. */
+export function refuseWitness(options: object, reason: string): void {
+  if (Reflect.get(options, "witness") !== true) return;
+  const remedy = "A witness is for fixed members of startReplica";
+  throw new RaftError("invalid_options", `witness cannot be used here: ${reason}. ${remedy}`);
+}
+
 /** The state machine that `given` is or makes. Throws `invalid_options`. */
 export function stateMachineOf<Query, Answer>(
   given: StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>,
