@@ -8,6 +8,10 @@ import { runProcess } from "./run-process.ts";
 export const commandGroups: readonly CommandGroup[] = [
   { names: ["local"], load: async () => [(await import("./local/command.ts")).addLocal] },
   { names: ["serve"], load: async () => [(await import("./serve/command.ts")).addServe] },
+  {
+    names: ["witness"],
+    load: async () => [(await import("./serve/witness-command.ts")).addWitness],
+  },
   { names: ["secret"], load: async () => [(await import("./serve/secret-command.ts")).addSecret] },
   {
     names: ["etcd"],

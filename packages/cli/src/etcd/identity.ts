@@ -4,7 +4,7 @@ import { type NodeId, RaftError } from "@quorate/core";
 import type { EtcdFounder } from "@quorate/etcd";
 import { groupNameOf, nodeIdOf } from "@quorate/etcd/internal";
 import { awaitInvitation, inspectDataDir } from "@quorate/node";
-import { logRefused } from "../serve/parts.ts";
+import { logRefused } from "../serve/reporting.ts";
 import type { NodeProcess } from "../serve/process.ts";
 import { addressOf, ownOf, type PeerSettings } from "./peers.ts";
 import { unusable } from "./raw-settings.ts";

@@ -46,8 +46,8 @@ export function renderMembers(answer: MembersAnswer): string {
     colAligns: ["right", "left", "left", "right"],
     style: { head: [], border: [], compact: true },
   });
-  for (const { id, role, address, priority } of members) {
-    table.push([id, role, address === "" ? "unknown" : address, priority]);
+  for (const { id, role, address, priority, isWitness } of members) {
+    table.push([id, role + witnessMark(isWitness), address === "" ? "unknown" : address, priority]);
   }
   const lines = [table.toString(), `${sentenceOf(confState)} As of index ${index}.`];
   if (removed.length > 0) lines.push(`Removed for good: ${removed.join(", ")}.`);
@@ -90,6 +90,11 @@ function renderStep(step: StepAnswer, number: number): string[] {
   lines.push(`   then: ${describeConfState(confState)}; tolerates ${failures(faultsTolerated)}`);
   for (const { message } of step.warnings) lines.push(colors.yellow(`   warning: ${message}`));
   return lines;
+}
+
+/** What follows the name or the role of a member, if it is a witness. */
+export function witnessMark(isWitness: boolean | undefined): string {
+  return isWitness === true ? " (witness)" : "";
 }
 
 /** Where a group began, in words. */

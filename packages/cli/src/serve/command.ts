@@ -1,13 +1,13 @@
 import { Option, type Command } from "commander";
 import { parseAddress } from "@quorate/node";
 import { storeFormat } from "@quorate/store";
-import { parseCluster, parseNodeId, parsePeerAddress } from "../shell/addresses.ts";
+import { parsePeerAddress } from "../shell/addresses.ts";
 import { priorityOption } from "../group/commands.ts";
 import type { Done } from "../shell/exit-status.ts";
 import { serveHelp } from "../shell/help.ts";
-import { logLevelOption } from "../logging/log.ts";
 import { checked, integer, parseEndpoints } from "../shell/options.ts";
 import { addDiscover, settleOptions } from "./discover-options.ts";
+import { addIdentity, addLog, addTiming } from "./node-options.ts";
 import { addSecurity } from "./security.ts";
 import { serve, serveInstance } from "./serve.ts";
 
@@ -15,22 +15,10 @@ const mebi = 1024 * 1024;
 
 /** Adds the command that runs one node. */
 export function addServe(program: Command, done: Done): void {
-  const command = program
-    .command("serve")
-    .description("run one node")
-    .option("--id <id>", "the id of this node, for the life of its data", checked(parseNodeId))
-    .option(
-      "--cluster <id=host:port,...>",
-      "the first members, and where their peers reach them",
-      checked(parseCluster),
-    )
+  const command = program.command("serve").description("run one node");
+  addIdentity(command, false);
+  command
     .option("--http <host:port>", "where clients reach this node", checked(parseAddress))
-    .option("--data-dir <dir>", "where this node keeps its log; created if missing")
-    .option(
-      "--cluster-id <name>",
-      "the name of the group, the same on all nodes; nodes of other groups are refused",
-      "default",
-    )
     .option("--no-dashboard", "do not serve the dashboard at the address in --http")
     .addHelpText("after", serveHelp)
     .action(async () => {
@@ -87,47 +75,6 @@ function addMembership(command: Command): void {
       "--advertise <host:port>",
       "where peers reach this node, if not at the address in --cluster, or where it listens",
       checked(parsePeerAddress),
-    );
-}
-
-function addLog(command: Command): void {
-  command
-    .addOption(logLevelOption("info"))
-    .addOption(
-      new Option("--log-format <format>", "the format of log lines")
-        .choices(["json", "pretty"])
-        .default(process.stdout.isTTY ? "pretty" : "json", "pretty on a terminal, otherwise json"),
-    );
-}
-
-function addTiming(command: Command): void {
-  command
-    .option(
-      "--tick-ms <ms>",
-      "the length of a tick, the unit of heartbeats and election timeouts",
-      integer(1, 60_000),
-      100,
-    )
-    .option(
-      "--heartbeat-ticks <count>",
-      "ticks between two heartbeats of a leader",
-      integer(1, 1_000),
-      1,
-    )
-    .option(
-      "--election-timeout-ticks <count>",
-      "ticks without a leader before an election, at least",
-      integer(2, 10_000),
-      10,
-    )
-    .option("--lease-reads", "allow reads that rely on clocks; the same on all nodes", false)
-    .option(
-      "--no-early-elections",
-      "wait for the election timeout even if the leader's process or machine is gone",
-    )
-    .option(
-      "--no-hand-over-when-slow",
-      "keep leading even if another voter is much faster or reaches more members",
     );
 }
 

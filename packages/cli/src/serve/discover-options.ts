@@ -103,9 +103,7 @@ export function settleOptions(command: Command): DiscoverOptions | undefined {
     requireFixed(command);
     const stray = given(discoverFlags().map(({ long = "" }) => long));
     if (stray !== undefined) command.error(`error: ${stray} needs --discover`);
-    warnOfUnusedVariables("a server with --id", "It takes such settings from flags only", (name) =>
-      isGiven(command, attributeOf(name.toLowerCase().replaceAll("_", "-"))),
-    );
+    warnOfVariablesBesideFlags("a server with --id", command);
     return undefined;
   }
   if (fixed !== undefined) {
@@ -122,6 +120,13 @@ export function settleOptions(command: Command): DiscoverOptions | undefined {
   } catch (error) {
     throw error instanceof RaftError ? new CommandError(error.reason) : error;
   }
+}
+
+/** Warns that `subject` ignores the variables that are set, except those whose flags `command` was given. */
+export function warnOfVariablesBesideFlags(subject: string, command: Command): void {
+  warnOfUnusedVariables(subject, "It takes such settings from flags only", (name) =>
+    isGiven(command, attributeOf(name.toLowerCase().replaceAll("_", "-"))),
+  );
 }
 
 function requireFixed(command: Command): void {

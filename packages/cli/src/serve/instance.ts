@@ -11,7 +11,7 @@ import type { KvAnswer, KvQuery } from "@quorate/store";
 import { logArbiter } from "../logging/arbiter.ts";
 import { formingLogger } from "../logging/forming.ts";
 import { dataDirError } from "../shell/data-dir-error.ts";
-import { stoppedEarly } from "./node.ts";
+import { stoppedEarly } from "./reporting.ts";
 import { NodeParts, type ServingPlan } from "./parts.ts";
 import type { NodeProcess } from "./process.ts";
 

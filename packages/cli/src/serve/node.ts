@@ -3,9 +3,9 @@ import { type StartOptions, startMember } from "@quorate/node";
 import type { KvReplica } from "@quorate/server";
 import type { KvAnswer, KvQuery } from "@quorate/store";
 import { dataDirError } from "../shell/data-dir-error.ts";
-import { exitStatus } from "../shell/exit-status.ts";
 import { NodeParts, type ServingPlan } from "./parts.ts";
 import type { NodeProcess } from "./process.ts";
+import { stoppedEarly } from "./reporting.ts";
 
 /** All that a command decides about a fixed member. */
 export interface NodePlan extends ServingPlan {
@@ -41,10 +41,4 @@ export async function operateNode(plan: NodePlan, self: NodeProcess): Promise<nu
     throw dataDirError(error, ["wrong_identity"]);
   }
   return parts.run({ membership: (signal) => plan.membership(replica, signal) });
-}
-
-/** Logs that a signal has aborted the start. Resolves with the exit status. */
-export async function stoppedEarly({ log, stop }: NodeProcess): Promise<number> {
-  log.info({ reason: await stop }, "stopped before it had started");
-  return exitStatus.ok;
 }

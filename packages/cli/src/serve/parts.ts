@@ -6,7 +6,6 @@ import {
   formatAddress,
   machineUptime,
   openSnapshotArchive,
-  type RefusedConnection,
   registeredTracer,
   type RegisteredTracer,
   type StartOptions,
@@ -15,7 +14,7 @@ import {
   warnOfWeakSync,
   withTracing,
 } from "@quorate/node";
-import { type Companion, withHandover } from "@quorate/runtime";
+import type { Companion } from "@quorate/runtime";
 import {
   GroupOverview,
   type HttpServerOptions,
@@ -32,11 +31,11 @@ import type { Logger } from "pino";
 import { logFindings } from "../logging/findings.ts";
 import { logFormat } from "../logging/format.ts";
 import { refusalLogger } from "../logging/refusals.ts";
-import { repairLogger, replicaLogger } from "../logging/replica.ts";
 import { CommandError } from "../shell/exit-status.ts";
 import { compileSooner } from "./compiler.ts";
-import { type Home, logFlightRecord } from "./flight-signal.ts";
+import type { Home } from "./flight-signal.ts";
 import type { NodeProcess } from "./process.ts";
+import { replicaOptionsIn, reportOn } from "./reporting.ts";
 import { runNode, type ServingNode } from "./run.ts";
 
 /** What a node serves, however it comes by its group. */
@@ -63,9 +62,6 @@ interface OwnOptions extends Omit<
 > {
   readonly companion: Companion<KvQuery, KvAnswer>;
 }
-
-/** How long another node has to take over, and forwarded requests have to settle, in milliseconds. */
-const handOverMs = 4_000;
 
 /** All that a node has around its replica: the store, the listeners, the metrics and the log. */
 export class NodeParts {
@@ -100,17 +96,12 @@ export class NodeParts {
 
   /** What the replica must be started with. A signal to the process aborts the start. */
   get replicaOptions(): OwnOptions {
-    const { log, signal } = this.#self;
     const { program } = this.#assembly;
     return {
       ...program,
       companion: this.#overview.companion(program.companion),
       observer: this.#overview.observer(this.#metrics.observer),
-      signal,
-      handOverTimeoutMs: handOverMs,
-      ...repairLogger(log),
-      onFlightRecord: (result) => logFlightRecord(log, result),
-      onRefused: (refusal) => logRefused(log, refusal),
+      ...replicaOptionsIn(this.#self),
     };
   }
 
@@ -118,10 +109,8 @@ export class NodeParts {
   attach(started: KvReplica, home: Home): void {
     const replica = this.#tracer === undefined ? started : withTracing(started, this.#tracer);
     this.#attached = { replica, home };
-    const logEvent = replicaLogger(this.#self.log);
-    replica.subscribe((event) => logEvent(withHandover(event, replica)));
+    reportOn(replica, home, this.#self);
     this.#metrics.watch(replica, this.#assembly.member);
-    this.#self.keepRecord(replica, home);
     this.#http?.attach(replica);
   }
 
@@ -208,12 +197,6 @@ export class NodeParts {
       },
     };
   }
-}
-
-/** Logs a connection between nodes that either side has refused. */
-export function logRefused(log: Logger, refusal: RefusedConnection): void {
-  const { direction, peer, address, error } = refusal;
-  log.warn({ direction, peer, address, reason: error.reason }, "connection refused");
 }
 
 function logDefect(log: Logger, err: unknown): void {

@@ -1,5 +1,6 @@
 import type { EtcdServer } from "@quorate/etcd";
-import type { HttpServer, KvReplica } from "@quorate/server";
+import type { Replica } from "@quorate/runtime";
+import type { HttpServer } from "@quorate/server";
 import type { StoreMember } from "@quorate/store";
 import type { Logger } from "pino";
 import { exitStatus } from "../shell/exit-status.ts";
@@ -9,7 +10,7 @@ const drainMs = 2_000;
 
 /** What `runNode` needs: a node that serves. */
 export interface ServingNode {
-  readonly replica: KvReplica;
+  readonly replica: Replica<never, unknown>;
   readonly store?: StoreMember | undefined;
   readonly http?: HttpServer | undefined;
   readonly etcd?: EtcdServer | undefined;
@@ -77,7 +78,7 @@ export async function runNode({
 }
 
 /** Resolves once the replica has ended by itself. */
-function endOf(replica: KvReplica): Promise<StopReason> {
+function endOf(replica: ServingNode["replica"]): Promise<StopReason> {
   return new Promise((resolve) => {
     const onFailed = (reason: string): void => resolve({ kind: "failed", reason });
     const onRemoved = (): void => {

@@ -10,39 +10,36 @@ import { CommandError } from "../shell/exit-status.ts";
 import { integer } from "../shell/options.ts";
 import { connectionLimit } from "./connection-limit.ts";
 
-/** How a node is secured, and how much it accepts. All of these are files and numbers. */
-export interface SecuritySettings {
-  readonly tlsCert?: string;
-  readonly tlsKey?: string;
-  /** Clients must present a certificate issued by this authority. */
-  readonly tlsCa?: string;
-  readonly tokenFile?: string;
+/** How the connections of a node to its peers are secured. */
+export interface PeerSecuritySettings {
   readonly peerTlsCert?: string;
   readonly peerTlsKey?: string;
   readonly peerTlsCa?: string;
   /** Whether any certificate of the authority can represent every node. */
   readonly peerTlsAnyNode: boolean;
   readonly tlsMin: "1.2" | "1.3";
-  /** The authorities to trust for the endpoints of `--join`. */
-  readonly joinCa?: string;
   /** Whether to allow a node without authentication to listen where everybody can reach it. */
   readonly insecure: boolean;
+}
+
+/** How a node is secured, and how much it accepts. All of these are files and numbers. */
+export interface SecuritySettings extends PeerSecuritySettings {
+  readonly tlsCert?: string;
+  readonly tlsKey?: string;
+  /** Clients must present a certificate issued by this authority. */
+  readonly tlsCa?: string;
+  readonly tokenFile?: string;
+  /** The authorities to trust for the endpoints of `--join`. */
+  readonly joinCa?: string;
   readonly httpRate: number;
   readonly httpConnections: number;
   readonly httpConnectionsPerClient: number;
   readonly httpIdleMs: number;
 }
 
-/** Adds the security options to the command that runs a node. */
-export function addSecurity(command: Command): void {
+/** Adds the options that secure the connections to peers. */
+export function addPeerSecurity(command: Command): void {
   command
-    .option(
-      "--tls-cert <file>",
-      "the certificate for clients, as PEM: serves HTTPS instead of HTTP",
-    )
-    .option("--tls-key <file>", "the private key for --tls-cert")
-    .option("--tls-ca <file>", "accept only clients with a certificate from these authorities")
-    .option("--token-file <file>", "accept only clients with a bearer token from this file")
     .option(
       "--peer-tls-cert <file>",
       "the certificate for peers: turns on TLS, needed on all nodes or none",
@@ -55,12 +52,26 @@ export function addSecurity(command: Command): void {
         .choices(["1.2", "1.3"])
         .default("1.3"),
     )
+    .option("--insecure", "accept connections from other machines without authentication", false);
+}
+
+/** Adds the security options to the command that runs a server. */
+export function addSecurity(command: Command): void {
+  command
+    .option(
+      "--tls-cert <file>",
+      "the certificate for clients, as PEM: serves HTTPS instead of HTTP",
+    )
+    .option("--tls-key <file>", "the private key for --tls-cert")
+    .option("--tls-ca <file>", "accept only clients with a certificate from these authorities")
+    .option("--token-file <file>", "accept only clients with a bearer token from this file");
+  addPeerSecurity(command);
+  command
     .addOption(
       new Option("--join-ca <file>", "authorities to trust for the URLs in --join").env(
         "QUORATE_CA",
       ),
     )
-    .option("--insecure", "accept connections from other machines without authentication", false)
     .option(
       "--http-rate <count>",
       "the most requests per second from one client address; 0 for no limit",
@@ -120,7 +131,12 @@ export function refuseExposure(
         "--tls-cert and --tls-key, or --insecure",
     );
   }
-  if (peers !== undefined && !isLoopback(peers.host) && settings.peerTlsCert === undefined) {
+  if (peers !== undefined) refusePeerExposure(settings, peers);
+}
+
+/** Does what `refuseExposure` does, for the port for peers alone. */
+export function refusePeerExposure(settings: PeerSecuritySettings, peers: Address): void {
+  if (!settings.insecure && !isLoopback(peers.host) && settings.peerTlsCert === undefined) {
     throw new CommandError(
       `anyone who can reach ${peers.host} could pretend to be a node: give --peer-tls-ca, ` +
         "--peer-tls-cert and --peer-tls-key, or --insecure",
@@ -139,7 +155,7 @@ export function warnOfEavesdroppers(
 }
 
 /** How to secure the connections between nodes. Throws `CommandError` if something is missing. */
-export function peerTlsOf(settings: SecuritySettings, log: Logger): PeerTlsOptions | undefined {
+export function peerTlsOf(settings: PeerSecuritySettings, log: Logger): PeerTlsOptions | undefined {
   const { peerTlsCert: cert, peerTlsKey: key, peerTlsCa: ca, peerTlsAnyNode, tlsMin } = settings;
   if (cert === undefined && key === undefined && ca === undefined) return undefined;
   if (cert === undefined || key === undefined || ca === undefined) {

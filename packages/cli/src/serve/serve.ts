@@ -1,11 +1,17 @@
-import type { NodeId } from "@quorate/core";
-import { type Address, type DiscoverOptions, formatAddress, parseAddress } from "@quorate/node";
+import { type Address, type DiscoverOptions, formatAddress } from "@quorate/node";
 import type { Logger } from "pino";
 import { CommandError } from "../shell/exit-status.ts";
 import { etcdConnectionLimit } from "./connection-limit.ts";
 import { InstanceNode } from "./instance.ts";
 import { type DesiredMembership, seekMembership } from "./membership-job.ts";
 import { type NodePlan, operateNode } from "./node.ts";
+import {
+  peerAddressOf,
+  placeOf,
+  type PlaceSettings,
+  timingOf,
+  type TimingSettings,
+} from "./node-options.ts";
 import { warnOfOwnName } from "./own-name.ts";
 import type { ServingPlan } from "./parts.ts";
 import { becomeNode, type ProcessOptions } from "./process.ts";
@@ -19,7 +25,7 @@ import {
 } from "./security.ts";
 
 /** Options for one node of the key-value store. */
-interface NodeOptions extends SecuritySettings, Omit<ProcessOptions, "id"> {
+interface NodeOptions extends SecuritySettings, TimingSettings, Omit<ProcessOptions, "id"> {
   readonly dataDir: string;
   readonly http: Address;
   /** Whether to serve the dashboard there. By default, it is served. */
@@ -29,15 +35,6 @@ interface NodeOptions extends SecuritySettings, Omit<ProcessOptions, "id"> {
   readonly etcdOptional?: boolean;
   readonly etcdQuotaBytes?: number;
   readonly clusterId: string;
-  /** The length of a tick, in milliseconds. */
-  readonly tickMs: number;
-  /** How often a leader sends heartbeats, and how long followers wait for one, in ticks. */
-  readonly heartbeatTicks: number;
-  readonly electionTimeoutTicks: number;
-  readonly leaseReads: boolean;
-  /** Whether a leader is replaced as soon as its process has ended. */
-  readonly earlyElections: boolean;
-  readonly handOverWhenSlow: boolean;
   /** When to take snapshots, and how many entries to keep after one. */
   readonly snapshotEveryCount: number;
   readonly snapshotEveryBytes: number;
@@ -56,16 +53,9 @@ interface NodeOptions extends SecuritySettings, Omit<ProcessOptions, "id"> {
 }
 
 /** The options for a node of the key-value store that is a fixed member. */
-export interface ServeOptions extends NodeOptions {
-  readonly id: NodeId;
-  /** The first nodes, including `id`, and where they listen for one another; when joining, only this one. */
-  readonly cluster: ReadonlyMap<NodeId, Address>;
-  /** Whether to join an existing group, and which nodes to ask to be added. */
-  readonly join?: true | readonly string[];
+export interface ServeOptions extends NodeOptions, PlaceSettings {
   readonly learner: boolean;
   readonly priority?: number;
-  readonly listen?: string;
-  readonly advertise?: string;
 }
 
 /** Runs the fixed member that `options` describe: see `operateNode`. */
@@ -80,14 +70,7 @@ export async function serve(options: ServeOptions): Promise<number> {
   const credentials = Array.isArray(options.join) ? joinCredentialsOf(options) : {};
   const plan: NodePlan = {
     ...serving,
-    replica: {
-      ...replicaOf(options, log),
-      id: options.id,
-      cluster: new Map([...options.cluster].map(([id, address]) => [id, formatAddress(address)])),
-      join: options.join !== undefined,
-      listen: options.listen,
-      advertise: options.advertise,
-    },
+    replica: { ...replicaOf(options, log), ...placeOf(options) },
     membership(replica, signal) {
       void warnOfOwnName({ clients: options.http.host, nodes: peers.host }, log);
       return seekMembership(replica, { ...roleOf(options), credentials }, log, signal);
@@ -144,19 +127,12 @@ function replicaOf(options: NodeOptions, log: Logger): Omit<NodePlan["replica"],
     digestEveryCount: options.digestEveryCount,
     memoryBytesMax: options.memoryBytes,
     tls: peerTlsOf(options, log),
-    tickMs: options.tickMs,
-    earlyElections: options.earlyElections,
-    handOverWhenSlow: options.handOverWhenSlow,
+    ...timingOf(options),
     snapshotEveryCount: options.snapshotEveryCount,
     snapshotEveryBytes: options.snapshotEveryBytes,
     snapshotTailCount: options.snapshotTailCount,
     ...(options.segmentBytes === undefined ? {} : { segmentBytes: options.segmentBytes }),
     ...(options.reserveBytes === undefined ? {} : { reserveBytes: options.reserveBytes }),
-    raft: {
-      heartbeatTicks: options.heartbeatTicks,
-      electionTimeoutTicks: options.electionTimeoutTicks,
-      leaseReads: options.leaseReads,
-    },
   };
 }
 
@@ -171,10 +147,4 @@ function roleOf(options: ServeOptions): Omit<DesiredMembership, "credentials"> {
     as: learner ? "learner" : "voter",
     priority,
   };
-}
-
-/** Where this node listens for its peers. */
-function peerAddressOf({ id, cluster, listen: given }: ServeOptions): Address {
-  const own = cluster.get(id) ?? { host: "localhost", port: 0 };
-  return given === undefined ? own : parseAddress(given);
 }

@@ -51,6 +51,19 @@ Certificates and tokens are read again when their files change, and at once at S
 for node 1 of the cluster "default" if it names URI:quorate://default/1. If other machines can connect, peers must
 present certificates or the secret, and clients certificates or tokens, unless --insecure is given.`;
 
+/** The text after the options of `witness`. */
+export const witnessHelp = `
+Example: the third voter beside two members that run your application
+  $ quorate witness --id 3 --cluster 1=10.0.0.1:7001,2=10.0.0.2:7001,3=10.0.0.3:7001 \\
+      --data-dir /var/lib/witness \\
+      --peer-tls-ca ca.pem --peer-tls-cert node-3.pem --peer-tls-key node-3.key
+
+A witness votes and keeps the log, so it sees all commands. Give it the timing of the other members. Groups
+of servers, stores, groups that form themselves and hosts take no witness.
+
+SIGTERM and SIGINT stop it. Exit status: 0 stopped, 1 failed, 2 cannot run with these settings, 5 it was
+removed from the group for good.`;
+
 /** The text after the options of `secret`. */
 export const secretHelp = `
 Examples:

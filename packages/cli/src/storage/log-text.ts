@@ -1,8 +1,8 @@
 import { describeEntry, type Entry, none } from "@quorate/core";
 import type { InspectedDataDir, LineageStep } from "@quorate/node";
-import { decodeSessionCommand } from "@quorate/runtime";
+import { decodeSessionCommand, isOfWitness } from "@quorate/runtime";
 import type { Batch, FoundBatch } from "@quorate/wal";
-import { describeConfState, describeOrigin } from "../group/member-command.ts";
+import { describeConfState, describeOrigin, witnessMark } from "../group/member-command.ts";
 import {
   base64,
   describeStoreCommand,
@@ -84,21 +84,23 @@ export function renderDataDir(found: InspectedDataDir): string {
     ["log", `after ${base.term}/${base.index}, to ${last.term}/${last.index}`],
     ["state", `term ${term}, vote ${vote === none ? "none" : vote}, commit ${commitIndex}`],
     ["members", `${describeConfState(confState)}, as of ${commitIndex}${changes}`],
-    ...members.map(({ id, address }) => ["", `${id}: ${address || "address unknown"}`] as const),
+    ...members.map(({ id, address, isWitness }) => {
+      return ["", `${id}${witnessMark(isWitness)}: ${address || "address unknown"}`] as const;
+    }),
     ["removed", removed.length === 0 ? "none" : removed.join(", ")],
-    ...log.snapshots.map((snapshot) => ["snapshot", renderSnapshot(snapshot)] as const),
+    ...log.snapshots.map((snapshot) => ["snapshot", renderSnapshot(snapshot, found)] as const),
     ...verdictRows(found),
   ];
   return rows.map(([name, text]) => `${name.padEnd(10)} ${text}`).join("\n");
 }
 
-function renderSnapshot({
-  name,
-  stored,
-  isNewest,
-}: InspectedDataDir["log"]["snapshots"][number]): string {
+function renderSnapshot(
+  { name, stored, isNewest }: InspectedDataDir["log"]["snapshots"][number],
+  { log }: InspectedDataDir,
+): string {
   const { snapshot, contentBytes, external } = stored;
-  const content = external ? "kept by the state machine" : `${contentBytes} bytes of state`;
+  const state = external ? "kept by the state machine" : `${contentBytes} bytes of state`;
+  const content = isOfWitness(log.incarnation) ? "no state" : state;
   return `${name}: ${snapshot.term}/${snapshot.index}, ${content}${isNewest ? "" : ", superseded"}`;
 }
 
@@ -114,6 +116,7 @@ export function verdictRows({ holder, log }: InspectedDataDir): (readonly [strin
   const rows: (readonly [string, string])[] = torn.map(({ name, offset }) => {
     return ["torn", `${name}, byte ${offset}: ${who}; it does not count`];
   });
+  if (isOfWitness(log.incarnation)) rows.push(["witness", "this node has the log, but no state"]);
   if (isReset && damages.length === 0) {
     rows.push([
       "reset",
@@ -138,6 +141,7 @@ export function dataDirJson(found: InspectedDataDir): object {
     ...rest,
     ...plain,
     incarnation: hex(incarnation),
+    ...(isOfWitness(incarnation) && { isWitness: true }),
     snapshots: snapshots.map(({ name, bytes, stored, isNewest }) => {
       const { snapshot, contentBytes, checksum, external } = stored;
       return { name, bytes, ...snapshot, contentBytes, checksum, external, isNewest };

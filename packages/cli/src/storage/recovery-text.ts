@@ -1,4 +1,5 @@
 import { type InspectedDataDir, type RecoveryPlan, shellWord } from "@quorate/node";
+import { isOfWitness } from "@quorate/runtime";
 import { describeConfState, describeOrigin } from "../group/member-command.ts";
 
 /** The texts of a recovery. */
@@ -16,7 +17,9 @@ export function renderSurvivor(found: InspectedDataDir): string {
   ];
   if (holder !== undefined) lines.push("  running: stop it before you recover from it");
   for (const { message } of damages) lines.push(`  damaged, so its log ends here: ${message}`);
-  if (identity !== undefined) {
+  if (isOfWitness(log.incarnation)) {
+    lines.push("  a witness: it has no state, so no group can be recovered from it");
+  } else if (identity !== undefined) {
     const told = found.trail.map(({ term, index }) => `${term}/${index}`);
     if (damages.length > 0) told.push("damaged");
     lines.push(`  on another machine, pass this as: --other ${identity.nodeId}=${told.join(",")}`);

@@ -13,7 +13,7 @@ import {
 import { readSessions, type SnapshotTaken } from "@quorate/runtime";
 import { type SnapshotSummary, summarizeSnapshot } from "@quorate/store";
 import { type ClientSettings, withClient } from "../shell/client.ts";
-import { describeConfState, describeOrigin } from "../group/member-command.ts";
+import { describeConfState, describeOrigin, witnessMark } from "../group/member-command.ts";
 import { formatCluster } from "../shell/addresses.ts";
 import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
@@ -91,6 +91,9 @@ export async function snapshotRestoreCommand(
   try {
     const { archive, store } = await verify(path);
     await archive.close();
+    if (archive.info.isWitness === true) {
+      throw new CommandError(`${path} is a witness's, and holds no state`);
+    }
     if (store === undefined) {
       throw new CommandError(`${path}: the state is not that of a key-value store`);
     }
@@ -185,6 +188,7 @@ function render(
   const { members, removed, contentBytes } = info;
   const checksum = info.checksum.toString(16).padStart(8, "0");
   const content = `${contentBytes} bytes, CRC-32C ${checksum}, verified`;
+  const state = info.external ? "kept by the state machine itself" : content;
   const rows: (readonly [string, string])[] = [
     ["file", `${path}, ${fileBytes} bytes`],
     ["cluster", info.clusterId],
@@ -192,11 +196,12 @@ function render(
     ["node", String(info.nodeId)],
     ["index", `${info.index}, of term ${info.term}`],
     ["members", describeConfState(info.confState)],
-    ...members.map(({ id, address, priority }) => {
-      return ["", `${id}: ${address || "address unknown"}, priority ${priority}`] as const;
+    ...members.map(({ id, address, priority, isWitness }) => {
+      const name = `${id}${witnessMark(isWitness)}`;
+      return ["", `${name}: ${address || "address unknown"}, priority ${priority}`] as const;
     }),
     ["removed", removed.length === 0 ? "none" : removed.join(", ")],
-    ["state", info.external ? "kept by the state machine itself" : content],
+    ["state", info.isWitness === true ? "none, since this node is a witness" : state],
   ];
   if (store !== undefined) rows.push(["format", String(store.format)]);
   if (store !== undefined && store.format > 1) {

@@ -1,0 +1,144 @@
+import { expect, onTestFinished, test } from "vitest";
+import { releaseOf, unpackRelease } from "../../../../scripts/processes/released.ts";
+import { temporaryDirectory } from "../../../node/test/processes.ts";
+import { until } from "../../../node/test/until.ts";
+import { WitnessedGroup } from "./witnessed-group.ts";
+
+/** Keeps adding names through every member that serves, and remembers those that were acknowledged. */
+class Writers {
+  readonly #group: WitnessedGroup;
+  readonly #acknowledged: string[] = [];
+  readonly #busy = new Set<number>();
+  #count = 0;
+
+  constructor(group: WitnessedGroup) {
+    this.#group = group;
+    const timer = setInterval(() => {
+      for (const id of group.serving) if (!this.#busy.has(id)) void this.#write(id);
+    }, 20);
+    onTestFinished(() => clearInterval(timer));
+  }
+
+  /** Waits until the group has acknowledged some more writes. */
+  async progress(): Promise<void> {
+    const count = this.#acknowledged.length + 10;
+    await until("the group takes writes", () => this.#acknowledged.length >= count);
+  }
+
+  /** Writes more through node `id` than a snapshot and its tail cover, with default options. */
+  async outgrowSnapshot(id: number): Promise<void> {
+    for (let count = 0; count < 100; count++) {
+      await this.#group.insist(id, "add", `large ${count}`, 2 ** 20);
+      this.#acknowledged.push(`large ${count}`);
+    }
+  }
+
+  /** Checks that the group takes writes, and that each member which serves has all acknowledged ones. */
+  async check(): Promise<void> {
+    await this.progress();
+    const acknowledged = [...this.#acknowledged];
+    for (const id of this.#group.serving) {
+      const names = new Set(await this.#group.insist(id, "list"));
+      expect(acknowledged.filter((name) => !names.has(name))).toEqual([]);
+    }
+  }
+
+  async #write(id: number): Promise<void> {
+    const name = `name ${++this.#count}`;
+    this.#busy.add(id);
+    try {
+      await this.#group.call(id, "add", name, 0);
+      this.#acknowledged.push(name);
+    } catch {
+      // The write may or may not have taken effect.
+    } finally {
+      this.#busy.delete(id);
+    }
+  }
+}
+
+async function underLoad(): Promise<{ group: WitnessedGroup; writers: Writers }> {
+  const group = await WitnessedGroup.prepare();
+  await group.startAll();
+  const writers = new Writers(group);
+  await writers.progress();
+  return { group, writers };
+}
+
+const roles = ["leader", "other member", "witness"] as const;
+
+async function nodeIn(group: WitnessedGroup, role: (typeof roles)[number]): Promise<number> {
+  const leader = await group.leader();
+  if (role === "leader") return leader;
+  return role === "witness" ? 3 : (group.serving.find((id) => id !== leader) ?? 0);
+}
+
+test("two members and a witness keep every write and go on serving, whichever is killed", async () => {
+  const { group, writers } = await underLoad();
+  for (const role of roles) {
+    const id = await nodeIn(group, role);
+    await group.processOf(id).kill();
+    await writers.check();
+    await group.start(id);
+    await writers.check();
+  }
+});
+
+test.for(roles)("the %s is wiped and replaced, and then another node may fail", async (role) => {
+  const { group, writers } = await underLoad();
+  const id = await nodeIn(group, role);
+  await group.wipe(id);
+  await writers.check();
+  const newId = await group.replace(id);
+  await writers.check();
+
+  const survivor = id === 1 ? 2 : 1;
+  const { members } = await group.insist(survivor, "members");
+  const witnesses = members.filter(({ isWitness }) => isWitness === true);
+  expect(witnesses.map((member) => member.id)).toEqual([role === "witness" ? newId : 3]);
+  await group.wipe(survivor);
+  await writers.check();
+});
+
+test.for(["paused", "down"] as const)(
+  "the leader is wiped after the other member was %s, which then gets the writes from the witness",
+  async (absence) => {
+    const { group, writers } = await underLoad();
+    const [leader, other] = [await nodeIn(group, "leader"), await nodeIn(group, "other member")];
+    if (absence === "down") await group.processOf(other).kill();
+    else group.processOf(other).signal("SIGSTOP");
+    await writers.outgrowSnapshot(leader);
+    await writers.progress();
+    await group.wipe(leader);
+
+    if (absence === "down") await group.start(other);
+    else group.processOf(other).signal("SIGCONT");
+    await writers.check();
+    expect(group.processOf(3).output).toContain("node 3 leads");
+    await group.replace(leader);
+    await writers.check();
+  },
+);
+
+test("a group admits a witness only after its member of 0.7.0 has been upgraded", async () => {
+  const group = await WitnessedGroup.prepare({ joinsLater: true });
+  const earlier = unpackRelease(releaseOf("0.7.0"), await temporaryDirectory());
+  await Promise.all([group.start(1), group.start(2, earlier), group.start(3)]);
+  const writers = new Writers(group);
+  await writers.progress();
+  await group.insist(1, "change", { kind: "update", id: 1, priority: 1 });
+  await until("node 1 leads", async () => (await group.leader()) === 1);
+
+  const add = { kind: "add", id: 3, address: group.placeOf(3).address } as const;
+  await expect(group.insist(1, "change", add)).rejects.toThrow(
+    "node 2 runs a version of Quorate without witnesses",
+  );
+  expect((await group.call(1, "members")).confState.voters).toEqual([1, 2]);
+
+  await group.processOf(2).kill();
+  await group.start(2);
+  await writers.progress();
+  expect((await group.insist(1, "change", add)).confState.voters).toEqual([1, 2, 3]);
+  await group.wipe(1);
+  await writers.check();
+});
