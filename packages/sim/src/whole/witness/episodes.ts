@@ -206,6 +206,10 @@ export class WitnessEpisodes {
     world.host(witness).setFull(true, smallRoomBytes);
     await world.pass(this.#draw.between(2, 4));
     for (const id of dead) this.#keepDown(id);
+    // The witness needs room for what is written until the leader notices, so the large writes come later.
+    this.#traffic.isOn = true;
+    await world.pass(2);
+    this.#traffic.isOn = false;
     await this.#writeUntilRefused(witness);
     if (this.#draw.chance(500)) {
       this.#keepDown(witness);
