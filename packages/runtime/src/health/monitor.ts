@@ -98,7 +98,7 @@ export class HealthMonitor {
     return {
       disk: this.process.disk.figure(now),
       apply: this.#apply?.figure(now) ?? (now - this.#appliedAt > memoryMs ? noFigure : fast),
-      loop: this.process.loop.figure(now),
+      loop: this.process.loopFigure(now),
       links: peers
         .filter((id) => deps.isConnected(id))
         .flatMap((id) => this.process.reportOn(id) ?? []),

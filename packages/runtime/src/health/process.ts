@@ -1,6 +1,6 @@
 import type { NodeId, Ticks } from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
-import { Gauge, memoryMs, windowMs } from "./gauge.ts";
+import { type Figure, Gauge, memoryMs, windowMs } from "./gauge.ts";
 import type { LinkReport } from "./messages.ts";
 import { ReturnWaits } from "./waits.ts";
 
@@ -53,6 +53,7 @@ export class ProcessHealth {
   /** The share of a tick after which the event loop was last sampled, and the next sample. */
   #sampleShare = 0;
   #sample: Timer | undefined;
+  #sampledLoop: Gauge | undefined;
 
   /** `processOf` gives the same number for all nodes that run in one process. */
   constructor(clock: Clock, timing: HealthTiming, processOf: (id: NodeId) => number = (id) => id) {
@@ -102,9 +103,21 @@ export class ProcessHealth {
     this.#sample = this.#clock.setTimer(delayMs, () => {
       const now = this.#clock.now();
       this.#sample = undefined;
-      this.loop.add(Math.max(0, now - dueAt), now);
+      const lateMs = Math.max(0, now - dueAt);
+      this.loop.add(lateMs, now);
+      (this.#sampledLoop ??= new Gauge()).add(lateMs, now);
     });
     this.#sample.keepAlive?.(false);
+  }
+
+  /**
+   * The delay of the event loop. Round trips are remembered from the last survey, so the samples between
+   * ticks, which may explain them, are too. Later ticks alone would hide those samples.
+   */
+  loopFigure(now: number): Figure {
+    const figure = this.loop.figure(now);
+    const sampledMs = this.#sampledLoop?.figure(now).highMs ?? 0;
+    return sampledMs > figure.highMs ? { lowMs: figure.lowMs, highMs: sampledMs } : figure;
   }
 
   /** Cancels a sample that is still to come, since a replica is closing. */
