@@ -15,6 +15,9 @@ const mended: readonly (readonly [string, number])[] = [
   ["a young log on slow syncs does not outgrow its files", 1674],
   ["a steady load does not wait long behind a burst at another member", 1740],
   ["a slope from two commands does not hold back hundreds", 1805],
+  ["a small command that meets a stall says nothing about a larger one", 3133],
+  ["a quota explains the round trips of an earlier survey too", 3155],
+  ["one slow command does not make each later call of apply take one", 3290],
 ];
 
 const faults = knownFaults.filter((fault) => "days" in fault);

@@ -74,7 +74,7 @@ export class Group {
     if (leaders.includes(undefined)) return false;
     if (this.#day.priorities !== undefined) return leaders[0] === 1;
     const shares = this.shares();
-    return Math.max(...shares) - Math.min(...shares) <= 2;
+    return Math.max(...shares) - Math.min(...shares) <= 1;
   }
 
   /** How many groups each member leads. */

@@ -98,7 +98,9 @@ export class CostModel {
 
   /** The time that `amount` is known to take; 0 unless a line was measured for at least as much. */
   knownMs(amount: number): number {
-    return this.#hasLine && amount <= this.#lineAmount ? this.#fixedMs + this.#unitMs * amount : 0;
+    if (!this.#hasLine || amount > this.#lineAmount) return 0;
+    // The slope may come from a small amount that met a stall, which says nothing about a larger one.
+    return Math.min(this.#lineMs, this.#fixedMs + this.#unitMs * amount);
   }
 
   /** The longest time that `amount` is expected to take. */

@@ -63,7 +63,11 @@ export class BatchSize implements ApplyCosts {
     const fitting = Math.floor(hasBlocked ? this.#blockingCount() : this.#awaitedCount());
     this.#workShare = cost.isSteep ? 1 - cost.fixedMs / (cost.fixedMs + fitting * cost.unitMs) : 1;
     const isDue = this.#fullCount === fullCountMax - 1;
-    this.#countMax = isDue ? (fitting === 1 ? 2 : 1) : fitting;
+    // One slow command can make all seem costly, and calls of one command would never show otherwise. So
+    // the limit falls to 1 only after a full call of two.
+    const isInDoubt = fitting === 1 && this.#countMax > Math.min(count, 2);
+    if (isInDoubt) this.#countMax = 2;
+    else this.#countMax = isDue ? otherCount(fitting) : fitting;
   }
 
   /** No call was made for a while. The next burst may have costlier commands. */
@@ -86,4 +90,9 @@ export class BatchSize implements ApplyCosts {
     const workMs = Math.max(unblockedFactor * this.#targetMs, shareMs, cost.fixedMs);
     return Math.max(1, cost.amountWithin(workMs, firstCountMax));
   }
+}
+
+/** A number of commands that draws a line together with the usual `count`. */
+function otherCount(count: number): number {
+  return count === 1 ? 2 : 1;
 }
