@@ -51,7 +51,10 @@ whileLeader(replica, async ({ signal, term }) => {
   console.log(`stops in term ${term}`);
 });
 
-process.on("message", async ({ pauseIn }) => {
-  if (pauseIn !== undefined) return actLate(pauseIn);
+async function printItems() {
   console.log(`items ${JSON.stringify(await list.on(replica, { timeoutMs: 60_000 }).items())}`);
+}
+
+process.on("message", ({ pauseIn }) => {
+  void (pauseIn === undefined ? printItems() : actLate(pauseIn));
 });

@@ -15,6 +15,9 @@ import { warnOfUnreadVariables } from "./unused-variables.ts";
  * caught up, however long that takes. Meanwhile `onError` is told what the instance waits for, and
  * `signal` can abort the wait. The state machine needs snapshots of the kind `memory`.
  *
+ * With `witness: true` in place of `stateMachine`, the process is a fixed member that only votes and
+ * keeps the log. Its replica rejects commands, reads and snapshots with `invalid_argument`.
+ *
  * Rejects with `invalid_options` (also if it cannot listen on the address), `locked` if another
  * process uses the directory, `wrong_identity` if the directory belongs to another node or group,
  * `diverged` if the replica's state was found to differ from the group's, `aborted` if `signal` is
@@ -48,14 +51,11 @@ import { warnOfUnreadVariables } from "./unused-variables.ts";
  * ```
  */
 export function startReplica<Query, Answer>(
-  options: AnyStartOptions<Query, Answer> | InstanceStartOptions<Query, Answer>,
+  options:
+    | AnyStartOptions<Query, Answer>
+    | InstanceStartOptions<Query, Answer>
+    | WitnessStartOptions,
 ): Promise<Replica<Query, Answer>>;
-/**
- * Starts a witness in this process: a fixed member that votes and keeps the log, but has no state machine.
- * With it, a group of two members with state survives the loss of any one machine. Its replica rejects
- * commands, reads and snapshots with `invalid_argument`.
- */
-export function startReplica(options: WitnessStartOptions): Promise<Replica<never, never>>;
 /**
  * Starts one replica of `options.stateMachine` in this process, as a member of a group with fixed
  * members. Types that are derived from `startReplica`, such as `Parameters<typeof startReplica>`,

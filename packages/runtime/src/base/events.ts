@@ -68,7 +68,7 @@ export class Events {
       );
     }
     const take: unknown = Reflect.get(listener, warnMark);
-    if (typeof take === "function" && this.#warn !== undefined) take(this.#warn);
+    if (typeof take === "function" && this.#warn) Reflect.apply(take, undefined, [this.#warn]);
     // A separate function, so that a listener that subscribes twice is called twice.
     const subscriber = guarded(this.#clock, listener, this.#warn);
     this.#listeners.add(subscriber);

@@ -21,7 +21,7 @@ import {
   restoredMembership,
 } from "../members/table.ts";
 import { CountedNetwork } from "../network/counted.ts";
-import { isOfWitness, newIncarnation } from "../network/incarnation.ts";
+import { isOfWitness, newIncarnation, newWitnessIncarnation } from "../network/incarnation.ts";
 import { PacedNetwork } from "../network/paced.ts";
 import { openLog } from "../start/open-log.ts";
 import type { InnerCompanion } from "../api/companion.ts";
@@ -69,6 +69,8 @@ type OpenReplicaOptions<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, "st
  * If the log is damaged, it is repaired first, with the help of other members if necessary
  * (`repairTimeoutMs`).
  *
+ * With `witness: true` in place of `stateMachine`, the replica only votes and keeps the log.
+ *
  * Rejects with:
  *
  * - `invalid_options`;
@@ -82,12 +84,8 @@ type OpenReplicaOptions<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, "st
  * Nothing is left running after a rejection.
  */
 export function openReplica<Query, Answer>(
-  options: OpenReplicaOptions<Query, Answer>,
+  options: OpenReplicaOptions<Query, Answer> | (WitnessOptions & DiskLockOptions),
 ): Promise<Replica<Query, Answer>>;
-/** Starts a witness: a voter that keeps the log of its group, and has no state machine. */
-export function openReplica(
-  options: WitnessOptions & DiskLockOptions,
-): Promise<Replica<never, never>>;
 /** Starts a replica of a state machine. Types that are derived from `openReplica` refer to this overload. */
 export function openReplica<Query, Answer>(
   options: ReplicaOptions<Query, Answer>,
@@ -220,9 +218,10 @@ function walOptionsOf<Query, Answer>(
   options: Omit<LoopOptions<Query, Answer>, "network">,
 ): WalOptions {
   const { id, clusterId, random, segmentBytes, reserveBytes, reserveGrows, isWitness } = options;
+  const draw = isWitness === true ? newWitnessIncarnation : newIncarnation;
   return {
     identity: { clusterId, nodeId: id },
-    incarnation: newIncarnation(random, options.join ? [] : options.voters, isWitness),
+    incarnation: draw(random, options.join ? [] : options.voters),
     start: startOf(options),
     reserveBytes,
     reserveGrows,

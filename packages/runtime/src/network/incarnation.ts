@@ -20,15 +20,17 @@ const markBytes = 8;
  * Creates the incarnation that identifies a new log. `founders` are the first voters of the group,
  * or empty for a node that joins.
  */
-export function newIncarnation(
-  random: Random,
-  founders: readonly NodeId[],
-  isWitness = false,
-): Uint8Array {
+export function newIncarnation(random: Random, founders: readonly NodeId[]): Uint8Array {
   const bytes = new Uint8Array(incarnationBytes);
   for (const offset of bytes.keys()) bytes[offset] = random.uint32() & 0xff;
   if (founders.length > 0) bytes.set(newMark(founders));
-  if (isWitness) bytes.set(founders.length > 0 ? foundingWitnessTag : joiningWitnessTag);
+  return bytes;
+}
+
+/** Like `newIncarnation`, for the log of a witness. */
+export function newWitnessIncarnation(random: Random, founders: readonly NodeId[]): Uint8Array {
+  const bytes = newIncarnation(random, founders);
+  bytes.set(founders.length > 0 ? foundingWitnessTag : joiningWitnessTag);
   return bytes;
 }
 
