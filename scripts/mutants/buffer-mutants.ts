@@ -82,8 +82,8 @@ export const bufferMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/loop/loop.ts",
-        find: "    network.outbox.flush();\n    disk.flush();",
-        replace: "    disk.buffers?.sweep();\n    network.outbox.flush();\n    disk.flush();",
+        find: "    network.frameSender.flush();\n    disk.flush();",
+        replace: "    disk.buffers?.sweep();\n    network.frameSender.flush();\n    disk.flush();",
       },
     ],
     why: "Buffers are freed while messages wait of which the network knows nothing.",

@@ -72,7 +72,7 @@ export const campaignMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       {
-        file: "packages/core/src/handover.ts",
+        file: "packages/core/src/ready-tracker.ts",
         find: "messages: withAppends(outbox.messages, appends),",
         replace:
           "messages: [...outbox.messages, ...dueAppends(state)].map((message) =>\n" +

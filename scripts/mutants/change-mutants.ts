@@ -2,7 +2,7 @@ import type { Mutant } from "./mutant.ts";
 
 const membership = "packages/core/src/membership.ts";
 const election = "packages/core/src/election.ts";
-const handover = "packages/core/src/handover.ts";
+const tracker = "packages/core/src/ready-tracker.ts";
 const quorum = "packages/core/src/quorum.ts";
 const roles = "packages/core/src/roles.ts";
 const simulated = { level: "core", explored: false } as const;
@@ -94,7 +94,7 @@ export const changeMutants: readonly Mutant[] = [
     explored: 16,
     patches: [
       {
-        file: handover,
+        file: tracker,
         find: '  return entry.kind !== "conf-change" || entry.index <= persistedHardState.commitIndex;\n',
         replace: "  return entry.index <= persistedHardState.commitIndex || entry.index > 0;\n",
       },
@@ -109,7 +109,7 @@ export const changeMutants: readonly Mutant[] = [
     explored: 16,
     patches: [
       {
-        file: handover,
+        file: tracker,
         find:
           "    mustSync(handedHardState, current) ||\n" +
           "    log.hasChange(handedHardState.commitIndex, current.commitIndex)\n",
@@ -236,12 +236,12 @@ export const changeMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       {
-        file: handover,
+        file: tracker,
         find: "      releaseReads(state, state.role);\n    }\n",
         replace: "      releaseReads(state, state.role);\n      leaveJointIfDue(state);\n    }\n",
       },
       {
-        file: handover,
+        file: tracker,
         find: "    state.appliedIndex = index;\n    leaveJointIfDue(state);\n",
         replace: "    state.appliedIndex = index;\n",
       },

@@ -172,7 +172,7 @@ export const writeMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       {
-        file: "packages/core/src/handover.ts",
+        file: "packages/core/src/ready-tracker.ts",
         find: "return Math.min(state.commitIndex, state.log.persistedIndex);",
         replace: "return state.log.persistedIndex;",
       },

@@ -1,7 +1,7 @@
 import type { Mutant } from "./mutant.ts";
 
 const held = "packages/core/src/held-messages.ts";
-const handover = "packages/core/src/handover.ts";
+const tracker = "packages/core/src/ready-tracker.ts";
 const simulated = { level: "core", explored: false } as const;
 
 /** Bugs of a node that holds its votes and acknowledgements until they are durable. */
@@ -13,7 +13,7 @@ export const heldMutants: readonly Mutant[] = [
     explored: 10,
     patches: [
       {
-        file: handover,
+        file: tracker,
         find: "if (writes) this.#held",
         replace: "if (entries.length > 0 || snapshot) this.#held",
       },
@@ -25,7 +25,7 @@ export const heldMutants: readonly Mutant[] = [
     property: "DUR",
     level: "core",
     explored: 11,
-    patches: [{ file: handover, find: " || hasUnhandedWrite(this.#state)", replace: "" }],
+    patches: [{ file: tracker, find: " || hasUnhandedWrite(this.#state)", replace: "" }],
     why: "An acknowledgement leaves in the very Ready that writes its entries.",
   },
   {
@@ -50,7 +50,7 @@ export const heldMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       {
-        file: handover,
+        file: tracker,
         find: ", 0, offer.afterPersistCount)",
         replace: ")",
       },

@@ -19,7 +19,7 @@ export const leadershipMutants: readonly Mutant[] = [
         replace: "each, false)",
       },
     ],
-    why: "A priority returns the leadership to a slow member after one fast window.",
+    why: "A priority returns the leadership to a slow member after one fast period.",
   },
   {
     id: "E27-distance-overrides-choice",

@@ -190,7 +190,7 @@ export const memberMutants: readonly Mutant[] = [
     ...traced,
     patches: [
       {
-        file: "packages/core/src/handover.ts",
+        file: "packages/core/src/ready-tracker.ts",
         find: "      advanceCommit(state, state.role);\n      releaseReads(state, state.role);\n",
         replace: "      releaseReads(state, state.role);\n",
       },
@@ -204,7 +204,7 @@ export const memberMutants: readonly Mutant[] = [
     ...traced,
     patches: [
       {
-        file: "packages/core/src/handover.ts",
+        file: "packages/core/src/ready-tracker.ts",
         find: "      releaseReads(state, state.role);\n",
         replace: "",
       },

@@ -9,7 +9,7 @@ const inModel = "packages/runtime/test/admission-window.test.ts";
 const rows: readonly (readonly [string, string, string, string, string, string])[] = [
   [
     "distance-is-a-queue",
-    `${queues}/window.ts`,
+    `${queues}/command-window.ts`,
     " + fixedFactor * fixedMs",
     "",
     inModel,
@@ -17,7 +17,7 @@ const rows: readonly (readonly [string, string, string, string, string, string])
   ],
   [
     "limit-never-probed",
-    `${queues}/window.ts`,
+    `${queues}/command-window.ts`,
     "this.#isProbing = now >= this.#probeAt;",
     "",
     inModel,
@@ -25,7 +25,7 @@ const rows: readonly (readonly [string, string, string, string, string, string])
   ],
   [
     "bytes-not-limited",
-    `${queues}/window.ts`,
+    `${queues}/command-window.ts`,
     "this.#weight < smallWeight",
     "true",
     inModel,

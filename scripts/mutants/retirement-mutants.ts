@@ -128,7 +128,7 @@ export const retirementMutants: readonly Mutant[] = [
     tests: ["packages/core/src/membership.test.ts"],
     patches: [
       {
-        file: "packages/core/src/handover.ts",
+        file: "packages/core/src/ready-tracker.ts",
         find: '    if (state.role.kind === "leader") announceChange(state, state.role, watched);\n',
         replace: "",
       },

@@ -2,7 +2,7 @@ import type { Mutant } from "./mutant.ts";
 
 const transfer = "packages/core/src/snapshot-transfer.ts";
 const progress = "packages/core/src/progress.ts";
-const handover = "packages/core/src/handover.ts";
+const tracker = "packages/core/src/ready-tracker.ts";
 const newState = "packages/core/src/new-state.ts";
 const simulated = { level: "core", explored: false } as const;
 
@@ -94,10 +94,10 @@ export const snapshotMutants: readonly Mutant[] = [
     otherRows: ["S4"],
     property: "LC",
     level: "unit",
-    tests: ["packages/core/src/handover.test.ts"],
+    tests: ["packages/core/src/ready-tracker.test.ts"],
     patches: [
       {
-        file: handover,
+        file: tracker,
         find: "    this.#noteApplying(offer.committedIndex);\n",
         replace:
           '    const changes = given.committed.filter(({ kind }) => kind === "conf-change");\n' +
@@ -129,7 +129,7 @@ export const snapshotMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       {
-        file: handover,
+        file: tracker,
         find: "      state.applyingIndex = offer.snapshot.index;\n",
         replace:
           "      state.applyingIndex = offer.snapshot.index;\n" +
@@ -143,7 +143,7 @@ export const snapshotMutants: readonly Mutant[] = [
     otherRows: ["R25"],
     property: "LIVE",
     level: "unit",
-    tests: ["packages/core/src/handover.test.ts"],
+    tests: ["packages/core/src/ready-tracker.test.ts"],
     patches: [
       {
         file: transfer,
@@ -157,10 +157,10 @@ export const snapshotMutants: readonly Mutant[] = [
     id: "S5-newer-snapshot-forgotten",
     property: "CRASH",
     level: "unit",
-    tests: ["packages/core/src/handover.test.ts"],
+    tests: ["packages/core/src/ready-tracker.test.ts"],
     patches: [
       {
-        file: handover,
+        file: tracker,
         find: "      if (state.restoring === offer.snapshot) state.restoring = undefined;\n",
         replace: "      state.restoring = undefined;\n",
       },
@@ -300,7 +300,7 @@ export const snapshotMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       {
-        file: handover,
+        file: tracker,
         find: "  if (state.restoring !== undefined || !hasApplicable(state)) return [];\n",
         replace: "  if (!hasApplicable(state)) return [];\n",
       },

@@ -1,7 +1,7 @@
 import type { Mutant } from "./mutant.ts";
 
 const newState = "packages/core/src/new-state.ts";
-const handover = "packages/core/src/handover.ts";
+const tracker = "packages/core/src/ready-tracker.ts";
 const log = "packages/core/src/log.ts";
 const wal = "packages/wal/src/log/wal.ts";
 const recovery = "packages/wal/src/log/recovery.ts";
@@ -27,7 +27,7 @@ export const restartMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       {
-        file: handover,
+        file: tracker,
         find: "    state.applyingIndex = lastIndex;\n",
         replace: "    state.applyingIndex = lastIndex;\n    state.appliedIndex = lastIndex;\n",
       },
@@ -67,12 +67,12 @@ export const restartMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       {
-        file: handover,
+        file: tracker,
         find: "    const entries = state.log.unhanded();\n",
         replace: "    const entries = hardState === undefined ? state.log.unhanded() : [];\n",
       },
       {
-        file: handover,
+        file: tracker,
         find: "const afterPersist = outbox.messagesAfterPersist;",
         replace: "const afterPersist = hardState ? [] : outbox.messagesAfterPersist;",
       },
@@ -333,7 +333,7 @@ export const logMutants: readonly Mutant[] = [
         file: loop,
         find: "    disk.queue.accept(ready);\n",
         replace:
-          "    network.outbox.add(ready.messagesAfterPersist);\n    disk.queue.accept(ready);\n",
+          "    network.frameSender.add(ready.messagesAfterPersist);\n    disk.queue.accept(ready);\n",
       },
     ],
     why: "The runtime sends votes and acknowledgements before the disk has what they promise.",

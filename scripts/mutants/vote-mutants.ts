@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.ts";
 const election = "packages/core/src/election.ts";
 const roles = "packages/core/src/roles.ts";
 const dispatch = "packages/core/src/dispatch.ts";
-const handover = "packages/core/src/handover.ts";
+const tracker = "packages/core/src/ready-tracker.ts";
 const quorum = "packages/core/src/quorum.ts";
 const simulated = { level: "core", explored: false } as const;
 
@@ -83,7 +83,7 @@ export const voteMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       {
-        file: handover,
+        file: tracker,
         find: "const hardState = sameHardState(current, state.handedHardState) ? undefined : current;",
         replace:
           "const handed = state.handedHardState;\n" +
@@ -93,7 +93,7 @@ export const voteMutants: readonly Mutant[] = [
           "    const hardState = split ? first : isNew ? current : undefined;",
       },
       {
-        file: handover,
+        file: tracker,
         find: "const afterPersist = outbox.messagesAfterPersist;",
         replace: "const afterPersist = split ? [] : outbox.messagesAfterPersist;",
       },

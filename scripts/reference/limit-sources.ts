@@ -69,7 +69,7 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   "coordinate/src/mirror/open.ts": {
     "Size of a mirror": "bytesMax",
   },
-  "coordinate/src/mirror/rounds.ts": {
+  "coordinate/src/mirror/checker.ts": {
     "Mirrors of a store": "mirrorCountMax",
   },
   "forming/src/backup/claims.ts": {

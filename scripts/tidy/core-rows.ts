@@ -59,7 +59,7 @@ export const coreRows: readonly Row[] = [
   },
   {
     name: "over the whole state",
-    files: ["new-state.ts", "dispatch.ts", "handover.ts", "invariants.ts", "describe.ts"],
+    files: ["new-state.ts", "dispatch.ts", "ready-tracker.ts", "invariants.ts", "describe.ts"],
   },
   { name: "a state as a value", files: ["image.ts"] },
   { name: "a state to continue from", files: ["continuation.ts"] },

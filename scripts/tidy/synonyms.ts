@@ -51,6 +51,20 @@ export const synonyms: readonly Synonym[] = [
     except:
       /^packages\/(host\/src\/api|sim\/src\/stage|sim\/src\/whole\/computers|core\/test)\/host\.ts:/,
   },
+  {
+    name: /^(Window|Backlog|Round)s?$/,
+    instead: "which one it is, as in CommandWindow, ApplyBacklog or ReadRound",
+  },
+  {
+    name: /^Outbox$/,
+    instead: "…Sender (the outbox is where the core keeps messages for the next Ready)",
+    except: /^packages\/core\/src\/outbox\.ts:/,
+  },
+  {
+    name: /^Handover$/,
+    instead: "what it does (a handover passes leadership on)",
+    except: /^packages\/runtime\/src\/leadership\/handover\.ts:/,
+  },
   { name: /^(max|min)[A-Z]/, instead: "…Max, …Min: qualifiers come last", of: "value" },
 ];
 

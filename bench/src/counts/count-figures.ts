@@ -28,13 +28,13 @@ async function loadFigures(group: ReplicaGroup, rounds: number): Promise<Figure[
 }
 
 /** The same load several times: some rounds include rare costs, such as a new segment. */
-type Rounds = readonly Counted<ReplicaCounts>[];
+type CountedRounds = readonly Counted<ReplicaCounts>[];
 
 async function countRounds(
   group: ReplicaGroup,
   counted: CountedLoad,
   rounds: number,
-): Promise<Rounds> {
+): Promise<CountedRounds> {
   const all: Counted<ReplicaCounts>[] = [];
   for (let round = 0; round < rounds; round++) all.push(await countLoad(group, counted));
   return all;
@@ -42,7 +42,7 @@ async function countRounds(
 
 /** The median of the rounds, with their range. */
 function medianOf(
-  rounds: Rounds,
+  rounds: CountedRounds,
   of: (round: Counted<ReplicaCounts>) => number,
 ): Pick<Figure, "value" | "spread"> {
   const { median, min, max } = new Samples(rounds.map(of));
@@ -50,7 +50,7 @@ function medianOf(
 }
 
 /** The costs that clients share: the more clients, the less for each. */
-function shareFigures(rounds: Rounds, clients: number): readonly Figure[] {
+function shareFigures(rounds: CountedRounds, clients: number): readonly Figure[] {
   const from = `${voters} voters, ${clientsOf(clients)}, 16 B`;
   const figure = (
     name: string,

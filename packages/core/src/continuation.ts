@@ -1,4 +1,4 @@
-import { Handover } from "./handover.ts";
+import { ReadyTracker } from "./ready-tracker.ts";
 import type { NodeId } from "./ids.ts";
 import { type NodeImage, stateOfImage } from "./image.ts";
 import { newState } from "./new-state.ts";
@@ -9,12 +9,12 @@ import type { RaftState } from "./state.ts";
 export class Continuation implements RaftOptions {
   readonly seed: number;
   readonly state: RaftState;
-  readonly handover: Handover;
+  readonly tracker: ReadyTracker;
 
-  constructor(state: RaftState, handover: Handover) {
+  constructor(state: RaftState, tracker: ReadyTracker) {
     this.seed = state.options.seed;
     this.state = state;
-    this.handover = handover;
+    this.tracker = tracker;
   }
 
   /**
@@ -32,12 +32,12 @@ export class Continuation implements RaftOptions {
     if (typeof options.seed !== "number") {
       state.nextReadId = 1 + random.uint32() * 2 ** 20 + (random.uint32() >>> 12);
     }
-    return new Continuation(state, new Handover(state));
+    return new Continuation(state, new ReadyTracker(state));
   }
 
   /** Continues from `image`, which must hold the whole log. */
   static fromImage(image: NodeImage): Continuation {
     const state = stateOfImage(image);
-    return new Continuation(state, Handover.fromImage(state, image.handover));
+    return new Continuation(state, ReadyTracker.fromImage(state, image.handover));
   }
 }

@@ -1,6 +1,6 @@
 import { membersOf, votersOf } from "./conf-state.ts";
 import { copyRole } from "./copy-state.ts";
-import type { HandoverImage } from "./handover.ts";
+import type { HandoverImage } from "./ready-tracker.ts";
 import type { LogIndex } from "./ids.ts";
 import { Log, type LogImage } from "./log.ts";
 import { Outbox, type OutboxImage } from "./outbox.ts";
@@ -23,11 +23,11 @@ export interface NodeImage extends Omit<RaftState, Derived> {
 }
 
 /**
- * The image of `state` and `handover`. It holds the log's entries from `from` on, and any earlier
+ * The image of `state` and `tracker`. It holds the log's entries from `from` on, and any earlier
  * ones whose kind or length the node may still look at; of the others, only their terms. Shares
  * with the node only what never changes.
  */
-export function imageOf(state: RaftState, handover: HandoverImage, from: LogIndex): NodeImage {
+export function imageOf(state: RaftState, tracker: HandoverImage, from: LogIndex): NodeImage {
   const { log, outbox, random, voters: _voters, peers: _peers, ...rest } = state;
   return {
     ...rest,
@@ -35,7 +35,7 @@ export function imageOf(state: RaftState, handover: HandoverImage, from: LogInde
     log: log.image(Math.min(from, firstWanted(state))),
     outbox: outbox.copy(),
     randomState: random.state,
-    handover,
+    handover: tracker,
   };
 }
 

@@ -73,7 +73,7 @@ export { checkStep } from "./invariants.ts";
 export type { NodeImage } from "./image.ts";
 export type { LogImage } from "./log.ts";
 export type { OutboxImage } from "./outbox.ts";
-export type { HandoverImage } from "./handover.ts";
+export type { HandoverImage } from "./ready-tracker.ts";
 export type { CompleteOptions } from "./complete-options.ts";
 export { Inflights } from "./inflights.ts";
 export type { Progress } from "./progress.ts";

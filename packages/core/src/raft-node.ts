@@ -10,7 +10,7 @@ import type { Entry } from "./entry.ts";
 import { RaftError } from "./errors.ts";
 import { type FingerprintOptions, fingerprintOf } from "./fingerprint.ts";
 import { shownWithType } from "./given.ts";
-import { Handover } from "./handover.ts";
+import { ReadyTracker } from "./ready-tracker.ts";
 import { sendHeartbeats, tickHeartbeat } from "./heartbeat.ts";
 import { isSafe, type LogIndex, type NodeId, none, type ReadId, type Term } from "./ids.ts";
 import { imageOf, type NodeImage } from "./image.ts";
@@ -43,7 +43,7 @@ import { validateMessage } from "./validate-message.ts";
  */
 export class RaftNode {
   readonly #state: RaftState;
-  readonly #handover: Handover;
+  readonly #tracker: ReadyTracker;
 
   /**
    * Starts node `id` of a group whose other voters are `peers` (naming `id` among them is
@@ -54,7 +54,7 @@ export class RaftNode {
   constructor(id: NodeId, peers: readonly NodeId[], options: RaftOptions = {}) {
     const isCopy = options instanceof Continuation;
     this.#state = isCopy ? options.state : newState(id, peers, options);
-    this.#handover = isCopy ? options.handover.copy(options.state) : new Handover(this.#state);
+    this.#tracker = isCopy ? options.tracker.copy(options.state) : new ReadyTracker(this.#state);
   }
 
   get id(): NodeId {
@@ -294,7 +294,7 @@ export class RaftNode {
    * snapshot. So give each transfer a deadline. A report that follows the peer's answer is ignored.
    */
   reportSnapshot(peer: NodeId, ok: boolean): void {
-    this.#handover.snapshotReported(peer, ok);
+    this.#tracker.snapshotReported(peer, ok);
   }
 
   /**
@@ -350,7 +350,7 @@ export class RaftNode {
 
   /** Whether `ready()` would have anything to do. Cheaper than asking for it. */
   get hasReady(): boolean {
-    return this.#handover.hasReady;
+    return this.#tracker.hasReady;
   }
 
   /**
@@ -358,7 +358,7 @@ export class RaftNode {
    * the same Ready until something changes, and nothing is lost if the result is thrown away.
    */
   ready(): Ready {
-    return this.#handover.ready();
+    return this.#tracker.ready();
   }
 
   /**
@@ -368,7 +368,7 @@ export class RaftNode {
    * changed the Ready's arrays.
    */
   advance(ready: Ready): void {
-    const { number, committedIndex, snapshot } = this.#handover.offerOf(ready);
+    const { number, committedIndex, snapshot } = this.#tracker.offerOf(ready);
     this.accept(ready);
     this.persisted(number);
     if (committedIndex !== none) this.applied(committedIndex);
@@ -380,7 +380,7 @@ export class RaftNode {
    * follow. Throws `stale_ready` unless it is the newest Ready, and was not accepted before.
    */
   accept(ready: Ready): void {
-    this.#handover.accept(ready);
+    this.#tracker.accept(ready);
   }
 
   /**
@@ -389,7 +389,7 @@ export class RaftNode {
    * reported before, or that belongs to no accepted Ready.
    */
   persisted(number: number): void {
-    this.#handover.persisted(number);
+    this.#tracker.persisted(number);
   }
 
   /**
@@ -400,7 +400,7 @@ export class RaftNode {
    * with other voters than the group began with, and is of no further use.
    */
   applied(index: LogIndex): void {
-    this.#handover.applied(index);
+    this.#tracker.applied(index);
   }
 
   /** The current status of this node. */
@@ -435,7 +435,7 @@ export class RaftNode {
 
   /** What the constructor makes a copy of this node from. @internal */
   continuation(): RaftOptions {
-    return new Continuation(copyState(this.#state), this.#handover);
+    return new Continuation(copyState(this.#state), this.#tracker);
   }
 
   /**
@@ -445,7 +445,7 @@ export class RaftNode {
    * last stopped leading. The text is not a stable format: only compare it, within one process.
    */
   fingerprint(options: FingerprintOptions = {}): string {
-    return fingerprintOf(this.#state, this.#handover.handed, options);
+    return fingerprintOf(this.#state, this.#tracker.handed, options);
   }
 
   /**
@@ -453,7 +453,7 @@ export class RaftNode {
    * `NodeImage`. A Ready that was handed out but not accepted is left out.
    */
   image(from: LogIndex = 1): NodeImage {
-    return imageOf(this.#state, this.#handover.image, from);
+    return imageOf(this.#state, this.#tracker.image, from);
   }
 
   /** A node that continues from `image`, which must hold the whole log. For tools, like `copy`. */
@@ -467,6 +467,6 @@ export class RaftNode {
   }
 
   #changed(): void {
-    this.#handover.changed();
+    this.#tracker.changed();
   }
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { leaderQueueMs } from "../src/queues/window.ts";
+import { leaderQueueMs } from "../src/queues/command-window.ts";
 import { type Costs, Pipeline } from "./pipeline.ts";
 
 const large = 16_384;

@@ -1,7 +1,7 @@
 import { none } from "@quorate/core";
 import { overheadBytes } from "../src/admission/admission.ts";
 import { CommandQueue, type Queued } from "../src/queues/command-queue.ts";
-import { leaderQueueMs } from "../src/queues/window.ts";
+import { leaderQueueMs } from "../src/queues/command-window.ts";
 import { BatchSize } from "../src/state/batch-size.ts";
 
 /** What a link, a disk and a state machine take, one after the other. Rates are per second. */

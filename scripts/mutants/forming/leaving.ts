@@ -79,7 +79,11 @@ export const leavingMutants: readonly Mutant[] = [
     property: "AVAIL",
     ...catchers,
     patches: [
-      { file: "packages/runtime/src/network/outbox.ts", find: '  "request-vote",\n', replace: "" },
+      {
+        file: "packages/runtime/src/network/frame-sender.ts",
+        find: '  "request-vote",\n',
+        replace: "",
+      },
     ],
     why: "New voters that have yet to connect to one another miss the handover, and wait for an election.",
   },

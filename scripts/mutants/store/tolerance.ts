@@ -1,7 +1,7 @@
 import type { Mutant } from "../mutant.ts";
 
 const limiter = "packages/coordinate/src/limits/local-limiter.ts";
-const outbox = "packages/coordinate/src/limits/outbox.ts";
+const sender = "packages/coordinate/src/limits/tally-sender.ts";
 const share = "packages/coordinate/src/limits/share.ts";
 const shares = "packages/coordinate/src/limits/shares.ts";
 const tally = "packages/coordinate/src/limits/tally.ts";
@@ -63,13 +63,13 @@ export const toleranceMutants: readonly Mutant[] = [
   {
     id: "K52-leaves-without-its-counts",
     ...inScenario,
-    patches: [{ file: limiter, find: "this.#outbox.drain()", replace: "Promise.resolve()" }],
+    patches: [{ file: limiter, find: "this.#sender.drain()", replace: "Promise.resolve()" }],
     why: "An instance that leaves does not report the calls that it has just allowed.",
   },
   {
     id: "K53-unknown-count-repeated",
     ...inScenario,
-    patches: [{ file: outbox, find: 'error.outcome !== "not-applied" || ', replace: "" }],
+    patches: [{ file: sender, find: 'error.outcome !== "not-applied" || ', replace: "" }],
     why: "A count whose answer was lost is sent again, so its calls count twice.",
   },
   {

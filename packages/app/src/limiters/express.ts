@@ -7,8 +7,8 @@ import {
   type LimitStoreOptions,
   segmentOf,
   warnOfMiscount,
-  type Window,
-  Windows,
+  type VisitorWindow,
+  VisitorWindows,
 } from "./windows.ts";
 
 /** The hits of a visitor, as `express-rate-limit` takes them. */
@@ -64,7 +64,7 @@ export function expressLimitStore(
   options: LimitStoreOptions = {},
 ): ExpressLimitStore {
   checkFields("the options of expressLimitStore", options, { tolerance: "other" });
-  const windows = new Windows(store, prefix, options.tolerance);
+  const windows = new VisitorWindows(store, prefix, options.tolerance);
   let windowMs = 60_000;
   let countedMax: number | undefined;
   let allowedMax: number | undefined;
@@ -135,6 +135,6 @@ function uncorrected(prefix: string, action: string, cause: unknown): RaftError 
   return new RaftError(code, message, { cause, outcome });
 }
 
-function hitsOf({ count, leftMs }: Window): ExpressHits {
+function hitsOf({ count, leftMs }: VisitorWindow): ExpressHits {
   return { totalHits: count, resetTime: new Date(Date.now() + leftMs) };
 }

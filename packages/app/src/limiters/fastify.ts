@@ -5,8 +5,8 @@ import {
   type LimitSource,
   type LimitStoreOptions,
   segmentOf,
-  type Window,
-  Windows,
+  type VisitorWindow,
+  VisitorWindows,
 } from "./windows.ts";
 
 /** A call of `@fastify/rate-limit` to its store. Version 9 passes `max` and `ban` as the numbers. */
@@ -60,7 +60,7 @@ export function fastifyLimitStore(
   options: LimitStoreOptions = {},
 ): new (options: object) => FastifyLimitStore {
   checkFields("the options of fastifyLimitStore", options, { tolerance: "other" });
-  const windows = new Windows(store, prefix, options.tolerance);
+  const windows = new VisitorWindows(store, prefix, options.tolerance);
   return class extends Limiter {
     constructor(settings: object) {
       super(windows, settings, "", new Map());
@@ -71,7 +71,7 @@ export function fastifyLimitStore(
 
 /** The counts of the plugin as a whole, or of one route. */
 class Limiter implements FastifyLimitStore {
-  readonly #windows: Windows;
+  readonly #windows: VisitorWindows;
   readonly #settings: Settings;
   readonly #folder: string;
   /** How many limiters of this registration have each name. */
@@ -79,7 +79,12 @@ class Limiter implements FastifyLimitStore {
   /** Refusals must be written if they may be refunded, or if a later request may have a higher limit. */
   #countsAll: boolean;
 
-  constructor(windows: Windows, settings: Settings, folder: string, names: Map<string, number>) {
+  constructor(
+    windows: VisitorWindows,
+    settings: Settings,
+    folder: string,
+    names: Map<string, number>,
+  ) {
     this.#windows = windows;
     this.#settings = settings;
     this.#folder = folder;
@@ -123,7 +128,7 @@ class Limiter implements FastifyLimitStore {
     return new Limiter(this.#windows, settings, folder, this.#nameCounts);
   }
 
-  async #hit(path: string, windowMs: number, max: number): Promise<Window> {
+  async #hit(path: string, windowMs: number, max: number): Promise<VisitorWindow> {
     const { ban = -1, continueExceeding, exponentialBackoff } = this.#settings;
     const punishes = continueExceeding || exponentialBackoff;
     const countedMax = this.#countsAll || punishes ? countMax : max + Math.max(0, ban);
@@ -156,7 +161,7 @@ function omitsWindow({ timeWindow, max, ban }: Settings, first?: number, second?
 
 function answer(
   callback: Parameters<FastifyLimitCall>[1],
-  call: Promise<Window | undefined>,
+  call: Promise<VisitorWindow | undefined>,
 ): void {
   call.then(
     (window) => callback(null, { current: window?.count ?? 0, ttl: window?.leftMs ?? 0 }),

@@ -8,7 +8,7 @@ import {
   type LimitStoreOptions,
   segmentOf,
   warnOfMiscount,
-  Windows,
+  VisitorWindows,
 } from "./windows.ts";
 
 /** The hits of a visitor, as `@nestjs/throttler` takes them. Times are in seconds. */
@@ -84,7 +84,7 @@ export function nestLimitStore(
   if (![undefined, "milliseconds", "seconds"].includes(ttlUnit)) {
     throw invalid(`ttlUnit must be "milliseconds" or "seconds": got ${shown(ttlUnit)}`);
   }
-  const windows = new Windows(store, prefix, tolerance);
+  const windows = new VisitorWindows(store, prefix, tolerance);
   const failures = new Alerts();
   return {
     onModuleInit: () => windows.prepare(),
@@ -113,7 +113,7 @@ export function nestLimitStore(
 }
 
 async function hit(
-  windows: Windows,
+  windows: VisitorWindows,
   path: string,
   windowMs: number,
   limit: number,

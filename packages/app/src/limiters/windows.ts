@@ -32,7 +32,7 @@ export interface LimitStoreOptions {
 }
 
 /** The state of one visitor's window. */
-export interface Window {
+export interface VisitorWindow {
   readonly count: number;
   /** How long the window still lasts, in milliseconds. */
   readonly leftMs: number;
@@ -69,7 +69,7 @@ export function segmentOf(name: unknown): string {
  * The windows of one limiter: what the adapters have in common. A `path` is what follows the prefix
  * in a key, and is made of at most two segments. All calls go through a breaker.
  */
-export class Windows {
+export class VisitorWindows {
   readonly #source: LimitSource;
   readonly #prefix: string;
   readonly #tolerance: number;
@@ -141,7 +141,7 @@ export class Windows {
     windowMs: number,
     countedMax: number,
     allowedMax: number = countMax,
-  ): Promise<Window> {
+  ): Promise<VisitorWindow> {
     if (windowMs <= 0) return { count: 1, leftMs: 0 };
     const key = this.#prefix + path;
     const tolerance = allowedMax === countMax ? 0 : this.#tolerance;
@@ -171,7 +171,7 @@ export class Windows {
   }
 
   /** Reads a window. Resolves with undefined if there is none. */
-  read(path: string): Promise<Window | undefined> {
+  read(path: string): Promise<VisitorWindow | undefined> {
     return this.#call(path, async (store) => {
       const key = this.#bytesOf(path);
       await countersOf(store.raw).report(key);
@@ -288,7 +288,7 @@ function ttlOf(ms: number): number {
 async function windowOf(
   { raw }: Store,
   { value = 0, lease }: { readonly value: number | undefined; readonly lease: LeaseId },
-): Promise<Window | undefined> {
+): Promise<VisitorWindow | undefined> {
   const state = lease === noLease ? undefined : await raw.lease(lease);
   return state && { count: Math.max(0, value), leftMs: Math.ceil(state.leftMs) };
 }

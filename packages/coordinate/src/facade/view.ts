@@ -38,7 +38,7 @@ import { Locks } from "../locks/locks.ts";
 import { Presences } from "../locks/presences.ts";
 import type { Mirror } from "../mirror/mirror.ts";
 import { type MirrorOptions, openMirror } from "../mirror/open.ts";
-import { Rounds } from "../mirror/rounds.ts";
+import { MirrorChecker } from "../mirror/checker.ts";
 import { oversightOn } from "./oversight.ts";
 import type { QuorateStore } from "./store.ts";
 
@@ -47,7 +47,7 @@ interface SharedParts {
   readonly connection: Connection;
   readonly coordination: Coordination;
   readonly scheduler: Scheduler;
-  readonly rounds: Rounds;
+  readonly mirrorChecker: MirrorChecker;
   readonly updates: Updates;
   readonly windows: RateWindows;
   readonly tolerance: Tolerance;
@@ -60,7 +60,7 @@ export function storeOn(platform: StorePlatform, raw: RawStore): QuorateStore {
     connection,
     coordination: coordinationOn(connection),
     scheduler: new Scheduler(connection),
-    rounds: new Rounds(connection),
+    mirrorChecker: new MirrorChecker(connection),
     updates: { queues: new Map(), aloneUntil: -Infinity },
     windows: new Map(),
     tolerance: new Tolerance(connection),
@@ -181,7 +181,7 @@ class StoreView {
   }
 
   mirror(prefix: string, options: MirrorOptions = noOptions): Promise<Mirror> {
-    return openMirror(this.#connection, this.#parts.rounds, this.#entries, prefix, options);
+    return openMirror(this.#connection, this.#parts.mirrorChecker, this.#entries, prefix, options);
   }
 
   async lease(options: LeaseOptions = noOptions): Promise<Lease> {

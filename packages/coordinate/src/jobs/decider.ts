@@ -142,7 +142,7 @@ export class Decider {
       if (isOff) this.#report(otherClock(time - agreed, state.nextSlot));
       if (isOff || Math.abs(time - agreed) <= skewMsMax) rollCall.isOutvoted = isOff;
     }
-    // An outvoted process discards the round that it has lost. If it kept the round, and those who
+    // An outvoted process discards the poll that it has lost. If it kept the poll, and those who
     // answered were replaced by new processes, it would find itself unopposed.
     if (!rollCall.isOutvoted || stage !== "closed" || !isRefused) return;
     rollCall.forget();

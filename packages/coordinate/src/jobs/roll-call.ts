@@ -8,7 +8,7 @@ import type { SeenHeartbeat } from "./records.ts";
 // votes twice. A process that needs votes therefore publishes a revision as its question, and the
 // others answer by writing their heartbeats again.
 
-/** How long a round waits for answers, besides the time that calls take. */
+/** How long a poll waits for answers, besides the time that calls take. */
 const answerMs = 500;
 /**
  * How long a process that was outvoted waits for answers. It is probably wrong, so it must not win
@@ -16,15 +16,15 @@ const answerMs = 500;
  */
 const outvotedAnswerMs = 2500;
 /**
- * The most latency that a round allows for: as this process has measured it, and as the heartbeat
+ * The most latency that a poll allows for: as this process has measured it, and as the heartbeat
  * of another, possibly dead, process states it.
  */
 const ownCallMsMax = 2000;
 const otherCallMsMax = 1500;
-/** How long the result of a round is used, besides the time that calls take. */
+/** How long the result of a poll is used, besides the time that calls take. */
 const validMs = 2000;
 
-interface Round {
+interface Poll {
   readonly revision: Revision;
   /** The stages and their transitions are described at `RollCall`. */
   stage: "asking" | "open" | "closed" | "joined";
@@ -32,21 +32,21 @@ interface Round {
   at: number;
   /** How long it took to write the question and see it in the cache. */
   callMs: number;
-  /** If this round repeats one that some process did not answer, the revision of that first round. */
+  /** If this poll repeats one that some process did not answer, the revision of that first poll. */
   readonly previous?: Revision;
 }
 
 /**
  * Finds out which processes of a job are alive. All times are those of the monotonic clock. There
- * is at most one round at a time, and `ask` starts it.
+ * is at most one poll at a time, and `ask` starts it.
  *
  * - `asking`: the question is not in the store yet. Seeing it there leads to `open`.
  * - `open`: answers are awaited, and the last one leads to `closed`. If time runs out, a first
- *   round goes back to `asking` with a new question. A second round is `closed`, and the processes
+ *   poll goes back to `asking` with a new question. A second poll is `closed`, and the processes
  *   that answered neither count as silent.
- * - `closed`: only the processes that have answered have a vote. The round expires after `validMs`.
- * - `joined`: another process asked while this one had no round. The answers count here too, but
- *   nobody is presumed dead. The round expires after `answerMs`.
+ * - `closed`: only the processes that have answered have a vote. The poll expires after `validMs`.
+ * - `joined`: another process asked while this one had no poll. The answers count here too, but
+ *   nobody is presumed dead. The poll expires after `answerMs`.
  */
 export class RollCall {
   /** The question that the heartbeat of this process must carry. */
@@ -54,39 +54,39 @@ export class RollCall {
   /** Whether the live processes have outvoted the clock or the expression of this one. */
   isOutvoted = false;
   /**
-   * Heartbeats that were last written up to this revision have missed two rounds. They count again
+   * Heartbeats that were last written up to this revision have missed two polls. They count again
    * once they are rewritten.
    */
   #silentUpTo: Revision = 0;
   #lastQuestion: Revision;
   /** The revision at which the first question of the latest roll call was written. */
   #writtenAt: Revision = 0;
-  #round: Round | undefined;
+  #poll: Poll | undefined;
 
-  /** Questions about revisions before `revision` may be old, so their rounds are not joined. */
+  /** Questions about revisions before `revision` may be old, so their polls are not joined. */
   constructor(revision: Revision) {
     this.#lastQuestion = revision - 1;
   }
 
-  /** The stage of the current round, if there is one. */
-  get stage(): Round["stage"] | undefined {
-    return this.#round?.stage;
+  /** The stage of the current poll, if there is one. */
+  get stage(): Poll["stage"] | undefined {
+    return this.#poll?.stage;
   }
 
   /** When to call `count` again. */
   get wakeAt(): number {
-    return this.#round === undefined || this.#round.stage === "asking" ? Infinity : this.#round.at;
+    return this.#poll === undefined || this.#poll.stage === "asking" ? Infinity : this.#poll.at;
   }
 
-  /** Begins a round. `revision` is the newest that this process knows. */
+  /** Begins a poll. `revision` is the newest that this process knows. */
   ask(revision: Revision, now: number): void {
     this.asks = revision;
-    this.#round = { revision, stage: "asking", at: now, callMs: 0 };
+    this.#poll = { revision, stage: "asking", at: now, callMs: 0 };
   }
 
   /** Discards the answers. */
   forget(): void {
-    this.#round = undefined;
+    this.#poll = undefined;
   }
 
   isSilent({ asks, modRevision }: SeenHeartbeat): boolean {
@@ -94,65 +94,65 @@ export class RollCall {
   }
 
   /**
-   * Whether the round is closed, and all its answers were written after the question. That can be
+   * Whether the poll is closed, and all its answers were written after the question. That can be
    * false if this process was blocked: it then asks about an old revision, and old writes pass for
    * answers.
    */
   isFresh(others: readonly SeenHeartbeat[]): boolean {
-    if (this.#round?.stage !== "closed") return false;
-    const { revision, previous = revision } = this.#round;
+    if (this.#poll?.stage !== "closed") return false;
+    const { revision, previous = revision } = this.#poll;
     return !others.some((one) => spans(one, previous) && one.modRevision < this.#writtenAt);
   }
 
-  /** Advances the round, and returns which of `others` have a vote. The call may change `asks`. */
+  /** Advances the poll, and returns which of `others` have a vote. The call may change `asks`. */
   count(
     own: SeenHeartbeat,
     others: readonly SeenHeartbeat[],
     revision: Revision,
     now: number,
   ): Votes {
-    this.#joinRound(own, others, now);
-    const round = this.#round;
+    this.#joinPoll(own, others, now);
+    const poll = this.#poll;
     const { awaited } = this.#votes(others, now);
-    if (round?.stage === "asking" && own.asks === round.revision) {
-      round.callMs = Math.min(now - round.at, ownCallMsMax);
+    if (poll?.stage === "asking" && own.asks === poll.revision) {
+      poll.callMs = Math.min(now - poll.at, ownCallMsMax);
       const callMs = awaited.map((one) => Math.min(one.callMs ?? 0, otherCallMsMax));
       const waitMs = this.isOutvoted ? outvotedAnswerMs : answerMs;
-      if (round.previous === undefined) this.#writtenAt = own.modRevision;
-      [round.stage, round.at] = ["open", now + waitMs + 2 * Math.max(round.callMs, ...callMs)];
+      if (poll.previous === undefined) this.#writtenAt = own.modRevision;
+      [poll.stage, poll.at] = ["open", now + waitMs + 2 * Math.max(poll.callMs, ...callMs)];
     }
-    if (round?.stage === "open" && (awaited.length === 0 || now >= round.at)) {
-      if (awaited.length > 0 && round.previous === undefined) {
+    if (poll?.stage === "open" && (awaited.length === 0 || now >= poll.at)) {
+      if (awaited.length > 0 && poll.previous === undefined) {
         // The answers may be missing because the group could not take writes. Once it has taken a
         // second question, that excuse no longer holds.
         this.asks = revision;
-        this.#round = { revision, stage: "asking", at: now, callMs: 0, previous: round.revision };
+        this.#poll = { revision, stage: "asking", at: now, callMs: 0, previous: poll.revision };
       } else {
-        if (awaited.length > 0) this.#silentUpTo = round.previous ?? 0;
-        [round.stage, round.at] = ["closed", now + validMs + 4 * round.callMs];
+        if (awaited.length > 0) this.#silentUpTo = poll.previous ?? 0;
+        [poll.stage, poll.at] = ["closed", now + validMs + 4 * poll.callMs];
       }
     }
     return this.#votes(others, now);
   }
 
   /**
-   * Ends a round that has expired. Without a round of its own, this process joins that of another.
+   * Ends a poll that has expired. Without a poll of its own, this process joins that of another.
    */
-  #joinRound(own: SeenHeartbeat, others: readonly SeenHeartbeat[], now: number): void {
-    const { stage, at = Infinity } = this.#round ?? {};
-    if ((stage === "closed" || stage === "joined") && now >= at) this.#round = undefined;
+  #joinPoll(own: SeenHeartbeat, others: readonly SeenHeartbeat[], now: number): void {
+    const { stage, at = Infinity } = this.#poll ?? {};
+    if ((stage === "closed" || stage === "joined") && now >= at) this.#poll = undefined;
     for (const other of others) {
       const revision = questionOf(other);
       if (revision <= this.#lastQuestion) continue;
       this.#lastQuestion = revision;
       const endsAt = other.seenAt + answerMs;
       if (revision < own.createRevision || now >= endsAt) continue;
-      this.#round ??= { revision, stage: "joined", at: endsAt, callMs: 0 };
+      this.#poll ??= { revision, stage: "joined", at: endsAt, callMs: 0 };
     }
   }
 
   #votes(others: readonly SeenHeartbeat[], now: number): Votes {
-    const { revision = Infinity, previous = 0, stage } = this.#round ?? {};
+    const { revision = Infinity, previous = 0, stage } = this.#poll ?? {};
     const present = [];
     const awaited = [];
     for (const other of others) {

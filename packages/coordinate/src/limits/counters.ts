@@ -36,7 +36,7 @@ export interface IncrementOptions extends StoreWriteOptions {
 }
 
 /** What a store remembers of the window of a key. It saves round trips, and decides nothing. */
-interface Window {
+interface RateWindow {
   readonly lease: LeaseId;
   value: number;
   /** When it ends by the store's clock, as far as that is known. */
@@ -59,7 +59,7 @@ const windowCountMax = 10_000;
 const endingMs = 5;
 
 /** The windows that the views of one store remember, by the key of their counter. */
-export type RateWindows = Map<ByteString, Window>;
+export type RateWindows = Map<ByteString, RateWindow>;
 
 /** The counters of a view, and the rate limits that are made of them. */
 export class Counters {
@@ -208,7 +208,7 @@ export class Counters {
     return Math.max(0, Math.ceil(window.endMs - clock.now()));
   }
 
-  #windowOf(key: ByteString, lease: LeaseId): Window {
+  #windowOf(key: ByteString, lease: LeaseId): RateWindow {
     const windows = this.#windows;
     const known = windows.get(key);
     if (known?.lease === lease) return known;

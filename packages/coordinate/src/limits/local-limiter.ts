@@ -4,7 +4,7 @@ import { type ByteString, counterIn, noLease, type Operation, type Revision } fr
 import type { CallScope, Connection } from "../front/connection.ts";
 import { excessFor } from "./division.ts";
 import { type Moment, momentOf } from "./moment.ts";
-import { Outbox } from "./outbox.ts";
+import { TallySender } from "./tally-sender.ts";
 import { answerTo, type LimitCall, type RateLimit } from "./rate-limit.ts";
 import type { Share } from "./share.ts";
 import { Shares, type UsedParts } from "./shares.ts";
@@ -27,7 +27,7 @@ export class LocalLimiter {
   readonly #connection: Connection;
   readonly #clock: Clock;
   readonly #tallies = new Tallies();
-  readonly #outbox: Outbox;
+  readonly #sender: TallySender;
   readonly #table: TableReader;
   readonly #waits: Waits;
   #isStopped = false;
@@ -39,7 +39,7 @@ export class LocalLimiter {
     this.#clock = connection.platform.clock;
     this.#waits = waits;
     this.#table = new TableReader(connection.platform);
-    this.#outbox = new Outbox(connection, this.#table);
+    this.#sender = new TallySender(connection, this.#table);
   }
 
   /** What the calls take of the shares that the group has not counted. */
@@ -75,12 +75,12 @@ export class LocalLimiter {
     if (count > limit || uncounted + cost > room) return undefined;
     // If a key's limit changes, its earlier calls must go on filling the share that has allowed them.
     if (uncounted > 0 && tally.kind !== share.kind) return undefined;
-    if (tally.unsent === 0 && this.#outbox.isFull) return undefined;
+    if (tally.unsent === 0 && this.#sender.isFull) return undefined;
     if (tally.unsent === 0) tally.unsentSinceMs = nowMs;
     tally.unsent += cost;
     tally.excess = call.excess;
     tally.kind = share.kind;
-    this.#outbox.schedule(tally, delayOf(tally, room, nowMs));
+    this.#sender.schedule(tally, delayOf(tally, room, nowMs));
     return answerTo(call, true, count, leftMs);
   }
 
@@ -111,7 +111,7 @@ export class LocalLimiter {
         const answer = reading && this.decide(call);
         if (answer !== undefined) return answer;
       }
-      this.#outbox.send(tally);
+      this.#sender.send(tally);
       return await askGroup((reading) => {
         this.#table.onAnswer(reading.revision, asked);
         tally.learn(reading, asked, this.#clock.now());
@@ -132,7 +132,7 @@ export class LocalLimiter {
   /** Sends the counts of the keys that `operation` may change. Returns undefined if none is left to await. */
   report(operation: Operation): Promise<unknown> | undefined {
     const answers = this.#tallies.changedBy(operation).flatMap((tally) => {
-      this.#outbox.send(tally);
+      this.#sender.send(tally);
       tally.isAwaited = true;
       return tally.sent ?? [];
     });
@@ -146,13 +146,13 @@ export class LocalLimiter {
 
   /** Call this when the group has answered, so that counts which have failed are sent again. */
   onReachable(): void {
-    this.#outbox.sendAgain();
+    this.#sender.sendAgain();
   }
 
   /** Decides no further call, and sends all counts. Resolves when they are answered, and never rejects. */
   stop(): Promise<void> {
     this.#isStopped = true;
-    return this.#outbox.drain();
+    return this.#sender.drain();
   }
 
   /** Gives up the shares as far as their calls are counted. Never rejects, since the records also expire. */
@@ -165,7 +165,7 @@ export class LocalLimiter {
     void this.stop();
     void this.release();
     const rest = this.shares.release(this.#tallies.usedParts(this.#clock.now(), "once-sent"));
-    this.#connection.platform.writeAfter?.(this.#outbox.tickets, rest).catch(ignoreError);
+    this.#connection.platform.writeAfter?.(this.#sender.tickets, rest).catch(ignoreError);
   }
 
   #mayDecide(now: Moment): boolean {

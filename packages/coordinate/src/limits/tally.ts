@@ -47,7 +47,7 @@ export class Tally {
   sending = 0;
   /** When the first of the calls in `unsent` was made. */
   unsentSinceMs = 0;
-  /** Within how many milliseconds the outbox has been asked to send `unsent`. */
+  /** Within how many milliseconds the sender has been asked to send `unsent`. */
   delayMs: number | undefined;
   /** Resolves once all that has been sent is answered. */
   sent: Promise<unknown> | undefined;

@@ -12,7 +12,7 @@ import { CallTable } from "./call-table.ts";
 import { type Batch, isLargerThan, Packer, Unpacker } from "./packing.ts";
 import { type SentSignal, SentSignals, ServedSignals } from "./signals.ts";
 import { silentSeconds, Watchdog } from "./watchdog.ts";
-import { SendWindow } from "./window.ts";
+import { ThreadWindow } from "./window.ts";
 
 /**
  * Carries the batches of one side of a link, in order and without loss, to `Link.receive` on the other
@@ -126,14 +126,14 @@ interface PendingCall {
 /**
  * One side of the connection between an application and its member of the store. Each side calls methods
  * of the other, and all messages of one turn of the event loop travel as one batch. Messages are handled
- * in the order in which they were made, except that a large answer waits while the `SendWindow` is full.
+ * in the order in which they were made, except that a large answer waits while the `ThreadWindow` is full.
  */
 export class Link {
   readonly #channel: Channel;
   readonly #clock: Clock;
   readonly #watchdog: Watchdog;
   readonly #handlers = new Map<string, Handler>([[catchUp, () => {}]]);
-  readonly #window = new SendWindow();
+  readonly #window = new ThreadWindow();
   readonly #pending = new CallTable<PendingCall>();
   readonly #sentSignals = new SentSignals((id) => this.#post([kinds.abort, id]));
   readonly #servedSignals = new ServedSignals();

@@ -10,7 +10,7 @@ const unreadBytesMax = 64 * mebi;
 const pingEveryBytes = mebi;
 
 /** Counts the bytes that one side of a link has sent and the other has yet to read. */
-export class SendWindow {
+export class ThreadWindow {
   #sentBytes = 0;
   #pingedBytes = 0;
   #readBytes = 0;

@@ -9,7 +9,7 @@ import { disposable } from "../front/platform.ts";
 import { MirrorContents } from "./contents.ts";
 import { Freshness } from "./freshness.ts";
 import type { Mirror } from "./mirror.ts";
-import type { Rounds } from "./rounds.ts";
+import type { MirrorChecker } from "./checker.ts";
 import { Tracker } from "./tracker.ts";
 
 /** Options of `mirror`. */
@@ -22,7 +22,7 @@ const mirrorFields: Fields = { bytesMax: "positive", ...callFields };
 /** Loads a mirror. Rejects as a read does, and with `too_large`. */
 export async function openMirror(
   connection: Connection,
-  rounds: Rounds,
+  mirrorChecker: MirrorChecker,
   entries: Entries,
   prefix: string,
   options: MirrorOptions,
@@ -36,7 +36,7 @@ export async function openMirror(
   const contents = new MirrorContents(entries, prefix, bytesMax);
   const freshness = new Freshness(platform, prefix);
   const tracker = new Tracker(connection, rangeOf(platform, prefix, "prefix"), contents, freshness);
-  const close = rounds.add(tracker);
+  const close = mirrorChecker.add(tracker);
   try {
     await tracker.begin(call);
     if (tracker.isClosed) throw new RaftError("closed", "the store was closed");

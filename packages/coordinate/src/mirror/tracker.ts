@@ -11,7 +11,7 @@ import type { Freshness } from "./freshness.ts";
  * How long a background call may take, and how long a write waits for the mirror, in milliseconds.
  */
 const attemptMs = 5000;
-/** How often a watch that has ended is replaced at once, from one round of checks to the next. */
+/** How often a watch that has ended is replaced at once, from one check of all mirrors to the next. */
 const renewalCountMax = 3;
 
 /**
@@ -66,8 +66,8 @@ export class Tracker implements OpenMirror {
     return loading;
   }
 
-  /** Takes part in a round of checks. Never rejects. */
-  onRound(): Promise<void> {
+  /** Takes part in a check of all mirrors. Never rejects. */
+  onCheckDue(): Promise<void> {
     this.#renewalCount = 0;
     return this.#check();
   }
@@ -167,7 +167,7 @@ export class Tracker implements OpenMirror {
     // If any other cause lasts, the next read reports it.
     if (hasCode(end.error, "too_large")) this.freshness.onFailure(end.error);
     this.#waiters.notify();
-    // The watch has already tried for some seconds. A pause until the next round lets the process end.
+    // The watch has already tried for some seconds. A pause until the next check lets the process end.
     if (hasCode(end.error, "unavailable")) return;
     await this.#checking;
     if (!this.#follower.isWatching && ++this.#renewalCount <= renewalCountMax) void this.#check();

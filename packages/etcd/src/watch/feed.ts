@@ -8,7 +8,7 @@ import {
 import type { EtcdNode } from "../api/node.ts";
 import { statusOf } from "../api/status.ts";
 import type { WatchResponse } from "../proto/rpc_pb.ts";
-import type { Outbox } from "./outbox.ts";
+import type { WatchSender } from "./sender.ts";
 import { eventOf, reasonOf, responseOf } from "./responses.ts";
 
 /** Events are gathered into responses up to this size, well below what clients accept by default. */
@@ -46,7 +46,7 @@ export class Feed {
   }
 
   /**
-   * All its events up to this revision are in the outbox, or sent. That holds at the start of a turn of the
+   * All its events up to this revision are with the sender, or sent. That holds at the start of a turn of the
    * event loop: later, a batch may be on its way from the store to `run`.
    */
   get revision(): Revision {
@@ -54,14 +54,14 @@ export class Feed {
   }
 
   /** Runs until the watch ends. Rejects with what ends the whole stream. */
-  async run(outbox: Outbox<WatchResponse>): Promise<void> {
+  async run(sender: WatchSender<WatchResponse>): Promise<void> {
     try {
       for (let batch = await this.#watch.next(); batch; batch = await this.#watch.next()) {
         if (!this.isOpen) return;
         if (batch.changes.length === 0 || this.terms.isMute) continue;
         this.newest = batch.revision;
         this.isQuiet = false;
-        await outbox.send(this.#responsesOf(batch));
+        await sender.send(this.#responsesOf(batch));
       }
     } catch (error) {
       if (!this.isOpen) return;
@@ -74,7 +74,7 @@ export class Feed {
           : { cancelReason: reasonOf(statusOf(error)) };
       this.close();
       // Without a revision, since the client has not had all events up to the current one.
-      await outbox.send([responseOf(this.#node.header(0), this.id, { canceled: true, ...why })]);
+      await sender.send([responseOf(this.#node.header(0), this.id, { canceled: true, ...why })]);
     }
   }
 

@@ -5,7 +5,7 @@ import type { Revision } from "@quorate/store";
 import type { EtcdNode } from "../api/node.ts";
 import type { WatchResponse } from "../proto/rpc_pb.ts";
 import type { Feed } from "./feed.ts";
-import type { Outbox } from "./outbox.ts";
+import type { WatchSender } from "./sender.ts";
 import { noWatch, responseOf } from "./responses.ts";
 
 /** How often a request looks whether the watches have caught up, in milliseconds. */
@@ -18,7 +18,7 @@ const lookMs = 10;
 export class Progress {
   readonly #node: EtcdNode;
   readonly #feeds: ReadonlyMap<bigint, Feed>;
-  readonly #outbox: Outbox<WatchResponse>;
+  readonly #sender: WatchSender<WatchResponse>;
   readonly #scope: Scope;
   /** The request that waits for watches to catch up. It stands for earlier ones too. */
   #asked: { readonly revision: Revision; readonly untilMs: number } | undefined;
@@ -26,12 +26,12 @@ export class Progress {
   constructor(
     node: EtcdNode,
     feeds: ReadonlyMap<bigint, Feed>,
-    outbox: Outbox<WatchResponse>,
+    sender: WatchSender<WatchResponse>,
     signal: AbortSignal,
   ) {
     this.#node = node;
     this.#feeds = feeds;
-    this.#outbox = outbox;
+    this.#sender = sender;
     this.#scope = new Scope(new UnfakedClock(), signal);
   }
 
@@ -51,7 +51,7 @@ export class Progress {
           responses.push(responseOf(node.header(revision), feed.id));
         }
       }
-      await this.#outbox.send(responses);
+      await this.#sender.send(responses);
     }
   }
 
@@ -80,7 +80,7 @@ export class Progress {
   #answer(asked: Revision): Promise<void> | undefined {
     const revision = commonRevision(this.#feeds.values(), asked);
     if (revision === "behind") return undefined;
-    return this.#outbox.send(
+    return this.#sender.send(
       revision === "none" ? [] : [responseOf(this.#node.header(revision), noWatch)],
     );
   }

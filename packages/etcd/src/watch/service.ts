@@ -20,7 +20,7 @@ import {
   type WatchResponse,
 } from "../proto/rpc_pb.ts";
 import { Feed } from "./feed.ts";
-import { Outbox } from "./outbox.ts";
+import { WatchSender } from "./sender.ts";
 import { Progress } from "./progress.ts";
 import { noWatch, reasonOf, responseOf } from "./responses.ts";
 
@@ -36,7 +36,7 @@ const watchCountMax = 1_000_000;
 export class WatchStream {
   readonly #node: EtcdNode;
   readonly #call: Call;
-  readonly #outbox: Outbox<WatchResponse>;
+  readonly #sender: WatchSender<WatchResponse>;
   /** By their ids. One that the server has ended keeps its id until the client cancels it too. */
   readonly #feeds = new Map<bigint, Feed>();
   readonly #progress: Progress;
@@ -48,8 +48,8 @@ export class WatchStream {
   constructor(node: EtcdNode, call: Call, sink: Sink<WatchResponse>) {
     this.#node = node;
     this.#call = call;
-    this.#outbox = new Outbox(sink);
-    this.#progress = new Progress(node, this.#feeds, this.#outbox, call.signal);
+    this.#sender = new WatchSender(sink);
+    this.#progress = new Progress(node, this.#feeds, this.#sender, call.signal);
   }
 
   /** Rejects when the call is over, or to end it. Its watches outlast the last of its requests. */
@@ -130,7 +130,7 @@ export class WatchStream {
   #begin(feed: Feed, revision: Revision): Promise<void> {
     this.#feeds.set(feed.id, feed);
     const created = this.#tell(feed.id, { created: true }, revision);
-    feed.run(this.#outbox).catch(this.#fail);
+    feed.run(this.#sender).catch(this.#fail);
     if (feed.terms.progressNotify && !this.#isNotifying) {
       this.#isNotifying = true;
       this.#progress.notify().catch(this.#fail);
@@ -148,6 +148,6 @@ export class WatchStream {
   }
 
   #tell(id: bigint, fields: Partial<WatchResponse>, revision?: Revision): Promise<void> {
-    return this.#outbox.send([responseOf(this.#node.header(revision), id, fields)]);
+    return this.#sender.send([responseOf(this.#node.header(revision), id, fields)]);
   }
 }

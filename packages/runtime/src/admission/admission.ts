@@ -9,9 +9,9 @@ import {
   type Flight,
   leaderQueueMs,
   queuedMsMin,
-  type Window,
-  type WindowOptions,
-} from "../queues/window.ts";
+  type CommandWindow,
+  type CommandWindowOptions,
+} from "../queues/command-window.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 import type { MemoryGuard } from "./memory-guard.ts";
 
@@ -24,7 +24,7 @@ const partCount = 8;
 /** Less than this fits into the first packets of a connection, and so fills no link. */
 const smallBytesMax = 32 * 1024;
 
-const followerWindow: WindowOptions = { queueMs: callerQueueMs };
+const followerWindow: CommandWindowOptions = { queueMs: callerQueueMs };
 
 /** What the rule needs to know of a command. */
 export interface Candidate extends Queued {
@@ -111,7 +111,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   }
 
   /** The commands in flight under the present leader. */
-  get window(): Window {
+  get window(): CommandWindow {
     const { leader, term } = this.#deps.node;
     if (leader !== this.#leader || term !== this.#term) {
       [this.#leader, this.#term, this.#open, this.#isStalled] = [leader, term, undefined, false];

@@ -7,7 +7,7 @@ const learnerShare = 1 / 4;
 const countMin = 32_768;
 
 /** The options that bound the memory of entries. */
-interface BacklogLimits {
+interface FollowerBacklogLimits {
   readonly unappliedBytesMax: number;
   readonly logCountMax?: number | undefined;
 }
@@ -23,7 +23,7 @@ export function isBacklogFull(
     "id" | "confState" | "firstIndex" | "evictedIndex" | "appliedIndex" | "commitIndex"
   >,
   unappliedBytes: number,
-  { unappliedBytesMax, logCountMax = Infinity }: BacklogLimits,
+  { unappliedBytesMax, logCountMax = Infinity }: FollowerBacklogLimits,
 ): boolean {
   if (unappliedBytes === 0) return false;
   const count =

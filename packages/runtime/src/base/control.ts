@@ -15,7 +15,7 @@ export interface LoopControl {
    * further events are expected to arrive with it.
    */
   readonly resumeAtOnce: (work: () => void) => void;
-  /** Makes sure that a pump flushes the messages that wait in the outbox. */
+  /** Makes sure that a pump flushes the messages that wait in the frame sender. */
   readonly send: () => void;
   /** Sends `messages` without a pump, after the appends that the core has handed out. */
   readonly sendNow: (messages: readonly Message[]) => void;

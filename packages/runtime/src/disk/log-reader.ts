@@ -64,7 +64,7 @@ export const fetchCountMax = 8;
  * The core decides as if it had the whole log, but hands out evicted commands as hollow entries. They are
  * replaced here, on their way to a follower or to the state machine:
  *
- *     appends ────► a lane for each follower ──► outbox
+ *     appends ────► a lane for each follower ──► sender
  *     committed ──► one lane ──────────────────► apply queue
  *
  * Only committed entries are evicted, so what is read is right whatever has happened meanwhile. To the

@@ -126,7 +126,7 @@ function newReader(base: Base, { network, state, snapshots }: Earlier): LogReade
     log,
     task: background.task("read-log"),
     send: (append) => {
-      network.outbox.add([append]);
+      network.frameSender.add([append]);
       loop.wake();
     },
     apply: (entries) => {

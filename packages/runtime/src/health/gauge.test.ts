@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
-import { Gauge, memoryMs, noFigure, windowMs } from "./gauge.ts";
+import { Gauge, memoryMs, noFigure, periodMs } from "./gauge.ts";
 
 /**
- * A gauge that has had fifty measurements in each window. A window's list of times is repeated to fill it.
+ * A gauge that has had fifty measurements in each period. A period's list of times is repeated to fill it.
  */
-function gaugeOf(windows: readonly (readonly number[])[]): Gauge {
+function gaugeOf(periods: readonly (readonly number[])[]): Gauge {
   const gauge = new Gauge();
-  for (const [place, times] of windows.entries()) {
+  for (const [place, times] of periods.entries()) {
     for (let step = 0; step < 50; step++) {
-      gauge.add(times[step % times.length] ?? 0, place * windowMs + 100 * step);
+      gauge.add(times[step % times.length] ?? 0, place * periodMs + 100 * step);
     }
   }
   return gauge;
@@ -17,13 +17,13 @@ function gaugeOf(windows: readonly (readonly number[])[]): Gauge {
 const lossy = [2, 2, 2, 2, 200];
 
 test.each([
-  ["three slow windows", [[2], [300], [300], [300]], 300, 300],
-  ["only two windows", [[300], [300]], 0, 300],
-  ["a slow window at the end", [[3], [3], [300]], 3, 300],
-  ["a slow window at the beginning", [[300], [3], [3]], 3, 102],
+  ["three slow periods", [[2], [300], [300], [300]], 300, 300],
+  ["only two periods", [[300], [300]], 0, 300],
+  ["a slow period at the end", [[3], [3], [300]], 3, 300],
+  ["a slow period at the beginning", [[300], [3], [3]], 3, 102],
   ["lost packets", [lossy, lossy, lossy], 200, 200],
-])("the figure after %s", (_, windows, lowMs, highMs) => {
-  expect(gaugeOf(windows).figure(windows.length * windowMs)).toEqual({ lowMs, highMs });
+])("the figure after %s", (_, periods, lowMs, highMs) => {
+  expect(gaugeOf(periods).figure(periods.length * periodMs)).toEqual({ lowMs, highMs });
 });
 
 test("a stall weighs as much as it lasts, although it is only one measurement", () => {
@@ -37,10 +37,10 @@ test("a stall weighs as much as it lasts, although it is only one measurement", 
 
 test("a time that was not measured lately is unknown", () => {
   const gauge = gaugeOf([[300], [300], [300]]);
-  expect(gauge.figure(3 * windowMs + memoryMs)).toEqual({ lowMs: 300, highMs: 300 });
-  expect(gauge.figure(3 * windowMs + memoryMs + 1)).toEqual(noFigure);
+  expect(gauge.figure(3 * periodMs + memoryMs)).toEqual({ lowMs: 300, highMs: 300 });
+  expect(gauge.figure(3 * periodMs + memoryMs + 1)).toEqual(noFigure);
 });
 
 test("the fixed part of a time leaves out lost packets", () => {
-  expect(gaugeOf([[150, 400]]).fixedMs(windowMs)).toBe(150);
+  expect(gaugeOf([[150, 400]]).fixedMs(periodMs)).toBe(150);
 });

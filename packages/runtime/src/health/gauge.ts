@@ -1,10 +1,10 @@
 import { Durations } from "../time/durations.ts";
 
-/** The length of a window, in milliseconds. */
-export const windowMs = 5000;
+/** The length of a period, in milliseconds. */
+export const periodMs = 5000;
 
-/** How many windows make a figure. */
-const windowCount = 3;
+/** How many periods make a figure. */
+const periodCount = 3;
 
 /** The quantile that is used. Lost packets delay only some round trips, so a median would hide them. */
 const share = 0.9;
@@ -15,14 +15,14 @@ const idleMsMax = 1000;
 /** After this long without a measurement, a time is unknown again, in milliseconds. */
 export const memoryMs = 45_000;
 
-/** A window with fewer measurements says nothing by itself. */
+/** A period with fewer measurements says nothing by itself. */
 const sampleCountMin = 3;
 
 /** How long something has lately taken, in whole milliseconds. */
 export interface Figure {
-  /** The lowest time among the last three windows, or 0 until there are three. */
+  /** The lowest time among the last three periods, or 0 until there are three. */
   readonly lowMs: number;
-  /** The mean time of those windows, or that of the latest or the open window if that is more. */
+  /** The mean time of those periods, or that of the latest or the open period if that is more. */
   readonly highMs: number;
   /** Present if nothing was measured lately. Such a figure is neither good nor bad. */
   readonly isUnknown?: boolean | undefined;
@@ -31,23 +31,23 @@ export interface Figure {
 /** The figure of something that was not measured lately. */
 export const noFigure: Figure = { lowMs: 0, highMs: 0, isUnknown: true };
 
-interface Window {
+interface Period {
   readonly ms: number;
   readonly shortestMs: number;
   readonly sampleCount: number;
 }
 
 /**
- * Turns measured times into a `Figure`. It has no timer, and skips windows in which nothing was measured.
+ * Turns measured times into a `Figure`. It has no timer, and skips periods in which nothing was measured.
  *
- * The time of a window is its average over time, so that a stall of two seconds weighs two seconds, and is
+ * The time of a period is its average over time, so that a stall of two seconds weighs two seconds, and is
  * not one measurement among fifty. Or it is the 90th percentile, if that is more.
  */
 export class Gauge {
-  /** The latest windows that have ended, the oldest first. */
-  #windows: readonly Window[] = [];
+  /** The latest periods that have ended, the oldest first. */
+  #periods: readonly Period[] = [];
   #open: Durations | undefined;
-  /** The time for which the measurements of the open window stand, and their sum weighted by that time. */
+  /** The time for which the measurements of the open period stand, and their sum weighted by that time. */
   #spanMs = 0;
   #weightedSum = 0;
   #addedAt = -Infinity;
@@ -55,8 +55,8 @@ export class Gauge {
 
   add(ms: number, now: number): void {
     if (now >= this.#endsAt) {
-      this.#endWindow(now);
-      this.#endsAt = (now < this.#endsAt + windowMs ? this.#endsAt : now) + windowMs;
+      this.#endPeriod(now);
+      this.#endsAt = (now < this.#endsAt + periodMs ? this.#endsAt : now) + periodMs;
     }
     (this.#open ??= new Durations()).add(Math.max(0, ms));
     const spanMs = Math.min(now - this.#addedAt, ms + idleMsMax);
@@ -66,31 +66,31 @@ export class Gauge {
   }
 
   figure(now: number): Figure {
-    this.#endWindow(now);
-    const times = this.#windows.map(({ ms }) => ms);
+    this.#endPeriod(now);
+    const times = this.#periods.map(({ ms }) => ms);
     if (times.length === 0 && this.#open === undefined) return noFigure;
     const meanMs = times.reduce((sum, ms) => sum + ms / times.length, 0);
     return {
-      lowMs: times.length < windowCount ? 0 : Math.round(Math.min(...times)),
+      lowMs: times.length < periodCount ? 0 : Math.round(Math.min(...times)),
       highMs: Math.round(Math.max(meanMs, times.at(-1) ?? 0, this.#openMs())),
     };
   }
 
-  /** The time in the latest window. It shows a change sooner than the figure does. */
+  /** The time in the latest period. It shows a change sooner than the figure does. */
   latestMs(now: number): number {
-    this.#endWindow(now);
-    const latest = this.#windows.at(-1);
+    this.#endPeriod(now);
+    const latest = this.#periods.at(-1);
     if (latest === undefined) return 0;
     return latest.sampleCount < sampleCountMin ? this.figure(now).lowMs : latest.ms;
   }
 
   /**
-   * The part of the time that every measurement of some recent window had, such as the distance of a link.
+   * The part of the time that every measurement of some recent period had, such as the distance of a link.
    */
   fixedMs(now: number): number {
-    this.#endWindow(now);
-    const openMs = this.#windows.length > 0 ? 0 : (this.#open?.quantile(0) ?? 0);
-    return Math.round(Math.max(openMs, ...this.#windows.map(({ shortestMs }) => shortestMs)));
+    this.#endPeriod(now);
+    const openMs = this.#periods.length > 0 ? 0 : (this.#open?.quantile(0) ?? 0);
+    return Math.round(Math.max(openMs, ...this.#periods.map(({ shortestMs }) => shortestMs)));
   }
 
   #openMs(): number {
@@ -98,15 +98,15 @@ export class Gauge {
     return Math.max(averageMs, this.#open?.quantile(share) ?? 0);
   }
 
-  #endWindow(now: number): void {
+  #endPeriod(now: number): void {
     if (now < this.#endsAt) return;
     const open = this.#open;
     if (open !== undefined) {
       const ended = { ms: this.#openMs(), shortestMs: open.quantile(0), sampleCount: open.count };
-      this.#windows = [...this.#windows, ended].slice(-windowCount);
+      this.#periods = [...this.#periods, ended].slice(-periodCount);
       this.#open = undefined;
       this.#spanMs = this.#weightedSum = 0;
     }
-    if (now - this.#endsAt > memoryMs) this.#windows = [];
+    if (now - this.#endsAt > memoryMs) this.#periods = [];
   }
 }

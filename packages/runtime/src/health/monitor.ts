@@ -12,7 +12,7 @@ import type { ApplySurvey } from "../calls/apply-survey.ts";
 import { DiskMonitor } from "../disk/monitor.ts";
 import type { ApplyLag } from "../state/lag.ts";
 import { EventLoopMonitor } from "./event-loop-monitor.ts";
-import { type Figure, Gauge, memoryMs, noFigure, windowMs } from "./gauge.ts";
+import { type Figure, Gauge, memoryMs, noFigure, periodMs } from "./gauge.ts";
 import { encodeHealth, type HealthReport } from "./messages.ts";
 import { type HealthTiming, ProcessHealth } from "./process.ts";
 import { hasChanged, notableMs } from "./schedule.ts";
@@ -165,7 +165,7 @@ export class HealthMonitor {
     const { id, leader, term, confState } = node;
     if (leader === none || leader === id || !confState.voters.includes(id)) return;
     const now = clock.now();
-    if (now - (this.#told?.at ?? -Infinity) < windowMs || !this.#deps.isConnected(leader)) return;
+    if (now - (this.#told?.at ?? -Infinity) < periodMs || !this.#deps.isConnected(leader)) return;
     this.#told = { term, ms, at: now };
     survey.ask(leader, encodeHealth({ suspect }));
   }

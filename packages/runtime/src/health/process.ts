@@ -1,6 +1,6 @@
 import type { NodeId, Ticks } from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
-import { type Figure, Gauge, memoryMs, windowMs } from "./gauge.ts";
+import { type Figure, Gauge, memoryMs, periodMs } from "./gauge.ts";
 import type { LinkReport } from "./messages.ts";
 import { ReturnWaits } from "./waits.ts";
 
@@ -18,8 +18,8 @@ export function reachMsOf({ tickMs, electionTimeoutTicks }: HealthTiming): numbe
 /** How long a narrow link may stay full after the last frame has waited for it, in milliseconds. */
 const drainMs = 2000;
 
-/** A load shows in the figures until a whole window has passed without it. */
-const loadMemoryMs = 2 * windowMs + drainMs;
+/** A load shows in the figures until a whole period has passed without it. */
+const loadMemoryMs = 2 * periodMs + drainMs;
 
 /** How many groups of a process may hand over in one tick for a cause that they share. */
 const turnCountMax = 8;

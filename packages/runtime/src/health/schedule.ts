@@ -1,10 +1,10 @@
-import { windowMs } from "./gauge.ts";
+import { periodMs } from "./gauge.ts";
 
 /** A time of at least so many milliseconds starts a survey. A handover needs a slightly larger gain. */
 export const notableMs = 40;
 
 /** For how long a group measures its links after something has changed, in milliseconds. */
-const surveyMs = 6 * windowMs;
+const surveyMs = 6 * periodMs;
 
 /** After how long it measures again although nothing has changed: with a slow member, and without. */
 const restMs = { slow: 30_000, even: 600_000 };
@@ -42,7 +42,7 @@ export class SurveySchedule {
    * Lets a survey go on whose result is not clear yet, unless it has already run four times as long as usual.
    */
   prolong(): void {
-    if (this.#ranMs < 4 * surveyMs) this.run(windowMs);
+    if (this.#ranMs < 4 * surveyMs) this.run(periodMs);
   }
 
   /**

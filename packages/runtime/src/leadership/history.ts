@@ -1,13 +1,13 @@
 import { type NodeId, none, type Term } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { HandoverNews, HandoverReason, SlowMember } from "../api/slowness.ts";
-import { windowMs } from "../health/gauge.ts";
+import { periodMs } from "../health/gauge.ts";
 import type { Notice } from "../health/messages.ts";
 import { leadershipWaits } from "../health/waits.ts";
 import { backoffMs } from "../time/backoff.ts";
 
 /** So many milliseconds after a handover, all figures of health were measured under the new leader. */
-const trialMs = 4 * windowMs;
+const trialMs = 4 * periodMs;
 
 /** For how long the slow members are shown without news, in milliseconds. */
 const shownMs = 180_000;
@@ -134,7 +134,7 @@ export class LeadershipHistory {
     const { handovers, at } = this.#abandoned;
     this.#abandoned = undefined;
     const isSuccessor = handovers.last?.to === id && handovers.last.term === term - 1;
-    if (isSuccessor && this.#clock.now() - at < windowMs) this.#handovers = handovers;
+    if (isSuccessor && this.#clock.now() - at < periodMs) this.#handovers = handovers;
   }
 
   setSlow(slow: readonly SlowMember[]): void {

@@ -10,7 +10,7 @@ import {
 import type { ApplyAnswer } from "../calls/apply-survey.ts";
 import { findSlowMembers, type Voters } from "../health/compare.ts";
 import { FollowerMonitor } from "../health/followers.ts";
-import { windowMs } from "../health/gauge.ts";
+import { periodMs } from "../health/gauge.ts";
 import { decodeHealthReport, encodeHealth, type HealthReport } from "../health/messages.ts";
 import type { HealthDeps, HealthMonitor } from "../health/monitor.ts";
 import { type HealthTiming, reachMsOf } from "../health/process.ts";
@@ -148,7 +148,7 @@ export class Inquiry {
     // A follower's commands can fill its link to the leader, while nothing waits at the leader.
     if (health?.isLoaded === true) this.#health.process.onLoaded();
     const lost = this.#lost();
-    if (health?.links.some(({ id }) => lost.includes(id)) === true) this.#schedule.run(windowMs);
+    if (health?.links.some(({ id }) => lost.includes(id)) === true) this.#schedule.run(periodMs);
   }
 
   /** The follower `from` asks this leader to look at `suspect`. */
@@ -250,20 +250,20 @@ export class Inquiry {
     const slow = findSlowMembers(voters, isLoaded, (id, cause, peer) =>
       before.some((one) => one.id === id && one.cause === cause && one.peer === peer),
     );
-    // A member that seems to have recovered stays in the list for one more window. It may only have missed a
+    // A member that seems to have recovered stays in the list for one more period. It may only have missed a
     // report, or its slow link may not be measured yet. And in a real recovery, its figures fall one by one.
     const now = this.#deps.clock.now();
     const isAnyCleared = before.some(
       ({ id, cause }) => !slow.some((one) => one.id === id && one.cause === cause),
     );
     this.#clearedAt = isAnyCleared ? Math.min(this.#clearedAt, now) : Infinity;
-    if (!isAnyCleared || now - this.#clearedAt >= windowMs) this.#history.setSlow(slow);
+    if (!isAnyCleared || now - this.#clearedAt >= periodMs) this.#history.setSlow(slow);
     // Only doubts about links and event loops prolong a survey. Disks and state machines are timed by writes.
     const isInDoubt =
       findSlowMembers(voters, false, (_, cause) => cause === "network" || cause === "processor")
         .length > slow.length;
     if (isInDoubt) this.#schedule.prolong();
-    if (isAnyCleared || slow.length !== before.length) this.#schedule.run(windowMs);
+    if (isAnyCleared || slow.length !== before.length) this.#schedule.run(periodMs);
   }
 
   /** Decides whether a survey is needed. */

@@ -108,7 +108,7 @@ test.each<Row>([
   ["one of its links is slow", { links: { "1-2": far(200) } }, "slow 3"],
   ["that link may be full", { links: { "1-2": far(200) }, loadedMs: 90_000 }, "stays"],
   ["a follower loses packets", { links: { "1-2": ms(900), 2: ms(200) } }, "stays"],
-  ["it was slow in one window", { nodes: { 1: { disk: ms(2, 900) } } }, "stays"],
+  ["it was slow in one period", { nodes: { 1: { disk: ms(2, 900) } } }, "stays"],
   ["the gain is below 50 ms", { nodes: { 1: { disk: ms(45) } } }, "stays"],
   ["the gain is below three times", { ...badDisk, links: { all: far(120) } }, "stays"],
   ["all are equally far apart", { links: { all: far(150) } }, "stays"],
@@ -237,7 +237,7 @@ test.each<Row>([
     preferred(slowDisk, { handOverWhenSlow: false }),
     "priority 2",
   ],
-  ["had one slow window", preferred({ disk: ms(2, 300) }), "priority 2"],
+  ["had one slow period", preferred({ disk: ms(2, 300) }), "priority 2"],
   ["is not cleared yet", preferred({ disk: ms(2, 300) }, { slow: [2] }), "stays"],
   ["would lose a member", preferred({}, { links: { "2-3": "cut" } }), "stays"],
   ["is placed", placed, "placement 2"],
@@ -311,8 +311,8 @@ test.each<Row>([
     { nodes: { 1: { priority: 1 } }, links: { 3: far(150) } },
     "",
   ],
-  ["one slow window", { nodes: { 2: { disk: ms(2, 300) } } }, ""],
-  ["one fast window", { nodes: { 2: { disk: ms(2, 300) } }, slow: [2] }, "2 disk 300 2"],
+  ["one slow period", { nodes: { 2: { disk: ms(2, 300) } } }, ""],
+  ["one fast period", { nodes: { 2: { disk: ms(2, 300) } }, slow: [2] }, "2 disk 300 2"],
 ])("the slow members, given %s", (_, scene, expected) => {
   const { voters, loadedMs, slow } = situationOf(scene);
   const found = findSlowMembers(voters, loadedMs !== undefined, (id) => slow.includes(id));

@@ -49,7 +49,7 @@ import { ReplicaTicks } from "./ticks.ts";
 /**
  * The loop around the core. Data flows in one direction:
  *
- *     ticks, frames, calls ──► core ──pump──► outbox ──► network
+ *     ticks, frames, calls ──► core ──pump──► sender ──► network
  *          ▲                     ▲      ├───► snapshots ──► network
  *          │                     │      ├───► disk queue ──► log
  *          │                     │      ├───► apply queue ──► state machine
@@ -133,7 +133,7 @@ export class ReplicaLoop {
     while (this.#node.hasReady && !isOver(this.#state)) {
       const ready = this.#node.ready();
       this.#node.accept(ready);
-      network.outbox.add(this.#sendable(ready.messages));
+      network.frameSender.add(this.#sendable(ready.messages));
       disk.queue.accept(ready);
       if (ready.snapshot !== undefined) this.#install(ready.snapshot);
       if (!disk.reader.holdsCommitted(ready.committed)) state.queue.push(ready.committed);
@@ -143,7 +143,7 @@ export class ReplicaLoop {
     // A listener for events may have closed the replica.
     if (isOver(this.#state)) return;
     this.#pumping = "flushes";
-    network.outbox.flush();
+    network.frameSender.flush();
     disk.flush();
     this.rooms.leadership.notifier?.observe();
     state.flush();
@@ -226,8 +226,8 @@ export class ReplicaLoop {
   #sendNow(messages: readonly Message[]): void {
     if (isOver(this.#state)) return;
     const { network, disk } = this.rooms;
-    network.outbox.add(disk.reader.sendable(messages));
-    network.outbox.flush();
+    network.frameSender.add(disk.reader.sendable(messages));
+    network.frameSender.flush();
     // The core probes a peer for which the network has refused a frame.
     if (this.#node.hasReady) this.#wake();
   }

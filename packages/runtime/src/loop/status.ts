@@ -12,12 +12,12 @@ export function replicaStatusOf(
   sources: FigureSources,
 ): ReplicaStatus {
   const { base, disk, peers, gate, observer, digests } = rooms;
-  const { outbox, contacts } = rooms.network;
+  const { frameSender, contacts } = rooms.network;
   const { snapshotter, sender, receiver } = rooms.snapshots;
   const { proposals, reads, memory } = rooms.calls;
   const leadership = rooms.leadership.own;
   const figures = figuresOf(status, sources, {
-    outbox,
+    frameSender,
     proposals,
     reads,
     snapshotter,

@@ -113,7 +113,7 @@ function newMembers(
 
 function newBootstrap(
   { node, store, loop, background }: Base,
-  { outbox }: NetworkParts,
+  { frameSender }: NetworkParts,
   members: Members,
 ): Bootstrap {
   const start = store.newest;
@@ -134,7 +134,7 @@ function newBootstrap(
       });
     },
     send: (messages) => {
-      outbox.add(messages);
+      frameSender.add(messages);
       loop.send();
     },
     onFailed: (error) => {

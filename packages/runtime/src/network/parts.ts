@@ -5,7 +5,7 @@ import type { Network } from "../api/ports.ts";
 import type { ReplicaBase } from "../base/resources.ts";
 import { Contacts } from "./contacts.ts";
 import { HeartbeatFilter } from "./heartbeat-filter.ts";
-import { Outbox } from "./outbox.ts";
+import { FrameSender } from "./frame-sender.ts";
 import { pieceFormOf } from "./paced.ts";
 import { ProbeFilter } from "./probe-filter.ts";
 import { withShortProbes } from "./short-probes.ts";
@@ -20,7 +20,7 @@ export interface NetworkHooks {
 
 /** The path of the core's messages to other nodes, and what is known about the connections to them. */
 export class NetworkParts {
-  readonly outbox: Outbox;
+  readonly frameSender: FrameSender;
   readonly contacts: Contacts;
   readonly #node: CoreOf<"network">;
   readonly #network: Network;
@@ -32,7 +32,13 @@ export class NetworkParts {
     const { clock, network, electionTimeoutTicks, instance, liveness } = options;
     const framer = new BatchFramer(runs, liveness === undefined ? pieceFormOf(network) : undefined);
     const onUnreachable = (peer: NodeId): void => node.reportUnreachable(peer);
-    this.outbox = new Outbox(network, onUnreachable, hooks.onSent, hooks.isFutile, framer);
+    this.frameSender = new FrameSender(
+      network,
+      onUnreachable,
+      hooks.onSent,
+      hooks.isFutile,
+      framer,
+    );
     this.contacts = new Contacts(clock);
     this.#node = node;
     this.#network = network;
@@ -56,7 +62,7 @@ export class NetworkParts {
 
   /** `isCalm` says that all members are well, and that no change of them waits. */
   onTicks(count: Ticks, isCalm: boolean): void {
-    this.outbox.onTicks();
+    this.frameSender.onTicks();
     this.#probes.onTicks(count);
     this.#heartbeats?.onTicks(count, isCalm);
   }

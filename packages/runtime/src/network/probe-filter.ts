@@ -11,7 +11,7 @@ import {
   type Term,
   type Ticks,
 } from "@quorate/core";
-import { messageBytes } from "./outbox.ts";
+import { messageBytes } from "./frame-sender.ts";
 import { smallFrameBytesMax } from "./overtaking.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 

@@ -3,7 +3,7 @@ import type { Bottleneck, Overload } from "../api/observations.ts";
 import type { Clock } from "../api/ports.ts";
 import type { ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
 import type { Load } from "../queues/load.ts";
-import type { Window } from "../queues/window.ts";
+import type { CommandWindow } from "../queues/command-window.ts";
 import type { CoreView } from "../api/core.ts";
 
 /** For how long commands must have waited before other members are asked, and an overload is reported. */
@@ -26,7 +26,7 @@ export interface BottleneckDeps {
   readonly survey: Pick<ApplySurvey, "poll">;
   readonly admission: {
     readonly load: Pick<Load, "state" | "waitingMs" | "isDraining">;
-    readonly window: Window;
+    readonly window: CommandWindow;
   };
   ownReport(): ApplyReport;
 }

@@ -2,7 +2,7 @@ import { membersOf, type Status } from "@quorate/core";
 import type { Wal } from "@quorate/wal";
 import type { ReplicaCounters, LinkFigures, ReplicaFigures } from "../api/figures.ts";
 import type { CountedNetwork } from "../network/counted.ts";
-import type { Outbox } from "../network/outbox.ts";
+import type { FrameSender } from "../network/frame-sender.ts";
 import type { Proposals } from "../calls/proposals.ts";
 import type { Reads } from "../calls/reads.ts";
 import type { RoleMonitor } from "./role-monitor.ts";
@@ -18,7 +18,7 @@ export interface FigureSources {
 
 /** The parts of a replica that count something. */
 export interface CountingParts {
-  readonly outbox: Pick<Outbox, "messageCount">;
+  readonly frameSender: Pick<FrameSender, "messageCount">;
   readonly proposals: Pick<Proposals, "outcomes">;
   readonly reads: Pick<Reads<unknown, unknown>, "outcomes">;
   readonly snapshotter: Pick<Snapshotter, "bytesAfter">;
@@ -41,7 +41,7 @@ export function figuresOf(
 
 function countersOf(
   network: CountedNetwork,
-  { outbox, proposals, reads, events }: CountingParts,
+  { frameSender, proposals, reads, events }: CountingParts,
   roleMonitor: Pick<RoleMonitor, "counts">,
 ): ReplicaCounters {
   const { started, won, leaderChanges } = roleMonitor.counts;
@@ -49,7 +49,7 @@ function countersOf(
   return {
     elections: { started, won },
     leaderChanges,
-    sent: { frames, bytes, droppedFrames, messages: outbox.messageCount },
+    sent: { frames, bytes, droppedFrames, messages: frameSender.messageCount },
     received: { ...network.received },
     snapshots: {
       taken: events.countOf("snapshot-taken"),

@@ -2,7 +2,7 @@ import { at, type Message, type NodeId, none, type Status, type Ticks } from "@q
 import { ElectionMonitor } from "./election-monitor.ts";
 import type { Leadership } from "../leadership/leadership.ts";
 import type { Members } from "../members/members.ts";
-import { messageBytes } from "../network/outbox.ts";
+import { messageBytes } from "../network/frame-sender.ts";
 import { largeMessageBytes } from "../options/frames.ts";
 import type { Observations, PeerContact, Strain } from "../api/observations.ts";
 import type { Clock, Network } from "../api/ports.ts";

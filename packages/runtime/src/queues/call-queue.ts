@@ -6,7 +6,7 @@ import { type DeadlineKey, Deadlines } from "../time/deadlines.ts";
 import { overloadError, Refusals } from "../time/refusals.ts";
 import type { Scope } from "../time/scope.ts";
 import { CommandQueue, type Queued } from "./command-queue.ts";
-import { callerQueueMs, type Flight, type SharedPath } from "./window.ts";
+import { callerQueueMs, type Flight, type SharedPath } from "./command-window.ts";
 
 /** What a pending call takes in memory besides its data, roughly, in bytes. */
 const overheadBytes = 1024;

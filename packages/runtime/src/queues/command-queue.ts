@@ -1,7 +1,7 @@
 import { none } from "@quorate/core";
 import { type InLane, Lanes } from "./lanes.ts";
 import { Load } from "./load.ts";
-import { type Flight, Window, type WindowOptions } from "./window.ts";
+import { type Flight, CommandWindow, type CommandWindowOptions } from "./command-window.ts";
 
 /** A waiting command needs this share of its timeout as a margin, in case it takes longer than others. */
 export const leftShareMin = 0.25;
@@ -41,20 +41,20 @@ export class CommandQueue<Command extends Queued> {
   readonly waiting: Lanes<Command> = new Lanes();
   readonly load: Load = new Load();
   readonly #owner: QueueOwner<Command>;
-  #window: Window;
+  #window: CommandWindow;
 
-  constructor(options: WindowOptions, owner: QueueOwner<Command>) {
-    this.#window = new Window(options);
+  constructor(options: CommandWindowOptions, owner: QueueOwner<Command>) {
+    this.#window = new CommandWindow(options);
     this.#owner = owner;
   }
 
-  get window(): Window {
+  get window(): CommandWindow {
     return this.#window;
   }
 
   /** Forgets the commands in flight and their costs, because later commands go to another leader. */
-  replaceWindow(options: WindowOptions): void {
-    this.#window = new Window(options);
+  replaceWindow(options: CommandWindowOptions): void {
+    this.#window = new CommandWindow(options);
   }
 
   /** The commands up to `position` are served. */

@@ -1,5 +1,5 @@
 import { assert } from "@quorate/core";
-import type { LoadState, Window } from "./window.ts";
+import type { LoadState, CommandWindow } from "./command-window.ts";
 
 /** A burst needs up to this many rounds to open the window. A usual round takes at most half a second. */
 const burstRoundCount = 3;
@@ -15,7 +15,7 @@ const briefMsMax = 100;
 const drainingShare = 0.9;
 
 /** How long commands in flight take. */
-type Delays = Pick<Window, "count" | "fixedMs" | "nextDelayMs">;
+type Delays = Pick<CommandWindow, "count" | "fixedMs" | "nextDelayMs">;
 
 /** The state of a queue. Only waiting changes it: a refusal is no evidence of overload. */
 export class Load {

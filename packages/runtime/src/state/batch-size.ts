@@ -1,5 +1,5 @@
 import { CostModel } from "../queues/cost-model.ts";
-import { type ApplyCosts, burstCountOf, stallMs } from "../queues/window.ts";
+import { type ApplyCosts, burstCountOf, stallMs } from "../queues/command-window.ts";
 
 /** A call may get so many commands after one cheap command. At 30 ms each, they block for a second. */
 const firstCountMax = 32;

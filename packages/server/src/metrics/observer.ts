@@ -16,7 +16,7 @@ type RecordValue = (value: number) => void;
  * Keeps values until their metric is read, or there are many. One at a time, between the system calls of a
  * lone write, prom-client takes several times as long for each as in a loop.
  */
-class Backlog {
+class DeferredValues {
   readonly #flushes: (() => void)[] = [];
 
   /** Passes on all that waits. */
@@ -43,15 +43,15 @@ class Backlog {
 
 /** An observer that reports to `registry` what passes through a replica. */
 export function observerOf(registry: Registry): ReplicaObserver {
-  const backlog = new Backlog();
-  const shared = { registers: [registry], collect: backlog.collect };
+  const deferred = new DeferredValues();
+  const shared = { registers: [registry], collect: deferred.collect };
   const histogram = (name: string, help: string, buckets: number[]): RecordValue => {
     const metric = new Histogram({ name, help, buckets, ...shared });
-    return backlog.defer((value) => metric.observe(value));
+    return deferred.defer((value) => metric.observe(value));
   };
   const counter = (name: string, help: string): RecordValue => {
     const metric = new Counter({ name, help, ...shared });
-    return backlog.defer((value) => metric.inc(value));
+    return deferred.defer((value) => metric.inc(value));
   };
   const disk = histogram(
     "quorate_disk_sync_seconds",
@@ -86,7 +86,7 @@ export function observerOf(registry: Registry): ReplicaObserver {
     ...shared,
   });
   const stage = (name: string): RecordValue =>
-    backlog.defer((value) => stages.observe({ stage: name }, value));
+    deferred.defer((value) => stages.observe({ stage: name }, value));
   const [queuing, persisting] = [stage("queued"), stage("persisted")];
   const [committing, applying] = [stage("committed"), stage("applied")];
   return {

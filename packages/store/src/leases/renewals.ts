@@ -22,7 +22,7 @@ type Kind = "renew" | "look";
  * The leases about which this member asks the leader in one turn of the event loop. `answer` has a
  * verdict for each id, or is empty if the leader did not answer.
  */
-interface Round {
+interface Batch {
   readonly ids: LeaseId[];
   readonly answer: Promise<readonly number[]>;
 }
@@ -35,10 +35,10 @@ export class Renewals {
   readonly #group: Group;
   readonly #times: LeaseTimes;
   readonly #checkpoints: Checkpoints;
-  readonly #open = new Map<Kind, Round>();
-  /** The functions that end the wait of each round that has been sent. */
+  readonly #open = new Map<Kind, Batch>();
+  /** The functions that end the wait of each batch that has been sent. */
   readonly #asked = new Set<(answer: readonly number[]) => void>();
-  /** The functions that end the wait of each round that has not been sent yet. */
+  /** The functions that end the wait of each batch that has not been sent yet. */
   readonly #unsent = new Set<(answer: readonly number[]) => void>();
   #pendingCount = 0;
 
@@ -60,7 +60,7 @@ export class Renewals {
     this.#pendingCount += 1;
     try {
       while (this.#group.end === undefined) {
-        const { ids, answer } = this.#round(kind);
+        const { ids, answer } = this.#batch(kind);
         const place = ids.push(id) - 1;
         const verdict = (await scope.wait(what, answer))[place] ?? verdicts.askAgain;
         if (verdict === verdicts.over) return undefined;
@@ -73,12 +73,12 @@ export class Renewals {
     }
   }
 
-  /** Gives up the rounds that have been sent, because the former leader may never answer them. */
+  /** Gives up the batches that have been sent, because the former leader may never answer them. */
   onLeaderChanged(): void {
     for (const giveUp of this.#asked) giveUp([]);
   }
 
-  /** Gives up all rounds. Call this when the member has ended. */
+  /** Gives up all batches. Call this when the member has ended. */
   stop(): void {
     for (const giveUp of [...this.#unsent, ...this.#asked]) giveUp([]);
   }
@@ -108,7 +108,7 @@ export class Renewals {
     });
   }
 
-  #round(kind: Kind): Round {
+  #batch(kind: Kind): Batch {
     const open = this.#open.get(kind);
     if (open !== undefined && open.ids.length < questionLeaseCountMax) return open;
     const ids: LeaseId[] = [];

@@ -7,7 +7,7 @@ import { type LeaseId, noLease, type Revision } from "../model/keys.ts";
 import type { StoreReadOptions } from "../model/raw-store.ts";
 import type { StoreStatus } from "../model/status.ts";
 import type { View } from "../state/view.ts";
-import { BacklogBudget } from "../watches/backlog.ts";
+import { WatchBacklogBudget } from "../watches/backlog.ts";
 import { type GuardedStore, StoreCalls } from "./calls.ts";
 import { MemberContext } from "./context.ts";
 import { completeOptions, type StoreMemberOptions } from "./options.ts";
@@ -148,7 +148,7 @@ export function serveOtherThread(member: StoreMember, whenRoom: (then: () => voi
   );
   const { options, parts } = context;
   context.pace.gate = whenRoom;
-  context.watches.backlogs = new BacklogBudget(options.clock, () =>
+  context.watches.backlogs = new WatchBacklogBudget(options.clock, () =>
     Math.min(parts.group.memoryBytesMax, options.objectBytesMax),
   );
 }

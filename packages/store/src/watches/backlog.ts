@@ -11,7 +11,7 @@ const backlogBytesMax = 256 * 1024 * 1024;
 const unreadMsMax = 10_000;
 
 /** The memory that the backlogs of one member share. */
-export class BacklogBudget {
+export class WatchBacklogBudget {
   readonly clock: Clock;
   readonly #memoryBytes: () => number;
   #usedBytes = 0;
@@ -35,14 +35,14 @@ export class BacklogBudget {
 }
 
 /** The full batches that wait for the reader of one watch, oldest first. */
-export class Backlog {
-  readonly #budget: BacklogBudget;
+export class WatchBacklog {
+  readonly #budget: WatchBacklogBudget;
   readonly #onUnread: () => void;
   readonly #kept: { readonly batch: WatchBatch; readonly bytes: number }[] = [];
   #timer: Timer | undefined;
 
   /** `onUnread` is called if the reader stays away for too long. */
-  constructor(budget: BacklogBudget, onUnread: () => void) {
+  constructor(budget: WatchBacklogBudget, onUnread: () => void) {
     this.#budget = budget;
     this.#onUnread = onUnread;
   }

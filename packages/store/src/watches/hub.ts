@@ -5,7 +5,7 @@ import type { RawWatch, WatchRequest } from "../model/raw-store.ts";
 import type { Change } from "../state/version.ts";
 import type { View } from "../state/view.ts";
 import type { TimeSlicer } from "../tree/work.ts";
-import type { BacklogBudget } from "./backlog.ts";
+import type { WatchBacklogBudget } from "./backlog.ts";
 import { RangeIndex } from "./range-index.ts";
 import { SharedChange, Watcher, type WatcherDeps } from "./watcher.ts";
 
@@ -20,7 +20,7 @@ export class WatchHub implements WatcherDeps {
   revision: Revision = 0;
   readonly pace: TimeSlicer;
   readonly queueCountMax: number;
-  backlogs: BacklogBudget | undefined;
+  backlogs: WatchBacklogBudget | undefined;
   /** Keeps the process alive until the function that it returns is called. */
   hold: (() => (() => void) | undefined) | undefined;
   readonly #view: () => View | undefined;

@@ -4,7 +4,7 @@ import type { RawChange, RawWatch, WatchBatch, WatchRequest } from "../model/raw
 import { type Change, previousOf, type Version } from "../state/version.ts";
 import { compactedError, hasChangesAfter, positionOf, type View } from "../state/view.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
-import { Backlog, type BacklogBudget } from "./backlog.ts";
+import { WatchBacklog, type WatchBacklogBudget } from "./backlog.ts";
 import type { Ranged } from "./range-index.ts";
 
 /** What a watcher needs of its member. */
@@ -15,7 +15,7 @@ export interface WatcherDeps {
   /** A batch that has this many changes takes no further revision. */
   readonly queueCountMax: number;
   /** Present if the readers are on another thread. */
-  readonly backlogs: BacklogBudget | undefined;
+  readonly backlogs: WatchBacklogBudget | undefined;
   /**
    * Starts offering changes to `watcher` as soon as the state is not being changed, and passes a
    * view with all earlier changes to its `onListening`.
@@ -45,7 +45,7 @@ export class Watcher implements RawWatch, Ranged {
   #told: Revision;
   #queue = new Queue();
   /** The front of the queue, if that has overflowed. While it has any changes, so does `#queue`. */
-  #backlog: Backlog | undefined;
+  #backlog: WatchBacklog | undefined;
   /** The queue has the changes after `#heardAfter` up to `#heardUntil`: infinite while it listens. */
   #heardAfter: Revision;
   #heardUntil: Revision;
@@ -170,7 +170,7 @@ export class Watcher implements RawWatch, Ranged {
     const { backlogs } = this.#deps;
     const { changes, memoryBytes } = this.#queue;
     const batch = { changes, revision: change.after.modRevision - 1, isCurrent: false };
-    this.#backlog ??= backlogs && new Backlog(backlogs, () => this.#fallBehind());
+    this.#backlog ??= backlogs && new WatchBacklog(backlogs, () => this.#fallBehind());
     if (this.#backlog?.push(batch, memoryBytes) !== true) return this.stopListening();
     this.#queue = new Queue();
     this.#queue.add(this.#shown(change), Infinity);

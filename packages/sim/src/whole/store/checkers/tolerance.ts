@@ -17,7 +17,7 @@ export interface TolerantLimit {
 }
 
 /** The life of the counter's key, from its creation to its deletion. */
-interface Window {
+interface CounterWindow {
   /** The calls that began and were allowed in this window. Their times are those of the fastest clock. */
   readonly allowed: { readonly cost: number; readonly beganMs: number }[];
   refunded: number;
@@ -35,7 +35,7 @@ export class ToleranceChecker {
   readonly #staleMs: number;
   /** How many steps of the reference store the checker has seen. */
   #place: number;
-  #window: Window | undefined;
+  #window: CounterWindow | undefined;
   /** The counter's earlier values, each with the world's time at which it was replaced. */
   readonly #earlier: { readonly value: number; readonly untilMs: number }[] = [];
   #allowedCost = 0;
@@ -99,7 +99,7 @@ export class ToleranceChecker {
     throw this.#violation(`has counted ${this.#countedCost}, and allowed at most ${costMax}`);
   }
 
-  #checkBound({ allowed, refunded }: Window): void {
+  #checkBound({ allowed, refunded }: CounterWindow): void {
     const { limit, windowMs, tolerance } = this.options;
     const fromMs = this.#reference.now().fastestMs - windowMs;
     const recent = allowed.filter(({ beganMs }) => beganMs >= fromMs);

@@ -4,7 +4,7 @@ import type { Sink } from "../api/call.ts";
  * Sends what the watches of a stream have to say, in the order in which they hand it in. A message is made
  * only when there is room for it, so a slow reader holds no copies of values, however many watches it has.
  */
-export class Outbox<Message> {
+export class WatchSender<Message> {
   readonly #sink: Sink<Message>;
   #last = Promise.resolve();
 

@@ -33,7 +33,7 @@ interface Waiting {
 }
 
 /** Collects the messages of one turn, and sends them as one frame per peer. */
-export class Outbox {
+export class FrameSender {
   readonly #network: Network;
   readonly #onUnreachable: (peer: NodeId) => void;
   readonly #onSent: (messages: readonly Message[]) => void;

@@ -1,14 +1,14 @@
 import { type Message, newEntry, none } from "@quorate/core";
 import { decodeBatch, decodeFrame } from "@quorate/wire";
 import { expect, test } from "vitest";
-import { Outbox } from "./outbox.ts";
+import { FrameSender } from "./frame-sender.ts";
 import type { Network } from "../api/ports.ts";
 
 function newBench(
   reachable: (to: number) => boolean,
   isFutile?: () => boolean,
 ): {
-  outbox: Outbox;
+  frameSender: FrameSender;
   frames: { to: number; messages: Message[] }[];
   unreachable: number[];
 } {
@@ -25,8 +25,13 @@ function newBench(
     setRemoved: () => {},
     close: async () => {},
   };
-  const outbox = new Outbox(network, (peer) => unreachable.push(peer), undefined, isFutile);
-  return { outbox, frames, unreachable };
+  const frameSender = new FrameSender(
+    network,
+    (peer) => unreachable.push(peer),
+    undefined,
+    isFutile,
+  );
+  return { frameSender, frames, unreachable };
 }
 
 function append(to: number, index: number, bytes: number): Message {
@@ -39,26 +44,26 @@ function heartbeat(to: number, readRound: number): Message {
   return { kind: "heartbeat", from: 1, to, term: 1, commitIndex: 0, readRound };
 }
 
-test("Outbox sends one frame per peer, with its messages in order", () => {
-  const { outbox, frames } = newBench(() => true);
-  outbox.add([heartbeat(2, 1), heartbeat(3, 2)]);
-  outbox.add([append(2, 5, 10), heartbeat(2, 3)]);
+test("FrameSender sends one frame per peer, with its messages in order", () => {
+  const { frameSender, frames } = newBench(() => true);
+  frameSender.add([heartbeat(2, 1), heartbeat(3, 2)]);
+  frameSender.add([append(2, 5, 10), heartbeat(2, 3)]);
   expect(frames).toEqual([]);
-  outbox.flush();
+  frameSender.flush();
   expect(frames.map(({ to, messages }) => [to, messages.map(({ kind }) => kind)])).toEqual([
     [2, ["heartbeat", "append-entries", "heartbeat"]],
     [3, ["heartbeat"]],
   ]);
-  outbox.flush();
+  frameSender.flush();
   expect(frames).toHaveLength(2);
 });
 
-test("Outbox splits what is large into several frames, and never one message", () => {
-  const { outbox, frames } = newBench(() => true);
+test("FrameSender splits what is large into several frames, and never one message", () => {
+  const { frameSender, frames } = newBench(() => true);
   const kibi = 1024;
-  outbox.add([append(2, 2, 150 * kibi), append(2, 3, 150 * kibi), append(2, 4, 25 * kibi)]);
-  outbox.add([append(2, 5, 750 * kibi), heartbeat(2, 1)]);
-  outbox.flush();
+  frameSender.add([append(2, 2, 150 * kibi), append(2, 3, 150 * kibi), append(2, 4, 25 * kibi)]);
+  frameSender.add([append(2, 5, 750 * kibi), heartbeat(2, 1)]);
+  frameSender.flush();
   expect(frames.map(({ messages }) => messages.length)).toEqual([1, 1, 2, 1]);
   expect(frames[0]?.messages).toEqual([heartbeat(2, 1)]);
 });
@@ -74,38 +79,38 @@ test.each([
     [252, 252, 252, 16],
     [1, 1, 2],
   ],
-])("Outbox sends no short rest as a frame of its own: %j KiB", (sizes, counts) => {
-  const { outbox, frames } = newBench(() => true);
-  outbox.add(sizes.map((size, place) => append(2, 2 + place, size * 1024)));
-  outbox.flush();
+])("FrameSender sends no short rest as a frame of its own: %j KiB", (sizes, counts) => {
+  const { frameSender, frames } = newBench(() => true);
+  frameSender.add(sizes.map((size, place) => append(2, 2 + place, size * 1024)));
+  frameSender.flush();
   expect(frames.map(({ messages }) => messages.length)).toEqual(counts);
 });
 
-test("Outbox tells of a peer that a frame could not be sent to, and sends it no more of the turn", () => {
-  const { outbox, frames, unreachable } = newBench((to) => to !== 2);
-  outbox.add([append(2, 2, 2_000_000), append(2, 3, 2_000_000), heartbeat(3, 1)]);
-  outbox.flush();
+test("FrameSender reports a peer whose frame was refused, and sends it no more in that turn", () => {
+  const { frameSender, frames, unreachable } = newBench((to) => to !== 2);
+  frameSender.add([append(2, 2, 2_000_000), append(2, 3, 2_000_000), heartbeat(3, 1)]);
+  frameSender.flush();
   expect(unreachable).toEqual([2]);
   expect(frames.map(({ to }) => to)).toEqual([3]);
 });
 
-test("Outbox makes up for the latest heartbeat that a peer missed, once, and until the next tick", () => {
+test("FrameSender makes up for the latest heartbeat that a peer missed, once, until the next tick", () => {
   let isConnected = false;
-  const { outbox, frames } = newBench(() => isConnected);
-  outbox.add([
+  const { frameSender, frames } = newBench(() => isConnected);
+  frameSender.add([
     heartbeat(2, 1),
     heartbeat(2, 2),
     append(2, 5, 10),
     heartbeat(3, 3),
     append(4, 5, 10),
   ]);
-  outbox.flush();
+  frameSender.flush();
   isConnected = true;
   const leader = { role: "leader", term: 1, leader: 1 } as const;
-  expect([2, 2, 4].map((peer) => outbox.makeUp(peer, leader))).toEqual([true, false, false]);
-  outbox.onTicks();
-  expect(outbox.makeUp(3, leader)).toBe(false);
-  outbox.flush();
+  expect([2, 2, 4].map((peer) => frameSender.makeUp(peer, leader))).toEqual([true, false, false]);
+  frameSender.onTicks();
+  expect(frameSender.makeUp(3, leader)).toBe(false);
+  frameSender.flush();
   expect(frames).toEqual([{ to: 2, messages: [heartbeat(2, 2)] }]);
 });
 
@@ -120,26 +125,26 @@ test.each([
   ["no request of a candidate that has given up", request, "pre-candidate", 1, none, false],
   ["no vote once there is a leader", answer, "follower", 1, 3, false],
   ["no heartbeat of a leader that has stepped down", heartbeat(2, 1), "follower", 1, none, false],
-] as const)("Outbox makes up for %s", (_, message, role, term, leader, isSent) => {
+] as const)("FrameSender makes up for %s", (_, message, role, term, leader, isSent) => {
   let isConnected = false;
-  const { outbox, frames } = newBench(() => isConnected);
-  outbox.add([message]);
-  outbox.flush();
-  if (message.kind !== "heartbeat") outbox.onTicks();
+  const { frameSender, frames } = newBench(() => isConnected);
+  frameSender.add([message]);
+  frameSender.flush();
+  if (message.kind !== "heartbeat") frameSender.onTicks();
   isConnected = true;
-  expect(outbox.makeUp(2, { role, term, leader })).toBe(isSent);
-  outbox.flush();
+  expect(frameSender.makeUp(2, { role, term, leader })).toBe(isSent);
+  frameSender.flush();
   expect(frames).toEqual(isSent ? [{ to: 2, messages: [message] }] : []);
 });
 
-test("Outbox does not make up for a request that has become futile", () => {
+test("FrameSender does not make up for a request that has become futile", () => {
   let isFutile = false;
-  const { outbox } = newBench(
+  const { frameSender } = newBench(
     () => false,
     () => isFutile,
   );
-  outbox.add([request]);
-  outbox.flush();
+  frameSender.add([request]);
+  frameSender.flush();
   isFutile = true;
-  expect(outbox.makeUp(2, { role: "candidate", term: 1, leader: none })).toBe(false);
+  expect(frameSender.makeUp(2, { role: "candidate", term: 1, leader: none })).toBe(false);
 });

@@ -74,7 +74,7 @@ export function burstCountOf(cost: CostModel): number {
 
 /** Commands that entered together. */
 export interface Flight {
-  readonly window: Window;
+  readonly window: CommandWindow;
   /** The position of the last of them, if commands end in their order. */
   position: number;
   weight: number;
@@ -107,7 +107,7 @@ export interface ApplyCosts {
 }
 
 /** How one window differs from another. */
-export interface WindowOptions {
+export interface CommandWindowOptions {
   /** For how many milliseconds commands in flight may queue under overload. */
   readonly queueMs: number;
   /** Present only at a leader, since only the leader's state machine delays the answer to a command. */
@@ -121,8 +121,8 @@ export interface WindowOptions {
  * the time from a command's entry to its answer. A *probe* is a command for which the window was emptied, so
  * that its round shows the delay without any queue.
  */
-export class Window {
-  readonly #options: WindowOptions;
+export class CommandWindow {
+  readonly #options: CommandWindowOptions;
   readonly #cost = new CostModel();
   #weight = 0;
   #count = 0;
@@ -144,7 +144,7 @@ export class Window {
   #probeAt = Infinity;
   #isProbing = false;
 
-  constructor(options: WindowOptions) {
+  constructor(options: CommandWindowOptions) {
     this.#options = options;
   }
 

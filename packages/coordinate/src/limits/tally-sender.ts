@@ -22,7 +22,7 @@ interface Batch {
  * Reports to the group the calls that this process has allowed. The raw store packs the increments of one
  * batch into few commands, and applies each at most once.
  */
-export class Outbox {
+export class TallySender {
   readonly #clock: Clock;
   readonly #table: TableReader;
   /** Whether the member remembers the outcome of each count by a ticket. */
@@ -66,7 +66,7 @@ export class Outbox {
     if (batch.tallies.push(tally) >= batchCountMax) return this.#sendBatch(batch);
     if (batch.timer !== undefined) return;
     batch.timer = this.#clock.setTimer(batch.delayMs, () => this.#sendBatch(batch));
-    // A process that runs out of work drains its outbox, and need not wait.
+    // A process that runs out of work sends its tallies at once, and need not wait.
     batch.timer.keepAlive?.(false);
   }
 

@@ -24,7 +24,7 @@ import {
 import { onSnapshotReported } from "./snapshot-transfer.ts";
 import { hardStateOf, type RaftState } from "./state.ts";
 
-/** The state of a `Handover` as a plain value. */
+/** The state of a `ReadyTracker` as a plain value. */
 export interface HandoverImage {
   /** The number of the newest Ready created so far. */
   readonly madeNumber: number;
@@ -43,7 +43,7 @@ const nothing: readonly never[] = [];
  *     offered ──accept──► pending ──persisted──► done
  *                            └──applied
  */
-export class Handover {
+export class ReadyTracker {
   readonly #state: RaftState;
   /** The last Ready handed out, if it has not been accepted yet. */
   #offer: Offer | undefined;
@@ -61,9 +61,9 @@ export class Handover {
     this.#held = state.options.holdMessages === true ? new HeldMessages(held) : undefined;
   }
 
-  /** A copy of this handover for `state`, which must be a copy of its state. */
-  copy(state: RaftState): Handover {
-    const copy = new Handover(state, this.#held?.image);
+  /** A copy of this tracker for `state`, which must be a copy of its state. */
+  copy(state: RaftState): ReadyTracker {
+    const copy = new ReadyTracker(state, this.#held?.image);
     copy.#offer = this.#offer;
     copy.#offerIsCurrent = this.#offerIsCurrent;
     copy.#madeNumber = this.#madeNumber;
@@ -72,7 +72,7 @@ export class Handover {
   }
 
   /**
-   * The state of this handover as a plain value, without any Ready that was offered but not
+   * The state of this tracker as a plain value, without any Ready that was offered but not
    * accepted.
    */
   get image(): HandoverImage {
@@ -80,12 +80,12 @@ export class Handover {
     return this.#held === undefined ? image : { held: this.#held.image, ...image };
   }
 
-  /** The handover that `image` describes, for `state`. */
-  static fromImage(state: RaftState, { madeNumber, pending, held }: HandoverImage): Handover {
-    const handover = new Handover(state, held);
-    handover.#madeNumber = madeNumber;
-    handover.#pending = pending.slice();
-    return handover;
+  /** The tracker that `image` describes, for `state`. */
+  static fromImage(state: RaftState, { madeNumber, pending, held }: HandoverImage): ReadyTracker {
+    const tracker = new ReadyTracker(state, held);
+    tracker.#madeNumber = madeNumber;
+    tracker.#pending = pending.slice();
+    return tracker;
   }
 
   /** What the node knows about its driver's work. */

@@ -3,7 +3,7 @@ import { type Routine, routinely, type Timer } from "@quorate/runtime";
 import type { Connection } from "../front/connection.ts";
 import type { Tracker } from "./tracker.ts";
 
-/** The time from the end of a round of checks to the next, in milliseconds. */
+/** The time from the end of one check of all mirrors to the next, in milliseconds. */
 const pauseMs = 2000;
 /** How many mirrors a store may have. */
 const mirrorCountMax = 1000;
@@ -12,11 +12,11 @@ const mirrorCountMax = 1000;
  * Checks all mirrors of a store together. A call keeps the process alive, and takes long while the group is
  * out of reach. So there must be times in which no mirror makes one.
  */
-export class Rounds {
+export class MirrorChecker {
   readonly #connection: Connection;
   readonly #trackers = new Set<Tracker>();
   /**
-   * The timer of the next round. It stays set while that round runs, so that no second one is
+   * The timer of the next check. It stays set while that check runs, so that no second one is
    * planned.
    */
   #timer: Timer | undefined;
@@ -55,7 +55,7 @@ export class Rounds {
 
   #plan(): void {
     const check = async (): Promise<void> => {
-      await Promise.all(Array.from(this.#trackers, (tracker) => tracker.onRound()));
+      await Promise.all(Array.from(this.#trackers, (tracker) => tracker.onCheckDue()));
       if (this.#timer === timer) this.#plan();
     };
     const timer = this.#connection.platform.clock.setTimer(pauseMs, () => void check());
