@@ -2,6 +2,7 @@ import type { Mutant } from "./mutant.ts";
 
 const leadership = "packages/runtime/src/leadership/leadership.ts";
 const diskQueue = "packages/runtime/src/disk/queue.ts";
+const requestTable = "packages/runtime/src/calls/request-table.ts";
 const whole = { level: "whole", explored: false } as const;
 
 /** Bugs in how a replica reacts when its disk or event loop gets too slow. */
@@ -138,6 +139,22 @@ export const spotMutants: readonly Mutant[] = [
       },
     ],
     why: "Commands of a node that was removed are taken, and one that comes late is applied once too often.",
+  },
+  {
+    id: "L12-answer-taken-twice",
+    property: "LIN",
+    level: "unit",
+    tests: ["packages/runtime/src/calls/request-table.test.ts"],
+    patches: [{ file: requestTable, find: "requests?.delete(requestId);", replace: "" }],
+    why: "A request stays in the table after its answer, so a repeated refusal makes a call run twice.",
+  },
+  {
+    id: "L14-answer-to-earlier-run-taken",
+    property: "LIN",
+    level: "unit",
+    tests: ["packages/runtime/src/calls/forwarding.test.ts"],
+    patches: [{ file: requestTable, find: "this.#lastId = lastId;", replace: "this.#lastId = 0;" }],
+    why: "Every run uses the same ids, so a late answer to an earlier run settles another command.",
   },
   {
     id: "L7-refused-while-handing-over",

@@ -144,8 +144,8 @@ export const stateMachineMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/loop/inbox.ts",
-        find: "peers.calls.onExtended(from, call);",
-        replace: "",
+        find: "return peers.calls.onExtended(from, call);",
+        replace: "return;",
       },
     ],
     why: "Adding a member through a follower fails because the restore is long.",

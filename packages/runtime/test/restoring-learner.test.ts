@@ -2,6 +2,7 @@ import { at, type NodeId, RaftError } from "@quorate/core";
 import type { ChangeOptions, DurableSnapshots } from "@quorate/runtime";
 import { expect, test, vi, onTestFinished } from "vitest";
 import { ApplySurvey } from "../src/calls/apply-survey.ts";
+import { PeerRequests } from "../src/calls/peer-requests.ts";
 import { Cluster, type ClusterOptions, Watched } from "./cluster.ts";
 import { DurableLedger, Ledger } from "./ledger.ts";
 
@@ -258,19 +259,11 @@ test("a learner whose apply hangs is not promoted, and does not extend the timeo
 });
 
 test("a learner that refuses the question, as 0.5.0 does, is promoted once it has the log", async () => {
-  const { onResult } = Object.getOwnPropertyDescriptors(ApplySurvey.prototype);
-  const { code, message, leader } = new RaftError("not_leader", "node 2 is not the leader");
-  const spy = vi.spyOn(ApplySurvey.prototype, "onResult");
+  const refusal = new RaftError("not_leader", "node 2 is not the leader");
+  const spy = vi.spyOn(PeerRequests.prototype, "onResult");
   onTestFinished(() => spy.mockRestore());
-  spy.mockImplementation(function (this: ApplySurvey, from, { requestId }, listener) {
-    return (
-      onResult.value?.call(
-        this,
-        from,
-        { requestId, ok: false, code, message, leader },
-        listener,
-      ) === true
-    );
+  spy.mockImplementation(function (this: PeerRequests, from, { requestId }) {
+    this.settle(from, requestId, refusal);
   });
   const cluster = await compacted(1);
   await joiner(cluster, 2);

@@ -59,3 +59,4 @@ export {
   whole,
   word,
 } from "./shape.ts";
+export { wholeTimeout } from "./forward.ts";

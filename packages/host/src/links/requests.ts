@@ -1,11 +1,10 @@
 import { asError, type NodeId, type Outcome, RaftError } from "@quorate/core";
-import { type Clock, type DeadlineKey, Deadlines } from "@quorate/runtime";
+import { type Clock, Deadlines, encodeAnswer, replyTo, RequestTable } from "@quorate/runtime";
 import {
   type Call,
   decodeCall,
   decodeCallResult,
   encodeCall,
-  encodeCallResult,
   forwardTimeoutMsMax,
   type Frame,
   type FrameType,
@@ -23,11 +22,8 @@ const requestCountMax = 65_536;
 /** From this size on, in bytes, a request or an answer has a flow apart from the small ones. */
 const largeBytesMin = 8192;
 
-type Settle = (result: Uint8Array | RaftError) => void;
-
-/** What is pending with one other host. */
+/** What is under way with one other host, besides the requests that it was sent. */
 interface Pending {
-  readonly asked: Map<number, Settle>;
   readonly flows: Map<number, Flow>;
   handledCount: number;
 }
@@ -39,14 +35,13 @@ export class HostRequests {
   readonly #sessionOf: (host: NodeId) => Session | undefined;
   readonly #handlers = new Map<RequestKind, RequestHandler>();
   readonly #pending = new WeakMap<Session, Pending>();
-  /** What this host has asked of itself. */
-  readonly #askedHere = new Map<number, Settle>();
-  #lastRequestId = 0;
+  readonly #asked: RequestTable<Session | "self">;
 
   /** `sessionOf` gives the session with a host that is alive. */
   constructor(id: NodeId, clock: Clock, sessionOf: (host: NodeId) => Session | undefined) {
     this.#id = id;
     this.#deadlines = new Deadlines(clock, (work) => work());
+    this.#asked = new RequestTable(clock, this.#deadlines);
     this.#sessionOf = sessionOf;
   }
 
@@ -60,23 +55,19 @@ export class HostRequests {
     return new Promise((resolve, reject) => {
       if (!(wantedMs > 0)) throw new RaftError("unavailable", `no time is left to ask host ${to}`);
       const timeoutMs = Math.min(wantedMs, forwardTimeoutMsMax);
-      const requestId = ++this.#lastRequestId;
+      const requestId = this.#asked.newId();
       const call = { requestId, method: kinds.indexOf(kind) + 1, payload, timeoutMs };
       const sent = to === this.#id ? undefined : this.#send(to, call);
-      const asked = sent?.asked ?? this.#askedHere;
-      const settle: Settle = (result) => {
-        asked.delete(requestId);
-        this.#deadlines.remove(key);
-        if (result instanceof RaftError) reject(result);
-        else resolve(result);
-      };
-      const onDeadline = (): void => {
-        sent?.withdraw();
-        settle(new RaftError("deadline_exceeded", `host ${to} did not answer in time`));
-      };
-      const key: DeadlineKey = this.#deadlines.add({ onDeadline }, timeoutMs);
-      asked.set(requestId, settle);
-      if (to === this.#id) void this.#handle(to, call).then(settle);
+      this.#asked.add(sent?.session ?? "self", call, {
+        onAnswer: replyTo(resolve, reject),
+        onLost: reject,
+        onDeadline: () => {
+          sent?.withdraw();
+          reject(new RaftError("deadline_exceeded", `host ${to} did not answer in time`));
+        },
+      });
+      if (sent !== undefined) return;
+      void this.#handle(to, call).then((answer) => this.#asked.settle("self", requestId, answer));
     });
   }
 
@@ -84,40 +75,36 @@ export class HostRequests {
   onFrame(session: Session, mark: number, { type, payload }: Frame): void {
     if (type === "call") void this.#answer(session, decodeCall(payload));
     if (type !== "call-result") return;
-    const answer = decodeCallResult(payload);
-    const settle = this.#pending.get(session)?.asked.get(answer.requestId);
-    if (answer.ok) settle?.(answer.result);
-    else {
-      const outcome: Outcome = mark === 1 ? "not-applied" : "unknown";
-      settle?.(new RaftError(answer.code, answer.message, { leader: answer.leader, outcome }));
-    }
+    const result = decodeCallResult(payload);
+    const outcome: Outcome = mark === 1 ? "not-applied" : "unknown";
+    const answer = result.ok
+      ? result.result
+      : new RaftError(result.code, result.message, { leader: result.leader, outcome });
+    this.#asked.settle(session, result.requestId, answer);
   }
 
   /** No answer can come in `session` any more. */
   onEnded(session: Session, reason: string): void {
     const message = `the link to host ${session.peer} ended before it answered: ${reason}`;
-    for (const settle of this.#pending.get(session)?.asked.values() ?? []) {
-      settle(new RaftError("leadership_lost", message));
-    }
+    this.#asked.fail(session, new RaftError("leadership_lost", message));
   }
 
   /** Handles no more requests. Call this once all sessions have ended. */
   close(): void {
     this.#handlers.clear();
-    for (const settle of this.#askedHere.values()) {
-      settle(new RaftError("stopped", "the host was closed while the request was pending"));
-    }
+    this.#asked.close(
+      new RaftError("stopped", "the host was closed while the request was pending"),
+    );
     this.#deadlines.clear();
   }
 
   /** Throws `unavailable`. */
-  #send(to: NodeId, call: Call): Pick<Pending, "asked"> & { withdraw(): void } {
+  #send(to: NodeId, call: Call): { readonly session: Session; withdraw(): void } {
     const session = this.#sessionOf(to);
     if (session === undefined) throw new RaftError("unavailable", `host ${to} cannot be reached`);
-    const pending = this.#pendingOf(session);
-    const hasRoom = pending.asked.size < requestCountMax;
+    const hasRoom = this.#asked.countOf(session) < requestCountMax;
     const withdraw = hasRoom && this.#post(session, "call", call.method, encodeCall(call), 0);
-    if (withdraw) return { asked: pending.asked, withdraw };
+    if (withdraw) return { session, withdraw };
     throw new RaftError("unavailable", `too much waits for host ${to}: try again later`);
   }
 
@@ -129,19 +116,8 @@ export class HostRequests {
         ? await this.#handle(session.peer, call)
         : new RaftError("busy", `host ${this.#id} handles too many requests: try again later`);
     pending.handledCount--;
-    if (result instanceof RaftError) {
-      const { code, reason: message, leader, outcome } = result;
-      const chunks = encodeCallResult({ requestId, ok: false, code, message, leader });
-      this.#post(session, "call-result", method, chunks, outcome === "not-applied" ? 1 : 0);
-    } else {
-      this.#post(
-        session,
-        "call-result",
-        method,
-        encodeCallResult({ requestId, ok: true, result }),
-        0,
-      );
-    }
+    const mark = result instanceof RaftError && result.outcome === "not-applied" ? 1 : 0;
+    this.#post(session, "call-result", method, encodeAnswer(requestId, result), mark);
   }
 
   async #handle(from: NodeId, call: Call): Promise<Uint8Array | RaftError> {
@@ -180,7 +156,7 @@ export class HostRequests {
   #pendingOf(session: Session): Pending {
     let pending = this.#pending.get(session);
     if (pending === undefined) {
-      pending = { asked: new Map(), flows: new Map(), handledCount: 0 };
+      pending = { flows: new Map(), handledCount: 0 };
       this.#pending.set(session, pending);
     }
     return pending;

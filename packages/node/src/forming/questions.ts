@@ -2,7 +2,7 @@
 import type { LookupFunction, Socket } from "node:net";
 import { RaftError } from "@quorate/core";
 import { formingTimes, instanceMessageBytesMax } from "@quorate/forming";
-import { encodeReply, methods } from "@quorate/runtime";
+import { encodeAnswer, methods } from "@quorate/runtime";
 import {
   decodeCall,
   decodeCallResult,
@@ -111,7 +111,7 @@ export async function answer(
     if (!(error instanceof RaftError)) throw error;
     result = error;
   }
-  socket.end(Buffer.concat(encodeReply(1, result)));
+  socket.end(Buffer.concat(encodeFrame("call-result", encodeAnswer(1, result))));
 }
 
 function resultOf({ type, payload }: Frame): Uint8Array | RaftError {

@@ -1,15 +1,6 @@
-import { joinChunks, type LogIndex, type NodeId, none } from "@quorate/core";
-import {
-  type Call,
-  type CallResult,
-  decodeRecord,
-  encodeCall,
-  encodeFrame,
-  encodeRecord,
-  forwardTimeoutMsMax,
-} from "@quorate/wire";
-import { type CallsDeps, encodeReply, methods } from "./calls.ts";
-import type { RequestId } from "./forwarding.ts";
+import { joinChunks, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
+import { type Call, decodeRecord, encodeRecord, forwardTimeoutMsMax } from "@quorate/wire";
+import { type CallsDeps, methods } from "./calls.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 
 /** How far the state machine of a node has come, and where its other work waits. */
@@ -52,11 +43,19 @@ export interface SurveyListener {
 }
 
 /** How many questions to one peer are remembered. Answers to older ones are ignored. */
-const openCountMax = 256;
+const repeatCountMax = 256;
+
+/** What the questions and answers work with. */
+export interface ApplySurveyDeps extends Pick<CallsDeps, "clock" | "requests"> {
+  /** A peer is polled at most once in this time. */
+  readonly pauseMs: number;
+  ownReport(): ApplyReport;
+  listener(): SurveyListener;
+  /** `poll` has a new answer. */
+  wake(): void;
+}
 
 interface Peer {
-  /** The open questions, the oldest first. */
-  readonly open: Map<RequestId, { readonly askedAt: number; readonly isEmpty: boolean }>;
   /** Whether `poll` was called for this peer, so that `answer` must be kept. */
   isPolled: boolean;
   askedAt: number;
@@ -69,20 +68,11 @@ interface Peer {
  * Any node asks while it is overloaded. The same calls carry the reports on health, and measure round trips.
  */
 export class ApplySurvey {
-  readonly #deps: Pick<CallsDeps, "clock" | "forwarding" | "send">;
-  readonly #pauseMs: number;
-  readonly #ownReport: () => ApplyReport;
+  readonly #deps: ApplySurveyDeps;
   readonly #peers = new LazyMap<NodeId, Peer>();
 
-  /** A peer is asked at most once in `pauseMs`. */
-  constructor(
-    deps: Pick<CallsDeps, "clock" | "forwarding" | "send">,
-    pauseMs: number,
-    ownReport: () => ApplyReport,
-  ) {
+  constructor(deps: ApplySurveyDeps) {
     this.#deps = deps;
-    this.#pauseMs = pauseMs;
-    this.#ownReport = ownReport;
   }
 
   /**
@@ -91,65 +81,46 @@ export class ApplySurvey {
    */
   poll(id: NodeId, since: number): ApplyAnswer | undefined {
     const peer = this.#peerOf(id);
+    const { clock, pauseMs } = this.#deps;
     peer.isPolled = true;
-    if (peer.askedAt < since || this.#deps.clock.now() - peer.askedAt >= this.#pauseMs) {
-      this.ask(id);
-    }
+    if (peer.askedAt < since || clock.now() - peer.askedAt >= pauseMs) this.ask(id);
     return peer.answer !== undefined && peer.answer.askedAt >= since ? peer.answer : undefined;
   }
 
   /** Asks `id` once. The answer goes to the listener. */
-  ask(id: NodeId, question: Uint8Array = new Uint8Array(0)): void {
+  ask(id: NodeId, payload: Uint8Array = new Uint8Array(0)): void {
+    const deps = this.#deps;
+    const { clock, requests } = deps;
     const peer = this.#peerOf(id);
-    const requestId = this.#deps.forwarding.newRequestId();
-    const [oldest = none] = peer.open.keys();
-    if (peer.open.size >= openCountMax) peer.open.delete(oldest);
-    peer.askedAt = this.#deps.clock.now();
-    peer.open.set(requestId, { askedAt: peer.askedAt, isEmpty: question.length === 0 });
-    const call = {
-      requestId,
-      method: methods.askApplied,
-      payload: question,
-      timeoutMs: Math.min(forwardTimeoutMsMax, Math.ceil(openCountMax * this.#pauseMs)),
+    const askedAt = (peer.askedAt = clock.now());
+    const method = methods.askApplied;
+    const timeoutMs = Math.min(forwardTimeoutMsMax, Math.ceil(repeatCountMax * deps.pauseMs));
+    const onAnswer = (answer: Uint8Array | RaftError, since: number): void => {
+      deps.listener().onRoundTrip(id, clock.now() - since);
+      if (!peer.isPolled && requests.countOf(id, method) === 0) this.forget(id);
+      const report = answer instanceof RaftError ? undefined : decodeApplyReport(answer);
+      peer.answer = { askedAt, report };
+      if (payload.length > 0) deps.listener().onAnswer(id, peer.answer);
+      if (peer.isPolled) deps.wake();
     };
-    if (!this.#deps.send(id, encodeFrame("call", encodeCall(call)))) peer.open.delete(requestId);
+    requests.ask(id, { method, payload, timeoutMs }, { onAnswer, repeatCountMax });
   }
 
   /** Answers the question of a peer. Throws `malformed`. */
-  onCall(from: NodeId, { requestId, payload }: Call, listener: SurveyListener): void {
-    const health = payload.length === 0 ? undefined : listener.onQuestion(from, payload);
-    const report = encodeApplyReport({ ...this.#ownReport(), health });
-    this.#deps.send(from, encodeReply(requestId, report));
-  }
-
-  /** Takes a result, which may be for another part. Returns whether `poll` has news. Throws `malformed`. */
-  onResult(from: NodeId, result: CallResult, listener: SurveyListener): boolean {
-    const peer = this.#peers.get(from);
-    const question = peer?.open.get(result.requestId);
-    if (peer === undefined || question === undefined) return false;
-    // If earlier questions were lost, the wait began with the first of them.
-    const [oldest = question] = peer.open.values();
-    listener.onRoundTrip(from, this.#deps.clock.now() - oldest.askedAt);
-    for (const id of peer.open.keys()) if (id <= result.requestId) peer.open.delete(id);
-    if (!peer.isPolled && peer.open.size === 0) this.forget(from);
-    const report = result.ok ? decodeApplyReport(result.result) : undefined;
-    peer.answer = { askedAt: question.askedAt, report };
-    if (!question.isEmpty) listener.onAnswer(from, peer.answer);
-    return peer.isPolled;
+  onCall(from: NodeId, { requestId, payload }: Call): void {
+    const deps = this.#deps;
+    const health = payload.length === 0 ? undefined : deps.listener().onQuestion(from, payload);
+    deps.requests.answer(from, requestId, encodeApplyReport({ ...deps.ownReport(), health }));
   }
 
   /** Forgets the answer of `peer`, whose process may have ended. */
   forget(peer: NodeId): void {
     this.#peers.delete(peer);
+    this.#deps.requests.removeAll(peer, methods.askApplied);
   }
 
   #peerOf(id: NodeId): Peer {
-    const peer: Peer = this.#peers.get(id) ?? {
-      open: new Map(),
-      isPolled: false,
-      askedAt: -Infinity,
-      answer: undefined,
-    };
+    const peer = this.#peers.get(id) ?? { isPolled: false, askedAt: -Infinity, answer: undefined };
     this.#peers.set(id, peer);
     return peer;
   }

@@ -1,10 +1,18 @@
 import { type NodeId, RaftError } from "@quorate/core";
 import { abortedUntouched } from "../options/abort-signal.ts";
 import type { DeadlineKey, Expiring } from "../time/deadlines.ts";
-import type { RequestId } from "./forwarding.ts";
+import type { RequestId } from "./request-table.ts";
 
 /** Receives the result of a call. Called once. */
 export type CallReply = (result: Uint8Array | RaftError) => void;
+
+/** Returns a reply that settles a promise. */
+export function replyTo(
+  resolve: (result: Uint8Array) => void,
+  reject: (error: RaftError) => void,
+): CallReply {
+  return (result) => (result instanceof RaftError ? reject(result) : resolve(result));
+}
 
 /** Why a method must stop working on a call. */
 export type CallEnd = "deadline" | "aborted" | "stopped";

@@ -5,6 +5,7 @@ import type { CallEnd, CallReply } from "./call.ts";
 import { callCountMax, Calls } from "./calls.ts";
 import { Deadlines } from "../time/deadlines.ts";
 import { Forwarding } from "./forwarding.ts";
+import { PeerRequests } from "./peer-requests.ts";
 import type { Network } from "../api/ports.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 import { SeededRandom } from "../testing/seeded-random.ts";
@@ -22,6 +23,7 @@ class Bench {
   readonly clock: ManualClock = new ManualClock();
   readonly node: RaftNode;
   readonly calls: Calls;
+  readonly requests: PeerRequests;
   readonly sent: { readonly to: NodeId; readonly frame: Frame }[] = [];
   readonly performed: Performed[] = [];
   /** How submitted calls ended: with the first byte of the result, or a code. */
@@ -47,14 +49,16 @@ class Bench {
       close: async () => {},
     };
     const resume = (work: () => void): void => work();
+    const deadlines = new Deadlines(clock, resume);
+    this.requests = new PeerRequests(clock, deadlines, new SeededRandom(1), send);
     this.calls = new Calls({
       node,
       clock,
-      deadlines: new Deadlines(clock, resume),
-      forwarding: new Forwarding(network, new SeededRandom(1)),
+      deadlines,
+      requests: this.requests,
+      forwarding: new Forwarding(network, this.requests),
       retryMs: 20,
       refusal: () => this.refusal,
-      send,
       resume,
     });
     this.calls.define(7, (payload, timeoutMs, reply) => {
@@ -142,11 +146,11 @@ test("Calls forwards to the leader, with a little less time, and tells what it a
   expect(second).toMatchObject({ timeoutMs: 700 });
   const requestId = first?.requestId ?? 0;
   // From the wrong node, so it answers nothing.
-  bench.calls.onResult(3, { requestId, ok: true, result: Uint8Array.of(1) });
-  bench.calls.onResult(2, { requestId: requestId + 9, ok: true, result: Uint8Array.of(2) });
+  bench.requests.onResult(3, { requestId, ok: true, result: Uint8Array.of(1) });
+  bench.requests.onResult(2, { requestId: requestId + 9, ok: true, result: Uint8Array.of(2) });
   expect(await bench.flush()).toEqual([]);
-  bench.calls.onResult(2, { requestId, ok: true, result: Uint8Array.of(3) });
-  bench.calls.onResult(2, {
+  bench.requests.onResult(2, { requestId, ok: true, result: Uint8Array.of(3) });
+  bench.requests.onResult(2, {
     requestId: second?.requestId ?? 0,
     ok: false,
     code: "invalid_change",
@@ -163,7 +167,7 @@ test.each(["not_leader", "leader_not_ready", "transferring", "disk_full"] as con
     const bench = Bench.follower();
     bench.submit();
     const refuse = (): void =>
-      bench.calls.onResult(2, {
+      bench.requests.onResult(2, {
         requestId: bench.lastCall.requestId,
         ok: false,
         code,
@@ -335,9 +339,9 @@ test("Calls end when their caller gives up, and listen no longer", async () => {
 test("Calls fail when the connection to whoever has them is lost", async () => {
   const bench = Bench.follower();
   bench.submit();
-  bench.calls.onDisconnected(3);
+  bench.requests.onDisconnected(3);
   expect(await bench.flush()).toEqual([]);
-  bench.calls.onDisconnected(2);
+  bench.requests.onDisconnected(2);
   expect(await bench.flush()).toEqual(["leadership_lost"]);
   expect(bench.clock.timerCount).toBeLessThanOrEqual(1);
 });

@@ -1,20 +1,23 @@
 import { assert, expected, type NodeId, none, RaftError, withUnknownOutcome } from "@quorate/core";
-import {
-  type Call as CallFrame,
-  type CallResult,
-  encodeCall,
-  encodeCallResult,
-  encodeFrame,
-  forwardTimeoutMsMax,
-} from "@quorate/wire";
+import { type Call as CallFrame, forwardTimeoutMsMax } from "@quorate/wire";
 import { listen } from "../options/abort-signal.ts";
-import { abortOf, Call, type CallReply, expiryOf, type Method, type RemoteCaller } from "./call.ts";
+import {
+  abortOf,
+  Call,
+  type CallReply,
+  expiryOf,
+  type Method,
+  type RemoteCaller,
+  replyTo,
+} from "./call.ts";
 import type { Deadlines } from "../time/deadlines.ts";
-import type { Forwarding, RequestId } from "./forwarding.ts";
+import type { Forwarding } from "./forwarding.ts";
+import type { PeerRequests } from "./peer-requests.ts";
+import type { Asker } from "./request-table.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { CallOptions } from "../api/replica.ts";
 import { retrying, routinely } from "../time/routine.ts";
-import { LazyMap, LazySet } from "../time/lazy-collections.ts";
+import { LazySet } from "../time/lazy-collections.ts";
 import type { CoreView } from "../api/core.ts";
 
 /** How many calls may be pending; more are refused as `busy`. */
@@ -39,18 +42,17 @@ export const methods = {
   askWitness: 12,
 } as const;
 
-/** What the table of calls works with. */
+/** What calls work with. */
 export interface CallsDeps {
   readonly node: CoreView;
   readonly clock: Clock;
   readonly deadlines: Deadlines;
+  readonly requests: PeerRequests;
   readonly forwarding: Forwarding;
   /** How long a refused call waits before it is retried, in milliseconds. */
   readonly retryMs: number;
   /** Why no call can be accepted now, or not one with these options; undefined if it can. */
   refusal(options: CallOptions): RaftError | undefined;
-  /** Hands a frame to the network; returns false if it was certainly not sent. */
-  send(to: NodeId, chunks: readonly Uint8Array[]): boolean;
   /** Runs `work`, which came from outside, as a separate event. */
   resume(work: () => void): void;
 }
@@ -77,9 +79,8 @@ export class Calls {
   readonly #methods = new Map<number, Method>();
   /** The methods that every node performs, not only the leader. */
   readonly #anyones = new Set<number>();
-  readonly #waiting = new LazySet<Call>();
-  readonly #performed = new LazySet<Call>();
-  readonly #forwarded = new LazyMap<RequestId, Call>();
+  /** The calls that have not settled, in the order in which they came to their present places. */
+  readonly #pending = new LazySet<Call>();
   #retry: Timer | undefined;
   readonly #onExpired = (call: Call): void => {
     this.#settle(call, expiryOf(call, this.#deps.node.leader));
@@ -91,7 +92,7 @@ export class Calls {
 
   /** The number of pending calls. */
   get count(): number {
-    return this.#waiting.size + this.#performed.size + this.#forwarded.size;
+    return this.#pending.size;
   }
 
   /**
@@ -120,70 +121,41 @@ export class Calls {
         reject(refusal);
         return;
       }
-      this.#deps.resume(() =>
-        this.#submit(
-          { method, payload, timeoutMs: options.timeoutMs ?? timeoutMs },
-          options,
-          (result) => {
-            if (result instanceof RaftError) reject(result);
-            else resolve(result);
-          },
-        ),
-      );
+      const asked = { method, payload, timeoutMs: options.timeoutMs ?? timeoutMs };
+      this.#deps.resume(() => this.#submit(asked, options, replyTo(resolve, reject)));
     });
   }
 
   /** A `call` frame arrived from `peer`. A duplicate is ignored. */
   onCall(peer: NodeId, frame: CallFrame): void {
     const { requestId } = frame;
-    const { forwarding } = this.#deps;
+    const { forwarding, requests } = this.#deps;
     if (!forwarding.isNew(peer, "call", requestId)) return;
-    // If the answer is lost, the peer's deadline settles the call.
-    const reply: CallReply = (result) => this.#deps.send(peer, encodeReply(requestId, result));
+    const reply: CallReply = (result) => requests.answer(peer, requestId, result);
     const refusal = forwarding.refusalOfTerm(frame.term, this.#deps.node.term);
     if (refusal !== undefined) return reply(refusal);
     const call = this.#accept(frame, reply, { peer, requestId });
     if (call !== undefined) this.#dispatch(call);
   }
 
-  /** A `call-result` frame arrived from `peer`. */
-  onResult(peer: NodeId, result: CallResult): void {
-    const call = this.#forwarded.get(result.requestId);
-    if (call === undefined || call.place.kind !== "forwarded") return;
-    if (call.place.leader !== peer) return;
-    this.#onOutcome(
-      call,
-      result.ok
-        ? result.result
-        : new RaftError(result.code, result.message, { leader: result.leader }),
-    );
-  }
-
   /** `peer` says that a call which was forwarded to it has `timeoutMs` left. */
   onExtended(peer: NodeId, { requestId, timeoutMs, payload }: CallFrame): void {
-    const call = this.#forwarded.get(requestId);
-    if (call?.place.kind === "forwarded" && call.place.leader === peer) {
-      this.#extend(call, this.#deps.clock.now() + timeoutMs + answerMsMax, new Uint8Array(payload));
-      return;
-    }
-    const method = methods.abandonCall;
-    this.#send(peer, { requestId, method, payload: new Uint8Array(0), timeoutMs });
+    const { clock, requests } = this.#deps;
+    const call = [...this.#pending].find(
+      ({ place }) =>
+        place.kind === "forwarded" && place.leader === peer && place.requestId === requestId,
+    );
+    if (call === undefined) {
+      const method = methods.abandonCall;
+      requests.tell(peer, { method, payload: new Uint8Array(0), timeoutMs }, requestId);
+    } else this.#extend(call, clock.now() + timeoutMs + answerMsMax, new Uint8Array(payload));
   }
 
   /** `peer` says that it no longer waits for a call which it has forwarded. */
   onAbandoned(peer: NodeId, { requestId }: CallFrame): void {
-    for (const call of this.#performed) {
+    for (const call of this.#pending) {
       if (call.remote?.peer !== peer || call.remote.requestId !== requestId) continue;
       this.#settle(call, abortOf(call, undefined));
-    }
-  }
-
-  /** The connection to `peer` was lost, and possibly the calls forwarded to it, or its answers. */
-  onDisconnected(peer: NodeId): void {
-    for (const call of [...this.#forwarded.values()]) {
-      if (call.place.kind !== "forwarded" || call.place.leader !== peer) continue;
-      const lost = `the connection to leader ${peer} was lost`;
-      this.#onOutcome(call, new RaftError("leadership_lost", lost));
     }
   }
 
@@ -192,7 +164,7 @@ export class Calls {
     if (this.#deps.node.leader === none) return;
     const now = this.#deps.clock.now();
     // A copy, since a call that is refused again waits again.
-    for (const call of [...this.#waiting]) {
+    for (const call of [...this.#pending]) {
       if (call.place.kind !== "waiting") continue;
       // The timer for deadlines may fire late, and a call that has expired must not be started.
       if (call.deadlineAt <= now) this.#onExpired(call);
@@ -205,12 +177,11 @@ export class Calls {
    */
   stop(untouched: RaftError, pending: RaftError): void {
     this.#retry?.cancel();
-    for (const call of [...this.#waiting]) this.#settle(call, untouched);
-    for (const call of [...this.#performed]) {
-      const told = call.place.kind === "performed" && call.place.performance?.end("stopped");
-      this.#settle(call, told instanceof RaftError ? told : pending);
+    for (const call of [...this.#pending]) {
+      const { place } = call;
+      const told = place.kind === "performed" ? place.performance?.end("stopped") : undefined;
+      this.#settle(call, told ?? (place.kind === "waiting" ? untouched : pending));
     }
-    for (const call of [...this.#forwarded.values()]) this.#settle(call, pending);
   }
 
   #submit(asked: Asked, { signal }: CallOptions, reply: CallReply): void {
@@ -240,7 +211,7 @@ export class Calls {
     const deadlineAt = this.#deps.clock.now() + timeoutMs;
     const call = new Call(this.#onExpired, asked, reply, remote, deadlineAt);
     call.deadlineKey = this.#deps.deadlines.add(call, timeoutMs);
-    this.#waiting.add(call);
+    this.#pending.add(call);
     return call;
   }
 
@@ -262,9 +233,7 @@ export class Calls {
     }
     const timeoutMs = Math.max(1, Math.ceil(call.deadlineAt - this.#deps.clock.now()));
     const place: Call["place"] = { kind: "performed", performance: undefined };
-    this.#leave(call);
-    call.place = place;
-    this.#performed.add(call);
+    this.#move(call, place);
     try {
       place.performance = method(
         call.resumePayload ?? call.payload,
@@ -284,21 +253,18 @@ export class Calls {
 
   /** Puts off the deadline of `call`, unless the node that has forwarded it cannot be told. */
   #extend(call: Call, deadlineAt: number, payload: Uint8Array): void {
-    const { clock, deadlines } = this.#deps;
+    const { clock, deadlines, requests } = this.#deps;
     call.resumePayload = payload;
     const timeoutMs = Math.min(deadlineAt - clock.now(), forwardTimeoutMsMax);
     if (deadlineAt <= call.deadlineAt || timeoutMs <= 0) return;
     if (call.remote !== undefined) {
       const { peer, requestId } = call.remote;
-      if (!this.#send(peer, { requestId, method: methods.extendCall, payload, timeoutMs })) return;
+      const extension = { method: methods.extendCall, payload, timeoutMs };
+      if (!requests.tell(peer, extension, requestId)) return;
     }
     call.deadlineAt = deadlineAt;
     deadlines.remove(call.deadlineKey);
     call.deadlineKey = deadlines.add(call, timeoutMs);
-  }
-
-  #send(to: NodeId, frame: CallFrame): boolean {
-    return this.#deps.send(to, encodeFrame("call", encodeCall(frame)));
   }
 
   #forward(call: Call): void {
@@ -308,17 +274,17 @@ export class Calls {
       this.#wait(call);
       return;
     }
-    const requestId = this.#deps.forwarding.newRequestId();
     const { method, resumePayload: payload = call.payload } = call;
     // The leader gets slightly less time, so that its answer, which is more precise, arrives in time.
     const timeoutMs = Math.ceil(leftMs - Math.min(leftMs / 8, answerMsMax));
-    if (!this.#send(leader, { requestId, method, payload, timeoutMs, term })) {
-      this.#wait(call);
-      return;
-    }
-    this.#leave(call);
-    call.place = { kind: "forwarded", leader, requestId };
-    this.#forwarded.set(requestId, call);
+    const lost = `the connection to leader ${leader} was lost`;
+    const asker: Asker = {
+      onAnswer: (answer) => this.#onOutcome(call, answer),
+      onLost: () => this.#onOutcome(call, new RaftError("leadership_lost", lost)),
+    };
+    const requestId = this.#deps.requests.ask(leader, { method, payload, timeoutMs, term }, asker);
+    if (requestId === none) this.#wait(call);
+    else this.#move(call, { kind: "forwarded", leader, requestId });
   }
 
   /** Handles the leader's answer to `call`: it was done, it failed, or another node should do it. */
@@ -330,14 +296,12 @@ export class Calls {
     }
     if (result.code === "leadership_lost") call.interruption = result;
     call.lastRefusal = result;
-    this.#leave(call);
     this.#wait(call);
   }
 
   /** Makes a call wait: for a leader, in which case `retry` is called, or for a moment. */
   #wait(call: Call): void {
-    call.place = { kind: "waiting" };
-    this.#waiting.add(call);
+    if (call.place.kind !== "waiting") this.#move(call, { kind: "waiting" });
     this.#retry ??= this.#deps.clock.setTimer(this.#deps.retryMs, () => {
       this.#retry = undefined;
       this.#deps.resume(() => this.retry());
@@ -347,29 +311,19 @@ export class Calls {
 
   #settle(call: Call, result: Uint8Array | RaftError): void {
     if (call.place.kind === "settled") return;
-    this.#leave(call);
-    call.place = { kind: "settled" };
+    this.#move(call, { kind: "settled" });
     this.#deps.deadlines.remove(call.deadlineKey);
     call.unlisten?.();
     const isPartlyDone = result instanceof RaftError && call.interruption !== undefined;
     call.reply(isPartlyDone ? expected(withUnknownOutcome(result)) : result);
   }
 
-  /** Removes a call from the table for its current state. */
-  #leave(call: Call): void {
-    switch (call.place.kind) {
-      case "waiting":
-        this.#waiting.delete(call);
-        break;
-      case "performed":
-        this.#performed.delete(call);
-        break;
-      case "forwarded":
-        this.#forwarded.delete(call.place.requestId);
-        break;
-      case "settled":
-        break;
-    }
+  #move(call: Call, place: Call["place"]): void {
+    const { place: left } = call;
+    if (left.kind === "forwarded") this.#deps.requests.remove(left.leader, left.requestId);
+    call.place = place;
+    this.#pending.delete(call);
+    if (place.kind !== "settled") this.#pending.add(call);
   }
 }
 
@@ -384,22 +338,4 @@ interface Asked {
   readonly method: number;
   readonly payload: Uint8Array;
   readonly timeoutMs: number;
-}
-
-/** The frame that answers a call. */
-export function encodeReply(
-  requestId: RequestId,
-  result: Uint8Array | RaftError,
-): readonly Uint8Array[] {
-  const payload =
-    result instanceof RaftError
-      ? encodeCallResult({
-          requestId,
-          ok: false,
-          code: result.code,
-          message: result.reason,
-          leader: result.leader,
-        })
-      : encodeCallResult({ requestId, ok: true, result });
-  return encodeFrame("call-result", payload);
 }

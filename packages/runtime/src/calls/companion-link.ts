@@ -1,11 +1,10 @@
 import { type NodeId, none, RaftError } from "@quorate/core";
-import { type Call, type CallResult, encodeCall, encodeFrame } from "@quorate/wire";
+import { type Call, wholeTimeout } from "@quorate/wire";
 import type { InnerCompanion, InnerHost } from "../api/companion.ts";
-import type { CallReply } from "./call.ts";
-import { type CallsDeps, encodeReply } from "./calls.ts";
-import type { RequestId } from "./forwarding.ts";
+import { type CallReply, replyTo } from "./call.ts";
+import type { CallsDeps } from "./calls.ts";
+import type { Asker } from "./request-table.ts";
 import { guarded } from "../time/guarded.ts";
-import { LazyMap } from "../time/lazy-collections.ts";
 
 type Linked<Query, Answer> = Omit<InnerCompanion<Query, Answer>, "isCalm">;
 
@@ -20,7 +19,6 @@ export class CompanionLink<Query, Answer> {
   readonly #deps: CallsDeps;
   readonly #method: number;
   readonly #companion: Linked<Query, Answer> | undefined;
-  readonly #asked = new LazyMap<NodeId, Map<RequestId, CallReply>>();
   #isRunning = false;
 
   /** Creates the link. The companion's questions to other members are sent as calls of `method`. */
@@ -36,20 +34,16 @@ export class CompanionLink<Query, Answer> {
       ...given,
       node: this.#deps.node,
       ask: (to, request, timeoutMs) =>
-        new Promise((resolve, reject) => {
-          this.#ask(to, request, timeoutMs, (result) => {
-            if (result instanceof RaftError) reject(result);
-            else resolve(result);
-          });
-        }),
+        new Promise((resolve, reject) =>
+          this.#ask(to, request, timeoutMs, replyTo(resolve, reject)),
+        ),
     });
   }
 
-  /** Ends all questions with `error`. `warn` gets what the companion throws. */
-  stop(error: RaftError, warn?: (error: unknown) => void): void {
+  /** Stops the companion. `warn` gets what it throws. */
+  stop(warn?: (error: unknown) => void): void {
     if (!this.#isRunning) return;
     this.#isRunning = false;
-    for (const peer of this.#asked.keys()) this.#giveUp(peer, error);
     guarded(this.#deps.clock, () => this.#companion?.stop(), warn)();
   }
 
@@ -65,55 +59,28 @@ export class CompanionLink<Query, Answer> {
   onCall(peer: NodeId, { requestId, method, payload }: Call): boolean {
     if (method !== this.#method) return false;
     if (!this.#deps.forwarding.isNew(peer, "call", requestId)) return true;
-    this.#answer(payload, (result) => this.#deps.send(peer, encodeReply(requestId, result)));
+    this.#answer(payload, (result) => this.#deps.requests.answer(peer, requestId, result));
     return true;
   }
 
-  /** A `call-result` frame arrived from `peer`, possibly for another kind of call. */
-  onResult(peer: NodeId, result: CallResult): void {
-    const reply = this.#asked.get(peer)?.get(result.requestId);
-    if (reply === undefined) return;
-    if (result.ok) reply(result.result);
-    // A follower of a version without companions answers `not_leader` to every method that it does not know.
-    else if (result.code === "not_leader") reply(noCompanion(peer));
-    else reply(new RaftError(result.code, result.message));
-  }
-
-  onDisconnected(peer: NodeId): void {
-    if (!this.#asked.has(peer)) return;
-    this.#giveUp(
-      peer,
-      new RaftError("deadline_exceeded", `the connection to node ${peer} was lost`),
-    );
-  }
-
-  #giveUp(peer: NodeId, error: RaftError): void {
-    for (const reply of this.#asked.get(peer)?.values() ?? []) reply(error);
-  }
-
   #ask(to: NodeId, payload: Uint8Array, timeoutMs: number, reply: CallReply): void {
-    const { node, deadlines, forwarding } = this.#deps;
+    const { node, requests } = this.#deps;
+    const method = this.#method;
     if (!this.#isRunning) throw new RaftError("closed", "the replica is closed");
-    const asked = this.#asked.get(to) ?? new Map<RequestId, CallReply>();
-    if (asked.size >= questionCountMax) {
-      throw new RaftError("busy", `${asked.size} questions wait for node ${to}`);
+    if (requests.countOf(to, method) >= questionCountMax) {
+      throw new RaftError("busy", `${questionCountMax} questions wait for node ${to}`);
     }
-    const requestId = forwarding.newRequestId();
-    const call = encodeCall({ requestId, method: this.#method, payload, timeoutMs });
-    const expiring = {
-      onDeadline: () => settle(new RaftError("deadline_exceeded", `node ${to} has not answered`)),
+    const asker: Asker = {
+      onAnswer: (answer) => reply(to === node.id ? answer : fromPeer(to, answer)),
+      onLost: reply,
+      onDeadline: () => reply(new RaftError("deadline_exceeded", `node ${to} has not answered`)),
     };
-    const key = deadlines.add(expiring, timeoutMs);
-    const settle: CallReply = (result) => {
-      if (!asked.delete(requestId)) return;
-      if (asked.size === 0) this.#asked.delete(to);
-      deadlines.remove(key);
-      reply(result);
-    };
-    this.#asked.set(to, asked.set(requestId, settle));
-    if (to === node.id) this.#answer(payload, settle);
-    else if (!this.#deps.send(to, encodeFrame("call", call))) {
-      settle(new RaftError("unavailable", `node ${to} is not connected`));
+    if (to === node.id) {
+      const requestId = requests.newId();
+      requests.add(to, { requestId, method, timeoutMs: wholeTimeout(timeoutMs) }, asker);
+      this.#answer(payload, (answer) => requests.settle(to, requestId, answer));
+    } else if (requests.ask(to, { method, payload, timeoutMs }, asker) === none) {
+      reply(new RaftError("unavailable", `node ${to} is not connected`));
     }
   }
 
@@ -130,6 +97,14 @@ export class CompanionLink<Query, Answer> {
     else if (this.#isRunning) this.#companion.answer(request).then(tell, tell);
     else reply(new RaftError("busy", `node ${id} is starting`));
   }
+}
+
+/** A follower of a version without companions answers `not_leader` to every method that it does not know. */
+function fromPeer(peer: NodeId, answer: Uint8Array | RaftError): Uint8Array | RaftError {
+  if (!(answer instanceof RaftError)) return answer;
+  return answer.code === "not_leader"
+    ? noCompanion(peer)
+    : new RaftError(answer.code, answer.reason);
 }
 
 /** The answer of a node that has no companion. */

@@ -1,12 +1,11 @@
 import { type NodeId, none, RaftError, type Term } from "@quorate/core";
 import { encodeForward, encodeForwardResult, encodeFrame } from "@quorate/wire";
-import type { Network, Random } from "../api/ports.ts";
+import type { Network } from "../api/ports.ts";
 import type { Applied } from "../api/replica.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
+import { failedResultOf } from "./peer-requests.ts";
+import type { RequestId, RequestTable } from "./request-table.ts";
 import { SeenRequests } from "./seen-requests.ts";
-
-/** Identifies a request to another replica, uniquely within one run of a replica. At least 1. */
-export type RequestId = number;
 
 /**
  * Forwards commands to the leader, and returns answers to nodes that forwarded theirs here.
@@ -17,27 +16,22 @@ export type RequestId = number;
  */
 export class Forwarding {
   readonly #network: Network;
-  #lastRequestId: RequestId;
+  readonly #requests: RequestTable<NodeId>;
   /** Calls overtake commands on a link. With one record for both, a delayed command could count as seen. */
   readonly #seen = {
     forward: new LazyMap<NodeId, SeenRequests>(),
     call: new LazyMap<NodeId, SeenRequests>(),
   };
 
-  constructor(network: Network, random: Random) {
+  /** Commands take their ids from `requests`, but wait for their answers in `Proposals`. */
+  constructor(network: Network, requests: RequestTable<NodeId>) {
     this.#network = network;
-    // Ids start anywhere in [0, 2^52), so that an answer to an earlier run matches nothing.
-    this.#lastRequestId = random.uint32() * 2 ** 20 + (random.uint32() >>> 12);
-  }
-
-  /** A request id of any kind, unique within this run. */
-  newRequestId(): RequestId {
-    return ++this.#lastRequestId;
+    this.#requests = requests;
   }
 
   /** Forwards `command` to the `leader` of `term`. Returns its id, or `none` if it was certainly not sent. */
   send(leader: NodeId, command: Uint8Array, timeoutMs: number, term?: Term): RequestId {
-    const requestId = this.newRequestId();
+    const requestId = this.#requests.newId();
     const payload = encodeForward({ requestId, command, timeoutMs, term });
     return this.#network.send(leader, encodeFrame("forward", payload)) ? requestId : none;
   }
@@ -75,13 +69,7 @@ export class Forwarding {
   answer(peer: NodeId, requestId: RequestId, result: Applied | RaftError): void {
     const payload =
       result instanceof RaftError
-        ? encodeForwardResult({
-            requestId,
-            ok: false,
-            code: result.code,
-            message: result.reason,
-            leader: result.leader,
-          })
+        ? encodeForwardResult(failedResultOf(requestId, result))
         : encodeForwardResult({ requestId, ok: true, ...result });
     this.#network.send(peer, encodeFrame("forward-result", payload));
   }

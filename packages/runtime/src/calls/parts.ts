@@ -119,7 +119,8 @@ export class CallParts {
     this.proposals.stop(untouched, pending);
     this.reads.stop(untouched);
     calls.stop(untouched, pending);
-    for (const companion of companions) companion.stop(pending, this.#options.onFunctionError);
+    deps.requests.close(pending);
+    for (const companion of companions) companion.stop(this.#options.onFunctionError);
     deps.deadlines.clear();
   }
 }

@@ -3,10 +3,11 @@ import type { CoreView } from "../api/core.ts";
 import type { ReplicaBase } from "../base/resources.ts";
 import type { StateParts } from "../state/parts.ts";
 import { Deadlines } from "../time/deadlines.ts";
-import { type ApplyReport, ApplySurvey } from "./apply-survey.ts";
+import { type ApplyReport, ApplySurvey, type SurveyListener } from "./apply-survey.ts";
 import { Calls, type CallsDeps, methods } from "./calls.ts";
 import { CompanionLink } from "./companion-link.ts";
 import { Forwarding } from "./forwarding.ts";
+import { PeerRequests } from "./peer-requests.ts";
 
 /** What a node's report on itself needs of the rooms that are built later. */
 export interface PeerCallHooks {
@@ -14,6 +15,7 @@ export interface PeerCallHooks {
   readonly proposalCount: () => number;
   /** Returns by how much the recent ticks were late, on average. */
   readonly lateMs: () => number;
+  readonly listener: () => SurveyListener;
 }
 
 /** The requests between replicas outside Raft's messages, with the ids and deadlines that all calls share. */
@@ -28,19 +30,33 @@ export class PeerCalls {
 
   constructor({ options, node, loop }: ReplicaBase, state: StateParts, hooks: PeerCallHooks) {
     const { clock, network, random, retryMs, tickMs } = options;
+    const deadlines = new Deadlines(clock, loop.resume);
+    const requests = new PeerRequests(
+      clock,
+      deadlines,
+      random,
+      (to, chunks) => loop.maySend() && network.send(to, chunks),
+    );
     this.deps = {
       node,
       clock,
-      deadlines: new Deadlines(clock, loop.resume),
-      forwarding: new Forwarding(network, random),
+      deadlines,
+      requests,
+      forwarding: new Forwarding(network, requests),
       retryMs,
       refusal: loop.refusalOf,
-      send: (to, chunks) => loop.maySend() && network.send(to, chunks),
       resume: loop.resume,
     };
     this.calls = new Calls(this.deps);
     this.ownReport = () => reportOf(node, state, hooks, options.isWitness === true);
-    this.survey = new ApplySurvey(this.deps, tickMs / 2, this.ownReport);
+    this.survey = new ApplySurvey({
+      clock,
+      requests,
+      pauseMs: tickMs / 2,
+      ownReport: this.ownReport,
+      listener: hooks.listener,
+      wake: loop.wake,
+    });
     this.companions = [
       new CompanionLink(methods.askCompanion, options.companion, this.deps),
       new CompanionLink(methods.report, options.instance, this.deps),
@@ -48,9 +64,8 @@ export class PeerCalls {
   }
 
   onDisconnected(peer: NodeId): void {
-    this.calls.onDisconnected(peer);
+    this.deps.requests.onDisconnected(peer);
     this.survey.forget(peer);
-    for (const companion of this.companions) companion.onDisconnected(peer);
   }
 
   /** Forgets `peer`, which the group has removed. */

@@ -14,7 +14,7 @@ import { abortedUntouched } from "../options/abort-signal.ts";
 import type { Link } from "../queues/lanes.ts";
 import type { Flight } from "../queues/command-window.ts";
 import type { SharedDeadline } from "../time/shared-deadline.ts";
-import type { RequestId } from "./forwarding.ts";
+import type { RequestId } from "./request-table.ts";
 import type { Applied } from "../api/replica.ts";
 import type { CoreView } from "../api/core.ts";
 

@@ -6,7 +6,7 @@ import { checkTerm, onRepeat, type ProposalOptions } from "../options/call.ts";
 import { AppendedProposals } from "./appended.ts";
 import { apartFrom, CommandCopies, type CommandCopiesDeps } from "./copies.ts";
 import type { Deadlines } from "../time/deadlines.ts";
-import type { RequestId } from "./forwarding.ts";
+import type { RequestId } from "./request-table.ts";
 import type { Admission } from "../admission/admission.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 import {

@@ -4,7 +4,7 @@ import type { Clock } from "../api/ports.ts";
 import type { Applied } from "../api/replica.ts";
 import { LazySet } from "../time/lazy-collections.ts";
 import type { AppendedProposals } from "./appended.ts";
-import type { RequestId } from "./forwarding.ts";
+import type { RequestId } from "./request-table.ts";
 import { leaderLoss, passedError, type Proposal } from "./proposal.ts";
 
 /** How long to wait for a leader that has fallen silent, in milliseconds. */

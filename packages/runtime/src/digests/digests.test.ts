@@ -1,12 +1,6 @@
 import { newEntry, type NodeId, RaftError, RaftNode } from "@quorate/core";
 import { MemoryDisk } from "@quorate/wal/testing";
-import {
-  decodeCall,
-  decodeDigests,
-  decodeFrame,
-  encodeDigests,
-  type StateDigest,
-} from "@quorate/wire";
+import { decodeDigests, encodeDigests, type StateDigest } from "@quorate/wire";
 import { expect, test } from "vitest";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
@@ -22,25 +16,19 @@ function newBench(digest: () => Uint8Array | Promise<Uint8Array> = () => Uint8Ar
   const sent: { to: NodeId; digests: readonly StateDigest[] }[] = [];
   const exclusiveTasks: ExclusiveTask[] = [];
   const disk = new MemoryDisk();
-  let requestId = 0;
   const digests = new Digests(
     {
       digestEveryCount: 8,
       stateMachine: { digest },
       disk,
       clock: new ManualClock(),
-      network: {
-        send: (to, chunks) => {
-          const { payload } = decodeCall(decodeFrame(chunks).payload);
-          sent.push({ to, digests: decodeDigests(payload) });
-          return true;
-        },
-      },
     },
     {
       node: new RaftNode(1, [2, 3]),
       events: { emit: (event) => events.push(event) },
-      forwarding: { newRequestId: () => ++requestId },
+      requests: {
+        tell: (to, { payload }) => sent.push({ to, digests: decodeDigests(payload) }) > 0,
+      },
       loop: { fail: (error) => failures.push(error), resume: (work) => work() },
       isWitness: () => false,
       interrupt: (task) => exclusiveTasks.push(task),

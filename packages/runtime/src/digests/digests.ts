@@ -10,14 +10,7 @@ import {
   type Term,
 } from "@quorate/core";
 import { type Disk, markDiverged } from "@quorate/wal";
-import {
-  decodeDigests,
-  encodeCall,
-  encodeDigests,
-  encodeFrame,
-  forwardTimeoutMsMax,
-  type StateDigest,
-} from "@quorate/wire";
+import { decodeDigests, encodeDigests, forwardTimeoutMsMax, type StateDigest } from "@quorate/wire";
 import type { DigestStatus } from "../api/status.ts";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
 import { methods } from "../calls/calls.ts";
@@ -26,8 +19,7 @@ import type { Events } from "../base/events.ts";
 import { DigestTaker, type DigestTakerOptions } from "./taker.ts";
 import { differing } from "./verdict.ts";
 import { failureOf } from "../api/failure.ts";
-import type { Forwarding } from "../calls/forwarding.ts";
-import type { Network } from "../api/ports.ts";
+import type { PeerRequests } from "../calls/peer-requests.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 import type { CoreView } from "../api/core.ts";
 
@@ -37,9 +29,8 @@ import type { CoreView } from "../api/core.ts";
  */
 export const keptDigestCount = 16;
 
-/** What digests are made from, and where they are sent. */
+/** What digests are made from, and the disk on which a divergence is marked. */
 export interface DigestsOptions extends DigestTakerOptions {
-  readonly network: Pick<Network, "send">;
   readonly disk: Disk;
 }
 
@@ -47,7 +38,7 @@ export interface DigestsOptions extends DigestTakerOptions {
 export interface DigestsDeps {
   readonly node: CoreView;
   readonly events: Pick<Events, "emit">;
-  readonly forwarding: Pick<Forwarding, "newRequestId">;
+  readonly requests: Pick<PeerRequests, "tell">;
   readonly loop: { fail(error: Error): void; resume(work: () => void): void };
   /** A witness has no state, so nobody sends it digests or waits for its own. */
   isWitness(id: NodeId): boolean;
@@ -202,17 +193,9 @@ export class Digests {
 
   #tell(members: readonly NodeId[]): void {
     const payload = encodeDigests(this.#own);
-    for (const member of members) {
-      const requestId = this.#deps.forwarding.newRequestId();
-      const call = {
-        requestId,
-        method: methods.tellDigests,
-        payload,
-        timeoutMs: forwardTimeoutMsMax,
-      };
-      // If it is lost, the next one makes up for it.
-      this.#options.network.send(member, encodeFrame("call", encodeCall(call)));
-    }
+    const call = { method: methods.tellDigests, payload, timeoutMs: forwardTimeoutMsMax };
+    // If it is lost, the next one makes up for it.
+    for (const member of members) this.#deps.requests.tell(member, call);
   }
 
   #check(own: OwnDigest): void {

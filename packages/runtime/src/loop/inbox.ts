@@ -76,7 +76,7 @@ export class Inbox {
     if (from === this.#base.node.id) {
       throw new RaftError("stranger", `node ${from} sends to itself`);
     }
-    const { calls, peers, gate, witnesses, leadership } = this.#rooms;
+    const { calls, peers, gate, witnesses } = this.#rooms;
     const { sender, receiver } = this.#rooms.snapshots;
     switch (frame.type) {
       case "raft":
@@ -89,21 +89,16 @@ export class Inbox {
       case "forward-result": {
         const result = decodeForwardResult(frame.payload);
         calls.proposals.onResult(from, result);
-        gate?.onResult(from, result);
+        // Only the gate forwards commands of its own, to find out which ones a peer has.
+        if (gate !== undefined) peers.deps.requests.onResult(from, result);
         break;
       }
       case "call":
         this.#onCall(from, decodeCall(frame.payload));
         break;
-      case "call-result": {
-        const result = decodeCallResult(frame.payload);
-        peers.calls.onResult(from, result);
-        if (peers.survey.onResult(from, result, leadership.own)) this.#base.loop.wake();
-        for (const companion of peers.companions) companion.onResult(from, result);
-        witnesses.keeper?.onResult(from, result);
-        gate?.onResult(from, result);
+      case "call-result":
+        peers.deps.requests.onResult(from, decodeCallResult(frame.payload));
         break;
-      }
       case "snapshot-offer":
         if (witnesses.own?.takesEntries === false) break;
         receiver.onOffer(from, decodeSnapshotOffer(frame.payload));
@@ -227,33 +222,15 @@ export class Inbox {
   }
 
   #onCall(from: NodeId, call: Call): void {
-    const { peers, gate, leadership, digests } = this.#rooms;
-    if (call.method === methods.tellDigests) {
-      digests.onTold(from, call.payload);
-      return;
-    }
-    if (call.method === methods.extendCall) {
-      peers.calls.onExtended(from, call);
-      return;
-    }
-    if (call.method === methods.abandonCall) {
-      peers.calls.onAbandoned(from, call);
-      return;
-    }
+    const { peers, gate, witnesses, digests } = this.#rooms;
+    if (call.method === methods.tellDigests) return digests.onTold(from, call.payload);
+    if (call.method === methods.extendCall) return peers.calls.onExtended(from, call);
+    if (call.method === methods.abandonCall) return peers.calls.onAbandoned(from, call);
     // A joining node is asked some things before it knows the members: any node may ask how far it has
     // applied, whether it knows witnesses and which commands it has, and its leader may ask its companion.
-    if (call.method === methods.askApplied) {
-      peers.survey.onCall(from, call, leadership.own);
-      return;
-    }
-    if (call.method === methods.askWitness) {
-      this.#rooms.witnesses.onCall(from, call);
-      return;
-    }
-    if (call.method === methods.listCommands && gate !== undefined) {
-      gate.onCall(from, call);
-      return;
-    }
+    if (call.method === methods.askApplied) return peers.survey.onCall(from, call);
+    if (call.method === methods.askWitness) return witnesses.onCall(from, call);
+    if (call.method === methods.listCommands && gate !== undefined) return gate.onCall(from, call);
     const isForCompanion = call.method === methods.askCompanion;
     if (!isForCompanion || from !== this.#base.node.leader) this.#checkMember(from);
     if (peers.companions.some((companion) => companion.onCall(from, call))) return;

@@ -93,11 +93,11 @@ export function assembleRooms(
   });
   const observer = newObserver(base, { leadership, ...working });
   const { node, events } = base;
-  const { forwarding } = peers.deps;
+  const { requests } = peers.deps;
   const digests = new Digests(options, {
     node,
     events,
-    forwarding,
+    requests,
     loop,
     isWitness: (id) => members.isWitness(id),
     interrupt: state.interrupt,
@@ -169,6 +169,7 @@ function hooksInto(rooms: () => Rooms, sessions: SessionSupport): Hooks {
     peers: {
       proposalCount: () => rooms().calls.proposals.count,
       lateMs: () => rooms().observer.bottlenecks.lateMs,
+      listener: () => rooms().leadership.own,
     },
     snapshots: {
       table,

@@ -1,8 +1,11 @@
-import { at, type Entry, type NodeId, RaftError } from "@quorate/core";
+import { at, type Entry, type NodeId, none, RaftError } from "@quorate/core";
 import type { Damage, MissingEntries } from "@quorate/wal";
-import { decodeCallResult, encodeCall, encodeFrame, type Frame } from "@quorate/wire";
+import { decodeCallResult } from "@quorate/wire";
 import type { Mended } from "../api/repair.ts";
+import { replyTo } from "../calls/call.ts";
 import { methods } from "../calls/calls.ts";
+import { PeerRequests } from "../calls/peer-requests.ts";
+import { Deadlines } from "../time/deadlines.ts";
 import { Scope } from "../time/scope.ts";
 import { decodeEntriesResponse, encodeEntriesRequest } from "./serve-entries.ts";
 import type { Clock, Network, Random, Receiver } from "../api/ports.ts";
@@ -28,11 +31,9 @@ const fetchedBytesMax = 2 ** 30;
  * other, until one returns entries that fit.
  */
 export class EntryFetcher {
-  readonly #deps: EntryFetcherDeps;
+  readonly #clock: Clock;
   readonly #connected = new Set<NodeId>();
-  /** Takes the expected answer, if it comes from the member that was asked. */
-  #onAnswer: (from: NodeId, frame: Frame) => void = () => {};
-  #lastRequestId: number;
+  readonly #requests: PeerRequests;
   /** Woken when a member connects, since that member may have the entries. */
   readonly #scope: Scope;
   /** The last answers of members that could not help, by member id, oldest first. */
@@ -41,7 +42,13 @@ export class EntryFetcher {
   /** Receives what the network delivers. Everything but answers is dropped, as if it were lost. */
   readonly receiver: Receiver = {
     onFrame: (from, frame) => {
-      if (frame.type === "call-result") this.#onAnswer(from, frame);
+      if (frame.type !== "call-result") return;
+      try {
+        this.#requests.onResult(from, decodeCallResult(frame.payload));
+      } catch (error) {
+        if (!(error instanceof RaftError)) throw error;
+        this.#requests.fail(from, error);
+      }
     },
     onConnected: (peer) => {
       this.#connected.add(peer);
@@ -54,11 +61,10 @@ export class EntryFetcher {
     onPeerSeen: () => {},
   };
 
-  constructor(deps: EntryFetcherDeps) {
-    this.#deps = deps;
-    this.#scope = new Scope(deps.clock);
-    // As for other requests: an answer to an earlier run matches nothing.
-    this.#lastRequestId = deps.random.uint32() * 2 ** 20 + (deps.random.uint32() >>> 12);
+  constructor({ clock, random, send }: EntryFetcherDeps) {
+    this.#clock = clock;
+    this.#scope = new Scope(clock);
+    this.#requests = new PeerRequests(clock, new Deadlines(clock, (work) => work()), random, send);
   }
 
   /** What the members answered, as text for people. */
@@ -89,14 +95,14 @@ export class EntryFetcher {
           this.#note(by, "its entries are not the ones that were here");
         }
       }
-      const leftMs = deadline - this.#deps.clock.now();
+      const leftMs = deadline - this.#clock.now();
       if (leftMs > 0) await this.#scope.sleep(Math.min(pauseMs, leftMs));
     }
     return undefined;
   }
 
   #isOver(deadline: number): boolean {
-    return !this.#scope.isRunning || this.#deps.clock.now() >= deadline;
+    return !this.#scope.isRunning || this.#clock.now() >= deadline;
   }
 
   /** Everything in `missing`, as `peer` has it; undefined if it does not have it, or does not answer. */
@@ -128,24 +134,17 @@ export class EntryFetcher {
   }
 
   async #ask(peer: NodeId, payload: Uint8Array, deadline: number): Promise<Uint8Array> {
-    const { clock, send } = this.#deps;
     // A member that does not answer must leave time to ask others, which may not even be connected yet.
-    const timeoutMs = Math.min(answerMs, Math.ceil((deadline - clock.now()) / 2));
+    const timeoutMs = Math.min(answerMs, Math.ceil((deadline - this.#clock.now()) / 2));
     if (timeoutMs <= 0) {
       throw new RaftError("unavailable", "time ran out before it had returned everything");
     }
-    const requestId = ++this.#lastRequestId;
-    const call = encodeCall({ requestId, method: methods.entries, payload, timeoutMs });
+    const call = { method: methods.entries, payload, timeoutMs };
     const answer = await this.#scope.within<Uint8Array>(timeoutMs, (resolve, reject) => {
-      this.#onAnswer = (from, frame) => {
-        const result = from === peer ? resultOf(frame, requestId) : undefined;
-        if (result instanceof RaftError) reject(result);
-        else if (result !== undefined) resolve(result);
-      };
-      if (!send(peer, encodeFrame("call", call))) {
-        reject(new RaftError("unavailable", "it cannot be reached"));
-      }
-      return () => (this.#onAnswer = () => {});
+      const asker = { onAnswer: replyTo(resolve, reject), onLost: reject };
+      const requestId = this.#requests.ask(peer, call, asker);
+      if (requestId === none) reject(new RaftError("unavailable", "it cannot be reached"));
+      return () => this.#requests.remove(peer, requestId);
     });
     if (answer !== undefined) return answer;
     const reason = this.#scope.isRunning
@@ -162,18 +161,6 @@ export class EntryFetcher {
     this.#answers.set(peer, text);
     const [oldest = peer] = this.#answers.keys();
     if (this.#answers.size > answerCountMax) this.#answers.delete(oldest);
-  }
-}
-
-/** The result in `frame` if it answers `requestId`; undefined if it answers another request. */
-function resultOf(frame: Frame, requestId: number): Uint8Array | RaftError | undefined {
-  try {
-    const result = decodeCallResult(frame.payload);
-    if (result.requestId !== requestId) return undefined;
-    return result.ok ? result.result : new RaftError(result.code, result.message);
-  } catch (error) {
-    if (error instanceof RaftError) return error;
-    throw error;
   }
 }
 

@@ -6,7 +6,7 @@ import {
   type RaftError,
   type Term,
 } from "@quorate/core";
-import type { Call, CallResult, ForwardResult } from "@quorate/wire";
+import type { Call } from "@quorate/wire";
 import type { FormatStatus } from "../api/status.ts";
 import { decodeSessionCommand } from "../sessions/command.ts";
 import { type CommandRegistry, isReportedToLack } from "./registry.ts";
@@ -51,7 +51,10 @@ export class CommandGate {
     this.#appliedTerm = last?.term ?? none;
     this.#registry = registry;
     this.#deps = deps;
-    this.#survey = new Survey(registry, deps);
+    this.#survey = new Survey(registry, deps, () => {
+      this.#open = undefined;
+      this.#review();
+    });
     this.#reporter = new Reporter(registry, this.#survey, deps);
     this.#upgrader = new Upgrader(registry, this.#survey, deps);
   }
@@ -131,13 +134,6 @@ export class CommandGate {
   /** A peer asks for the commands of this replica. */
   onCall(from: NodeId, call: Call): void {
     this.#survey.onCall(from, call);
-  }
-
-  /** The result of a call or a forwarded command has arrived, possibly for another part. */
-  onResult(from: NodeId, result: CallResult | ForwardResult): void {
-    if (!this.#survey.onResult(from, result)) return;
-    this.#open = undefined;
-    this.#review();
   }
 
   /** Whether this replica has applied all that earlier leaders have committed. */

@@ -1,17 +1,14 @@
-import { type NodeId, none } from "@quorate/core";
-import {
-  type Call,
-  type CallResult,
-  encodeCall,
-  encodeFrame,
-  type ForwardResult,
-} from "@quorate/wire";
-import { encodeReply, methods } from "../calls/calls.ts";
-import type { Forwarding, RequestId } from "../calls/forwarding.ts";
+import { type NodeId, none, RaftError } from "@quorate/core";
+import type { Call } from "@quorate/wire";
+import { type CallsDeps, methods } from "../calls/calls.ts";
+import type { Asker } from "../calls/request-table.ts";
 import { encodeSessionCommand } from "../sessions/command.ts";
 import { uint48Max } from "../sessions/uint48.ts";
 import { type Abilities, decodeAbilities, encodeAbilities } from "./codec.ts";
 import type { CommandRegistry } from "./registry.ts";
+
+/** The method of all questions in the table, including those that travel as forwarded commands. */
+const method = methods.listCommands;
 
 /** How long commands may wait for a peer that has just connected, in milliseconds. */
 const waitMs = 2000;
@@ -20,10 +17,8 @@ const waitMs = 2000;
 const pauseTicksMax = 64;
 
 /** What a survey works with. */
-export interface SurveyDeps {
-  readonly forwarding: Forwarding;
+export interface SurveyDeps extends Pick<CallsDeps, "requests" | "forwarding"> {
   readonly tickMs: number;
-  send(to: NodeId, chunks: readonly Uint8Array[]): boolean;
 }
 
 /** What a peer has said. */
@@ -36,8 +31,6 @@ export interface PeerAnswer extends Abilities {
 interface Peer {
   /** For how long. Late ticks count once, so a process that was blocked has not waited meanwhile. */
   ticks: number;
-  /** The questions under way: each about a command, or about all. */
-  readonly asked: Map<RequestId, string | undefined>;
   /** If it cannot list its commands: whether it has each one, so far. */
   probed: Map<string, boolean> | undefined;
   answer: PeerAnswer | undefined;
@@ -54,11 +47,14 @@ interface Peer {
 export class Survey {
   readonly #registry: CommandRegistry;
   readonly #deps: SurveyDeps;
+  readonly #onAnswered: () => void;
   readonly #peers = new Map<NodeId, Peer>();
 
-  constructor(registry: CommandRegistry, deps: SurveyDeps) {
+  /** `onAnswered` is called whenever the answer of a peer is complete. */
+  constructor(registry: CommandRegistry, deps: SurveyDeps, onAnswered: () => void) {
     this.#registry = registry;
     this.#deps = deps;
+    this.#onAnswered = onAnswered;
   }
 
   /** Whether a peer has yet to answer. */
@@ -83,8 +79,9 @@ export class Survey {
   }
 
   onConnected(id: NodeId): void {
-    const peer: Peer = { ticks: 0, asked: new Map(), probed: undefined, answer: undefined };
+    const peer: Peer = { ticks: 0, probed: undefined, answer: undefined };
     this.#peers.set(id, peer);
+    this.#deps.requests.removeAll(id, method);
     this.#ask(id, peer);
   }
 
@@ -98,25 +95,22 @@ export class Survey {
       const ticks = ++peer.ticks;
       if (peer.answer !== undefined) continue;
       const isOverdue = ticks % pauseTicksMax === 0;
-      if (isOverdue) peer.asked.clear();
+      if (isOverdue) this.#deps.requests.removeAll(id, method);
       if (isOverdue || pauseTicksMax % ticks === 0) this.#ask(id, peer);
     }
   }
 
   /** Answers the question of a peer. */
   onCall(from: NodeId, { requestId }: Call): void {
-    this.#deps.send(from, encodeReply(requestId, encodeAbilities(this.#registry)));
+    this.#deps.requests.answer(from, requestId, encodeAbilities(this.#registry));
   }
 
-  /** Returns whether `result`, which may be for another part, completes an answer. Throws `malformed`. */
-  onResult(from: NodeId, result: CallResult | ForwardResult): boolean {
-    const peer = this.#peers.get(from);
-    if (peer === undefined || !peer.asked.has(result.requestId)) return false;
-    const name = peer.asked.get(result.requestId);
-    const code = result.ok ? undefined : result.code;
+  /** Takes the answer to a question about the command `name`, or about all. Throws `malformed`. */
+  #onAnswer(from: NodeId, peer: Peer, answer: Uint8Array | RaftError, name?: string): void {
+    const code = answer instanceof RaftError ? answer.code : undefined;
     if (name !== undefined) peer.probed?.set(name, code !== "invalid_argument");
-    else if (result.ok) {
-      peer.answer = { isPartial: false, ...decodeAbilities(result.result) };
+    else if (!(answer instanceof RaftError)) {
+      peer.answer = { isPartial: false, ...decodeAbilities(answer) };
     } else if (peer.probed === undefined && (code === "unknown_message" || code === "not_leader")) {
       peer.probed = new Map();
       this.#ask(from, peer);
@@ -125,28 +119,28 @@ export class Survey {
       const names = [...peer.probed].filter(([, has]) => has).map(([each]) => each);
       peer.answer ??= { names: new Set(names), formatMax: 1, formatNewest: 1, isPartial: true };
     }
-    if (peer.answer === undefined) return false;
-    peer.asked.clear();
-    return true;
+    if (peer.answer === undefined) return;
+    this.#deps.requests.removeAll(from, method);
+    this.#onAnswered();
   }
 
-  #ask(id: NodeId, { asked, probed }: Peer): void {
-    const { forwarding } = this.#deps;
-    if (probed === undefined) {
-      const requestId = forwarding.newRequestId();
-      const payload = new Uint8Array(0);
-      const call = { requestId, method: methods.listCommands, payload, timeoutMs: waitMs };
-      asked.set(requestId, undefined);
-      this.#deps.send(id, encodeFrame("call", encodeCall(call)));
+  #ask(id: NodeId, peer: Peer): void {
+    const { requests, forwarding } = this.#deps;
+    const about = (name?: string): Asker => ({
+      onAnswer: (answer) => this.#onAnswer(id, peer, answer, name),
+    });
+    if (peer.probed === undefined) {
+      requests.ask(id, { method, payload: new Uint8Array(0), timeoutMs: waitMs }, about());
       return;
     }
     for (const name of this.#registry.names) {
-      if (probed.has(name)) continue;
+      if (peer.probed.has(name)) continue;
       const place = { stamp: 0, session: uint48Max, sequence: 1, floor: 1 };
       const command = this.#registry.encodeCall(name);
       const probe = encodeSessionCommand({ kind: "command", ...place, command });
       const requestId = forwarding.send(id, probe, waitMs);
-      if (requestId !== none) asked.set(requestId, name);
+      if (requestId === none) continue;
+      requests.add(id, { requestId, method, timeoutMs: waitMs }, about(name));
     }
   }
 }

@@ -11,7 +11,10 @@ import {
 import { type Call, decodeCall, decodeFrame } from "@quorate/wire";
 import { describe, expect, test } from "vitest";
 import type { CoreView } from "../api/core.ts";
-import { type KeeperDeps, WitnessKeeper } from "./keeper.ts";
+import { PeerRequests } from "../calls/peer-requests.ts";
+import { ManualClock, SeededRandom } from "../testing.ts";
+import { Deadlines } from "../time/deadlines.ts";
+import { WitnessKeeper } from "./keeper.ts";
 import { decodeDroppable, encodeRoom } from "./messages.ts";
 
 const electionTimeoutTicks = 10;
@@ -20,6 +23,7 @@ const electionTimeoutTicks = 10;
 function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {}) {
   const node = {
     id: 1,
+    role: "leader",
     term: 2,
     firstIndex: 1,
     lastIndex: 10,
@@ -43,14 +47,17 @@ function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {})
   };
   const calls = new Map<NodeId, Call>();
   const silent = new Set<NodeId>();
-  let requestId = 0;
+  const clock = new ManualClock();
+  const deadlines = new Deadlines(clock, (work) => work());
+  const requests = new PeerRequests(clock, deadlines, new SeededRandom(1), (to, chunks) =>
+    Boolean(calls.set(to, decodeCall(decodeFrame(chunks).payload))),
+  );
   const keeper = new WitnessKeeper({
     node: node as unknown as CoreView,
-    clock: { now: () => 0 },
+    clock,
     electionTimeoutTicks,
     refusal: undefined,
-    forwarding: { newRequestId: () => ++requestId } as KeeperDeps["forwarding"],
-    send: (to, chunks) => Boolean(calls.set(to, decodeCall(decodeFrame(chunks).payload))),
+    requests,
     isWitness: (id) => id >= 8,
     isConnected: () => true,
     isHeard: (id) => !silent.has(id),
@@ -66,7 +73,7 @@ function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {})
     isAsked: (id: NodeId) => calls.has(id),
     answer(id: NodeId, roomBytes?: number): void {
       const asked = calls.get(id)?.requestId ?? 0;
-      keeper.onResult(id, { requestId: asked, ok: true, result: encodeRoom(roomBytes) });
+      requests.onResult(id, { requestId: asked, ok: true, result: encodeRoom(roomBytes) });
     },
     /** Lets `count` rounds pass, and returns how far node 9 was last allowed to drop. */
     toldAfter(count: number): LogIndex {
@@ -172,3 +179,13 @@ test("a first witness is called, and may vote, once the other members have answe
   answer(9, 1_000_000);
   expect(keeper.checkVoters([1, 2, 9])).toBeUndefined();
 });
+
+test.each([{ role: "follower" }, { term: 3 }])(
+  "a keeper ignores an answer that comes after its term: %o",
+  (change) => {
+    const { node, answer, isAsked } = kept([1, 2, 9]);
+    Object.assign(node, change);
+    answer(2);
+    expect(isAsked(9)).toBe(false);
+  },
+);

@@ -10,12 +10,10 @@ import {
   type Term,
   type Ticks,
 } from "@quorate/core";
-import { type CallResult, encodeCall, encodeFrame } from "@quorate/wire";
 import type { CoreView } from "../api/core.ts";
 import type { Clock } from "../api/ports.ts";
 import type { WitnessTrouble } from "../api/status.ts";
 import { type CallsDeps, methods } from "../calls/calls.ts";
-import type { RequestId } from "../calls/forwarding.ts";
 import { decodeRoom, encodeDroppable } from "./messages.ts";
 import {
   droppableIndex,
@@ -29,7 +27,7 @@ import {
 const entryOverheadBytes = 128;
 
 /** What the leader of a group with a witness works with. */
-export interface KeeperDeps extends Pick<CallsDeps, "forwarding" | "send"> {
+export interface KeeperDeps extends Pick<CallsDeps, "requests"> {
   readonly node: CoreView;
   readonly clock: Pick<Clock, "now">;
   readonly electionTimeoutTicks: Ticks;
@@ -47,14 +45,11 @@ export interface KeeperDeps extends Pick<CallsDeps, "forwarding" | "send"> {
   onAnswered(): void;
 }
 
-/** What a member was asked on its present connection, and has answered. */
+/** What a member has last answered on its present connection. */
 interface Member {
-  /** The latest questions that have no answer yet, each with the volume that the member had by then. */
-  asked: readonly { readonly requestId: RequestId; readonly volume: number }[];
-  /** Undefined until the member has answered. */
-  knowsWitnesses: boolean | undefined;
+  readonly knowsWitnesses: boolean;
   /** How many bytes a witness has last offered to take, and the volume of the log at which they are used. */
-  room: { readonly bytes: number; readonly volumeMax: number } | undefined;
+  readonly room: { readonly bytes: number; readonly volumeMax: number } | undefined;
 }
 
 /**
@@ -129,19 +124,6 @@ export class WitnessKeeper {
     this.#askWitnesses(isRound);
   }
 
-  /** A `call-result` frame has arrived, possibly for another part. Throws `malformed`. */
-  onResult(from: NodeId, result: CallResult): void {
-    const member = this.#members.get(from);
-    const question = member?.asked.find(({ requestId }) => requestId === result.requestId);
-    if (member === undefined || question === undefined) return;
-    const bytes = result.ok ? decodeRoom(result.result) : undefined;
-    member.asked = member.asked.filter(({ requestId }) => requestId > result.requestId);
-    member.knowsWitnesses = result.ok;
-    member.room = bytes === undefined ? undefined : { bytes, volumeMax: question.volume + bytes };
-    if (!this.#deps.isWitness(from)) this.#askWitnesses(false);
-    this.#deps.onAnswered();
-  }
-
   /** The next process of `id` may be of another version. */
   onDisconnected(id: NodeId): void {
     this.#members.delete(id);
@@ -171,9 +153,7 @@ export class WitnessKeeper {
     const witness = voters.find((id) => isWitness(id));
     if (witness === undefined) return undefined;
     const isFirst = !confState.voters.some((id) => isWitness(id));
-    const unknown = (isFirst ? voters : []).find(
-      (id) => id !== node.id && this.#members.get(id)?.knowsWitnesses === undefined,
-    );
+    const unknown = (isFirst ? voters : []).find((id) => id !== node.id && !this.#members.has(id));
     if (unknown !== undefined) {
       return new RaftError("unavailable", `node ${unknown} has not said that it knows witnesses`);
     }
@@ -243,8 +223,7 @@ export class WitnessKeeper {
   #unanswered(): NodeId[] {
     const { node, isConnected } = this.#deps;
     return membersOf(node.confState).filter(
-      (id) =>
-        id !== node.id && isConnected(id) && this.#members.get(id)?.knowsWitnesses === undefined,
+      (id) => id !== node.id && isConnected(id) && !this.#members.has(id),
     );
   }
 
@@ -264,20 +243,27 @@ export class WitnessKeeper {
   }
 
   #ask(id: NodeId): void {
-    const { forwarding, send, electionTimeoutTicks } = this.#deps;
-    const requestId = forwarding.newRequestId();
-    const member = this.#members.get(id) ?? {
-      asked: [],
-      knowsWitnesses: undefined,
-      room: undefined,
-    };
-    this.#members.set(id, member);
-    // An answer may take several ticks, in which the question is repeated.
-    const question = { requestId, volume: this.#volume - this.#bytesOwedTo(id) };
-    member.asked = [...member.asked, question].slice(-4 * electionTimeoutTicks);
+    const { requests, electionTimeoutTicks } = this.#deps;
+    const volume = this.#volume - this.#bytesOwedTo(id);
     const payload = encodeDroppable(this.#toldIndex);
-    const call = { requestId, method: methods.askWitness, payload, timeoutMs: 1, term: this.term };
-    send(id, encodeFrame("call", encodeCall(call)));
+    const call = { method: methods.askWitness, payload, timeoutMs: 1, term: this.term };
+    requests.ask(id, call, {
+      onAnswer: (answer) => this.#onAnswer(id, answer, volume),
+      // An answer may take several ticks, in which the question is repeated.
+      repeatCountMax: 4 * electionTimeoutTicks,
+    });
+  }
+
+  /** `volume` is what the member had when it was asked. Throws `malformed`. */
+  #onAnswer(from: NodeId, answer: Uint8Array | RaftError, volume: number): void {
+    const { node } = this.#deps;
+    if (node.role !== "leader" || node.term !== this.term) return;
+    const knowsWitnesses = !(answer instanceof RaftError);
+    const bytes = knowsWitnesses ? decodeRoom(answer) : undefined;
+    const room = bytes === undefined ? undefined : { bytes, volumeMax: volume + bytes };
+    this.#members.set(from, { knowsWitnesses, room });
+    if (!this.#deps.isWitness(from)) this.#askWitnesses(false);
+    this.#deps.onAnswered();
   }
 
   #refusalOf(id: NodeId): RaftError | undefined {

@@ -4,7 +4,6 @@ import type { LibraryCompanion } from "../api/companion.ts";
 import type { CoreOf } from "../api/core.ts";
 import type { WitnessTrouble } from "../api/status.ts";
 import type { BaseOptions, ReplicaBase } from "../base/resources.ts";
-import { encodeReply } from "../calls/calls.ts";
 import type { CallParts } from "../calls/parts.ts";
 import type { PeerCalls } from "../calls/peers.ts";
 import type { Members } from "../members/members.ts";
@@ -69,7 +68,7 @@ export class WitnessParts {
   /** A leader has called `askWitness`. A member with state only shows that it knows the method. */
   onCall(from: NodeId, call: Call): void {
     if (this.own !== undefined) this.own.onCall(from, call);
-    else this.#earlier.peers.deps.send(from, encodeReply(call.requestId, encodeRoom(undefined)));
+    else this.#earlier.peers.deps.requests.answer(from, call.requestId, encodeRoom(undefined));
   }
 }
 
@@ -80,7 +79,7 @@ function newWitness({ options, node, log, loop }: Base, { snapshots, peers }: Ea
     compact: () => snapshots.snapshotter.compact(),
     freeSpace: () => snapshots.snapshotter.freeSpace("all"),
     logBytes: () => log.bytes,
-    send: (to, chunks) => peers.deps.send(to, chunks),
+    requests: peers.deps.requests,
     resume: loop.resume,
   });
 }
@@ -92,9 +91,8 @@ function newKeeper({ options, node }: Base, earlier: Earlier): WitnessKeeper {
     node,
     clock,
     electionTimeoutTicks,
-    forwarding: peers.deps.forwarding,
     refusal: refusalOf(options),
-    send: (to, chunks) => peers.deps.send(to, chunks),
+    requests: peers.deps.requests,
     isWitness: (id) => members.isWitness(id),
     isConnected: (id) => network.contacts.isConnected(id),
     isHeard: (id) => network.contacts.silentMs(id) < tickMs * electionTimeoutTicks,

@@ -11,7 +11,7 @@ import {
 import type { Call } from "@quorate/wire";
 import type { CoreOf } from "../api/core.ts";
 import type { Disk } from "../api/ports.ts";
-import { encodeReply } from "../calls/calls.ts";
+import type { PeerRequests } from "../calls/peer-requests.ts";
 import { decodeDroppable, encodeRoom } from "./messages.ts";
 
 /** After this many election timeouts without a leader, every voter with state has had its chance. */
@@ -43,7 +43,7 @@ export interface WitnessDeps {
   freeSpace(): Promise<unknown>;
   /** The size of the log on the disk, in bytes. */
   logBytes(): number;
-  send(to: NodeId, chunks: readonly Uint8Array[]): boolean;
+  readonly requests: Pick<PeerRequests, "answer">;
   /** Runs `work`, which the disk delayed, as a separate event. */
   resume(work: () => void): void;
 }
@@ -157,7 +157,7 @@ export class Witness {
     deps.resume(() => {
       const offered = deps.isDiskFull() ? 0 : Math.floor(offeredShare * freeBytes - reserveBytes);
       const bytes = Math.min(Math.max(0, offered), Number.MAX_SAFE_INTEGER);
-      deps.send(leader, encodeReply(requestId, encodeRoom(bytes)));
+      deps.requests.answer(leader, requestId, encodeRoom(bytes));
     });
   }
 }
