@@ -166,4 +166,5 @@ export { OverwritingBuffers } from "./testing/overwriting-buffers.ts";
 export { bottlenecks } from "./api/observations.ts";
 export { Overtaking } from "./network/overtaking.ts";
 export { PieceReader } from "./network/piece-reader.ts";
+export { type OutgoingFrame, PieceQueue } from "./network/piece-queue.ts";
 export { SendWindow } from "./network/window.ts";

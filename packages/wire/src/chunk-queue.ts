@@ -4,10 +4,6 @@ export class ChunkQueue {
   /** How many of `#chunks` have been taken, counted from the first. */
   #takenCount = 0;
 
-  constructor(chunks: readonly Uint8Array[] = []) {
-    this.push(chunks);
-  }
-
   /** The chunks that have not been taken. */
   get chunks(): readonly Uint8Array[] {
     return this.#chunks.slice(this.#takenCount);

@@ -1,10 +1,13 @@
 import { readFileSync } from "node:fs";
 import { joinChunks } from "@quorate/core";
-import { decodeFrame, encodeFrame, FrameMemory, payloadChecksumOf } from "@quorate/wire";
+import { SendWindow } from "@quorate/runtime";
+import { ManualClock } from "@quorate/runtime/testing";
+import { decodeFrame, encodeFrame, FrameMemory } from "@quorate/wire";
 import { expect, test } from "vitest";
 import { decodeBundle, frameBundle, type Parcel } from "./bundle.ts";
 import { type Card, decodeCards, encodeCard } from "./card.ts";
-import { Assembly, split } from "./pieces.ts";
+import { FairQueue, Flow } from "./fair-queue.ts";
+import { Assembly } from "./pieces.ts";
 
 const head = { from: 11, to: 22, number: 3, echo: 2, cardsEcho: 1 };
 const route = { group: 7, from: 5, to: 6 };
@@ -18,8 +21,7 @@ function example(name: string): Uint8Array {
 /** The parcel of a frame with `payload`, which comes in two chunks. */
 function parcelOf(payload: Uint8Array): Parcel {
   const chunks = encodeFrame("raft", [payload.subarray(0, 1), payload.subarray(1)]);
-  const checksum = payloadChecksumOf(chunks[0] ?? payload);
-  return { route, type: "raft", chunks, skippedBytes: 16, bytes: payload.length, checksum };
+  return { route, type: "raft", chunks, skippedBytes: 16, bytes: payload.length };
 }
 
 function bytesOf(length: number): Uint8Array {
@@ -67,11 +69,17 @@ test("large payloads are not copied, and their checksums add up to that of the f
 test("pieces make their frame in any order, and none if one is lost", () => {
   const payload = bytesOf(150_000);
   const assembly = new Assembly();
+  const window = new SendWindow({ bytesMin: 2 ** 19, bytesMax: 2 ** 19, spanMs: 25 });
+  const queue = new FairQueue(window, new ManualClock());
+  const split = (): Parcel[] => {
+    queue.push(new Flow(), parcelOf(payload));
+    return queue.take();
+  };
   const arrive = (pieces: readonly Parcel[]): (number | undefined)[] =>
     decodeBundle(decodeFrame(sent(pieces)).payload).parcels.map(({ piece, payload: bytes }) => {
       const whole = piece && assembly.add(piece, bytes);
       return whole && Buffer.compare(whole, payload);
     });
-  expect(arrive(split(parcelOf(payload), 1).slice(1))).toEqual([undefined, undefined]);
-  expect(arrive(split(parcelOf(payload), 2).toReversed())).toEqual([undefined, undefined, 0]);
+  expect(arrive(split().slice(1))).toEqual([undefined, undefined]);
+  expect(arrive(split().toReversed())).toEqual([undefined, undefined, 0]);
 });

@@ -1,5 +1,6 @@
 // The payload of a `groups` frame. See `FORMAT.md`.
 import { at } from "@quorate/core";
+import type { OutgoingFrame } from "@quorate/runtime";
 import {
   crc32c,
   crc32cDifferenceAfter,
@@ -8,6 +9,7 @@ import {
   type FrameType,
   frameTypes,
   malformed,
+  payloadChecksumOf,
   ProtoReader,
   sealFrame,
   varintBytes,
@@ -45,17 +47,11 @@ export interface Piece {
   readonly count: number;
 }
 
-/** A frame, or a piece of one, to be sent in a bundle. */
-export interface Parcel {
+/** The payload of a frame, or a piece of it, to be sent in a bundle. Only a frame's header may be skipped. */
+export interface Parcel extends OutgoingFrame {
   readonly route: Route;
   readonly type: FrameType;
   readonly piece?: Piece | undefined;
-  /** The payload is what follows the first `skippedBytes` of the first chunk: `bytes` in all. */
-  readonly chunks: readonly Uint8Array[];
-  readonly skippedBytes: number;
-  readonly bytes: number;
-  /** The checksum of the payload, if it is known. */
-  readonly checksum?: number | undefined;
 }
 
 /** A parcel that has arrived. Its payload aliases the bundle. */
@@ -136,7 +132,7 @@ class BundleWriter {
   }
 
   parcel(parcel: Parcel): void {
-    const { route, piece, chunks, bytes, checksum } = parcel;
+    const { route, piece, chunks, skippedBytes, bytes } = parcel;
     this.field(0x3a, parcelBytes(parcel));
     this.field(0x08, route.group);
     this.field(0x10, route.from);
@@ -152,14 +148,15 @@ class BundleWriter {
     if (!isCopied) this.#cut();
     for (let i = 0; i < chunks.length; i++) {
       const whole = at(chunks, i);
-      const chunk = i === 0 ? viewOf(whole, parcel.skippedBytes, whole.length) : whole;
+      const chunk = i === 0 ? viewOf(whole, skippedBytes, whole.length) : whole;
       if (isCopied) this.#offset = writeRaw(this.#buffer, this.#offset, chunk);
       else {
         this.#chunks.push(chunk);
-        if (checksum === undefined) this.#checksum = crc32c(chunk, this.#checksum);
+        if (skippedBytes === 0) this.#checksum = crc32c(chunk, this.#checksum);
       }
     }
-    if (isCopied || checksum === undefined) return;
+    if (isCopied || skippedBytes === 0) return;
+    const checksum = payloadChecksumOf(at(chunks, 0));
     this.#checksum = (crc32cDifferenceAfter(this.#checksum, bytes) ^ checksum) >>> 0;
   }
 

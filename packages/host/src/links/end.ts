@@ -1,6 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import { isSamePoint, Overtaking, type Timer } from "@quorate/runtime";
-import { frameHeaderBytes, frameTypeOf, payloadChecksumOf } from "@quorate/wire";
+import { frameHeaderBytes, frameTypeOf } from "@quorate/wire";
 import type { GroupId } from "../api/ids.ts";
 import type { Route } from "./bundle.ts";
 import type { Card } from "./card.ts";
@@ -78,12 +78,11 @@ export class End {
 
   /** Sends an encoded frame. Returns false if it was dropped. */
   send(chunks: readonly Uint8Array[]): boolean {
-    const [route, first, type] = [this.#route, chunks[0], frameTypeOf(chunks)];
-    if (route === undefined || first === undefined || type === undefined) return false;
+    const [route, type] = [this.#route, frameTypeOf(chunks)];
+    if (route === undefined || type === undefined) return false;
     let bytes = -frameHeaderBytes;
     for (const chunk of chunks) bytes += chunk.length;
-    const checksum = payloadChecksumOf(first);
-    const parcel = { route, type, chunks, skippedBytes: frameHeaderBytes, bytes, checksum };
+    const parcel = { route, type, chunks, skippedBytes: frameHeaderBytes, bytes };
     if (type === "snapshot-chunk") return this.session.send(this.#bulk, parcel);
     const isUrgent = this.#overtaking.allows(chunks, this.#ordered.bytes);
     return this.session.send(isUrgent ? this.#urgent : this.#ordered, parcel);
@@ -91,7 +90,7 @@ export class End {
 
   /** See `Network.dropAppends`. */
   dropAppends(): void {
-    this.session.withdrawAll(this.#ordered, "raft");
+    this.session.withdraw(this.#ordered, ({ type }) => type === "raft");
   }
 
   /** Resolves once no frame waits, apart from those of snapshots. */

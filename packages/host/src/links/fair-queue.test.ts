@@ -1,4 +1,5 @@
 import { SendWindow } from "@quorate/runtime";
+import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import type { Parcel } from "./bundle.ts";
 import { FairQueue, Flow, sizeOf } from "./fair-queue.ts";
@@ -15,7 +16,7 @@ function parcelOf(group: number, bytes: number): Parcel {
 function fullQueue(): { queue: FairQueue; window: SendWindow } {
   const window = new SendWindow({ bytesMin: 128 * kibi, bytesMax: 128 * kibi, spanMs: 25 });
   window.onSent(1, window.bytes, 0);
-  return { queue: new FairQueue(window), window };
+  return { queue: new FairQueue(window, new ManualClock()), window };
 }
 
 test("flows that flood share the link by bytes, whatever the size of their frames", () => {
@@ -53,21 +54,27 @@ test("what waits is limited, and a flow that sends little passes all the same", 
   expect(queue.take().map(({ route }) => route.group)).toEqual([2, 2, 2, 2, 2, 2, 2]);
 });
 
+test("results, which nobody sends again, may fill more than the queue of their flow", () => {
+  const { queue } = fullQueue();
+  const flow = new Flow();
+  while (queue.push(flow, { ...parcelOf(1, block.length), type: "forward-result" }));
+  expect(Math.round(flow.bytes / block.length)).toBe(64);
+});
+
 test("a frame that is withdrawn does not leave", () => {
   const { queue, window } = fullQueue();
   const flow = new Flow();
   const [kept, expired] = [parcelOf(1, 10 * kibi), parcelOf(2, 10 * kibi)];
   for (const parcel of [expired, kept]) queue.push(flow, parcel);
-  queue.withdraw(flow, expired);
+  flow.withdraw((parcel) => parcel === expired);
   window.onEcho(1, 10);
   expect(queue.take().map(({ route }) => route.group)).toEqual([1]);
-  queue.withdraw(flow, kept);
   expect(flow.bytes).toBe(0);
 });
 
 test("a large frame overdraws a small window by at most 32 KiB", () => {
   const window = new SendWindow({ bytesMin: 132 * kibi, bytesMax: 132 * kibi, spanMs: 25 });
-  const queue = new FairQueue(window);
+  const queue = new FairQueue(window, new ManualClock());
   queue.push(new Flow(), parcelOf(1, block.length));
   expect(queue.take().reduce((sum, { bytes }) => sum + bytes, 0)).toBe(160 * kibi);
 });

@@ -1,8 +1,7 @@
-import { at } from "@quorate/core";
-import type { SendWindow } from "@quorate/runtime";
-import type { FrameType } from "@quorate/wire";
+import { type Clock, PieceQueue, type SendWindow } from "@quorate/runtime";
+import { bytesOf } from "@quorate/wire";
 import { type Parcel, parcelHeadBytesMax } from "./bundle.ts";
-import { payloadBytesMax, pieceBytes, split } from "./pieces.ts";
+import { payloadBytesMax, pieceBytes } from "./pieces.ts";
 
 /** How many bytes may wait in one flow, and in all. A larger frame is taken if nothing else waits there. */
 const flowBytesMax = 16 * 1024 * 1024;
@@ -12,20 +11,15 @@ const totalBytesMax = 64 * 1024 * 1024;
 const turnBytes = 32 * 1024;
 const lightBytes = 8 * 1024;
 
-/** How far a flow is searched for a frame that has expired. Such frames are among the oldest. */
-const searchCountMax = 256;
-
 /** Frames that keep their order: those of one connection, or its snapshots, or requests of one kind. */
-export class Flow {
-  /** What waits, from `next` on. */
-  parcels: Parcel[] = [];
-  next = 0;
-  bytes = 0;
+export class Flow extends PieceQueue<Parcel> {
+  /** Its part of the bytes that wait in all flows. */
+  countedBytes = 0;
   /** How much it may still send in its turn; negative after a large frame. */
   creditBytes = 0;
-  /** How much it has sent past the window since the confirmation numbered `round`. */
+  /** How much it has sent past the window since the confirmation numbered `echoCount`. */
   passedBytes = 0;
-  round = 0;
+  echoCount = 0;
   /** Called once when nothing waits any more. */
   onEmpty: (() => void) | undefined;
 }
@@ -36,6 +30,7 @@ export class Flow {
  * heartbeats, votes and small writes, does not wait at all: it may fill the window a second time.
  */
 export class FairQueue {
+  readonly #clock: Clock;
   readonly #window: SendWindow;
   /** The flows in which something waits, in the order of their turns. */
   readonly #turns = new Set<Flow>();
@@ -43,12 +38,14 @@ export class FairQueue {
   /** What is to leave with the next bundles. */
   #leaving: Parcel[] = [];
   #leavingBytes = 0;
-  #round = 0;
+  #echoCount = 0;
   /** The one flow that is in the middle of a frame, so that the receiver need not keep pieces of many. */
   #splitting: Flow | undefined;
   #splitCount = 0;
+  #pieceBytes = pieceBytes;
 
-  constructor(window: SendWindow) {
+  constructor(window: SendWindow, clock: Clock) {
+    this.#clock = clock;
     this.#window = window;
   }
 
@@ -64,43 +61,23 @@ export class FairQueue {
       this.#leave(parcel);
       return true;
     }
-    if (!this.#hasRoom(flow, bytes)) return false;
-    flow.parcels.push(parcel);
-    this.#count(flow, bytes);
-    this.#turns.add(flow);
+    if (!this.#hasRoom(flow, bytes, parcel)) return false;
+    flow.push(parcel, this.#clock.now());
+    this.update(flow);
     return true;
   }
 
-  /** Drops `parcel` if it still waits whole, near the front of `flow`. */
-  withdraw(flow: Flow, parcel: Parcel): void {
-    const place = flow.parcels.slice(flow.next, flow.next + searchCountMax).indexOf(parcel);
-    if (place < 0) return;
-    flow.parcels.splice(flow.next + place, 1);
-    this.#count(flow, -sizeOf(parcel));
-    if (flow.bytes === 0) this.#retire(flow);
+  /** Counts what waits in `flow` now, and gives it a turn or retires it. Call this after any change of it. */
+  update(flow: Flow): void {
+    this.#waitingBytes += flow.bytes - flow.countedBytes;
+    flow.countedBytes = flow.bytes;
+    if (flow.bytes > 0) this.#turns.add(flow);
+    else this.#retire(flow);
   }
 
-  /** Drops the frames of `type` that still wait whole in `flow`. */
-  withdrawAll(flow: Flow, type: FrameType): void {
-    const kept: Parcel[] = [];
-    for (const parcel of flow.parcels.slice(flow.next)) {
-      if (parcel.type !== type || parcel.piece !== undefined) kept.push(parcel);
-      else this.#count(flow, -sizeOf(parcel));
-    }
-    flow.parcels = kept;
-    flow.next = 0;
-    if (flow.bytes === 0) this.#retire(flow);
-  }
-
-  /** Drops all that waits in `flow`. */
-  clear(flow: Flow): void {
-    this.#count(flow, -flow.bytes);
-    this.#retire(flow);
-  }
-
-  /** Notes that the other host has confirmed more of what was sent, which begins a new round. */
+  /** Notes that the other host has confirmed more of what was sent. */
   onEcho(): void {
-    this.#round++;
+    this.#echoCount++;
   }
 
   /** What is to leave now, in order. */
@@ -110,8 +87,7 @@ export class FairQueue {
       if (this.#roomBytes <= 0) break;
       this.#turns.delete(flow);
       this.#serve(flow);
-      if (flow.bytes > 0) this.#turns.add(flow);
-      else this.#retire(flow);
+      this.update(flow);
     }
     const leaving = this.#leaving;
     this.#leaving = [];
@@ -132,8 +108,8 @@ export class FairQueue {
     if (this.#turns.size === 0 && bytes <= Math.min(this.#roomBytes, this.#wholeBytesMax)) {
       return true;
     }
-    if (flow.round !== this.#round) {
-      flow.round = this.#round;
+    if (flow.echoCount !== this.#echoCount) {
+      flow.echoCount = this.#echoCount;
       flow.passedBytes = 0;
     }
     // The last frame that found room may exceed the window by a whole window. Light flows get one more window
@@ -145,43 +121,43 @@ export class FairQueue {
   }
 
   /** A flow with little waiting always has room, so one that floods the link cannot shut out the others. */
-  #hasRoom(flow: Flow, bytes: number): boolean {
+  #hasRoom(flow: Flow, bytes: number, { type }: Parcel): boolean {
     if (flow.bytes + bytes <= turnBytes) return true;
     if (this.#waitingBytes >= totalBytesMax) return false;
-    return flow.bytes === 0 ? bytes <= payloadBytesMax : flow.bytes + bytes <= flowBytesMax;
+    // A dropped result is never sent again, so results may use the room of the other flows too.
+    if (flow.bytes === 0 || type === "forward-result") return bytes <= payloadBytesMax;
+    return flow.bytes + bytes <= flowBytesMax;
   }
 
   #serve(flow: Flow): void {
     flow.creditBytes = Math.min(turnBytes, flow.creditBytes + turnBytes);
-    while (flow.creditBytes > 0 && flow.bytes > 0) {
-      const parcel = at(flow.parcels, flow.next);
-      if (parcel.bytes > this.#wholeBytesMax && this.#splitting === undefined) {
-        this.#split(flow, parcel);
-        continue;
-      }
-      if (parcel.bytes > this.#window.bytes) break;
-      flow.next++;
-      flow.creditBytes -= sizeOf(parcel);
-      this.#count(flow, -sizeOf(parcel));
-      this.#leave(parcel);
-      const { piece } = parcel;
-      if (piece !== undefined && piece.index === piece.count - 1) {
-        this.#splitting = undefined;
-        break;
-      }
+    while (flow.creditBytes > 0) {
+      const parcel = flow.next(this.#clock.now());
+      if (parcel === undefined) return;
+      const isSplit = flow.offset > 0 || (!this.#splitting && parcel.bytes > this.#wholeBytesMax);
+      if (!isSplit && parcel.bytes > this.#window.bytes) return;
+      const leaving = isSplit ? this.#nextPiece(flow, parcel) : parcel;
+      this.#leave(leaving);
+      flow.creditBytes -= sizeOf(leaving);
+      flow.onSent(parcel, leaving.bytes);
+      if (isSplit) this.#splitting = flow.offset > 0 ? flow : undefined;
+      // The turn ends with the last piece, so that another flow may be split next.
+      if (isSplit && flow.offset === 0) return;
     }
-    // Removing the parcels one by one would move all others each time.
-    if (2 * flow.next < flow.parcels.length) return;
-    flow.parcels.splice(0, flow.next);
-    flow.next = 0;
   }
 
-  #split(flow: Flow, parcel: Parcel): void {
-    const pieces = split(parcel, ++this.#splitCount, this.#window.bytes);
-    flow.parcels = [...pieces, ...flow.parcels.slice(flow.next + 1)];
-    flow.next = 0;
-    this.#count(flow, (pieces.length - 1) * parcelHeadBytesMax);
-    this.#splitting = flow;
+  #nextPiece(flow: Flow, parcel: Parcel): Parcel {
+    if (flow.offset === 0) {
+      // A small window gets smaller pieces, since the last one overdraws it, and heartbeats wait behind that.
+      const isHalved = this.#window.bytes < 4 * pieceBytes && parcel.bytes <= payloadBytesMax / 2;
+      this.#pieceBytes = isHalved ? pieceBytes / 2 : pieceBytes;
+      this.#splitCount++;
+    }
+    const { route, type } = parcel;
+    const count = Math.ceil(parcel.bytes / this.#pieceBytes);
+    const piece = { whole: this.#splitCount, index: flow.offset / this.#pieceBytes, count };
+    const chunks = flow.pieceOf(parcel, this.#pieceBytes);
+    return { route, type, piece, chunks, skippedBytes: 0, bytes: bytesOf(chunks) };
   }
 
   #leave(parcel: Parcel): void {
@@ -189,17 +165,10 @@ export class FairQueue {
     this.#leavingBytes += sizeOf(parcel);
   }
 
-  #count(flow: Flow, bytes: number): void {
-    flow.bytes += bytes;
-    this.#waitingBytes += bytes;
-  }
-
   #retire(flow: Flow): void {
     const { onEmpty } = flow;
     this.#turns.delete(flow);
     if (this.#splitting === flow) this.#splitting = undefined;
-    flow.parcels = [];
-    flow.next = 0;
     flow.creditBytes = 0;
     flow.onEmpty = undefined;
     onEmpty?.();

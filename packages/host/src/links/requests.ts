@@ -150,7 +150,9 @@ export class HostRequests {
     flows.set(key, flow);
     const route = { group: 0, from: mark, to: 0 };
     const parcel = { route, type, chunks, skippedBytes: 0, bytes };
-    return session.send(flow, parcel) ? () => session.withdraw(flow, parcel) : undefined;
+    if (!session.send(flow, parcel)) return undefined;
+    // A request that has expired is among the oldest, so a long queue is not searched to its end.
+    return () => session.withdraw(flow, (waiting) => waiting === parcel, 256);
   }
 
   #pendingOf(session: Session): Pending {

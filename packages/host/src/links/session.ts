@@ -1,6 +1,6 @@
 import type { NodeId } from "@quorate/core";
-import type { Clock, Network, SendWindow } from "@quorate/runtime";
-import type { Frame, FrameMemory, FrameType } from "@quorate/wire";
+import { type Clock, type Network, SendWindow } from "@quorate/runtime";
+import type { Frame, FrameMemory } from "@quorate/wire";
 import type { GroupId } from "../api/ids.ts";
 import {
   type Bundle,
@@ -15,7 +15,6 @@ import type { Card } from "./card.ts";
 import { CardExchange } from "./card-exchange.ts";
 import { FairQueue, type Flow, sizeOf } from "./fair-queue.ts";
 import { Assembly } from "./pieces.ts";
-import { confirmBytes, newWindow } from "./window.ts";
 
 /** What sessions work with. */
 export interface SessionDeps {
@@ -33,6 +32,9 @@ export interface SessionDeps {
 
 /** A bundle takes no more parcels once it has this many bytes. */
 const bundleBytesMax = 60 * 1024;
+
+/** A receiver confirms at once when this many bytes have arrived. Far less than the smallest window. */
+const confirmBytes = 32 * 1024;
 
 /** A bundle that this many later ones have overtaken counts as lost. */
 const reorderCountMax = 256;
@@ -66,8 +68,14 @@ export class Session {
     this.own = own;
     this.other = other;
     this.#deps = deps;
-    this.#window = newWindow(deps.tickMs);
-    this.#queue = new FairQueue(this.#window);
+    this.#window = new SendWindow({
+      bytesMin: 128 * 1024,
+      bytesMax: 8 * 1024 * 1024,
+      // The writes of all groups wait behind this window, so its span is short.
+      spanMs: deps.tickMs / 4,
+      opposedMs: 3 * deps.tickMs,
+    });
+    this.#queue = new FairQueue(this.#window, deps.clock);
   }
 
   /** Whether the other host has confirmed another bundle since this was last asked. */
@@ -95,19 +103,16 @@ export class Session {
     return true;
   }
 
-  /** Drops `parcel`, which has expired, if it has not left yet. */
-  withdraw(flow: Flow, parcel: Parcel): void {
-    this.#queue.withdraw(flow, parcel);
-  }
-
-  /** Drops the frames of `type` in `flow` that have not begun to leave. */
-  withdrawAll(flow: Flow, type: FrameType): void {
-    this.#queue.withdrawAll(flow, type);
+  /** Drops frames of `flow` that have not begun to leave, as `PieceQueue.withdraw` does. */
+  withdraw(flow: Flow, isUnwanted: (parcel: Parcel) => boolean, countMax?: number): void {
+    flow.withdraw(isUnwanted, countMax);
+    this.#queue.update(flow);
   }
 
   /** Drops what waits in `flow`. */
   clear(flow: Flow): void {
-    this.#queue.clear(flow);
+    flow.clear();
+    this.#queue.update(flow);
   }
 
   /** Sends a bundle even if there is nothing to say, and with it the cards that may have been lost. */

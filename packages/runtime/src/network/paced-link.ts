@@ -1,10 +1,5 @@
 import {
   bytesOf,
-  ChunkQueue,
-  decodeForward,
-  decodeFrame,
-  encodeForward,
-  encodeFrame,
   frameTypeOf,
   type PieceForm,
   type PieceReceipt,
@@ -12,6 +7,7 @@ import {
 } from "@quorate/wire";
 import type { Timer } from "../api/ports.ts";
 import { Overtaking, smallFrameBytesMax } from "./overtaking.ts";
+import { type OutgoingFrame, PieceQueue } from "./piece-queue.ts";
 import { type Borrow, PieceWriter, type PieceWriterDeps } from "./piece-writer.ts";
 
 /** How many bytes may wait for one peer. A larger frame is taken if nothing else waits. */
@@ -23,19 +19,7 @@ const pieceBytesMax = 264 * 1024;
 /** After so many times `spanMs` without progress, the waiting frames are given to the network whole. */
 const silentSpansMax = 100;
 
-/** A forwarded command that has waited for fewer milliseconds keeps its timeout, which saves decoding it. */
-const longWaitMs = 200;
-
-/** A frame that waits for room in the window. */
-interface Waiting {
-  readonly chunks: readonly Uint8Array[];
-  readonly bytes: number;
-  readonly sinceMs: number;
-  readonly borrow: Borrow | undefined;
-  /** Ends the queue's own use of the bytes. */
-  readonly onLeft: (() => void) | undefined;
-  next: Waiting | undefined;
-}
+type PacedFrame = OutgoingFrame & { readonly borrow: Borrow | undefined };
 
 /**
  * Sends frames to one peer that takes pieces. Data leaves in order and only while the window has room, whole
@@ -45,12 +29,8 @@ export class PacedLink {
   readonly form: PieceForm;
   readonly #deps: PieceWriterDeps;
   readonly #overtaking = new Overtaking();
+  readonly #queue = new PieceQueue<PacedFrame>();
   #writer: PieceWriter;
-  #first: Waiting | undefined;
-  #last: Waiting | undefined;
-  /** What is left of the first frame, once a piece of it was sent. */
-  #rest: ChunkQueue | undefined;
-  #waitingBytes = 0;
   /** Whether the network has refused what is next. */
   #isRefused = false;
   #timer: Timer | undefined;
@@ -64,45 +44,45 @@ export class PacedLink {
     this.#writer = new PieceWriter(deps);
   }
 
-  /** The size of the frames that have not left completely. */
+  /** How much has yet to leave. */
   get waitingBytes(): number {
-    return this.#waitingBytes;
+    return this.#queue.bytes;
   }
 
   /** Adds the buffers that this link may still read to `buffers`. */
   addUnsent(buffers: Set<ArrayBufferLike>): void {
     const frames = this.#writer.kept;
-    for (let one = this.#first; one !== undefined; one = one.next) frames.push(one.chunks);
+    for (const { chunks } of this.#queue.frames()) frames.push(chunks);
     for (const chunks of frames) for (const { buffer } of chunks) buffers.add(buffer);
   }
 
   /** Sends or queues a frame, as `Network.send` does. */
   send(chunks: readonly Uint8Array[], onSent?: () => void): boolean {
-    if (this.#receipts === "never" || this.#overtaking.allows(chunks, this.#waitingBytes)) {
+    const waitingBytes = this.#queue.bytes;
+    if (this.#receipts === "never" || this.#overtaking.allows(chunks, waitingBytes)) {
       return this.#deps.send(chunks, onSent);
     }
     const bytes = bytesOf(chunks);
-    const last = this.#last;
-    if (last === undefined && this.#writer.hasRoom && this.#goesWhole(chunks, bytes)) {
+    if (waitingBytes === 0 && this.#writer.hasRoom && this.#goesWhole(bytes, chunks)) {
       if (!this.#deps.send(chunks, onSent)) return false;
       this.#writer.onWhole(bytes);
       this.#watch();
       return true;
     }
-    const isFull = this.#isRefused || this.#waitingBytes + bytes > waitingBytesMax;
-    if (last !== undefined && isFull) {
+    const type = frameTypeOf(chunks);
+    if (waitingBytes > 0 && (this.#isRefused || waitingBytes + bytes > waitingBytesMax)) {
       // A dropped result is never sent again, so it is offered to the network, whose own queue may have room.
-      return frameTypeOf(chunks) === "forward-result" && this.#deps.send(chunks, onSent);
+      return type === "forward-result" && this.#deps.send(chunks, onSent);
     }
     // Forwarded commands come back as entries. If they took the larger share, the follower would fall behind.
-    this.#writer.setYields(frameTypeOf(chunks) === "forward");
+    this.#writer.setYields(type === "forward");
     const borrow = onSent && afterAllUsers(onSent);
-    const sinceMs = this.#deps.clock.now();
-    this.#append({ chunks, bytes, sinceMs, borrow, onLeft: borrow?.(), next: undefined });
-    if (last !== undefined) return true;
+    const frame = { type, chunks, skippedBytes: 0, bytes, borrow, onLeft: borrow?.() };
+    this.#queue.push(frame, this.#deps.clock.now());
+    if (waitingBytes > 0) return true;
     this.#flush();
-    if (!this.#isRefused || this.#rest !== undefined) return true;
-    this.#clear();
+    if (!this.#isRefused || this.#queue.offset > 0) return true;
+    this.#queue.clear();
     return false;
   }
 
@@ -124,67 +104,28 @@ export class PacedLink {
 
   /** Gives the network all frames that wait, whole. The peer cannot complete one that was begun in pieces. */
   release(): void {
-    const first = this.#first;
-    this.drop();
-    for (let one = first; one !== undefined; one = one.next) {
-      const chunks = this.#withTimeLeft(one);
-      if (chunks !== undefined) this.#deps.send(chunks, one.onLeft);
+    this.#beginStream();
+    for (let frame; (frame = this.#queue.next(this.#deps.clock.now())) !== undefined;) {
+      this.#deps.send(frame.chunks, frame.borrow?.());
+      this.#queue.onSent(frame, frame.bytes);
     }
+    this.#watch();
   }
 
   /** See `Network.dropAppends`. */
   dropAppends(): void {
-    const first = this.#first;
-    this.#clear();
-    for (let one = first, next: Waiting | undefined; one !== undefined; one = next) {
-      next = one.next;
-      one.next = undefined;
-      const isBegun = one === first && this.#rest !== undefined;
-      if (isBegun || frameTypeOf(one.chunks) !== "raft") this.#append(one);
-      else one.onLeft?.();
-    }
+    this.#queue.withdraw(({ type }) => type === "raft");
     this.#watch();
   }
 
   /** Forgets all frames, and stops the timer. */
   drop(): void {
-    this.#clear();
+    this.#queue.clear();
     this.#beginStream();
     this.#watch();
   }
 
-  #append(frame: Waiting): void {
-    if (this.#last === undefined) this.#first = frame;
-    else this.#last.next = frame;
-    this.#last = frame;
-    this.#waitingBytes += frame.bytes;
-  }
-
-  #clear(): void {
-    this.#first = undefined;
-    this.#last = undefined;
-    this.#waitingBytes = 0;
-  }
-
-  #beginStream(): void {
-    this.#writer = new PieceWriter(this.#deps);
-    this.#rest = undefined;
-  }
-
-  /**
-   * Returns the frame as it is to leave now. A forwarded command's wait is taken off its timeout, or else the
-   * leader would still append it when its caller has given up. Returns undefined if no time is left.
-   */
-  #withTimeLeft({ chunks, sinceMs }: Waiting): readonly Uint8Array[] | undefined {
-    const waitedMs = this.#deps.clock.now() - sinceMs;
-    if (waitedMs < longWaitMs || frameTypeOf(chunks) !== "forward") return chunks;
-    const forward = decodeForward(decodeFrame(chunks).payload);
-    const timeoutMs = forward.timeoutMs - waitedMs;
-    if (timeoutMs <= 0) return undefined;
-    return encodeFrame("forward", encodeForward({ ...forward, timeoutMs }));
-  }
-
-  #goesWhole(chunks: readonly Uint8Array[], bytes: number): boolean {
+  #goesWhole(bytes: number, chunks: readonly Uint8Array[]): boolean {
     if (bytes > splitFrameBytesMax) return true;
     if (this.#writer.mayReorder) return false;
     if (bytes <= smallFrameBytesMax) return true;
@@ -192,56 +133,39 @@ export class PacedLink {
     return bytes <= 2 * this.#writer.stepBytes && frameTypeOf(chunks) !== "snapshot-chunk";
   }
 
+  #beginStream(): void {
+    this.#writer = new PieceWriter(this.#deps);
+    this.#queue.rewind();
+  }
+
   #flush(): void {
     this.#isRefused = false;
-    while (this.#first !== undefined && this.#writer.hasRoom && !this.#isRefused) {
-      const first = this.#first;
-      const chunks = this.#rest === undefined ? this.#withTimeLeft(first) : first.chunks;
-      if (chunks === undefined) {
-        this.#remove(first);
-        continue;
-      }
-      const isWhole = this.#rest === undefined && this.#goesWhole(chunks, first.bytes);
-      this.#isRefused = !(isWhole
-        ? this.#sendWhole(first, chunks)
-        : this.#sendPiece(first, chunks));
+    while (this.#writer.hasRoom && !this.#isRefused) {
+      const frame = this.#queue.next(this.#deps.clock.now());
+      if (frame === undefined) break;
+      const isWhole = this.#queue.offset === 0 && this.#goesWhole(frame.bytes, frame.chunks);
+      this.#isRefused = !(isWhole ? this.#sendWhole(frame) : this.#sendPiece(frame));
     }
     this.#watch();
   }
 
-  #sendWhole(frame: Waiting, chunks: readonly Uint8Array[]): boolean {
-    if (!this.#deps.send(chunks, frame.borrow?.())) return false;
-    this.#remove(frame);
+  #sendWhole(frame: PacedFrame): boolean {
+    if (!this.#deps.send(frame.chunks, frame.borrow?.())) return false;
+    this.#queue.onSent(frame, frame.bytes);
     this.#writer.onWhole(frame.bytes);
     return true;
   }
 
-  #sendPiece(frame: Waiting, chunks: readonly Uint8Array[]): boolean {
-    const rest = this.#rest ?? new ChunkQueue(chunks);
-    const data: Uint8Array[] = [];
-    rest.take(data, Math.min(this.#writer.stepBytes, pieceBytesMax));
-    if (!this.#writer.write(data, frame.borrow)) {
-      this.#rest &&= new ChunkQueue([...data, ...rest.chunks]);
-      return false;
-    }
-    if (rest.isEmpty) this.#remove(frame);
-    else if (frame === this.#first) this.#rest = rest;
+  #sendPiece(frame: PacedFrame): boolean {
+    const data = this.#queue.pieceOf(frame, Math.min(this.#writer.stepBytes, pieceBytesMax));
+    if (!this.#writer.write(data, frame.borrow)) return false;
+    this.#queue.onSent(frame, bytesOf(data));
     return true;
-  }
-
-  #remove(frame: Waiting): void {
-    // A network may report a lost connection from within `send`.
-    if (frame !== this.#first) return;
-    this.#first = frame.next;
-    if (frame.next === undefined) this.#last = undefined;
-    this.#rest = undefined;
-    this.#waitingBytes -= frame.bytes;
-    frame.onLeft?.();
   }
 
   /** Keeps the timer running for as long as a frame waits or a receipt is due. */
   #watch(): void {
-    if (this.#first === undefined && !this.#writer.isAwaiting) {
+    if (this.#queue.bytes === 0 && !this.#writer.isAwaiting) {
       this.#timer?.cancel();
       this.#timer = undefined;
     } else if (this.#timer === undefined) {

@@ -225,6 +225,20 @@ test("what waits is limited, and a heartbeat passes a full queue", () => {
   expect([sender.send(2, frame), sender.send(2, raftFrame(heartbeat))]).toEqual([false, true]);
 });
 
+test("a frame counts as waiting only with the part that has yet to leave", () => {
+  const { sender } = new Pair();
+  sender.send(2, frameOf(40_000));
+  expect(Math.round(sender.queuedBytes(2) / 1000)).toBe(7);
+});
+
+test("tiny frames count for more than their length, so that they cannot fill the memory", () => {
+  const { sender } = new Pair();
+  sender.send(2, frameOf(400_000));
+  const before = sender.queuedBytes(2);
+  sender.send(2, frameOf(0));
+  expect(sender.queuedBytes(2) - before).toBeGreaterThan(64);
+});
+
 test("a result that finds the queue full is left to the network, whose limit may be higher", () => {
   const { sender } = new Pair();
   const frame = frameOf(400_000, "forward-result");
