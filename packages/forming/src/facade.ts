@@ -9,6 +9,7 @@ import {
   type Disk,
   Events,
   type FormingStatus,
+  ForwardingReplica,
   InstanceLife,
   Line,
   type LibraryHost,
@@ -65,9 +66,10 @@ export interface FacadeDeps {
  * - **ended:** no replica will follow, and waiting calls reject. `end` leads here from any state, for good.
  *
  * While it serves, proposals and reads that are not local also need the `gate` to be open, both before
- * they begin and before they are answered.
+ * they begin and before they are answered. What the facade inherits goes straight to the current replica, so
+ * it must override every call that has to wait.
  */
-export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
+export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answer> {
   readonly members: ReplicaMembers;
   readonly life: InstanceLife = new InstanceLife();
   readonly gate: Gate;
@@ -85,6 +87,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   #failure: Error | undefined;
 
   constructor(deps: FacadeDeps) {
+    super();
     this.#deps = deps;
     this.gate = new Gate(deps.clock, this.life);
     this.#proposals = new Line(deps.clock, permit);
@@ -102,7 +105,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     return this.#current.replica.id;
   }
 
-  propose(command: Uint8Array | string, options: ProposalOptions = {}): Promise<Applied> {
+  override propose(command: Uint8Array | string, options: ProposalOptions = {}): Promise<Applied> {
     const refusal =
       options?.ifTerm === undefined ? undefined : this.#checkTerm(options, options.ifTerm);
     if (refusal !== undefined) return Promise.reject(refusal);
@@ -114,7 +117,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     return this.#proposeInTurn(mustCopy ? Uint8Array.from(command) : command, options);
   }
 
-  read(query: Query, options: ReadOptions = {}): Promise<Answered<Answer>> {
+  override read(query: Query, options: ReadOptions = {}): Promise<Answered<Answer>> {
     const fitsAnyOrigin = (options?.atLeast ?? none) === none;
     const make: Make<Query, Answer, ReadOptions, Answered<Answer>> = (replica, left) =>
       replica.read(query, left);
@@ -125,19 +128,15 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
       : this.#gatedCall(options, make, this.#mustWait, fitsAnyOrigin);
   }
 
-  snapshot(options: CallOptions = {}): Promise<SnapshotTaken> {
+  override snapshot(options: CallOptions = {}): Promise<SnapshotTaken> {
     return this.#call(options, (replica, left) => replica.snapshot(left));
   }
 
-  transferLeadership(to?: NodeId, options: CallOptions = {}): Promise<NodeId> {
+  override transferLeadership(to?: NodeId, options: CallOptions = {}): Promise<NodeId> {
     return this.#call(options, (replica, left) => replica.transferLeadership(to, left));
   }
 
-  forgetLeader(): NodeId {
-    return this.#current.replica.forgetLeader();
-  }
-
-  status(): ReplicaStatus {
+  override status(): ReplicaStatus {
     const inner = this.#current.replica.status();
     const status = Object.assign(inner, this.#links?.of(inner), { forming: this.#deps.forming() });
     if (this.#failure !== undefined) {
@@ -148,7 +147,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     return { ...status, state: "running", role: "follower", leader: none, progress: [] };
   }
 
-  backUpTo(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
+  override backUpTo(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
     return this.#gatedCall(
       options,
       (replica, left) => backUpTo(replica, disk, left),
@@ -156,15 +155,11 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
     );
   }
 
-  flightRecord(): Uint8Array | undefined {
-    return this.#current.replica.flightRecord();
-  }
-
-  subscribe(listener: (event: ReplicaEvent) => void): () => void {
+  override subscribe(listener: (event: ReplicaEvent) => void): () => void {
     return this.#events.subscribe(listener);
   }
 
-  close(): Promise<void> {
+  override close(): Promise<void> {
     return this.#deps.close();
   }
 
@@ -176,6 +171,7 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
   /** Makes a newly started replica the current one, and forwards its events. */
   attach(link: LibraryHost<Query, Answer>): void {
     this.#link = link;
+    this.forwardTo(link.replica);
     this.#ledTerms.onReplaced();
     const links = (this.#links = new Links(this.#deps.clock, link.node.id));
     links.onMembers(link.node.confState);
@@ -250,16 +246,6 @@ export class ReplicaFacade<Query, Answer> implements Replica<Query, Answer> {
       ask: (to, request, timeoutMs) => current().ask(to, request, timeoutMs).catch(this.#rethrow),
       leave: () => this.#deps.leave(),
     };
-  }
-
-  /** @internal */
-  get background(): Replica<Query, Answer>["background"] {
-    return this.#link?.replica.background;
-  }
-
-  /** @internal */
-  noteOverload(): void {
-    this.#link?.replica.noteOverload?.();
   }
 
   get #mustWait(): boolean {

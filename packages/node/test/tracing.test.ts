@@ -9,7 +9,8 @@ import {
   type ReadableSpan,
   SimpleSpanProcessor,
 } from "@opentelemetry/sdk-trace-base";
-import type { Replica } from "@quorate/runtime";
+import { RaftError } from "@quorate/core";
+import { type Replica, retryingTimeoutMsOf } from "@quorate/runtime";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { startReplica } from "../src/forming/start-replica.ts";
 import { registeredTracer } from "../src/tracing/registered-tracer.ts";
@@ -69,6 +70,25 @@ function spansOf(name: string): readonly ReadableSpan[] {
 async function deposit(replica: LedgerReplica): Promise<number> {
   return (await replica.propose(Buffer.from("alice 5"))).index;
 }
+
+test("the replicas of startReplica and withTracing pass on what a store reports", async () => {
+  const started = await startReplica({
+    id: 1,
+    cluster: { 1: "127.0.0.1:1" },
+    listen: "127.0.0.1:0",
+    dataDir: await temporaryDirectory(),
+    stateMachine: new MemoryLedger(),
+    callTimeoutMs: 7000,
+  });
+  const mark = Symbol.for("quorate.localCopy");
+  Object.defineProperty(started, mark, { value: "a host's" });
+  const traced = withTracing(started, provider.getTracer("test"));
+  onTestFinished(() => traced.close());
+  expect([Object.keys(started), Object.keys(traced)]).toEqual([["id"], ["members"]]);
+  expect([retryingTimeoutMsOf(traced), Reflect.get(traced, mark)]).toEqual([7000, "a host's"]);
+  traced.background?.task("release-state").fail(new RaftError("busy", "no room"));
+  expect(started.status().failingTasks).toMatchObject([{ name: "release-state" }]);
+});
 
 test("calls and elections of a replica are spans, below what is active", async () => {
   const tracer = provider.getTracer("test");

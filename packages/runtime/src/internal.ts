@@ -136,6 +136,7 @@ export { type AlertOptions, type AlertRule, Alerts, whenChanged } from "./time/a
 export { allEnded } from "./time/all-ended.ts";
 export type { TermOption } from "./api/replica.ts";
 export { LeaderWork } from "./leadership/leader-work.ts";
+export { ForwardingReplica } from "./loop/forwarding-replica.ts";
 export { withoutLeadership } from "./loop/status.ts";
 export { isForWitness } from "./loop/open-replica.ts";
 export { isOfWitness } from "./network/incarnation.ts";

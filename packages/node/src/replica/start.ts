@@ -1,25 +1,16 @@
 import { type NodeId, RaftError, shown } from "@quorate/core";
 import {
-  type Answered,
-  type Applied,
-  backUpTo,
-  type CallOptions,
   checkWanted,
   type CompleteMemoryOptions,
   type Disk,
+  ForwardingReplica,
   isForWitness,
   openReplica,
-  type ReadOptions,
   registryOf,
   repairWarning,
   type Replica,
-  type ReplicaEvent,
   type ReplicaMembers,
   type ReplicaOptions,
-  type ReplicaStatus,
-  retryingTimeoutMsOf,
-  setCallTimeout,
-  type SnapshotTaken,
   type StateMachine,
   type WitnessOptions,
 } from "@quorate/runtime";
@@ -190,69 +181,33 @@ export async function openInDirectory<Query, Answer>(
 }
 
 /** A replica that releases its data directory when it is closed, and writes its flight record if it fails. */
-class LockedReplica<Query, Answer> implements Replica<Query, Answer> {
+class LockedReplica<Query, Answer> extends ForwardingReplica<Query, Answer> {
   readonly id: NodeId;
-  readonly #replica: Replica<Query, Answer>;
+  readonly #members: ReplicaMembers;
   readonly #lock: DirectoryLock;
   readonly #recorded: () => Promise<void>;
   #closing: Promise<void> | undefined;
 
   constructor(replica: Replica<Query, Answer>, lock: DirectoryLock, recorded: () => Promise<void>) {
+    super(replica);
     this.id = replica.id;
-    this.#replica = replica;
-    setCallTimeout(this, retryingTimeoutMsOf(replica));
+    this.#members = replica.members;
     this.#lock = lock;
     this.#recorded = recorded;
   }
 
   get members(): ReplicaMembers {
-    return this.#replica.members;
+    return this.#members;
   }
 
-  propose(command: Uint8Array | string, options?: CallOptions): Promise<Applied> {
-    return this.#replica.propose(command, options);
-  }
-
-  read(query: Query, options?: ReadOptions): Promise<Answered<Answer>> {
-    return this.#replica.read(query, options);
-  }
-
-  snapshot(options?: CallOptions): Promise<SnapshotTaken> {
-    return this.#replica.snapshot(options);
-  }
-
-  transferLeadership(to?: NodeId, options?: CallOptions): Promise<NodeId> {
-    return this.#replica.transferLeadership(to, options);
-  }
-
-  forgetLeader(): NodeId {
-    return this.#replica.forgetLeader();
-  }
-
-  status(): ReplicaStatus {
-    return this.#replica.status();
-  }
-
-  backUpTo(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
-    return backUpTo(this.#replica, disk, options);
-  }
-
-  flightRecord(): Uint8Array | undefined {
-    return this.#replica.flightRecord();
-  }
-
-  subscribe(listener: (event: ReplicaEvent) => void): () => void {
-    return this.#replica.subscribe(listener);
-  }
-
-  close(): Promise<void> {
+  override close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
   }
 
   async #close(): Promise<void> {
     try {
-      await this.#replica.close();
+      await super.close();
       await this.#recorded();
     } finally {
       await this.#lock.release();

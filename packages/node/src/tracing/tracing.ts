@@ -2,9 +2,8 @@ import { isError, type NodeId, RaftError, type RoleKind, type Term } from "@quor
 import {
   type Answered,
   type Applied,
-  backUpTo,
   type CallOptions,
-  type Disk,
+  ForwardingReplica,
   type MembersView,
   type MemberWish,
   passive,
@@ -12,11 +11,6 @@ import {
   type Replica,
   type ReplicaEvent,
   type ReplicaMembers,
-  type ReplicaStatus,
-  retryingTimeoutMsOf,
-  lifeOf,
-  setCallTimeout,
-  setLife,
   type SnapshotTaken,
 } from "@quorate/runtime";
 
@@ -65,7 +59,7 @@ export function withTracing<Query, Answer>(
   return new TracedReplica(replica, tracer);
 }
 
-class TracedReplica<Query, Answer> implements Replica<Query, Answer> {
+class TracedReplica<Query, Answer> extends ForwardingReplica<Query, Answer> {
   readonly members: ReplicaMembers;
   readonly #replica: Replica<Query, Answer>;
   readonly #tracer: Tracer;
@@ -74,10 +68,8 @@ class TracedReplica<Query, Answer> implements Replica<Query, Answer> {
   #term: Term;
 
   constructor(replica: Replica<Query, Answer>, tracer: Tracer) {
+    super(replica);
     this.#replica = replica;
-    setCallTimeout(this, retryingTimeoutMsOf(replica));
-    const life = lifeOf(replica);
-    if (life !== undefined) setLife(this, life);
     this.#tracer = tracer;
     this.members = this.#traced(replica.members);
     this.#term = replica.status().term;
@@ -89,7 +81,7 @@ class TracedReplica<Query, Answer> implements Replica<Query, Answer> {
     return this.#replica.id;
   }
 
-  propose(command: Uint8Array | string, options?: CallOptions): Promise<Applied> {
+  override propose(command: Uint8Array | string, options?: CallOptions): Promise<Applied> {
     return this.#span("propose", { bytes: command.length }, async (span) => {
       const applied = await this.#replica.propose(command, options);
       span.setAttribute("quorate.index", applied.index);
@@ -97,7 +89,7 @@ class TracedReplica<Query, Answer> implements Replica<Query, Answer> {
     });
   }
 
-  read(query: Query, options?: ReadOptions): Promise<Answered<Answer>> {
+  override read(query: Query, options?: ReadOptions): Promise<Answered<Answer>> {
     const { consistency = "linearizable" } = options ?? {};
     return this.#span("read", { consistency }, async (span) => {
       const answered = await this.#replica.read(query, options);
@@ -106,7 +98,7 @@ class TracedReplica<Query, Answer> implements Replica<Query, Answer> {
     });
   }
 
-  snapshot(options?: CallOptions): Promise<SnapshotTaken> {
+  override snapshot(options?: CallOptions): Promise<SnapshotTaken> {
     return this.#span("snapshot", {}, async (span) => {
       const taken = await this.#replica.snapshot(options);
       span.setAttribute("quorate.index", taken.index);
@@ -114,7 +106,7 @@ class TracedReplica<Query, Answer> implements Replica<Query, Answer> {
     });
   }
 
-  transferLeadership(to?: NodeId, options?: CallOptions): Promise<NodeId> {
+  override transferLeadership(to?: NodeId, options?: CallOptions): Promise<NodeId> {
     return this.#span("transfer_leadership", {}, async (span) => {
       const leader = await this.#replica.transferLeadership(to, options);
       span.setAttribute("quorate.leader", leader);
@@ -122,27 +114,7 @@ class TracedReplica<Query, Answer> implements Replica<Query, Answer> {
     });
   }
 
-  forgetLeader(): NodeId {
-    return this.#replica.forgetLeader();
-  }
-
-  status(): ReplicaStatus {
-    return this.#replica.status();
-  }
-
-  backUpTo(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
-    return backUpTo(this.#replica, disk, options);
-  }
-
-  flightRecord(): Uint8Array | undefined {
-    return this.#replica.flightRecord();
-  }
-
-  subscribe(listener: (event: ReplicaEvent) => void): () => void {
-    return this.#replica.subscribe(listener);
-  }
-
-  async close(): Promise<void> {
+  override async close(): Promise<void> {
     await this.#replica.close();
     this.#endElection("closed");
   }

@@ -282,6 +282,8 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
    * @internal
    */
   offerLeadership?(to: NodeId): Promise<void>;
+  /** See `Proposer.waitsForLeader`. @internal */
+  waitsForLeader?(): boolean | undefined;
 
   /**
    * Do not call this overload. It exists so that an implementation of `Replica` that was written

@@ -22,9 +22,9 @@ export interface Proposer {
   status?(): { readonly leader: NodeId };
   /**
    * Whether commands wait for a leader, for a proposer that hands them on without knowing who leads.
-   * @internal
+   * If it returns undefined, the status decides. @internal
    */
-  waitsForLeader?(): boolean;
+  waitsForLeader?(): boolean | undefined;
 }
 
 /** Where attempts go, and how they are timed. */
