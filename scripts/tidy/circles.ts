@@ -1,10 +1,11 @@
 import { posix } from "node:path";
-import { importsOf, resolveRelative } from "./imports.ts";
+import { orderedImportsOf } from "./imports.ts";
 import { type Finding, isShipped, type SourceText } from "./source.ts";
 
 /**
- * Shipped files do not import one another in a circle, not even for a type or on demand. Reports each import
- * that closes one. The linter's `import/no-cycle` does not follow `import()`, and knip ignores types.
+ * Shipped files do not import one another in a circle, not even on demand, or for a type that
+ * `typesAgainstOrder` does not list. Reports each import that closes one. The linter's `import/no-cycle` does
+ * not follow `import()`, and knip ignores types.
  */
 export function noCircles(files: readonly SourceText[]): readonly Finding[] {
   const unvisited = new Map(files.filter(isShipped).map((file) => [file.path, file]));
@@ -15,9 +16,7 @@ export function noCircles(files: readonly SourceText[]): readonly Finding[] {
     if (file === undefined) return;
     unvisited.delete(path);
     trail.push(path);
-    for (const { specifier, line, kind } of importsOf(file)) {
-      if (kind !== "import" || !specifier.startsWith(".")) continue;
-      const target = resolveRelative(path, specifier);
+    for (const { target, line } of orderedImportsOf(file)) {
       const start = trail.indexOf(target);
       if (start < 0) visit(target);
       else findings.push(circleOf(path, line, trail.slice(start)));

@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import ts from "typescript";
+import { typesAgainstOrder } from "./floor-plan.ts";
 import { coreRows, type Row } from "./core-rows.ts";
 import {
   type Finding,
@@ -25,6 +26,8 @@ export interface Import {
   readonly line: number;
   /** `worker` stands for `new URL("./x.ts", import.meta.url)`, which starts a file without importing it. */
   readonly kind: "import" | "worker";
+  /** Whether it is an `import type`, of which nothing is left at run time. */
+  readonly isTypeOnly: boolean;
 }
 
 const found = new WeakMap<SourceText, readonly Import[]>();
@@ -39,7 +42,11 @@ export function importsOf(file: SourceText): readonly Import[] {
     const named = specifierOf(node);
     if (named === undefined) return;
     const line = lineAt(tree, named.literal.getStart(tree));
-    imports.push({ specifier: named.literal.text, line, kind: named.kind });
+    const isTypeOnly =
+      ts.isImportDeclaration(node) &&
+      node.importClause !== undefined &&
+      ts.isTypeOnlyImportDeclaration(node.importClause);
+    imports.push({ specifier: named.literal.text, line, kind: named.kind, isTypeOnly });
   });
   found.set(file, imports);
   return imports;
@@ -72,6 +79,17 @@ function specifierOf(node: ts.Node): Named | undefined {
 
 function literalOf(node: ts.Node | undefined, kind: Import["kind"]): Named | undefined {
   return node !== undefined && ts.isStringLiteralLike(node) ? { literal: node, kind } : undefined;
+}
+
+/** The imports of other files that `file` must make in the order of rooms, and without closing a circle. */
+export function orderedImportsOf(
+  file: SourceText,
+): readonly { readonly target: string; readonly line: number }[] {
+  return importsOf(file).flatMap(({ specifier, line, kind, isTypeOnly }) => {
+    if (kind !== "import" || !specifier.startsWith(".")) return [];
+    const target = resolveRelative(file.path, specifier);
+    return isTypeOnly && typesAgainstOrder[file.path] === target ? [] : [{ target, line }];
+  });
 }
 
 /** The path to which a relative specifier refers, from the root of the repository. */

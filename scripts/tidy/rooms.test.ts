@@ -33,6 +33,15 @@ test.each([
   ]);
 });
 
+test.each([
+  ["base/rooms.ts", 'import type { Rooms } from "../loop/rooms.ts";', 0],
+  ["base/rooms.ts", 'import { type Rooms } from "../loop/rooms.ts";', 1],
+  ["base/rooms.ts", 'import type { ReplicaLoop } from "../loop/loop.ts";', 1],
+  ["base/events.ts", 'import type { Rooms } from "../loop/rooms.ts";', 1],
+])("roomOrder excepts only the types that are listed: %s with %s", (path, text, count) => {
+  expect(roomOrder(source(`runtime/src/${path}`, text))).toHaveLength(count);
+});
+
 test.each(["wal/src/a.ts", "wal/src/new/index.ts", "wal/src/log/new/a.ts", "wire/src/new/a.ts"])(
   "roomOrder finds that %s has no room",
   (path) => {

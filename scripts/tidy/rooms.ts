@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { entryFiles, type FloorPlan, floorPlan } from "./floor-plan.ts";
-import { importsOf, resolveRelative } from "./imports.ts";
+import { orderedImportsOf } from "./imports.ts";
 import { type Finding, isShipped, type SourceText } from "./source.ts";
 
 const planFile = "scripts/tidy/floor-plan.ts";
@@ -29,9 +29,8 @@ export function roomOrder(file: SourceText, plan: FloorPlan = floorPlan): readon
     return [{ path, line: 1, rule, message: `the file has no room in ${planFile}` }];
   }
   const allowed = rooms.slice(0, rooms.indexOf(room) + 1);
-  return importsOf(file).flatMap(({ specifier, line, kind }) => {
-    if (kind !== "import" || !specifier.startsWith(".")) return [];
-    const other = placeOf(resolveRelative(path, specifier), plan).room;
+  return orderedImportsOf(file).flatMap(({ target, line }) => {
+    const other = placeOf(target, plan).room;
     if (allowed.includes(other)) return [];
     return [{ path, line, rule, message: `${room} imports from ${other}, which is not above it` }];
   });
