@@ -16,7 +16,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/members/bootstrap.ts",
-        find: "this.#held = isFirst ? [] : undefined;",
+        find: "this.#held = rooms.members.isFirst ? [] : undefined;",
         replace: "this.#held = undefined;",
       },
     ],
@@ -42,7 +42,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     patches: [
       {
         file: members,
-        find: "return this.#isNew() && this.#recordedIn !== this.#deps.node.term;",
+        find: "return this.#isNew() && this.#recordedIn !== this.#rooms.node.term;",
         replace: "return false;",
       },
     ],
@@ -56,7 +56,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     patches: [
       {
         file: members,
-        find: "    if (!this.#isNew() || this.#deps.node.lastIndex !== none) return undefined;\n",
+        find: "    if (!this.#isNew() || this.#rooms.node.lastIndex !== none) return undefined;\n",
         replace: "    if (this.#claims.size >= 0) return undefined;\n",
       },
     ],

@@ -93,7 +93,9 @@ export const bufferMutants: readonly Mutant[] = [
     property: "SMS",
     level: "unit",
     tests: ofOwner,
-    patches: [{ file: owner, find: "this.#deps.isReading() ? undefined : ", replace: "" }],
+    patches: [
+      { file: owner, find: "this.#rooms.disk.reader.isReading ? undefined : ", replace: "" },
+    ],
     why: "An append waits for its older entries, and its newer ones are freed meanwhile.",
   },
   {

@@ -187,10 +187,10 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: proposals,
-        find: "    this.#deps.monitor?.proposed(proposal, index);\n    this.#deps.wake();\n",
+        find: "    this.#monitor?.proposed(proposal, index);\n    this.#rooms.loop.wake();\n",
         replace:
           "    this.#settle(proposal, { index, result: new Uint8Array(0) });\n" +
-          "    this.#deps.wake();\n",
+          "    this.#rooms.loop.wake();\n",
       },
     ],
     why: "A command counts as done when the leader has appended it.",

@@ -131,11 +131,11 @@ export const followerReadMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/calls/reads.ts",
-        find: "    this.#arrived.add(read);\n    this.#deps.wake();\n",
+        find: "    this.#arrived.add(read);\n    this.#rooms.loop.wake();\n",
         replace:
-          '    const [sent] = this.#deps.node.role === "follower" ? this.#asked : [];\n' +
+          '    const [sent] = this.#rooms.node.role === "follower" ? this.#asked : [];\n' +
           "    if (sent) read.readId = sent[0];\n" +
-          "    (sent?.[1].reads ?? this.#arrived).add(read);\n    this.#deps.wake();\n",
+          "    (sent?.[1].reads ?? this.#arrived).add(read);\n    this.#rooms.loop.wake();\n",
       },
     ],
     why: "A follower's read joins a request that has left, and misses what was committed since its answer.",

@@ -16,7 +16,7 @@ export const fullDiskMutants: readonly Mutant[] = [
     patches: [
       {
         file: guard,
-        find: "await this.#deps.reserve.giveUp().catch(",
+        find: "await this.#rooms.reserve.giveUp().catch(",
         replace: "await Promise.resolve(false).catch(",
       },
       {
@@ -33,7 +33,7 @@ export const fullDiskMutants: readonly Mutant[] = [
     property: "LIVE",
     patches: [
       { file: guard, find: "    if (!(await reserve.restore())) return;\n", replace: "" },
-      { file: guard, find: " || !this.#deps.reserve.isWhole", replace: "" },
+      { file: guard, find: " || !this.#rooms.reserve.isWhole", replace: "" },
     ],
     why: "Proposals are taken again without the reserve: when the disk is full next, there is none.",
   },
@@ -57,7 +57,7 @@ export const fullDiskMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/admission/admission.ts",
-        find: "if (this.#deps.isDiskFull())",
+        find: "if (this.#rooms.loop.isDiskFull())",
         replace: "if (false)",
       },
     ],
@@ -80,7 +80,9 @@ export const fullDiskMutants: readonly Mutant[] = [
     ...shown,
     id: "D16-promises-wait-for-a-whole-segment",
     property: "LIVE",
-    patches: [{ file: guard, find: "makesDo: true,", replace: "makesDo: false," }],
+    patches: [
+      { file: guard, find: "this.#write(append, true)", replace: "this.#write(append, false)" },
+    ],
     why: "What was promised finds no room in the reserve unless that holds a whole segment.",
   },
   {
@@ -90,7 +92,7 @@ export const fullDiskMutants: readonly Mutant[] = [
     patches: [
       {
         file: guard,
-        find: "    this.#isFull = !deps.reserve.isWhole;\n",
+        find: "    this.#isFull = !rooms.reserve.isWhole;\n",
         replace: "    this.#isFull = false;\n",
       },
     ],

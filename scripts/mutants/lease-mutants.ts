@@ -121,7 +121,11 @@ export const leaseMutants: readonly Mutant[] = [
     property: "LIN",
     ...whole,
     patches: [
-      { file: reads, find: "    if (this.#deps.hasTransferred()) return none;\n", replace: "" },
+      {
+        file: reads,
+        find: "    if (this.#rooms.leadership.own.hasTransferred) return none;\n",
+        replace: "",
+      },
     ],
     why: "A leader that asked another to campaign goes on to count on its lease.",
   },

@@ -57,8 +57,8 @@ export const stuckMutants: readonly Mutant[] = [
     patches: [
       {
         file: leadership,
-        find: '.isStuck && this.#deps.node.role !== "leader";',
-        replace: '.isStuck && this.#deps.node.role === "pre-candidate";',
+        find: '.isStuck && this.#rooms.node.role !== "leader";',
+        replace: '.isStuck && this.#rooms.node.role === "pre-candidate";',
       },
     ],
     why: "A node whose disk hangs goes on to campaign, and cannot win.",

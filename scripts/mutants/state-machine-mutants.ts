@@ -16,7 +16,7 @@ export const stateMachineMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/state/apply-queue.ts",
-        find: "this.#deps.pace?.limit(entries.length) ?? ",
+        find: "this.#pace?.limit(entries.length) ?? ",
         replace: "",
       },
     ],
@@ -28,7 +28,7 @@ export const stateMachineMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/state/apply-queue.ts",
-        find: "if (this.#deps.pace?.isPaused === true) return;",
+        find: "if (this.#pace?.isPaused === true) return;",
         replace: "",
       },
     ],

@@ -313,11 +313,11 @@ export const logMutants: readonly Mutant[] = [
         find: "    batch.number = ready.number;\n    hold(batch, ready.messagesAfterPersist);\n  }\n",
         replace:
           "    batch.number = ready.number;\n" +
-          "    this.#deps.onPersisted(ready.number, ready.messagesAfterPersist);\n  }\n",
+          "    this.#rooms.loop.onPersisted(ready.number, ready.messagesAfterPersist);\n  }\n",
       },
       {
         file: diskQueue,
-        find: "    this.#deps.onPersisted(batch.number, batch.messages);\n",
+        find: "    this.#rooms.loop.onPersisted(batch.number, batch.messages);\n",
         replace: "",
       },
     ],

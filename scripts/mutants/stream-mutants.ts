@@ -4,7 +4,6 @@ const receiver = "packages/runtime/src/snapshots/receiver.ts";
 const incoming = "packages/runtime/src/snapshots/incoming.ts";
 const sender = "packages/runtime/src/snapshots/sender.ts";
 const snapshotter = "packages/runtime/src/snapshots/snapshotter.ts";
-const parts = "packages/runtime/src/snapshots/parts.ts";
 const whole = { level: "whole", explored: false } as const;
 
 /** Bugs in how snapshots are taken, sent and received, chunk by chunk. */
@@ -162,7 +161,7 @@ export const streamMutants: readonly Mutant[] = [
       {
         file: sender,
         find:
-          "      this.#deps.interrupt({\n" +
+          "      this.#rooms.state.interrupt({\n" +
           "        run: () => this.#pin(peer, isWanted).then(resolve, reject),\n" +
           '        onStopped: () => reject(new RaftError("closed", "the replica was closed")),\n' +
           "      });\n",
@@ -179,8 +178,8 @@ export const streamMutants: readonly Mutant[] = [
     patches: [
       {
         file: snapshotter,
-        find: "    this.#deps.interrupt({ run: () => this.#onTurn(), onStopped: () => this.#onNoTurn() });\n",
-        replace: "    this.#onTurn();\n",
+        find: "#rooms.state.interrupt({ run: () => this.#onTurn(), onStopped: () => this.#onNoTurn() });",
+        replace: "#onTurn();",
       },
     ],
     why: "A snapshot is taken while commands are being applied.",
@@ -205,8 +204,8 @@ export const streamMutants: readonly Mutant[] = [
     tests: ["packages/runtime/test/replica-snapshots.test.ts"],
     patches: [
       {
-        file: parts,
-        find: '      if (failure.code === "corrupt") this.snapshotter.need();\n',
+        file: sender,
+        find: '    if (failure.code === "corrupt") this.#rooms.snapshots.snapshotter.need();\n',
         replace: "",
       },
     ],

@@ -199,9 +199,9 @@ export const entryFiles: readonly string[] = [
 ];
 
 /**
- * The only imports that may go against the order of rooms, or close a circle, by the file that makes them. Each
- * must be an `import type`. The parts of a replica call one another and their loop in all directions. They do
- * so through the class `Rooms`, whose type lets an editor go straight to the method that is called.
+ * The only imports that may go against the order of rooms, or close a circle, by the file that makes them.
+ * Each must be an `import type`. The parts of a replica call one another and their loop in all directions.
+ * They do so through the class `Rooms`, whose type lets an editor go straight to the method that is called.
  */
 export const typesAgainstOrder: Readonly<Record<string, string>> = {
   "packages/runtime/src/base/rooms.ts": "packages/runtime/src/loop/rooms.ts",

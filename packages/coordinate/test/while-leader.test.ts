@@ -36,7 +36,7 @@ test("an application that was blocked for long hears that its member no longer l
   const runs = new LeaderRuns(group.clock, replica);
   await group.run(100);
   const resume = pair.toApplication.stall();
-  const { events } = roomsOf(far.replica).base;
+  const { events } = roomsOf(far.replica);
   for (let count = 0; count < 10_000; count++) events.emit({ kind: "peer-connected", peer: 9 });
   await group.done(far.replica.transferLeadership());
   resume();

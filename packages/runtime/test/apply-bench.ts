@@ -29,7 +29,7 @@ export function newBench(
         ),
       onApplied: (index) => told.push(`applied ${index}`),
       onRestored: ({ snapshot }) => told.push(`restored ${snapshot.index}`),
-      onFailed: (error) => told.push(`failed ${String(error)}`),
+      onMachineFailed: (error) => told.push(`failed ${String(error)}`),
       resume: (work) => work(),
     },
     0,

@@ -223,7 +223,7 @@ export class Cluster extends MemoryGroup<Member, StartArgs> {
       events,
       clock,
       rooms,
-      raft: rooms.base.node,
+      raft: rooms.node,
     };
   }
 }

@@ -41,7 +41,7 @@ function tryCampaign(node: Member): void {
   } catch {
     return;
   }
-  node.rooms.base.loop.wake();
+  node.rooms.loop.wake();
 }
 
 /** The rounds that the messages of a test ask for. */

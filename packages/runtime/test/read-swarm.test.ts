@@ -105,7 +105,7 @@ class Swarm {
         break;
       case 5:
         this.#try(() => node.raft.role === "follower" && node.raft.campaign());
-        node.rooms.base.loop.wake();
+        node.rooms.loop.wake();
         break;
       case 6:
         this.#heldKind =

@@ -29,7 +29,7 @@ test("a snapshot is taken when enough entries were applied, and the log forgets 
   propose(cluster, node, 8, 8);
   await cluster.settle();
   expect(toldBy(node)).toEqual(["taken 10"]);
-  expect(node.rooms.base.store.newest).toMatchObject({
+  expect(node.rooms.store.newest).toMatchObject({
     snapshot: { index: 10, term: 1 },
     external: false,
   });
@@ -41,7 +41,7 @@ test("a snapshot is taken when enough entries were applied, and the log forgets 
   }
   expect(toldBy(node).at(-1)).toBe("taken 50");
   expect(node.replica.status().firstIndex).toBe(51);
-  expect(node.rooms.base.log.base.index).toBeGreaterThan(10);
+  expect(node.rooms.log.base.index).toBeGreaterThan(10);
   const files = await node.memory.list();
   expect(files.filter((name) => name.includes("snap"))).toHaveLength(1);
 
@@ -56,16 +56,16 @@ test("the log keeps compacted files, until it is idle or room is needed", async 
   const { cluster, node } = await newLone(new Ledger());
   let number = 0;
   const untilKept = async (): Promise<void> => {
-    while (node.rooms.base.log.keptBytes === 0 && number++ < 200) {
+    while (node.rooms.log.keptBytes === 0 && number++ < 200) {
       propose(cluster, node, number, number);
       await cluster.settle();
     }
-    expect(node.rooms.base.log.keptBytes).toBeGreaterThan(0);
+    expect(node.rooms.log.keptBytes).toBeGreaterThan(0);
   };
   await untilKept();
   const making = node.rooms.snapshots.snapshotter.freeSpace("some");
   await cluster.settle();
-  expect([await making, node.rooms.base.log.keptBytes]).toEqual([true, 0]);
+  expect([await making, node.rooms.log.keptBytes]).toEqual([true, 0]);
 
   await untilKept();
   cluster.clock.advance(10_000);
@@ -84,13 +84,13 @@ test("room is made behind a snapshot from a leader that was deposed too early", 
   }
   const snapshot = { term: 1, index: 1000, confState: confStateOf([1]) };
   const [members, id] = [new Uint8Array(0), new Uint8Array(16)];
-  const writer = await node.rooms.base.store.create({ snapshot, members, id, external: false });
+  const writer = await node.rooms.store.create({ snapshot, members, id, external: false });
   await writer.commit();
-  const before = node.rooms.base.log.bytes;
+  const before = node.rooms.log.bytes;
   const making = node.rooms.snapshots.snapshotter.freeSpace("some");
   await cluster.settle();
   expect(await making).toBe(true);
-  expect(node.rooms.base.log.bytes).toBeLessThan(before);
+  expect(node.rooms.log.bytes).toBeLessThan(before);
   await cluster.close();
 });
 
@@ -107,10 +107,10 @@ test("a tight disk keeps the entries that a follower needs, until room is urgent
   for (const hasFreed of [true, true, false]) {
     expect(await cluster.done(node.rooms.snapshots.snapshotter.freeSpace("some"))).toBe(hasFreed);
   }
-  expect(node.rooms.base.log.base.index).toBeGreaterThan(0);
-  expect(node.rooms.base.log.base.index).toBeLessThanOrEqual(30);
+  expect(node.rooms.log.base.index).toBeGreaterThan(0);
+  expect(node.rooms.log.base.index).toBeLessThanOrEqual(30);
   expect(await cluster.done(node.rooms.snapshots.snapshotter.freeSpace("urgent"))).toBe(true);
-  expect(node.rooms.base.log.base.index).toBeGreaterThan(30);
+  expect(node.rooms.log.base.index).toBeGreaterThan(30);
   await cluster.close();
 });
 
@@ -139,11 +139,11 @@ test("what a snapshot holds is the state at one index, while applying goes on", 
     for (let turn = 0; turn < 2; turn++) await Promise.resolve();
   }
   while (toldBy(node).length === 0) await turn(cluster);
-  const stored = node.rooms.base.store.newest ?? expect.unreachable();
+  const stored = node.rooms.store.newest ?? expect.unreachable();
   const { index } = stored.snapshot;
   expect(machine.commands.length).toBeGreaterThan(index - 2);
 
-  const reader = await node.rooms.base.store.read(stored);
+  const reader = await node.rooms.store.read(stored);
   const restored = new Ledger();
   await restored.snapshots.restore(reader.chunks());
   await reader.close();
@@ -168,7 +168,7 @@ test("a snapshot that is asked for amid an apply is of the state after it", asyn
   await cluster.settle();
   const stored = await taking;
   expect(stored.snapshot.index).toBe(6);
-  const reader = await node.rooms.base.store.read(stored);
+  const reader = await node.rooms.store.read(stored);
   const restored = new Ledger();
   await restored.snapshots.restore(reader.chunks());
   await reader.close();
@@ -186,7 +186,7 @@ test("the log keeps a tail behind a snapshot: the shorter of two limits", async 
     const { cluster, node } = await newLone(new Ledger(), { snapshots });
     propose(cluster, node, 1, 19);
     await cluster.settle();
-    expect(node.rooms.base.store.newest?.snapshot.index).toBe(21);
+    expect(node.rooms.store.newest?.snapshot.index).toBe(21);
     expect(node.replica.status().firstIndex).toBe(18);
     await cluster.close();
   }
@@ -246,12 +246,12 @@ test("need takes a snapshot anew, though nothing was applied since", async () =>
   const { cluster, node, machine } = await newLone(new Ledger());
   propose(cluster, node, 1, 8);
   await cluster.settle();
-  const before = node.rooms.base.store.newest;
+  const before = node.rooms.store.newest;
   node.rooms.snapshots.snapshotter.need();
   await cluster.settle();
   expect(machine.saveCount).toBe(2);
-  expect(node.rooms.base.store.newest).not.toBe(before);
-  expect(node.rooms.base.store.newest?.snapshot.index).toBe(10);
+  expect(node.rooms.store.newest).not.toBe(before);
+  expect(node.rooms.store.newest?.snapshot.index).toBe(10);
   await cluster.run(1000);
   expect(machine.saveCount).toBe(2);
   await cluster.close();
@@ -273,9 +273,9 @@ test.each(["saveFailure", "readFailure"] as const)(
     expect(files.filter((name) => name.includes("snap"))).toHaveLength(1);
     machine[kind] = undefined;
     await cluster.settle();
-    expect(node.rooms.base.store.newest?.snapshot.index).toBe(0);
+    expect(node.rooms.store.newest?.snapshot.index).toBe(0);
     await cluster.run(100);
-    expect(node.rooms.base.store.newest?.snapshot.index).toBe(21);
+    expect(node.rooms.store.newest?.snapshot.index).toBe(21);
     expect(node.replica.status().failure).toBeUndefined();
     await cluster.close();
     expect(cluster.clock.timerCount).toBe(0);
@@ -348,7 +348,7 @@ test("of a state that is durable by itself, only what a snapshot stands for is s
   const { cluster, node } = await newLone(new DurableLedger(disk));
   propose(cluster, node, 1, 11);
   await cluster.settle();
-  expect(node.rooms.base.store.newest).toMatchObject({
+  expect(node.rooms.store.newest).toMatchObject({
     snapshot: { index: 10 + 3 },
     external: true,
     contentBytes: 0,

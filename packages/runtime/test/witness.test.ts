@@ -124,7 +124,7 @@ describe("the log of a witness", () => {
     for (let count = 0; count < 10; count++) cluster.propose(leader, ".".repeat(1000));
     await cluster.until(() => witness.replica.status().state === "full");
     await cluster.run(10_000);
-    expect(witness.rooms.base.log.base.index).toBeLessThanOrEqual(lastIndex);
+    expect(witness.rooms.log.base.index).toBeLessThanOrEqual(lastIndex);
   });
 
   test("does not hold up commands with a full disk, while the others are a majority", async () => {
@@ -146,14 +146,14 @@ describe("a witness and snapshots", () => {
     expect(back.events.filter(({ kind }) => kind === "snapshot-received")).toMatchObject([
       { bytes: 0 },
     ]);
-    expect(back.rooms.base.store.newest?.external).toBe(true);
+    expect(back.rooms.store.newest?.external).toBe(true);
   });
 
   test("a member with state refuses such a snapshot", async () => {
     const { cluster, leader, other } = await witnessed();
     const disk = cluster.kill(other.id).main;
     await writeMany(cluster, leader, 50);
-    leader.rooms.witnesses.isWitness = (id) => id !== leader.id;
+    leader.rooms.members.isWitness = (id) => id !== leader.id;
     const back = await startMember(cluster, other.id, {}, disk);
     await cluster.run(2000);
     const kinds = back.events.map(({ kind }) => kind);

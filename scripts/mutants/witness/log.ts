@@ -101,8 +101,8 @@ export const witnessLogMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/snapshots/log-compactor.ts`,
-        find: "this.droppableIndex(this.#deps.store.newest?.snapshot.index ?? none)",
-        replace: "this.#deps.store.newest?.snapshot.index ?? none",
+        find: "this.droppableIndex(this.#rooms.store.newest?.snapshot.index ?? none)",
+        replace: "this.#rooms.store.newest?.snapshot.index ?? none",
       },
       {
         file: `${runtime}/snapshots/snapshotter.ts`,
@@ -299,7 +299,11 @@ export const witnessLogMutants: readonly Mutant[] = [
     ...group,
     property: "LIVE",
     patches: [
-      { file: `${runtime}/witness/witness.ts`, find: "await deps.freeSpace();", replace: "" },
+      {
+        file: `${runtime}/witness/witness.ts`,
+        find: 'await rooms.snapshots.snapshotter.freeSpace("all");',
+        replace: "",
+      },
     ],
     why: "Commands are refused for ever, also after the dead voter is removed.",
   },

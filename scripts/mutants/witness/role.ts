@@ -49,7 +49,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/witness.ts`,
-        find: "this.#deps.node.lastIndex === none || ",
+        find: "this.#rooms.node.lastIndex === none || ",
         replace: "",
       },
     ],
@@ -74,8 +74,8 @@ export const witnessRoleMutants: readonly Mutant[] = [
     property: "DUR",
     patches: [
       {
-        file: `${runtime}/members/parts.ts`,
-        find: "const refusal = witnesses().own?.refusal();",
+        file: `${runtime}/members/members.ts`,
+        find: "const refusal = this.#rooms.witnesses.own?.refusal();",
         replace: "const refusal = undefined;",
       },
     ],
@@ -88,7 +88,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/leadership/inquiry.ts`,
-        find: "deps.isWitness(id) ? deps.node.lastIndex : undefined",
+        find: "rooms.members.isWitness(id) ? rooms.node.lastIndex : undefined",
         replace: "undefined",
       },
     ],
@@ -114,7 +114,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/leadership/leadership.ts`,
-        find: "to !== none && this.#deps.isWitness(to)",
+        find: "to !== none && this.#rooms.members.isWitness(to)",
         replace: "false",
       },
     ],
@@ -140,7 +140,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/leadership/inquiry.ts`,
-        find: 'deps.isWitness(id) ? "witness" : role',
+        find: 'rooms.members.isWitness(id) ? "witness" : role',
         replace: "role",
       },
     ],
@@ -162,7 +162,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/snapshots/sender.ts`,
-        find: " || this.#deps.witnesses?.().own !== undefined",
+        find: " || this.#rooms.witnesses.own !== undefined",
         replace: "",
       },
     ],
@@ -175,7 +175,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/snapshots/sender.ts`,
-        find: "witnesses?.isWitness(peer) === true",
+        find: "members.isWitness(peer)",
         replace: "false",
       },
     ],
@@ -188,7 +188,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/snapshots/receiver.ts`,
-        find: "isStateless(offer.snapshotId) && this.#deps.isWitness !== true",
+        find: "isStateless(offer.snapshotId) && this.#options.isWitness !== true",
         replace: "false",
       },
     ],
@@ -240,7 +240,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/witness.ts`,
-        find: "this.#isAdmitted || this.#deps.node.lastIndex > none",
+        find: "this.#isAdmitted || this.#rooms.node.lastIndex > none",
         replace: "true",
       },
     ],
@@ -306,7 +306,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/versions/parts.ts`,
-        find: ".filter((id) => !witnesses().isWitness(id))",
+        find: ".filter((id) => !rooms.members.isWitness(id))",
         replace: "",
       },
     ],

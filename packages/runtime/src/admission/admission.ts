@@ -1,10 +1,12 @@
-import { type NodeId, none, RaftError, type RaftNode, type Term, type Ticks } from "@quorate/core";
+import { type NodeId, none, RaftError, type Term } from "@quorate/core";
 import type { ForwardResult } from "@quorate/wire";
+import type { BaseOptions } from "../base/resources.ts";
+import { causeOfWaiting } from "./bottleneck-words.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { Clock } from "../api/ports.ts";
 import { CommandQueue, marginMsOf, type Queued, type QueueOwner } from "../queues/command-queue.ts";
 import type { Load } from "../queues/load.ts";
 import {
-  type ApplyCosts,
   callerQueueMs,
   type Flight,
   leaderQueueMs,
@@ -13,7 +15,6 @@ import {
   type CommandWindowOptions,
 } from "../queues/command-window.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
-import type { MemoryGuard } from "./memory-guard.ts";
 
 /** What a command takes on links and disks besides its own bytes: about the header of its record. */
 export const overheadBytes = 32;
@@ -36,33 +37,15 @@ export interface Candidate extends Queued {
   leftMs(clock: Pick<Clock, "now">): number;
 }
 
-/** The options of a replica that set its pace, and bound its memory. */
-export interface AdmissionOptions {
-  readonly clock: Clock;
-  readonly tickMs: number;
-  readonly electionTimeoutTicks: Ticks;
-  readonly commandBytesMax: number;
-  readonly proposalCountMax: number;
-  readonly proposalBytesMax: number;
-  readonly unpersistedBytesMax: number;
-  readonly unappliedBytesMax: number;
-}
-
-/** What the rule measures, and where commands go. */
-export interface AdmissionDeps<Command> {
-  readonly node: Pick<RaftNode, "id" | "term" | "leader" | "appliedIndex">;
-  readonly memory: Pick<MemoryGuard, "check" | "frees" | "delay">;
-  readonly diskQueue: { readonly unpersistedBytes: number };
-  readonly applyBacklog: { readonly bytes: number };
-  readonly apply: ApplyCosts;
-  isDiskFull(): boolean;
-  /** Names what the commands in flight wait for, and says what helps. */
-  cause(): string;
+/** Whose commands are held. */
+interface Holder<Command> {
   /** Tries again to hand a held command over. It is deleted here unless it has to go on waiting. */
   dispatch(command: Command): void;
   /** Ends a held command, which is then deleted here. */
   refuse(command: Command, error: RaftError): void;
 }
+
+type UsedRooms = RoomsWith<"state" | "disk" | "calls" | "observer">;
 
 /**
  * Decides whether a command goes on now, waits, or is refused: into the log at a leader, and to the leader at
@@ -71,8 +54,9 @@ export interface AdmissionDeps<Command> {
  * not applied.
  */
 export class Admission<Command extends Candidate> implements QueueOwner<Command> {
-  readonly #options: AdmissionOptions;
-  readonly #deps: AdmissionDeps<Command>;
+  readonly #options: BaseOptions;
+  readonly #holder: Holder<Command>;
+  readonly #rooms: UsedRooms;
   readonly #queue: CommandQueue<Command>;
   /** The leader and the term for which the window was made. A `#term` of `none` forces a new window. */
   #leader: NodeId = none;
@@ -90,9 +74,10 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   /** Refusals share an error until the next tick, since making one costs more than a small command. */
   #busy: RaftError | undefined;
 
-  constructor(options: AdmissionOptions, deps: AdmissionDeps<Command>) {
-    this.#options = options;
-    this.#deps = deps;
+  constructor(rooms: UsedRooms, holder: Holder<Command>) {
+    this.#options = rooms.options;
+    this.#holder = holder;
+    this.#rooms = rooms;
     this.#queue = new CommandQueue(followerWindow, this);
   }
 
@@ -112,10 +97,10 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** The commands in flight under the present leader. */
   get window(): CommandWindow {
-    const { leader, term } = this.#deps.node;
+    const { leader, term } = this.#rooms.node;
     if (leader !== this.#leader || term !== this.#term) {
       [this.#leader, this.#term, this.#open, this.#isStalled] = [leader, term, undefined, false];
-      const { apply } = this.#deps;
+      const apply = this.#rooms.state.pace.batchSize;
       this.#queue.replaceWindow(this.#leads() ? { queueMs: leaderQueueMs, apply } : followerWindow);
     }
     return this.#queue.window;
@@ -124,7 +109,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   /** Whether a command that has had no answer for long is more likely in a queue than lost. */
   get isCongested(): boolean {
     if (this.load.state !== "calm" && this.#lack === "time") return true;
-    const now = this.#options.clock.now();
+    const now = this.#rooms.clock.now();
     const { window } = this;
     return (
       window.oldestMs(now) > callerQueueMs && (this.#leads() || !window.isStalled(now, "first"))
@@ -139,7 +124,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Why this replica passes on no command now, and no change of members. */
   refusal(): RaftError | undefined {
-    if (this.#deps.isDiskFull()) {
+    if (this.#rooms.loop.isDiskFull()) {
       return new RaftError("disk_full", "the disk is full; free some space on it");
     }
     const backlog = this.#fullBacklog();
@@ -148,7 +133,9 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Like `refusal`, for a command that has waited. A full backlog does not refuse a held command. */
   refusalOfWaiting(candidate: Command): RaftError | undefined {
-    return candidate.link !== undefined && !this.#deps.isDiskFull() ? undefined : this.refusal();
+    return candidate.link !== undefined && !this.#rooms.loop.isDiskFull()
+      ? undefined
+      : this.refusal();
   }
 
   /** Why a new command of `length` bytes may not even wait beside the `pending` ones. */
@@ -187,7 +174,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     }
     if (!this.#leads()) return undefined;
     const heldBytes = this.#heldBytes() - (isFirst ? candidate.bytes : 0);
-    const verdict = this.#deps.memory.check(candidate.command, pendingBytes, heldBytes);
+    const verdict = this.#rooms.calls.memory.check(candidate.command, pendingBytes, heldBytes);
     return verdict === "wait" ? this.#waitFor("memory") : verdict;
   }
 
@@ -197,21 +184,21 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     const open = this.#open;
     if (open !== undefined && open.weight * partCount < window.weight) {
       window.join(open, weight, index);
-    } else this.#open = window.enter(weight, this.#options.clock.now(), index);
+    } else this.#open = window.enter(weight, this.#rooms.clock.now(), index);
   }
 
   /** A command was forwarded in the request with that `id`. The result is for `onAnswered`. */
   onForwarded({ weight }: Command, id: number): Flight {
-    return this.window.enter(weight, this.#options.clock.now(), id);
+    return this.window.enter(weight, this.#rooms.clock.now(), id);
   }
 
   /** Holds `candidate`. If it is already held, it keeps its place. */
   hold(candidate: Command): void {
     if (candidate.link !== undefined) return;
     this.#queue.waiting.add(candidate);
-    if (this.heldCount === 1) this.#update(this.#options.clock.now());
-    if (this.#lack === "memory" && this.#deps.memory.frees(candidate.command)) {
-      this.#freeing.set(candidate, this.#options.clock.now() + candidate.timeoutMs / 2);
+    if (this.heldCount === 1) this.#update(this.#rooms.clock.now());
+    if (this.#lack === "memory" && this.#rooms.calls.memory.frees(candidate.command)) {
+      this.#freeing.set(candidate, this.#rooms.clock.now() + candidate.timeoutMs / 2);
     }
   }
 
@@ -219,21 +206,22 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   delete(candidate: Command): boolean {
     if (!this.#queue.waiting.delete(candidate)) return false;
     this.#freeing.delete(candidate);
-    if (this.heldCount === 0) this.#update(this.#options.clock.now());
+    if (this.heldCount === 0) this.#update(this.#rooms.clock.now());
     return true;
   }
 
   /** The error for a command that cannot be held any longer. */
   delay(): RaftError {
-    if (this.#lack === "memory") return (this.#busy ??= this.#deps.memory.delay());
+    if (this.#lack === "memory") return (this.#busy ??= this.#rooms.calls.memory.delay());
     if (this.#busy !== undefined) return this.#busy;
-    const earlier = `${this.window.count} earlier commands of node ${this.#deps.node.id}`;
-    return (this.#busy = new RaftError("busy", `${earlier} are waiting for ${this.#deps.cause()}`));
+    const earlier = `${this.window.count} earlier commands of node ${this.#rooms.node.id}`;
+    const cause = causeOfWaiting(this.#rooms.observer.bottlenecks.bottleneck);
+    return (this.#busy = new RaftError("busy", `${earlier} are waiting for ${cause}`));
   }
 
   /** A queue in front of the replica is overloaded. */
   onOverloadAhead(): void {
-    this.#queue.load.onOverloadAhead(this.#options.clock.now(), this.window);
+    this.#queue.load.onOverloadAhead(this.#rooms.clock.now(), this.window);
   }
 
   /** Ends the open flight, because its commands share one time of entry, and the next may come later. */
@@ -245,15 +233,15 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   onApplied(): void {
     if (!this.#leads()) return;
     const { count } = this.window;
-    if (count > 0) this.#queue.serveUpTo(this.#deps.node.appliedIndex, this.#options.clock.now());
+    if (count > 0) this.#queue.serveUpTo(this.#rooms.node.appliedIndex, this.#rooms.clock.now());
     if (this.#queue.window.count < count) [this.#open, this.#isStalled] = [undefined, false];
     if (this.#lack === "time") this.release();
   }
 
   /** `peer` has answered a request, which was forwarded in `flight` if it is still pending. */
   onAnswered(peer: NodeId, result: ForwardResult, flight: Flight | undefined): void {
-    if (peer !== this.#deps.node.leader || this.window.count === 0) return;
-    const now = this.#options.clock.now();
+    if (peer !== this.#rooms.node.leader || this.window.count === 0) return;
+    const now = this.#rooms.clock.now();
     // A leader applies commands in their order, so the earlier ones have been answered too, or are lost.
     if (result.ok) this.#queue.serveUpTo(result.requestId, now);
     else {
@@ -285,7 +273,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   release(): void {
     if (this.heldCount === 0 || this.#first !== undefined) return;
     const { window } = this;
-    const now = this.#options.clock.now();
+    const now = this.#rooms.clock.now();
     this.#update(now);
     // Each append wakes the replica, which then releases the next part.
     const isPaced = this.#leads() && this.load.state === "overloaded";
@@ -296,7 +284,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   /** Refuses the held commands that no longer have the time, also those behind more patient ones. */
   refuseLate(): void {
     if (this.heldCount === 0) return;
-    const now = this.#options.clock.now();
+    const now = this.#rooms.clock.now();
     for (const commands of this.#queue.waiting.byOrigin()) {
       // A command that frees memory must not time out behind commands that wait for memory. So once it has
       // used half of its time, each command up to it is passed on if it can be, and refused otherwise.
@@ -304,7 +292,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
         1 + commands.findLastIndex((one) => (this.#freeing.get(one) ?? Infinity) <= now);
       for (const command of commands.slice(0, urgentCount)) {
         this.pass(command);
-        if (command.link !== undefined) this.#deps.refuse(command, this.delay());
+        if (command.link !== undefined) this.#holder.refuse(command, this.delay());
       }
       for (const command of commands) {
         if (command.link !== undefined && this.#isLate(command, now)) this.refuse(command);
@@ -314,13 +302,13 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Refuses all held commands with `error`. */
   stop(error: RaftError): void {
-    for (const command of this.held()) this.#deps.refuse(command, error);
+    for (const command of this.held()) this.#holder.refuse(command, error);
   }
 
   /** Refuses a late command, unless it frees memory, or may use the rest of its time to wait for a leader. */
   refuse(command: Command): boolean {
-    if (this.#deps.node.leader === none || this.#freeing.has(command)) return false;
-    this.#deps.refuse(command, this.delay());
+    if (this.#rooms.node.leader === none || this.#freeing.has(command)) return false;
+    this.#holder.refuse(command, this.delay());
     return true;
   }
 
@@ -328,7 +316,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   pass(command: Command): void {
     if (command.link === undefined) return;
     this.#first = command;
-    this.#deps.dispatch(command);
+    this.#holder.dispatch(command);
     this.#first = undefined;
   }
 
@@ -337,7 +325,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   }
 
   #leads(): boolean {
-    return this.#deps.node.leader === this.#deps.node.id;
+    return this.#rooms.node.leader === this.#rooms.node.id;
   }
 
   #heldBytes(): number {
@@ -346,19 +334,19 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Describes the backlog that is beyond its limit in bytes, if one is. */
   #fullBacklog(): string | undefined {
-    const { unpersistedBytes } = this.#deps.diskQueue;
+    const { unpersistedBytes } = this.#rooms.disk.queue;
     if (unpersistedBytes > this.#options.unpersistedBytesMax) {
       return `${unpersistedBytes} bytes of entries are waiting for the disk`;
     }
     // A follower only forwards commands, so the backlog of its own state machine does not matter.
-    const unappliedBytes = this.#deps.applyBacklog.bytes;
+    const unappliedBytes = this.#rooms.state.backlog.bytes;
     if (unappliedBytes <= this.#options.unappliedBytesMax || !this.#leads()) return undefined;
     return `${unappliedBytes} bytes of entries are waiting for the state machine`;
   }
 
   #hasRoomFor(candidate: Command): boolean {
     if (candidate === this.#first && this.#fullBacklog() !== undefined) return false;
-    const { clock } = this.#options;
+    const { clock } = this.#rooms;
     const { window } = this;
     if (this.#isStalled) return false;
     if (window.hasRoom(candidate.weight, candidate.leftMs(clock), clock)) return true;

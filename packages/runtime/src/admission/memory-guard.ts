@@ -1,41 +1,13 @@
-import {
-  entryMemoryBytes,
-  ignoreError,
-  type LogIndex,
-  none,
-  RaftError,
-  type RaftNode,
-} from "@quorate/core";
-import type { SnapshotStore } from "@quorate/wal";
+import { entryMemoryBytes, ignoreError, type LogIndex, none, RaftError } from "@quorate/core";
+import type { BaseOptions } from "../base/resources.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import { noMemory } from "../api/peer-texts.ts";
 import type { MemoryUse } from "../api/status.ts";
-import type { CompleteMemoryOptions } from "../options/memory.ts";
 import type { Shortening, Snapshotter } from "../snapshots/snapshotter.ts";
-import type { StateMachine } from "../api/state-machine.ts";
-import type { Clock } from "../api/ports.ts";
 import { withSubcode } from "../api/subcode.ts";
 import { guarded } from "../time/guarded.ts";
 
-/** The limit on memory, and the state machine that it applies to. */
-export interface MemoryGuardOptions extends CompleteMemoryOptions {
-  readonly clock: Clock;
-  readonly onFunctionError?: ((error: unknown) => void) | undefined;
-  readonly stateMachine: Pick<
-    StateMachine<never, unknown>,
-    "snapshots" | "memoryBytes" | "frees" | "mayUseReserve" | "fitsWhenFull"
-  >;
-}
-
-/** Tells which entries are in memory, and which of them the newest snapshot covers. */
-export interface MemoryGuardDeps {
-  readonly node: Pick<RaftNode, "firstIndex" | "evictedIndex" | "lastIndex">;
-  readonly store: Pick<SnapshotStore, "newest">;
-}
-
-/** The part of a replica that measures and shortens the log. */
-export interface InstrumentedParts {
-  readonly snapshotter: Pick<Snapshotter, "bytesAfter" | "shorten" | "shortening" | "progress">;
-}
+type UsedRooms = RoomsWith<"snapshots">;
 
 /** For each reason why a command may wait for memory, what its error says if the time runs out. */
 const delays: Readonly<Record<Shortening | "garbage" | "commands", string>> = {
@@ -67,9 +39,9 @@ const fullLogShare = 1 / 32;
  * frees the memory of the state, so a command is refused if the state is the cause.
  */
 export class MemoryGuard {
-  readonly #options: MemoryGuardOptions;
-  readonly #deps: MemoryGuardDeps;
-  readonly #parts: InstrumentedParts;
+  readonly #options: BaseOptions;
+  readonly #rooms: UsedRooms;
+  readonly #snapshotter: Snapshotter;
   /** The user's functions, which give undefined if they fail. */
   readonly #memoryBytes: () => number | undefined;
   readonly #isMemoryFull: () => boolean | undefined;
@@ -87,10 +59,11 @@ export class MemoryGuard {
   /** Whether there was no memory for a command since the last tick. */
   #wasShort = false;
 
-  constructor(options: MemoryGuardOptions, deps: MemoryGuardDeps, parts: InstrumentedParts) {
+  constructor(rooms: UsedRooms) {
+    const { options } = rooms;
     this.#options = options;
-    this.#deps = deps;
-    this.#parts = parts;
+    this.#rooms = rooms;
+    this.#snapshotter = rooms.snapshots.snapshotter;
     const { clock, stateMachine, onFunctionError } = options;
     this.#memoryBytes = guarded(clock, () => stateMachine.memoryBytes?.(), onFunctionError);
     this.#frees = guarded(clock, (command) => stateMachine.frees?.(command), onFunctionError);
@@ -116,9 +89,9 @@ export class MemoryGuard {
 
   /** Whether a follower should take no more entries until its snapshot is done. */
   get isBehind(): boolean {
-    if (this.#parts.snapshotter.progress === undefined) return false;
+    if (this.#snapshotter.progress === undefined) return false;
     const { memoryBytesMax, logCountMax = Infinity } = this.#options;
-    const index = this.#deps.store.newest?.snapshot.index ?? none;
+    const index = this.#rooms.store.newest?.snapshot.index ?? none;
     if (this.#logCountAfter(index) > logCountMax) return true;
     return (
       this.#stateBytes + this.#logBytes > memoryBytesMax &&
@@ -133,7 +106,7 @@ export class MemoryGuard {
 
   onTicks(): void {
     // Without new commands, no snapshot would ever be due, and the log would never free its memory.
-    if (this.#wasShort) this.#parts.snapshotter.shorten();
+    if (this.#wasShort) this.#snapshotter.shorten();
     this.#wasShort = false;
     // The log may have been compacted.
     this.measure();
@@ -182,7 +155,7 @@ export class MemoryGuard {
     // Without `memoryBytes`, the state's size is estimated from the log, and a snapshot may show it smaller.
     const lastingBytes = stateMachine.memoryBytes === undefined ? 0 : this.#stateBytes;
     if (lastingBytes + 2 * command.length > memoryBytesMax) return this.#refusal(pendingBytes);
-    if (this.#parts.snapshotter.shortening() !== undefined) return "wait";
+    if (this.#snapshotter.shortening() !== undefined) return "wait";
     if (fits) return undefined;
     if (this.#isExhausted && this.#exhaustedTicks < garbageTicks) return "wait";
     // Earlier pending commands may take less memory than was counted for them, so this one waits for them.
@@ -196,7 +169,7 @@ export class MemoryGuard {
 
   /** The error for a command that cannot wait any longer. */
   delay(): RaftError {
-    const shortening = this.#parts.snapshotter.shortening();
+    const shortening = this.#snapshotter.shortening();
     const cause = delays[shortening ?? (this.#isExhausted ? "garbage" : "commands")];
     return memoryError(`${noMemory} yet: ${this.#sizes()}, and ${cause}`);
   }
@@ -204,7 +177,7 @@ export class MemoryGuard {
   /** Holds a command back while the log takes more than `share` of the limit, and will become shorter. */
   #waitForLog(share: number): "wait" | undefined {
     const isLong = this.#isLogLong() || this.#logBytes > this.#options.memoryBytesMax * share;
-    return isLong && this.#parts.snapshotter.shortening() !== undefined ? "wait" : undefined;
+    return isLong && this.#snapshotter.shortening() !== undefined ? "wait" : undefined;
   }
 
   #refusal(pendingBytes: number): RaftError {
@@ -240,18 +213,18 @@ export class MemoryGuard {
 
   /** How many of the entries after `index` are in memory. */
   #logCountAfter(index: LogIndex): number {
-    return this.#deps.node.lastIndex - this.#inMemoryAfter(index);
+    return this.#rooms.node.lastIndex - this.#inMemoryAfter(index);
   }
 
   /** Returns `index`, or the index after which the log is in memory if that is later. */
   #inMemoryAfter(index: LogIndex): LogIndex {
-    const { firstIndex, evictedIndex } = this.#deps.node;
+    const { firstIndex, evictedIndex } = this.#rooms.node;
     return Math.max(index, firstIndex - 1, evictedIndex);
   }
 
   /** How much memory the entries after `index` take. Evicted ones take none. */
   #logBytesAfter(index: LogIndex): number {
-    const bytes = this.#parts.snapshotter.bytesAfter(this.#inMemoryAfter(index));
+    const bytes = this.#snapshotter.bytesAfter(this.#inMemoryAfter(index));
     return bytes + this.#logCountAfter(index) * entryMemoryBytes;
   }
 
@@ -262,7 +235,7 @@ export class MemoryGuard {
   #measureReserve(): void {
     this.#reservedBytes = 0;
     this.#reservedCount = 0;
-    const { progress } = this.#parts.snapshotter;
+    const { progress } = this.#snapshotter;
     if (progress === undefined) return;
     const expectedBytes = Math.min(this.#stateBytes, this.#sizeOfSnapshotAndLog());
     if (progress.writtenBytes >= expectedBytes) return;
@@ -283,8 +256,8 @@ export class MemoryGuard {
 
   /** The size of the latest snapshot and the commands since. */
   #sizeOfSnapshotAndLog(): number {
-    const { newest } = this.#deps.store;
-    const laterBytes = this.#parts.snapshotter.bytesAfter(newest?.snapshot.index ?? none);
+    const { newest } = this.#rooms.store;
+    const laterBytes = this.#snapshotter.bytesAfter(newest?.snapshot.index ?? none);
     return (newest?.contentBytes ?? 0) + laterBytes;
   }
 }

@@ -1,15 +1,9 @@
 import { type Entry, type LogIndex, RaftError } from "@quorate/core";
-import { type Runs, RunWriter } from "@quorate/wire";
+import { RunWriter } from "@quorate/wire";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { CoreView } from "../api/core.ts";
 
-/** Where the copies of commands go. */
-export interface CommandCopiesDeps {
-  readonly node: CoreView;
-  /** Gets the records of the commands that are appended. */
-  readonly runs: Runs;
-  /** Gets each full buffer of copies that have all been appended, and their number. */
-  readonly onBufferDone?: ((buffer: ArrayBufferLike, count: number) => void) | undefined;
-}
+type UsedRooms = RoomsWith<"disk">;
 
 /** Copies commands, since the originals belong to their callers. */
 export class CommandCopies {
@@ -18,9 +12,9 @@ export class CommandCopies {
   /** Held commands may be refused. In a buffer shared with entries, the log would keep them in memory. */
   readonly #heldWriter: RunWriter;
 
-  constructor({ node, runs, onBufferDone }: CommandCopiesDeps) {
+  constructor({ node, runs, disk: { buffers } }: UsedRooms) {
     this.#node = node;
-    this.#writer = new RunWriter(runs, onBufferDone);
+    this.#writer = new RunWriter(runs, buffers?.adopt.bind(buffers));
     this.#heldWriter = new RunWriter(runs);
   }
 

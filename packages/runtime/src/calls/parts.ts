@@ -1,83 +1,46 @@
 import type { NodeId, RaftError } from "@quorate/core";
-import type { Admission, AdmissionDeps } from "../admission/admission.ts";
-import type { MemoryGuard } from "../admission/memory-guard.ts";
-import { type MeasuredRooms, newAdmissionParts } from "../admission/parts.ts";
+import type { RoomsWith } from "../base/rooms.ts";
+import type { Admission } from "../admission/admission.ts";
+import { MemoryGuard } from "../admission/memory-guard.ts";
 import type { CoreOf } from "../api/core.ts";
-import type { BaseOptions, ReplicaBase } from "../base/resources.ts";
+import type { BaseOptions } from "../base/resources.ts";
 import type { PeerCalls } from "./peers.ts";
 import type { Proposal } from "./proposal.ts";
-import { Proposals, type ProposalsDeps } from "./proposals.ts";
-import { Reads, type ReadsDeps } from "./reads.ts";
+import { Proposals } from "./proposals.ts";
+import { Reads } from "./reads.ts";
 
-interface Earlier extends MeasuredRooms {
-  readonly peers: PeerCalls;
-}
-
-/** What commands and reads need of the rooms that are built after them. */
-export interface CallHooks
-  extends
-    Pick<
-      ProposalsDeps,
-      | "refusalOf"
-      | "check"
-      | "isSameAttempt"
-      | "isPreparing"
-      | "isTransferring"
-      | "unacknowledgedBytes"
-      | "monitor"
-    >,
-    Pick<ReadsDeps<never, unknown>, "hasTransferred">,
-    Pick<AdmissionDeps<Proposal>, "cause"> {}
+type UsedRooms = RoomsWith<
+  | "instrumentation"
+  | "sessions"
+  | "state"
+  | "peers"
+  | "snapshots"
+  | "disk"
+  | "calls"
+  | "gate"
+  | "members"
+  | "witnesses"
+  | "leadership"
+  | "observer",
+  CoreOf<"calls">
+>;
 
 /** The calls that a replica has accepted, from then until they settle. */
 export class CallParts {
   readonly proposals: Proposals;
-  readonly reads: Reads<unknown, unknown>;
+  readonly reads: Reads;
   readonly admission: Admission<Proposal>;
   readonly memory: MemoryGuard;
   readonly #peers: PeerCalls;
   readonly #options: BaseOptions;
 
-  constructor(
-    base: ReplicaBase<CoreOf<"calls">>,
-    earlier: Earlier,
-    { hasTransferred, cause, ...hooks }: CallHooks,
-  ) {
-    const { options, node, runs } = base;
-    const { wake, resume } = base.loop;
-    const { state, disk, peers } = earlier;
-    const { clock, deadlines, forwarding } = peers.deps;
-    const { memory, admission } = newAdmissionParts<Proposal>(base, earlier, {
-      cause,
-      dispatch: (proposal) => this.proposals.dispatch(proposal),
-      refuse: (proposal, error) => this.proposals.refuse(proposal, error),
-    });
-    this.proposals = new Proposals(options, {
-      node,
-      clock,
-      deadlines,
-      runs,
-      admission,
-      onBufferDone: disk.buffers?.adopt.bind(disk.buffers),
-      forward: (leader, command, timeoutMs) =>
-        forwarding.send(leader, command, timeoutMs, node.term),
-      wake,
-      resume,
-      ...hooks,
-    });
-    this.reads = new Reads(options, {
-      node,
-      clock,
-      deadlines,
-      applyQueue: state.queue,
-      hasTransferred,
-      wake,
-      resume,
-    });
-    this.admission = admission;
-    this.memory = memory;
-    this.#peers = peers;
-    this.#options = options;
+  constructor(rooms: UsedRooms) {
+    this.memory = new MemoryGuard(rooms);
+    this.proposals = new Proposals(rooms);
+    this.admission = this.proposals.admission;
+    this.reads = new Reads(rooms);
+    this.#peers = rooms.peers;
+    this.#options = rooms.options;
   }
 
   /** The number of pending calls of all kinds. */

@@ -1,22 +1,13 @@
 import type { NodeId } from "@quorate/core";
-import type { CoreView } from "../api/core.ts";
-import type { ReplicaBase } from "../base/resources.ts";
-import type { StateParts } from "../state/parts.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import { Deadlines } from "../time/deadlines.ts";
-import { type ApplyReport, ApplySurvey, type SurveyListener } from "./apply-survey.ts";
+import { type ApplyReport, ApplySurvey } from "./apply-survey.ts";
 import { Calls, type CallsDeps, methods } from "./calls.ts";
 import { CompanionLink } from "./companion-link.ts";
 import { Forwarding } from "./forwarding.ts";
 import { PeerRequests } from "./peer-requests.ts";
 
-/** What a node's report on itself needs of the rooms that are built later. */
-export interface PeerCallHooks {
-  /** Returns the number of pending commands. */
-  readonly proposalCount: () => number;
-  /** Returns by how much the recent ticks were late, on average. */
-  readonly lateMs: () => number;
-  readonly listener: () => SurveyListener;
-}
+type UsedRooms = RoomsWith<"state" | "calls" | "leadership" | "observer">;
 
 /** The requests between replicas outside Raft's messages, with the ids and deadlines that all calls share. */
 export class PeerCalls {
@@ -28,7 +19,8 @@ export class PeerCalls {
   /** The links to the user's companion, and to that of the instance in a group that forms itself. */
   readonly companions: readonly [CompanionLink<unknown, unknown>, CompanionLink<unknown, unknown>];
 
-  constructor({ options, node, loop }: ReplicaBase, state: StateParts, hooks: PeerCallHooks) {
+  constructor(rooms: UsedRooms) {
+    const { options, node, loop } = rooms;
     const { clock, network, random, retryMs, tickMs } = options;
     const deadlines = new Deadlines(clock, loop.resume);
     const requests = new PeerRequests(
@@ -44,18 +36,18 @@ export class PeerCalls {
       requests,
       forwarding: new Forwarding(network, requests),
       retryMs,
-      refusal: loop.refusalOf,
+      refusal: (call) => loop.refusalOf(call),
       resume: loop.resume,
     };
     this.calls = new Calls(this.deps);
-    this.ownReport = () => reportOf(node, state, hooks, options.isWitness === true);
+    this.ownReport = () => reportOf(rooms);
     this.survey = new ApplySurvey({
       clock,
       requests,
       pauseMs: tickMs / 2,
       ownReport: this.ownReport,
-      listener: hooks.listener,
-      wake: loop.wake,
+      listener: () => rooms.leadership.own,
+      wake: () => loop.wake(),
     });
     this.companions = [
       new CompanionLink(methods.askCompanion, options.companion, this.deps),
@@ -75,12 +67,9 @@ export class PeerCalls {
   }
 }
 
-function reportOf(
-  node: CoreView,
-  { lag, pace }: StateParts,
-  hooks: PeerCallHooks,
-  isWitness: boolean,
-): ApplyReport {
+function reportOf({ options, node, state, calls, observer }: UsedRooms): ApplyReport {
+  const { lag, pace } = state;
+  const isWitness = options.isWitness === true;
   const { id, appliedIndex, commitIndex, firstIndex, lastIndex, confState } = node;
   const isRestoring = appliedIndex < firstIndex - 1;
   const canLead = confState.voters.includes(id) && !isWitness && !isRestoring && !lag.isStalled;
@@ -92,7 +81,7 @@ function reportOf(
     applyMs: Math.round(pace.totalMs),
     lastIndex,
     unpersistedCount: Math.max(0, lastIndex - node.status().persistedIndex),
-    proposalCount: hooks.proposalCount(),
-    lateMs: Math.max(0, Math.round(hooks.lateMs())),
+    proposalCount: calls.proposals.count,
+    lateMs: Math.max(0, Math.round(observer.bottlenecks.lateMs)),
   };
 }

@@ -1,11 +1,11 @@
 import { none, RaftNode } from "@quorate/core";
 import { Runs } from "@quorate/wire";
 import { expect, test } from "vitest";
+import { fakeRooms } from "../../test/fake-rooms.ts";
 import { Deadlines } from "../time/deadlines.ts";
-import { Admission } from "../admission/admission.ts";
+import type { Admission } from "../admission/admission.ts";
 import type { Proposal } from "./proposal.ts";
 import { Proposals } from "./proposals.ts";
-import { CostModel } from "../queues/cost-model.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 
 /** What a test observes and controls. */
@@ -25,49 +25,33 @@ function newProposals(): { proposals: Proposals; bench: Bench; admission: Admiss
   const bench: Bench = { clock, isConnected: false, forwarded: [], ended: new Map() };
   const node = new RaftNode(1, [2, 3]);
   node.step({ kind: "heartbeat", from: 2, to: 1, term: 1, commitIndex: 0, readRound: 0 });
-  const limits = {
-    proposalCountMax: 10,
-    proposalBytesMax: 1e7,
-    commandBytesMax: 1e6,
-    retryMs: 20,
-  };
-  const admission = new Admission<Proposal>(
-    {
-      ...limits,
-      clock,
-      tickMs: 100,
-      electionTimeoutTicks: 10,
-      unpersistedBytesMax: 1000,
-      unappliedBytesMax: 1000,
-    },
-    {
+  const send = (_leader: number, command: Uint8Array): number =>
+    bench.isConnected ? bench.forwarded.push(command[0] ?? 0) : none;
+  const proposals = new Proposals(
+    fakeRooms({
+      options: {
+        proposalCountMax: 10,
+        proposalBytesMax: 1e7,
+        commandBytesMax: 1e6,
+        retryMs: 20,
+        tickMs: 100,
+        electionTimeoutTicks: 10,
+        unpersistedBytesMax: 1000,
+        unappliedBytesMax: 1000,
+      },
       node,
-      memory: { check: () => undefined, frees: () => false, delay: () => expect.unreachable() },
-      diskQueue: { unpersistedBytes: 0 },
-      applyBacklog: { bytes: 0 },
-      apply: { cost: new CostModel(), workShare: 1, wasStall: false },
-      isDiskFull: () => false,
-      cause: () => "the network",
-      dispatch: (proposal) => proposals.dispatch(proposal),
-      refuse: (proposal, error) => proposals.refuse(proposal, error),
-    },
+      clock,
+      runs: new Runs(),
+      loop: { isDiskFull: () => false },
+      sessions: { refusalOf: () => undefined },
+      state: { backlog: { bytes: 0 }, pace: {} },
+      peers: { deps: { deadlines: new Deadlines(clock, (work) => work()), forwarding: { send } } },
+      disk: { queue: { unpersistedBytes: 0 } },
+      witnesses: {},
+      observer: { bottlenecks: { bottleneck: "network" } },
+    }),
   );
-  const proposals: Proposals = new Proposals(limits, {
-    node,
-    clock,
-    deadlines: new Deadlines(clock, (work) => work()),
-    runs: new Runs(),
-    refusalOf: () => undefined,
-    isSameAttempt: () => false,
-    isPreparing: () => false,
-    isTransferring: () => false,
-    admission,
-    forward: (_leader, command) =>
-      bench.isConnected ? bench.forwarded.push(command[0] ?? 0) : none,
-    wake: () => {},
-    resume: (work) => work(),
-  });
-  return { proposals, bench, admission };
+  return { proposals, bench, admission: proposals.admission };
 }
 
 function submit(

@@ -1,14 +1,14 @@
 import { at, type Entry, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
 import type { ForwardResult } from "@quorate/wire";
+import type { RoomsWith } from "../base/rooms.ts";
 import { listen } from "../options/abort-signal.ts";
 import { bytesOf } from "../options/bytes.ts";
 import { checkTerm, onRepeat, type ProposalOptions } from "../options/call.ts";
 import { AppendedProposals } from "./appended.ts";
-import { apartFrom, CommandCopies, type CommandCopiesDeps } from "./copies.ts";
-import type { Deadlines } from "../time/deadlines.ts";
+import { apartFrom, CommandCopies } from "./copies.ts";
 import type { RequestId } from "./request-table.ts";
-import type { Admission } from "../admission/admission.ts";
-import type { Clock, Timer } from "../api/ports.ts";
+import { Admission } from "../admission/admission.ts";
+import type { Timer } from "../api/ports.ts";
 import {
   abortOf,
   expiryOf,
@@ -21,7 +21,7 @@ import {
   waiting,
 } from "./proposal.ts";
 import { losses, type Outcomes, retryable, tally } from "./outcomes.ts";
-import { type IsSameAttempt, noteOwnResults } from "./own-results.ts";
+import { noteOwnResults } from "./own-results.ts";
 import { WaitingProposals } from "./waiting.ts";
 import type { ProposalMonitor } from "./proposal-monitor.ts";
 import type { AbortSignalLike, Applied } from "../api/replica.ts";
@@ -30,37 +30,20 @@ import { retrying, routinely } from "../time/routine.ts";
 import type { CoreOf } from "../api/core.ts";
 import { errorOfPeer } from "../api/peer-texts.ts";
 
-/** How long refused commands wait. */
-export interface ProposalLimits {
-  readonly retryMs: number;
-}
-
-/** What the table of proposals works with. */
-export interface ProposalsDeps extends CommandCopiesDeps {
-  readonly node: CoreOf<"calls">;
-  readonly admission: Admission<Proposal>;
-  readonly clock: Clock;
-  readonly deadlines: Deadlines;
-  /** Why this replica never accepts `command`; undefined if it may. */
-  refusalOf(command: Uint8Array): RaftError | undefined;
-  /** Why the present members cannot take `command`, or that it must wait; undefined if they can. */
-  check?(command: Uint8Array): RaftError | "wait" | undefined;
-  readonly isSameAttempt: IsSameAttempt;
-  /** Whether the leader has yet to record who founded the group, or to hear from its witness. */
-  isPreparing(): boolean;
-  /** Whether this leader is handing over, so that commands belong with the next one. */
-  isTransferring(): boolean;
-  /** Forwards a command to another node. Returns the id of the request, or `none` if it was not sent. */
-  forward(leader: NodeId, command: Uint8Array, timeoutMs: number): RequestId;
-  /** The size of the largest message that a stalled follower has not acknowledged, or 0. */
-  unacknowledgedBytes?(): number;
-  /** The core has new work. */
-  wake(): void;
-  /** Runs `work`, which a timer delayed, as a separate event. */
-  resume(work: () => void): void;
-  /** Follows commands through their stages, if anybody observes them. */
-  readonly monitor?: ProposalMonitor<Proposal> | undefined;
-}
+type UsedRooms = RoomsWith<
+  | "instrumentation"
+  | "sessions"
+  | "state"
+  | "peers"
+  | "disk"
+  | "calls"
+  | "gate"
+  | "members"
+  | "witnesses"
+  | "leadership"
+  | "observer",
+  CoreOf<"calls">
+>;
 
 /** The commands that were accepted and have not settled. */
 export class Proposals {
@@ -68,13 +51,14 @@ export class Proposals {
   readonly outcomes: Outcomes = { applied: 0, notApplied: 0, unknown: 0 };
   /** The length of all commands that this replica has appended. */
   appendedBytes = 0;
-  readonly #deps: ProposalsDeps;
-  readonly #limits: ProposalLimits;
+  readonly admission: Admission<Proposal>;
+  readonly #rooms: UsedRooms;
+  /** Follows commands through their stages, if anybody observes them. */
+  readonly #monitor: ProposalMonitor<Proposal> | undefined;
   #count = 0;
   #bytes = 0;
   readonly #waiting: WaitingProposals;
   #sequence = 0;
-  readonly #admission: Admission<Proposal>;
   readonly #proposed = new AppendedProposals();
   /** The `place` of all commands that were appended in the latest term, which share this one object. */
   #inLog: Place & { readonly kind: "proposed" } = { kind: "proposed", term: none };
@@ -86,20 +70,20 @@ export class Proposals {
   readonly #onExpired = (proposal: Proposal): void => {
     if (proposal.place === settled) return;
     if (proposal.ownResult !== undefined) return this.#settle(proposal, proposal.ownResult);
-    const { node } = this.#deps;
-    const bytes = this.#deps.unacknowledgedBytes?.();
-    if (this.#admission.delete(proposal)) this.#settle(proposal, this.#admission.delay());
-    else this.#settle(proposal, expiryOf(proposal, node, this.#admission.refusal(), bytes));
+    const { node } = this.#rooms;
+    const bytes = this.#rooms.observer.unacknowledgedBytes;
+    if (this.admission.delete(proposal)) this.#settle(proposal, this.admission.delay());
+    else this.#settle(proposal, expiryOf(proposal, node, this.admission.refusal(), bytes));
   };
 
-  constructor(limits: ProposalLimits, deps: ProposalsDeps) {
-    this.#deps = deps;
-    this.#limits = limits;
-    this.#copies = new CommandCopies(deps);
-    this.#admission = deps.admission;
+  constructor(rooms: UsedRooms) {
+    this.#rooms = rooms;
+    this.#monitor = rooms.instrumentation?.monitor;
+    this.#copies = new CommandCopies(rooms);
+    this.admission = new Admission<Proposal>(rooms, this);
     this.#waiting = new WaitingProposals({
-      node: deps.node,
-      clock: deps.clock,
+      node: rooms.node,
+      clock: rooms.clock,
       proposed: this.#proposed,
       forwarded: this.#forwarded,
       dispatch: (proposal) => this.dispatch(proposal),
@@ -151,22 +135,22 @@ export class Proposals {
 
   /** Starts the timeout that the latest commands share. Call this at the end of a turn that woke the core. */
   startDeadline(): void {
-    this.#deadline?.start(this.#deps.clock);
+    this.#deadline?.start(this.#rooms.clock);
     this.#deadline = undefined;
-    this.#admission.endBatch();
+    this.admission.endBatch();
   }
 
   /** Retries commands that are held, or wait for a leader: one may now be known. */
   retry(): void {
     this.#waiting.retry();
-    this.#admission.refuseLate();
-    this.#admission.release();
-    if (this.#waiting.awaitsReturns || this.#admission.heldCount > 0) this.#retrySoon();
+    this.admission.refuseLate();
+    this.admission.release();
+    if (this.#waiting.awaitsReturns || this.admission.heldCount > 0) this.#retrySoon();
   }
 
   /** The leader or the term has changed, so no command with `ifTerm` has a reason to go on waiting. */
   onLeaderChanged(): void {
-    for (const proposal of [...this.#waiting.all(), ...this.#admission.held()]) {
+    for (const proposal of [...this.#waiting.all(), ...this.admission.held()]) {
       if (proposal.place === waiting) this.#refuseIfOutlived(proposal);
     }
     this.retry();
@@ -192,7 +176,7 @@ export class Proposals {
       } else this.#lose(proposal, supersededBy(entry, proposal.place.term));
     }
     if (!this.awaitsAnswer) return;
-    noteOwnResults(this.#forwarded.values(), entries, results, this.#deps.isSameAttempt);
+    noteOwnResults(this.#forwarded.values(), entries, results, this.#rooms.sessions.isSameAttempt);
   }
 
   /**
@@ -209,13 +193,9 @@ export class Proposals {
   /** `peer` reports the outcome of a command that was forwarded to it. */
   onResult(peer: NodeId, result: ForwardResult): void {
     const place = this.#forwarded.get(result.requestId)?.place;
-    this.#admission.onAnswered(
-      peer,
-      result,
-      place?.kind === "forwarded" ? place.flight : undefined,
-    );
+    this.admission.onAnswered(peer, result, place?.kind === "forwarded" ? place.flight : undefined);
     this.#takeResult(peer, result);
-    this.#admission.release();
+    this.admission.release();
   }
 
   #takeResult(peer: NodeId, result: ForwardResult): void {
@@ -237,7 +217,7 @@ export class Proposals {
 
   /** The connection to `peer` was lost, and possibly the commands forwarded to it, or its answers. */
   onDisconnected(peer: NodeId): void {
-    this.#admission.onDisconnected(peer);
+    this.admission.onDisconnected(peer);
     for (const proposal of this.#forwarded.values()) {
       if (proposal.place.kind !== "forwarded" || proposal.place.leader !== peer) continue;
       const lost = `the connection to leader ${peer} was lost${sizeHint(proposal.bytes)}`;
@@ -251,7 +231,7 @@ export class Proposals {
    */
   stop(untouched: RaftError, pending: RaftError): void {
     this.#retry?.cancel();
-    this.#admission.stop(untouched);
+    this.admission.stop(untouched);
     for (const proposal of this.#waiting.all()) this.#settle(proposal, untouched);
     for (const proposal of this.#proposed.takeFrom(none)) this.#settle(proposal, pending);
     for (const one of [...this.#forwarded.values()]) this.#settle(one, one.ownResult ?? pending);
@@ -273,7 +253,7 @@ export class Proposals {
     if (this.#deadline?.join(proposal, timeoutMs) !== true) {
       this.startDeadline();
       this.#deadline = new SharedDeadline(
-        this.#deps.deadlines,
+        this.#rooms.peers.deps.deadlines,
         timeoutMs,
         this.#onExpired,
         proposal,
@@ -282,14 +262,14 @@ export class Proposals {
     proposal.deadline = this.#deadline;
     this.#count++;
     this.#bytes += own.length;
-    this.#deps.monitor?.accepted(proposal);
+    this.#monitor?.accepted(proposal);
     return proposal;
   }
 
   /** Lets `signal` abort `proposal`. If that is not possible, settles it and returns false. */
   #listen(proposal: Proposal, signal: AbortSignalLike): boolean {
     const unlisten = listen(signal, () =>
-      this.#deps.resume(() => this.#settle(proposal, abortOf(proposal, signal.reason))),
+      this.#rooms.loop.resume(() => this.#settle(proposal, abortOf(proposal, signal.reason))),
     );
     if (unlisten instanceof RaftError) {
       this.#settle(proposal, unlisten);
@@ -301,10 +281,14 @@ export class Proposals {
 
   /** Returns the bytes to keep for `command`, or the reason why it is not accepted. */
   #keep(command: Uint8Array, overtakes: boolean, isImmutable: boolean): Uint8Array | RaftError {
+    const { loop, sessions, gate } = this.#rooms;
+    // Every new command passes here, and needs ticks even if it is refused.
+    loop.stir();
+    const refusal = sessions.refusalOf(command);
+    if (refusal !== undefined) return gate?.ownRefusalOf(command) ?? refusal;
     return (
-      this.#deps.refusalOf(command) ??
-      this.#admission.refusalOfNew(command.length, overtakes, this) ??
-      this.#copies.keep(command, isImmutable, this.#admission.heldCount > 0)
+      this.admission.refusalOfNew(command.length, overtakes, this) ??
+      this.#copies.keep(command, isImmutable, this.admission.heldCount > 0)
     );
   }
 
@@ -330,7 +314,7 @@ export class Proposals {
   /** Refuses a waiting command whose `ifTerm` does not hold, and returns whether it has. */
   #refuseIfOutlived(proposal: Proposal): boolean {
     const { ifTerm } = proposal;
-    const refusal = ifTerm === undefined ? undefined : checkTerm(this.#deps.node, ifTerm);
+    const refusal = ifTerm === undefined ? undefined : checkTerm(this.#rooms.node, ifTerm);
     if (refusal !== undefined) this.#settle(proposal, refusal);
     return refusal !== undefined;
   }
@@ -338,8 +322,8 @@ export class Proposals {
   /** Hands over a waiting command, if it can. */
   dispatch(proposal: Proposal): void {
     // The timer for deadlines may fire late, and a command that has expired must not hold up others.
-    if (proposal.leftMs(this.#deps.clock) <= 0) return this.#onExpired(proposal);
-    const refusal = this.#admission.refusalOfWaiting(proposal);
+    if (proposal.leftMs(this.#rooms.clock) <= 0) return this.#onExpired(proposal);
+    const refusal = this.admission.refusalOfWaiting(proposal);
     if (refusal === undefined) this.#handOver(proposal);
     else this.#settle(proposal, refusal);
   }
@@ -350,27 +334,35 @@ export class Proposals {
    */
   #handOver(proposal: Proposal): void {
     if (proposal.ifTerm !== undefined && this.#refuseIfOutlived(proposal)) return;
-    const isLeader = this.#deps.node.role === "leader";
+    const isLeader = this.#rooms.node.role === "leader";
     if (proposal.remote && !isLeader) {
-      const { leader, id } = this.#deps.node;
+      const { leader, id } = this.#rooms.node;
       const refusal = new RaftError("not_leader", `node ${id} is not the leader`, { leader });
       return this.#settle(proposal, refusal);
     }
     if (this.#waiting.isBehind(proposal)) return this.#wait(proposal);
-    const refusal = this.#deps.check?.(proposal.command);
+    const { gate, witnesses } = this.#rooms;
+    const { command } = proposal;
+    const refusal = gate?.check(command) ?? witnesses.keeper?.checkCommand(command.length);
     // A command that some member's version may not know waits outside the order, and holds up no other.
     if (refusal === "wait") this.#wait(proposal, false);
     else if (refusal !== undefined) this.#settle(proposal, refusal);
     else if (!isLeader) this.#forward(proposal);
-    else if (this.#deps.isPreparing()) this.#wait(proposal);
+    else if (this.#isPreparing()) this.#wait(proposal);
     else this.#propose(proposal);
   }
 
+  /** Whether this leader has yet to record who founded the group, or to hear from its witness. */
+  #isPreparing(): boolean {
+    const { members, witnesses } = this.#rooms;
+    return members.isBootstrapping || witnesses.keeper?.holdsCommands === true;
+  }
+
   #propose(proposal: Proposal): void {
-    const { node } = this.#deps;
-    if (!this.#deps.isTransferring()) {
+    const { node } = this.#rooms;
+    if (!this.#rooms.leadership.own.isTransferring) {
       if (!this.#mayPass(proposal)) return;
-      if (this.#admission.heldCount > 0) {
+      if (this.admission.heldCount > 0) {
         proposal.command = this.#copies.forNextEntry(proposal.command);
       }
     }
@@ -388,7 +380,7 @@ export class Proposals {
   }
 
   #onAppended(proposal: Proposal, index: LogIndex): void {
-    const { term } = this.#deps.node;
+    const { term } = this.#rooms.node;
     // Another leader may have cut this node's earlier commands from the log. A term's first append checks
     // that.
     const lost = this.#inLog.term === term ? undefined : this.#proposed.takeFrom(index);
@@ -399,9 +391,9 @@ export class Proposals {
     proposal.index = index;
     this.#proposed.push(proposal);
     this.appendedBytes += proposal.bytes;
-    this.#admission.onAppended(proposal, index);
-    this.#deps.monitor?.proposed(proposal, index);
-    this.#deps.wake();
+    this.admission.onAppended(proposal, index);
+    this.#monitor?.proposed(proposal, index);
+    this.#rooms.loop.wake();
     if (lost === undefined) return;
     for (const replaced of lost) {
       // The entry may survive in another node's log and still be committed, so its outcome is unknown.
@@ -411,18 +403,18 @@ export class Proposals {
   }
 
   #forward(proposal: Proposal): void {
-    const { leader, term } = this.#deps.node;
+    const { leader, term } = this.#rooms.node;
     if (leader !== none && !this.#mayPass(proposal)) return;
     this.startDeadline();
-    const timeoutMs = Math.ceil(proposal.deadlineAt - this.#deps.clock.now());
+    const timeoutMs = Math.ceil(proposal.deadlineAt - this.#rooms.clock.now());
     const requestId =
       leader === none || timeoutMs < 1
         ? none
-        : this.#deps.forward(leader, proposal.command, timeoutMs);
+        : this.#rooms.peers.deps.forwarding.send(leader, proposal.command, timeoutMs, term);
     if (requestId === none) return this.#wait(proposal);
     if (!this.awaitsAnswer) this.#waiting.restartSilence();
     this.#leave(proposal);
-    const flight = this.#admission.onForwarded(proposal, requestId);
+    const flight = this.admission.onForwarded(proposal, requestId);
     proposal.place = { kind: "forwarded", term, leader, requestId, flight };
     this.#forwarded.set(requestId, proposal);
   }
@@ -431,28 +423,28 @@ export class Proposals {
   #wait(proposal: Proposal, blocks: boolean = proposal.hasPlace): void {
     this.startDeadline();
     proposal.place = waiting;
-    this.#admission.delete(proposal);
+    this.admission.delete(proposal);
     this.#waiting.add(proposal, blocks);
     this.#retrySoon();
   }
 
   /** Whether `proposal` may be appended or forwarded now. If not, it is held or settled. */
   #mayPass(proposal: Proposal): boolean {
-    const verdict = this.#admission.check(proposal, this.#bytes);
+    const verdict = this.admission.check(proposal, this.#bytes);
     if (verdict === "wait") {
       this.#waiting.delete(proposal);
-      this.#admission.hold(proposal);
+      this.admission.hold(proposal);
       // The command's timeout starts at the end of a turn of the loop, so the loop must run.
-      if (proposal.deadlineAt === Infinity) this.#deps.wake();
+      if (proposal.deadlineAt === Infinity) this.#rooms.loop.wake();
       this.#retrySoon();
     } else if (verdict !== undefined) this.#settle(proposal, verdict);
     return verdict === undefined;
   }
 
   #retrySoon(): void {
-    this.#retry ??= this.#deps.clock.setTimer(this.#limits.retryMs, () => {
+    this.#retry ??= this.#rooms.clock.setTimer(this.#rooms.options.retryMs, () => {
       this.#retry = undefined;
-      this.#deps.resume(() => this.retry());
+      this.#rooms.loop.resume(() => this.retry());
     });
     routinely(this.#retry, retrying);
   }
@@ -464,7 +456,7 @@ export class Proposals {
     this.#count--;
     this.#bytes -= proposal.bytes;
     proposal.deadline?.leave();
-    this.#deps.monitor?.settled(proposal, !(result instanceof RaftError));
+    this.#monitor?.settled(proposal, !(result instanceof RaftError));
     proposal.unlisten?.();
     if (!proposal.remote) tally(this.outcomes, result);
     if (result instanceof RaftError) return proposal.reject(result);
@@ -477,7 +469,7 @@ export class Proposals {
     switch (proposal.place.kind) {
       case "waiting":
         this.#waiting.delete(proposal);
-        this.#admission.delete(proposal);
+        this.admission.delete(proposal);
         break;
       case "forwarded":
         this.#forwarded.delete(proposal.place.requestId);

@@ -8,12 +8,14 @@ import {
   type ReadState,
   type Term,
 } from "@quorate/core";
+import type { BaseOptions } from "../base/resources.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import { abortedUntouched, listen } from "../options/abort-signal.ts";
-import type { ApplyQueue, Requester } from "../state/apply-queue.ts";
-import type { DeadlineKey, Deadlines, Expiring } from "../time/deadlines.ts";
+import type { Requester } from "../state/apply-queue.ts";
+import type { DeadlineKey, Expiring } from "../time/deadlines.ts";
 import { ReadIndexCache, type Moment } from "./read-index-cache.ts";
-import type { Clock, Timer } from "../api/ports.ts";
-import { clockTrustOf, leaseMsOf, type LeaseTerms } from "../options/read-lease.ts";
+import type { Timer } from "../api/ports.ts";
+import { clockTrustOf, leaseMsOf } from "../options/read-lease.ts";
 import { type ReadDemand, readDemandOf } from "../options/read.ts";
 import type { AbortSignalLike, Answered, ReadOptions } from "../api/replica.ts";
 import { retrying, routinely } from "../time/routine.ts";
@@ -21,31 +23,11 @@ import { type Context, currentContext } from "../time/context.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 import type { CoreOf } from "../api/core.ts";
 
-/** How many reads may wait, how long refused ones wait, and what the length of a lease depends on. */
-export interface ReadLimits extends LeaseTerms {
-  readonly readCountMax: number;
-  readonly retryMs: number;
-  /** Whether reads may rely on leases. */
-  readonly leaseReads: boolean;
-}
-
-/** What the table of reads works with. */
-export interface ReadsDeps<Query, Answer> {
-  readonly node: CoreOf<"calls">;
-  readonly clock: Clock;
-  readonly deadlines: Deadlines;
-  readonly applyQueue: ApplyQueue<Query, Answer>;
-  /** Whether this leader has started a transfer in its current term, successful or not. */
-  hasTransferred(): boolean;
-  /** The core must be asked for a read index. */
-  wake(): void;
-  /** Runs `work` as a separate event: any error that it throws stops the replica. */
-  resume(work: () => void): void;
-}
+type UsedRooms = RoomsWith<"state" | "peers" | "leadership", CoreOf<"calls">>;
 
 /** A read that waits for its answer. */
-class Read<Query, Answer> implements Requester<Query, Answer>, Expiring {
-  readonly query: Query;
+class Read implements Requester<unknown, unknown>, Expiring {
+  readonly query: unknown;
   context: Context | undefined = undefined;
   /** The core's id for the request for a read index that this read shares, or `none` before that request. */
   readId: ReadId = none;
@@ -56,15 +38,15 @@ class Read<Query, Answer> implements Requester<Query, Answer>, Expiring {
   deadlineKey: DeadlineKey | undefined = undefined;
   isSettled = false;
   unlisten: (() => void) | undefined = undefined;
-  readonly #table: Reads<Query, Answer>;
-  readonly #resolve: (answered: Answered<Answer>) => void;
+  readonly #table: Reads;
+  readonly #resolve: (answered: Answered<unknown>) => void;
   readonly #reject: (error: unknown) => void;
 
   constructor(
-    table: Reads<Query, Answer>,
-    query: Query,
+    table: Reads,
+    query: unknown,
     atLeast: LogIndex,
-    resolve: (answered: Answered<Answer>) => void,
+    resolve: (answered: Answered<unknown>) => void,
     reject: (error: unknown) => void,
   ) {
     this.#table = table;
@@ -74,7 +56,7 @@ class Read<Query, Answer> implements Requester<Query, Answer>, Expiring {
     this.#reject = reject;
   }
 
-  onAnswer(index: LogIndex, answer: Answer): void {
+  onAnswer(index: LogIndex, answer: unknown): void {
     if (!this.#table.stands(this)) return;
     if (!this.#table.release(this)) return;
     this.#table.outcomes.answered++;
@@ -101,11 +83,11 @@ class Read<Query, Answer> implements Requester<Query, Answer>, Expiring {
 const overdueCountMax = 1024;
 
 /** A requested read index. */
-interface PendingReadIndex<Query, Answer> {
+interface PendingReadIndex {
   readonly began: Moment;
   readonly term: Term;
   /** The reads that share it; empty if it was requested to renew the evidence. */
-  readonly reads: Set<Read<Query, Answer>>;
+  readonly reads: Set<Read>;
 }
 
 /**
@@ -125,30 +107,31 @@ interface PendingReadIndex<Query, Answer> {
  * Evidence that is in use is renewed in the background at half its maximum age, so that under a steady load
  * no read has to wait for a round of heartbeats.
  */
-export class Reads<Query, Answer> {
+export class Reads {
   /** The outcomes of reads that have settled, or were refused. */
   readonly outcomes: { answered: number; failed: number } = { answered: 0, failed: 0 };
-  readonly #deps: ReadsDeps<Query, Answer>;
-  readonly #limits: ReadLimits;
+  readonly #rooms: UsedRooms;
+  readonly #options: BaseOptions;
   readonly #cache: ReadIndexCache;
   /** How old evidence may be before another leader is possible; without leases, no age is young enough. */
   readonly #leaseMs: number;
-  readonly #pending = new Set<Read<Query, Answer>>();
-  #arrived = new Set<Read<Query, Answer>>();
-  readonly #asked = new Map<ReadId, PendingReadIndex<Query, Answer>>();
+  readonly #pending = new Set<Read>();
+  #arrived = new Set<Read>();
+  readonly #asked = new Map<ReadId, PendingReadIndex>();
   /** The requests that the core has given up, oldest first. Their reads are also part of later requests. */
-  readonly #overdue = new LazyMap<ReadId, PendingReadIndex<Query, Answer>>();
+  readonly #overdue = new LazyMap<ReadId, PendingReadIndex>();
   /** Whether to request a read index although no read waits for it. */
   #renews = false;
   /** Whether a follower has asked this node for a read index since the last tick. */
   #wasAsked = false;
   #retry: Timer | undefined;
 
-  constructor(limits: ReadLimits, deps: ReadsDeps<Query, Answer>) {
-    this.#deps = deps;
-    this.#limits = limits;
-    this.#cache = new ReadIndexCache(deps.clock, clockTrustOf(limits));
-    this.#leaseMs = limits.leaseReads ? leaseMsOf(limits) : 0;
+  constructor(rooms: UsedRooms) {
+    const { options } = rooms;
+    this.#rooms = rooms;
+    this.#options = options;
+    this.#cache = new ReadIndexCache(rooms.clock, clockTrustOf(options));
+    this.#leaseMs = options.leaseReads ? leaseMsOf(options) : 0;
   }
 
   /** The number of pending reads. */
@@ -163,23 +146,23 @@ export class Reads<Query, Answer> {
   }
 
   /** Accepts a read, which settles within `timeoutMs`. */
-  submit(query: Query, options: ReadOptions, timeoutMs: number): Promise<Answered<Answer>> {
+  submit(query: unknown, options: ReadOptions, timeoutMs: number): Promise<Answered<unknown>> {
     return new Promise((resolve, reject) => {
-      const demand = readDemandOf(options, this.#limits.leaseReads);
+      const demand = readDemandOf(options, this.#options.leaseReads);
       if (demand instanceof RaftError) {
         this.outcomes.failed++;
         reject(demand);
         return;
       }
-      if (this.#pending.size >= this.#limits.readCountMax) {
+      if (this.#pending.size >= this.#options.readCountMax) {
         this.outcomes.failed++;
         reject(new RaftError("busy", `${this.#pending.size} reads are pending`));
         return;
       }
       const read = new Read(this, query, demand.atLeast, resolve, reject);
-      read.context = currentContext(this.#deps.clock);
+      read.context = currentContext(this.#rooms.clock);
       this.#pending.add(read);
-      read.deadlineKey = this.#deps.deadlines.add(read, timeoutMs);
+      read.deadlineKey = this.#rooms.peers.deps.deadlines.add(read, timeoutMs);
       if (options.signal !== undefined) this.#listen(read, options.signal);
       if (!read.isSettled) this.#begin(read, demand);
     });
@@ -192,7 +175,7 @@ export class Reads<Query, Answer> {
   request(): void {
     if (this.#retry !== undefined || (this.#arrived.size === 0 && !this.#renews)) return;
     this.#renews = false;
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     // Taken before the core is asked, and therefore before anything is sent.
     const began = this.#cache.moment();
     let readId: ReadId;
@@ -240,7 +223,7 @@ export class Reads<Query, Answer> {
    * but without writes, only the duration of such rounds shows a leader that it is far from the others.
    */
   onTicks(): void {
-    this.#renews ||= this.#wasAsked && this.#asked.size === 0 && this.#deps.node.role === "leader";
+    this.#renews ||= this.#wasAsked && this.#asked.size === 0 && this.#rooms.node.role === "leader";
     this.#wasAsked = false;
   }
 
@@ -270,7 +253,7 @@ export class Reads<Query, Answer> {
   retry(): void {
     this.#retry?.cancel();
     this.#retry = undefined;
-    if (this.#arrived.size > 0) this.#deps.wake();
+    if (this.#arrived.size > 0) this.#rooms.loop.wake();
   }
 
   /** Settles everything with `error`. */
@@ -280,7 +263,7 @@ export class Reads<Query, Answer> {
   }
 
   /** Whether the answer to `read` may be returned. If not, the read is tried again. */
-  stands(read: Read<Query, Answer>): boolean {
+  stands(read: Read): boolean {
     if (read.isSettled || read.leaseTerm === none) return true;
     if (read.leaseTerm === this.#leaseTerm()) return true;
     read.leaseTerm = none;
@@ -289,14 +272,14 @@ export class Reads<Query, Answer> {
   }
 
   /** Removes `read`, which is about to settle. Returns false if it already has. */
-  release(read: Read<Query, Answer>): boolean {
+  release(read: Read): boolean {
     if (read.isSettled) return false;
     read.isSettled = true;
     this.#pending.delete(read);
     this.#arrived.delete(read);
     this.#asked.get(read.readId)?.reads.delete(read);
-    this.#deps.applyQueue.forget(read);
-    this.#deps.deadlines.remove(read.deadlineKey);
+    this.#rooms.state.queue.forget(read);
+    this.#rooms.peers.deps.deadlines.remove(read.deadlineKey);
     read.unlisten?.();
     return true;
   }
@@ -312,7 +295,7 @@ export class Reads<Query, Answer> {
     }
   }
 
-  #begin(read: Read<Query, Answer>, { consistency }: ReadDemand): void {
+  #begin(read: Read, { consistency }: ReadDemand): void {
     switch (consistency.kind) {
       case "linearizable":
         this.#arrive(read);
@@ -325,7 +308,7 @@ export class Reads<Query, Answer> {
         }
         read.leaseTerm = term;
         // During the lease no other node can acknowledge a write, so the commit index covers all of them.
-        this.#answer(read, this.#deps.node.commitIndex);
+        this.#answer(read, this.#rooms.node.commitIndex);
         break;
       }
       case "local": {
@@ -346,12 +329,12 @@ export class Reads<Query, Answer> {
    * The term in which this node certainly is the leader, and the only one to acknowledge writes, or `none`.
    */
   #leaseTerm(): Term {
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     if (node.role !== "leader") return none;
     const fact = this.#cache.newest();
     // A read index of the current term also proves that the leader has committed an entry in that term (§8).
     if (fact === undefined || fact.term !== node.term || fact.ageMs >= this.#leaseMs) return none;
-    if (this.#deps.hasTransferred()) return none;
+    if (this.#rooms.leadership.own.hasTransferred) return none;
     this.#renewAfter(fact.ageMs, this.#leaseMs);
     return fact.term;
   }
@@ -371,27 +354,27 @@ export class Reads<Query, Answer> {
   #renewAfter(ageMs: number, ageMsMax: number): void {
     if (this.#renews || 2 * ageMs < ageMsMax || this.#asked.size > 0) return;
     this.#renews = true;
-    this.#deps.wake();
+    this.#rooms.loop.wake();
   }
 
   /** Adds `read` to the next request. */
-  #arrive(read: Read<Query, Answer>): void {
+  #arrive(read: Read): void {
     this.#arrived.add(read);
-    this.#deps.wake();
+    this.#rooms.loop.wake();
   }
 
   /** Answers `read` once `index` is applied, which may already be the case. */
-  #answer(read: Read<Query, Answer>, index: LogIndex): void {
+  #answer(read: Read, index: LogIndex): void {
     this.#await(read, index);
-    this.#deps.resume(() => this.#deps.applyQueue.run());
+    this.#rooms.loop.resume(() => this.#rooms.state.queue.run());
   }
 
-  #await(read: Read<Query, Answer>, index: LogIndex): void {
+  #await(read: Read, index: LogIndex): void {
     read.readIndex = Math.max(read.readIndex, index);
-    this.#deps.applyQueue.ask(read);
+    this.#rooms.state.queue.ask(read);
   }
 
-  #listen(read: Read<Query, Answer>, signal: AbortSignalLike): void {
+  #listen(read: Read, signal: AbortSignalLike): void {
     const unlisten = listen(signal, () =>
       read.onError(abortedUntouched("the read was aborted", signal.reason)),
     );
@@ -400,9 +383,9 @@ export class Reads<Query, Answer> {
   }
 
   #backOff(): void {
-    this.#retry ??= this.#deps.clock.setTimer(this.#limits.retryMs, () => {
+    this.#retry ??= this.#rooms.clock.setTimer(this.#options.retryMs, () => {
       this.#retry = undefined;
-      this.#deps.resume(() => this.#deps.wake());
+      this.#rooms.loop.resume(() => this.#rooms.loop.wake());
     });
     routinely(this.#retry, retrying);
   }

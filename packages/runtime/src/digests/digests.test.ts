@@ -2,8 +2,8 @@ import { newEntry, type NodeId, RaftError, RaftNode } from "@quorate/core";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { decodeDigests, encodeDigests, type StateDigest } from "@quorate/wire";
 import { expect, test } from "vitest";
+import { fakeRooms } from "../../test/fake-rooms.ts";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
-import { ManualClock } from "../testing/manual-clock.ts";
 import { Digests, keptDigestCount } from "./digests.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 
@@ -17,22 +17,25 @@ function newBench(digest: () => Uint8Array | Promise<Uint8Array> = () => Uint8Ar
   const exclusiveTasks: ExclusiveTask[] = [];
   const disk = new MemoryDisk();
   const digests = new Digests(
-    {
-      digestEveryCount: 8,
-      stateMachine: { digest },
-      disk,
-      clock: new ManualClock(),
-    },
-    {
+    fakeRooms({
+      options: {
+        digestEveryCount: 8,
+        stateMachine: { digest },
+        disk,
+      },
       node: new RaftNode(1, [2, 3]),
       events: { emit: (event) => events.push(event) },
-      requests: {
-        tell: (to, { payload }) => sent.push({ to, digests: decodeDigests(payload) }) > 0,
+      peers: {
+        deps: {
+          requests: {
+            tell: (to, { payload }) => sent.push({ to, digests: decodeDigests(payload) }) > 0,
+          },
+        },
       },
-      loop: { fail: (error) => failures.push(error), resume: (work) => work() },
-      isWitness: () => false,
-      interrupt: (task) => exclusiveTasks.push(task),
-    },
+      loop: { fail: (error) => failures.push(error) },
+      members: { isWitness: () => false },
+      state: { interrupt: (task) => exclusiveTasks.push(task) },
+    }),
   );
   const apply = async (index: number, term = 1): Promise<void> => {
     digests.onEntriesApplied([newEntry({ index, term }, "no-op")]);

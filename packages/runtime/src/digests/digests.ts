@@ -9,19 +9,16 @@ import {
   RaftError,
   type Term,
 } from "@quorate/core";
-import { type Disk, markDiverged } from "@quorate/wal";
+import { markDiverged } from "@quorate/wal";
 import { decodeDigests, encodeDigests, forwardTimeoutMsMax, type StateDigest } from "@quorate/wire";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { DigestStatus } from "../api/status.ts";
-import type { ExclusiveTask } from "../state/apply-queue.ts";
 import { methods } from "../calls/calls.ts";
 import { digestEveryCountOf, nextDigestIndex } from "../options/digests.ts";
-import type { Events } from "../base/events.ts";
-import { DigestTaker, type DigestTakerOptions } from "./taker.ts";
+import { DigestTaker } from "./taker.ts";
 import { differing } from "./verdict.ts";
 import { failureOf } from "../api/failure.ts";
-import type { PeerRequests } from "../calls/peer-requests.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
-import type { CoreView } from "../api/core.ts";
 
 /**
  * How many of its own digests a replica keeps, and how many of each other member. Members that are this far
@@ -29,22 +26,7 @@ import type { CoreView } from "../api/core.ts";
  */
 export const keptDigestCount = 16;
 
-/** What digests are made from, and the disk on which a divergence is marked. */
-export interface DigestsOptions extends DigestTakerOptions {
-  readonly disk: Disk;
-}
-
-/** What the digests of a replica work with. */
-export interface DigestsDeps {
-  readonly node: CoreView;
-  readonly events: Pick<Events, "emit">;
-  readonly requests: Pick<PeerRequests, "tell">;
-  readonly loop: { fail(error: Error): void; resume(work: () => void): void };
-  /** A witness has no state, so nobody sends it digests or waits for its own. */
-  isWitness(id: NodeId): boolean;
-  /** Queues work to be done between applies, and makes sure that it runs. */
-  interrupt(task: ExclusiveTask): void;
-}
+type UsedRooms = RoomsWith<"state" | "peers" | "members">;
 
 /** A digest in a form that can be compared. */
 interface Told {
@@ -76,10 +58,9 @@ interface OwnDigest extends Told {
  * continue, and report the difference.
  */
 export class Digests {
-  readonly #options: DigestsOptions;
   /** The interval of comparison: see `nextDigestIndex`; 0 for none. */
   readonly #everyCount: number;
-  readonly #deps: DigestsDeps;
+  readonly #rooms: UsedRooms;
   readonly #taker: DigestTaker;
   /**
    * The latest digests of this replica, ascending. They are of its current state: after a restore, the list
@@ -95,14 +76,14 @@ export class Digests {
   #wasRestored = false;
   #isStopped = false;
 
-  constructor(options: DigestsOptions, deps: DigestsDeps) {
-    this.#options = options;
+  constructor(rooms: UsedRooms) {
+    const { options } = rooms;
     this.#everyCount = digestEveryCountOf(options);
-    this.#deps = deps;
+    this.#rooms = rooms;
     this.#taker = new DigestTaker(options, {
       onTaken: (digest) => this.#onTaken(digest),
       onFailed: (error) => this.#fail(error),
-      resume: (work) => deps.loop.resume(work),
+      resume: rooms.loop.resume,
     });
   }
 
@@ -139,7 +120,7 @@ export class Digests {
 
   /** Apart from its caller, which would otherwise allocate the scope of these closures for every batch. */
   #takeSoon(index: LogIndex, term: Term): void {
-    this.#deps.interrupt({ run: () => this.#taker.take(index, term), onStopped: () => {} });
+    this.#rooms.state.interrupt({ run: () => this.#taker.take(index, term), onStopped: () => {} });
   }
 
   /**
@@ -176,9 +157,12 @@ export class Digests {
     await Promise.all([this.#marking, this.#taker.stop()]);
   }
 
+  /** A witness has no state, so nobody sends it digests or waits for its own. */
   #others(): readonly NodeId[] {
-    const { id, confState } = this.#deps.node;
-    return membersOf(confState).filter((member) => member !== id && !this.#deps.isWitness(member));
+    const { id, confState } = this.#rooms.node;
+    return membersOf(confState).filter(
+      (member) => member !== id && !this.#rooms.members.isWitness(member),
+    );
   }
 
   #onTaken(taken: StateDigest): void {
@@ -195,12 +179,12 @@ export class Digests {
     const payload = encodeDigests(this.#own);
     const call = { method: methods.tellDigests, payload, timeoutMs: forwardTimeoutMsMax };
     // If it is lost, the next one makes up for it.
-    for (const member of members) this.#deps.requests.tell(member, call);
+    for (const member of members) this.#rooms.peers.deps.requests.tell(member, call);
   }
 
   #check(own: OwnDigest): void {
     if (this.#isStopped) return;
-    const { node, events } = this.#deps;
+    const { node, events } = this.#rooms;
     const { index, term } = own;
     const known = new Map([[node.id, own.text]]);
     for (const id of this.#others()) {
@@ -222,14 +206,14 @@ export class Digests {
   #stopServing({ index, term }: StateDigest, known: ReadonlyMap<NodeId, string>): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
-    const { node, loop } = this.#deps;
+    const { node, loop } = this.#rooms;
     const others = [...known].filter(([id]) => id !== node.id);
     const theirs = others.map(([id, digest]) => `node ${id} has ${digest}`).join(", ");
     const detail =
       `after entry ${index} of term ${term} the state of node ${node.id} has the digest ` +
       `${known.get(node.id) ?? ""}, and ${theirs}`;
     // If the disk cannot be marked, the node can start again, and will then detect the difference again.
-    this.#marking = markDiverged(this.#options.disk, detail).catch(ignoreError);
+    this.#marking = markDiverged(this.#rooms.options.disk, detail).catch(ignoreError);
     loop.fail(new RaftError("diverged", detail));
   }
 
@@ -244,7 +228,7 @@ export class Digests {
   }
 
   #fail(error: unknown): void {
-    if (!this.#isStopped) this.#deps.loop.fail(failureOf("state_machine_failed", error));
+    if (!this.#isStopped) this.#rooms.loop.fail(failureOf("state_machine_failed", error));
   }
 }
 

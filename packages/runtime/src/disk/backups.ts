@@ -1,6 +1,6 @@
 import { assert, RaftError } from "@quorate/core";
-import { type Disk, DiskSnapshotStore, type SnapshotStore, type StoreOwner } from "@quorate/wal";
-import type { Clock, Random } from "../api/ports.ts";
+import { type Disk, DiskSnapshotStore } from "@quorate/wal";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { CallOptions, Replica, SnapshotTaken } from "../api/replica.ts";
 import {
   type DurableSnapshots,
@@ -11,32 +11,12 @@ import {
 import { type Capture, writeSnapshot } from "../snapshots/capture.ts";
 import { orFailed } from "../snapshots/content.ts";
 import { newSnapshotId } from "../snapshots/source.ts";
-import type { ExclusiveTask } from "../state/apply-queue.ts";
 import { Scope } from "../time/scope.ts";
 import { StopSignal } from "../time/stop-signal.ts";
 import { allEnded } from "../time/all-ended.ts";
-import type { CoreView } from "../api/core.ts";
 import { closeWaitMs } from "../state/close-wait.ts";
 
-/** What the backups of a replica work with. */
-export interface BackupsDeps {
-  readonly node: CoreView;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly store: SnapshotStore;
-  readonly owner: StoreOwner;
-  readonly snapshots: StateMachine<never, unknown>["snapshots"];
-  /** The member table at the applied index, encoded. */
-  members(): Uint8Array;
-  /** Queues work to be done between applies. */
-  interrupt(task: ExclusiveTask): void;
-  /** Why the replica accepts no call with these options now; undefined if it does. */
-  refusalOf(options: CallOptions): RaftError | undefined;
-  /** Does a linearizable read. */
-  read(query: never, options: CallOptions): Promise<unknown>;
-  /** Puts a snapshot of all that is applied into `store`. */
-  takeSnapshot(): Promise<unknown>;
-}
+type UsedRooms = RoomsWith<"state" | "snapshots" | "calls" | "members">;
 
 /** A state that stays readable until `release`. */
 interface HeldState extends Capture {
@@ -53,15 +33,15 @@ const pieceBytes = 256 * 1024;
 
 /** Writes the state of a running replica to another disk, as a snapshot with content, one at a time. */
 export class Backups {
-  readonly #deps: BackupsDeps;
+  readonly #rooms: UsedRooms;
   readonly #closing = new StopSignal();
   /** The backup in progress, which outlasts its call if the state machine hangs. Never rejects. */
   #running: Promise<unknown> | undefined;
   /** Whether that backup has pinned a durable state, and whether a restore is replacing that state. */
   #pin: "none" | "held" | "overtaken" = "none";
 
-  constructor(deps: BackupsDeps) {
-    this.#deps = deps;
+  constructor(rooms: UsedRooms) {
+    this.#rooms = rooms;
   }
 
   /**
@@ -79,10 +59,10 @@ export class Backups {
 
   /** See `Replica.backUpTo`. */
   async write(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
-    const refusal = this.#deps.refusalOf(options);
+    const refusal = this.#rooms.loop.refusalOf(options);
     if (refusal !== undefined) throw refusal;
     const owner = { name: "the replica", signal: this.#closing };
-    const scope = Scope.ofCall(this.#deps.clock, options, timeoutMsDefault, owner);
+    const scope = Scope.ofCall(this.#rooms.clock, options, timeoutMsDefault, owner);
     if (this.#running !== undefined) {
       throw new RaftError("busy", "another backup of this replica is in progress: try again later");
     }
@@ -105,7 +85,7 @@ export class Backups {
   }
 
   #untilEnded(): Promise<unknown> {
-    return new Scope(this.#deps.clock).within(closeWaitMs, Promise.resolve(this.#running));
+    return new Scope(this.#rooms.clock).within(closeWaitMs, Promise.resolve(this.#running));
   }
 
   #guardRestore(snapshots: DurableSnapshots): DurableSnapshots {
@@ -121,9 +101,12 @@ export class Backups {
     { signal, timeoutMs }: CallOptions,
     scope: Scope,
   ): Promise<SnapshotTaken> {
-    const { clock, owner, snapshots } = this.#deps;
-    await this.#deps.read(noQuery, { signal, timeoutMs });
+    const { options, clock, node, log, calls } = this.#rooms;
+    const { clusterId, callTimeoutMs, stateMachine } = options;
+    const { snapshots } = stateMachine;
+    await calls.reads.submit(noQuery, { signal, timeoutMs }, timeoutMs ?? callTimeoutMs);
     const held = await (snapshots?.kind === "durable" ? this.#pinInTurn(snapshots) : this.#store());
+    const owner = { identity: { clusterId, nodeId: node.id }, incarnation: log.incarnation };
     const target = new DiskSnapshotStore(disk, owner, [], { lend: (work) => work() });
     try {
       this.#checkWanted(scope);
@@ -154,8 +137,8 @@ export class Backups {
 
   /** A state in memory goes through a stored snapshot, since two calls of `save` never overlap. */
   async #store(): Promise<HeldState> {
-    const { store } = this.#deps;
-    await this.#deps.takeSnapshot();
+    const { store } = this.#rooms;
+    await this.#rooms.snapshots.snapshotter.take();
     const metadata = store.newest;
     assert(metadata !== undefined, "a snapshot was just stored");
     const reader = await store.read(metadata);
@@ -164,7 +147,7 @@ export class Backups {
 
   #pinInTurn(snapshots: DurableSnapshots): Promise<HeldState> {
     return new Promise((resolve, reject) => {
-      this.#deps.interrupt({
+      this.#rooms.state.interrupt({
         run: () => this.#pinNow(snapshots).then(resolve, reject),
         onStopped: () => reject(new RaftError("closed", "the replica is closed")),
       });
@@ -172,11 +155,11 @@ export class Backups {
   }
 
   async #pinNow(snapshots: DurableSnapshots): Promise<HeldState> {
-    const { node, random } = this.#deps;
+    const { node, options } = this.#rooms;
     const metadata = {
       snapshot: node.snapshotPoint(),
-      members: this.#deps.members(),
-      id: newSnapshotId(random),
+      members: this.#rooms.members.encodedTable(),
+      id: newSnapshotId(options.random),
       external: false,
     };
     const pinned = await orFailed(() => snapshots.pin());

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { DiskBudget, type DiskBudgetDeps } from "./budget.ts";
+import { fakeRooms } from "../../test/fake-rooms.ts";
+import { DiskBudget } from "./budget.ts";
 
 const mebi = 1024 * 1024;
 
@@ -16,19 +17,18 @@ interface Sizes {
 async function planFor({ free, state, log, reserve: reserved, written }: Sizes): Promise<object> {
   let segment = 0;
   const reserve = { looseBytes: reserved * mebi, limitBytes: Infinity, shrink: async () => {} };
-  const deps: DiskBudgetDeps = {
+  const rooms = fakeRooms({
+    options: { stateMachine: { snapshots: { kind: "memory" } } },
     log: { bytes: log * mebi, limitSegments: (bytes) => (segment = bytes / mebi) },
     store: {
-      newest: { contentBytes: state * mebi },
+      newest: { snapshot: { index: 1 }, contentBytes: state * mebi },
       bytes: state * mebi,
       unfinishedBytes: (written ?? 0) * mebi,
     },
     reserve,
-    freeBytes: async () => free * mebi,
-    isBusy: () => written !== undefined,
-    growthBytes: () => log * mebi,
-  };
-  const budget = new DiskBudget(deps);
+    snapshots: { snapshotter: { isBusy: written !== undefined, bytesAfter: () => log * mebi } },
+  });
+  const budget = new DiskBudget(rooms, async () => free * mebi);
   await budget.update();
   const { isStale, isTight, isSpent } = budget;
   expect(isStale).toBe(false);

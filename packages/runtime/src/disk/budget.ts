@@ -1,20 +1,7 @@
-import { orElse } from "@quorate/core";
-import type { Reserve, SnapshotStore, StoredSnapshot, Wal } from "@quorate/wal";
+import { none, orElse } from "@quorate/core";
+import type { RoomsWith } from "../base/rooms.ts";
 
-/** What shares a disk. */
-export interface DiskBudgetDeps {
-  readonly log: Pick<Wal, "bytes" | "limitSegments">;
-  readonly store: Pick<SnapshotStore, "bytes" | "unfinishedBytes"> & {
-    readonly newest: Pick<StoredSnapshot, "contentBytes"> | undefined;
-  };
-  readonly reserve: Pick<Reserve, "looseBytes" | "limitBytes" | "shrink">;
-  /** See `Disk.freeBytes`. */
-  freeBytes(): Promise<number>;
-  /** Whether this replica is taking a snapshot. */
-  isBusy(): boolean;
-  /** By how much the next snapshot may be longer than the newest, in bytes. */
-  growthBytes(): number;
-}
+type UsedRooms = RoomsWith<"snapshots">;
 
 /** What part of the room a segment may take. */
 const segmentShare = 1 / 32;
@@ -35,7 +22,8 @@ const roomyBytes = 1024 * 1024 * 1024;
  * The free space is only a hint: if it is wrong, or others take it, `DiskGuard` finds the disk full.
  */
 export class DiskBudget {
-  readonly #deps: DiskBudgetDeps;
+  readonly #rooms: UsedRooms;
+  readonly #freeBytes: () => Promise<number>;
   /** What the last update was based on. */
   #seen = { logBytes: 0, storedBytes: 0, writtenBytes: 0, isBusy: false };
   /** How long the next snapshot may be; while one is being taken, that one. */
@@ -46,19 +34,21 @@ export class DiskBudget {
   #isSpent = false;
   #isRoomy = false;
 
-  constructor(deps: DiskBudgetDeps) {
-    this.#deps = deps;
+  /** `freeBytes` is `Disk.freeBytes`. */
+  constructor(rooms: UsedRooms, freeBytes: () => Promise<number>) {
+    this.#freeBytes = freeBytes;
+    this.#rooms = rooms;
   }
 
   /** Whether files have come or gone since the last update, or a snapshot has begun, advanced or ended. */
   get isStale(): boolean {
-    const { log, store } = this.#deps;
+    const { log, store } = this.#rooms;
     const { logBytes, storedBytes, writtenBytes, isBusy } = this.#seen;
     return (
       log.bytes !== logBytes ||
       store.bytes !== storedBytes ||
       (isBusy && store.unfinishedBytes - writtenBytes >= aheadBytes / 4) ||
-      this.#deps.isBusy() !== isBusy
+      this.#rooms.snapshots.snapshotter.isBusy !== isBusy
     );
   }
 
@@ -69,7 +59,7 @@ export class DiskBudget {
 
   /** Whether the snapshot that is due, or being taken, may need all the room that is left. */
   get isSpent(): boolean {
-    return this.#isSpent && (this.#isTight || this.#deps.isBusy());
+    return this.#isSpent && (this.#isTight || this.#rooms.snapshots.snapshotter.isBusy);
   }
 
   /** Whether the disk is known to be far from full. */
@@ -83,21 +73,21 @@ export class DiskBudget {
 
   /** The log is being compacted: even if that fails, it is not tight again before its length has changed. */
   onCompacting(): void {
-    this.#triedBytes = this.#deps.log.bytes;
+    this.#triedBytes = this.#rooms.log.bytes;
     this.#isTight = false;
   }
 
   /** Asks the disk, and sets the limits of segments and the reserve. Rejects like `Reserve.shrink`. */
   async update(): Promise<void> {
-    const { log, store, reserve } = this.#deps;
-    const isBusy = this.#deps.isBusy();
+    const { log, store, reserve } = this.#rooms;
+    const isBusy = this.#rooms.snapshots.snapshotter.isBusy;
     const stateBytes = store.newest?.contentBytes ?? 0;
     if (!isBusy || !this.#seen.isBusy || store.bytes !== this.#seen.storedBytes) {
-      this.#snapshotBytes = stateBytes + this.#deps.growthBytes();
+      this.#snapshotBytes = stateBytes + this.#growthBytes();
     }
     const writtenBytes = store.unfinishedBytes;
     this.#seen = { logBytes: log.bytes, storedBytes: store.bytes, writtenBytes, isBusy };
-    const freeBytes = await this.#deps.freeBytes().catch(orElse(Infinity));
+    const freeBytes = await this.#freeBytes().catch(orElse(Infinity));
     const room = freeBytes + reserve.looseBytes;
     const usable = room * (1 - marginShare);
     // If the snapshot cannot fit anyway, the reserve does not shrink for it, and writes do not wait for it.
@@ -121,5 +111,12 @@ export class DiskBudget {
     } else {
       reserve.limitBytes = Math.max(usable, this.#snapshotBytes);
     }
+  }
+
+  /** By how much the next snapshot may be longer than the newest, in bytes. */
+  #growthBytes(): number {
+    const { options, store, snapshots } = this.#rooms;
+    if (options.stateMachine.snapshots?.kind !== "memory") return 0;
+    return snapshots.snapshotter.bytesAfter(store.newest?.snapshot.index ?? none);
   }
 }

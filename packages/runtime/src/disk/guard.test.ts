@@ -1,47 +1,73 @@
 import { setImmediate } from "node:timers/promises";
 import { newEntry } from "@quorate/core";
-import { openWal, type Reserve, type Wal } from "@quorate/wal";
+import { openWal, type OpenedWal } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { fakeRooms } from "../../test/fake-rooms.ts";
+import type { Rooms } from "../loop/rooms.ts";
 import { growingOptions, walOptions } from "../../../wal/test/harness.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
-import { BackgroundTasks } from "../time/background.ts";
 import { DiskBudget } from "./budget.ts";
-import { DiskGuard, type DiskGuardDeps } from "./guard.ts";
+import { DiskGuard } from "./guard.ts";
 
-/** A node that is alone, and writes a snapshot that never ends. */
-function hostOf(log: Wal, reserve: Reserve): DiskGuardDeps {
-  return {
+/** What the snapshots of a node do. By default none is being taken, and none frees anything. */
+interface Snapshots {
+  readonly isBusy?: () => boolean;
+  /** Whether one from the leader is being written. */
+  readonly isReceiving?: () => boolean;
+  readonly compact?: (extent: string) => Promise<boolean>;
+  /** By how much the next one is longer than the newest. */
+  readonly growthBytes?: number;
+}
+
+/** The rooms of a node that is alone. */
+function roomsWith(
+  { wal: log, reserve, snapshots: store }: OpenedWal,
+  snapshots: Snapshots,
+  clock = new ManualClock(),
+): Rooms {
+  const { isBusy, isReceiving, compact = async () => false, growthBytes = 0 } = snapshots;
+  return fakeRooms({
+    options: {
+      diskFullRetryMs: 1000,
+      electionTimeoutTicks: 10,
+      disk: {},
+      stateMachine: { snapshots: { kind: "memory" } },
+    },
+    clock,
     log,
+    store,
     reserve,
-    background: new BackgroundTasks(new ManualClock()),
-    append: (append, how) => log.append(append, how),
-    compact: async () => false,
-    unfinishedBytes: () => 0,
-    isAlone: () => true,
-    isLoyal: () => false,
-    isStoring: () => true,
-    isFeeding: () => false,
-    isOutOfFiles: async () => false,
-    onFull() {},
-    onRecovered() {},
-    onStorageFailed: (error) => expect.unreachable(String(error)),
-    resume: (work) => work(),
-  };
+    node: { status: () => ({ voters: [1] }) },
+    loop: { onDiskState() {}, onStorageFailed: (error) => expect.unreachable(String(error)) },
+    leadership: { own: { health: { disk: { during: (write) => write } } } },
+    snapshots: {
+      snapshotter: {
+        get isBusy() {
+          return isBusy?.() === true;
+        },
+        freeSpace: compact,
+        bytesAfter: () => growthBytes,
+      },
+      receiver: {
+        get receiving() {
+          return isReceiving?.() === true ? {} : undefined;
+        },
+      },
+    },
+  });
 }
 
 test("DiskGuard keeps the log from taking the reserve that a snapshot is being written into", async () => {
   const bytes = 32 * 1024;
   const disk = new MemoryDisk();
-  const { wal: log, reserve } = await openWal(disk, {
+  const opened = await openWal(disk, {
     ...walOptions,
     segmentBytes: bytes,
     reserveBytes: bytes,
   });
-  const guard = new DiskGuard(
-    { clock: new ManualClock(), diskFullRetryMs: 1000, electionTimeoutTicks: 10 },
-    hostOf(log, reserve),
-  );
+  const { wal: log, reserve } = opened;
+  const guard = new DiskGuard(roomsWith(opened, { isBusy: () => true }), undefined);
   const append = (length: number): Promise<void> => {
     const entry = newEntry(
       { term: 1, index: log.lastIndex + 1 },
@@ -64,25 +90,17 @@ test("DiskGuard keeps the log from taking the reserve that a snapshot is being w
 test.each([1999, 2000])(
   "DiskGuard lets a write wait for a snapshot that needs the room (%i ms)",
   async (ms) => {
-    const { wal: log, reserve, snapshots: store } = await openWal(new MemoryDisk(), growingOptions);
+    const opened = await openWal(new MemoryDisk(), growingOptions);
+    const log = opened.wal;
     let isBusy = true;
     let finish = (): void => {};
     const compacted = new Promise<boolean>((resolve) => (finish = () => resolve(true)));
-    const budget = new DiskBudget({
-      log,
-      store,
-      reserve,
-      freeBytes: async () => 100_000,
-      isBusy: () => isBusy,
-      growthBytes: () => 100_000,
-    });
-    await budget.update();
     const clock = new ManualClock();
-    const compact = vi.fn<DiskGuardDeps["compact"]>(() => compacted);
-    const guard = new DiskGuard(
-      { clock, diskFullRetryMs: 1000, electionTimeoutTicks: 10 },
-      { ...hostOf(log, reserve), budget, compact },
-    );
+    const compact = vi.fn((_extent: string) => compacted);
+    const rooms = roomsWith(opened, { isBusy: () => isBusy, compact, growthBytes: 100_000 }, clock);
+    const budget = new DiskBudget(rooms, async () => 100_000);
+    await budget.update();
+    const guard = new DiskGuard(rooms, budget);
     const appended = guard.append({ entries: [], hardState: { term: 1, vote: 0, commitIndex: 0 } });
     clock.advance(ms);
     await setImmediate();
@@ -101,22 +119,13 @@ test.each([1999, 2000])(
 async function guarded(
   disk: MemoryDisk,
   freeBytes: number,
-  deps: Partial<DiskGuardDeps> = {},
+  snapshots: Snapshots = {},
   clock = new ManualClock(),
 ) {
-  const { wal: log, reserve, snapshots: store } = await openWal(disk, growingOptions);
-  const budget = new DiskBudget({
-    log,
-    store,
-    reserve,
-    freeBytes: async () => freeBytes,
-    isBusy: () => false,
-    growthBytes: () => 0,
-  });
-  const guard = new DiskGuard(
-    { clock, diskFullRetryMs: 1000, electionTimeoutTicks: 10 },
-    { ...hostOf(log, reserve), budget, isStoring: () => false, ...deps },
-  );
+  const opened = await openWal(disk, growingOptions);
+  const { wal: log, reserve } = opened;
+  const rooms = roomsWith(opened, snapshots, clock);
+  const guard = new DiskGuard(rooms, new DiskBudget(rooms, async () => freeBytes));
   onTestFinished(() => guard.stop().then(() => log.close()));
   const append = async (index: number, bytes: number): Promise<void> => {
     const entries = [newEntry({ term: 1, index }, "command", new Uint8Array(bytes))];
@@ -184,7 +193,7 @@ test("DiskGuard pauses even after a step with which the reserve has caught up", 
 
 test("DiskGuard lets the reserve of an idle log grow after a snapshot", async () => {
   let isStoring = true;
-  const next = await outgrown(new MemoryDisk(), 2 ** 40, { isStoring: () => isStoring });
+  const next = await outgrown(new MemoryDisk(), 2 ** 40, { isReceiving: () => isStoring });
   expect([await next(), await next()]).toEqual([0, 0]);
   isStoring = false;
   expect([await next(), await next()]).toEqual([0, 1]);
@@ -206,17 +215,10 @@ test("DiskGuard compacts if the reserve is refused on a disk that reports plenty
 });
 
 test("DiskGuard does not repeat an early snapshot that has failed before the log has grown", async () => {
-  const { wal: log, reserve, snapshots: store } = await openWal(new MemoryDisk(), growingOptions);
+  const opened = await openWal(new MemoryDisk(), growingOptions);
+  const log = opened.wal;
   let isBusy = false;
   let attemptCount = 0;
-  const budget = new DiskBudget({
-    log,
-    store,
-    reserve,
-    freeBytes: async () => 20_000,
-    isBusy: () => isBusy,
-    growthBytes: () => 0,
-  });
   const compact = async (): Promise<boolean> => {
     attemptCount++;
     isBusy = true;
@@ -224,10 +226,8 @@ test("DiskGuard does not repeat an early snapshot that has failed before the log
     isBusy = false;
     return true;
   };
-  const guard = new DiskGuard(
-    { clock: new ManualClock(), diskFullRetryMs: 1000, electionTimeoutTicks: 10 },
-    { ...hostOf(log, reserve), budget, compact, isStoring: () => isBusy },
-  );
+  const rooms = roomsWith(opened, { isBusy: () => isBusy, compact });
+  const guard = new DiskGuard(rooms, new DiskBudget(rooms, async () => 20_000));
   await guard.append({ entries: [], hardState: { term: 1, vote: 0, commitIndex: 0 } });
   for (let turn = 0; turn < 10; turn++) await setImmediate();
   expect(attemptCount).toBe(1);

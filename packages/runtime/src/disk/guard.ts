@@ -1,12 +1,6 @@
-import { ignoreError, isDiskFull, RaftError, type Ticks } from "@quorate/core";
-import {
-  type Append,
-  type AppendOptions,
-  isPassingDiskError,
-  type Reserve,
-  type Wal,
-} from "@quorate/wal";
-import type { Background } from "../api/background.ts";
+import { ignoreError, isDiskFull, none, RaftError, type Ticks } from "@quorate/core";
+import { type Append, isPassingDiskError } from "@quorate/wal";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 import type { DiskLack } from "../api/status.ts";
@@ -17,48 +11,7 @@ import { isSilent } from "./silence.ts";
 
 type Extent = "some" | "urgent" | "all";
 
-/** What managing disk space works with. */
-export interface DiskGuardDeps {
-  readonly log: Pick<Wal, "isShortOfRoom" | "prepare">;
-  readonly reserve: Reserve;
-  readonly background: Background;
-  /** Undefined if segments have a fixed length, or the disk does not say how much room it has. */
-  readonly budget?: DiskBudget | undefined;
-  append(append: Append, options: AppendOptions): Promise<void>;
-  /**
-   * Compacts the log, if that is possible. For `some` room, takes a snapshot only if it must, and keeps the
-   * entries that followers need. An `urgent` call gives those up as well. For `all` that can be had, it also
-   * takes a snapshot whenever that frees more. Resolves with whether it was possible. Never rejects.
-   */
-  compact(extent: Extent): Promise<boolean>;
-  /** How many bytes of unfinished snapshots are written. The number changes while one makes progress. */
-  unfinishedBytes(): number;
-  /** Whether there are no other voters. */
-  isAlone(): boolean;
-  /** Whether this is a follower that still refuses to vote for others, for the sake of its leader. */
-  isLoyal(): boolean;
-  /** Whether a snapshot is being written, either this replica's own or one from the leader. */
-  isStoring(): boolean;
-  /** Whether a follower has received a part of a snapshot from this leader, and waits for the rest. */
-  isFeeding(): boolean;
-  /** Whether the file system can hold no further file. */
-  isOutOfFiles(): Promise<boolean>;
-  /** Proposals must be refused from now on. */
-  onFull(): void;
-  /** The disk has room again for the reserve and for the log to continue. */
-  onRecovered(): void;
-  /** The disk can no longer be trusted. */
-  onStorageFailed(error: unknown): void;
-  /** Runs `work`, which the disk delayed, as a separate event. */
-  resume(work: () => void): void;
-}
-
-/** How disk space is managed: see `ReplicaOptions`. */
-export interface DiskGuardOptions {
-  readonly clock: Clock;
-  readonly diskFullRetryMs: number;
-  readonly electionTimeoutTicks: Ticks;
-}
+type UsedRooms = RoomsWith<"snapshots" | "leadership">;
 
 /** How long a write waits for a snapshot without progress, as a multiple of the time between attempts. */
 const waitCount = 10;
@@ -87,7 +40,8 @@ const firstPauseShare = 1 / 8;
  * replica sees a slow or stuck disk, and a leader hands over as it does then.
  */
 export class DiskGuard {
-  readonly #deps: DiskGuardDeps;
+  readonly #rooms: UsedRooms;
+  readonly #budget: DiskBudget | undefined;
   readonly #clock: Clock;
   readonly #retryMs: number;
   readonly #electionTimeoutTicks: Ticks;
@@ -112,25 +66,30 @@ export class DiskGuard {
   /** Whether the current write has met a transient error. */
   #isRetrying = false;
   readonly #afterAppend = (): void => {
-    const { log, reserve, budget } = this.#deps;
+    const { log, reserve } = this.#rooms;
     this.#isRetrying = false;
     const mayGrow = !this.#pause.isRunning && reserve.isOutgrown;
-    const isDue = log.isShortOfRoom || mayGrow || budget?.needsAttention === true;
+    const isDue = log.isShortOfRoom || mayGrow || this.#budget?.needsAttention === true;
     if (this.#isFull || this.#isWaiting || isDue) {
-      this.#deps.resume(() => this.#onAppended());
+      this.#rooms.loop.resume(() => this.#onAppended());
     }
   };
 
-  /** A disk without its reserve counts as full. */
-  constructor(options: DiskGuardOptions, deps: DiskGuardDeps) {
-    this.#deps = deps;
-    this.#clock = options.clock;
-    this.#scope = new Scope(options.clock);
+  /**
+   * A disk without its reserve counts as full. There is no `budget` if segments have a fixed length, or if
+   * the disk does not say how much room it has.
+   */
+  constructor(rooms: UsedRooms, budget: DiskBudget | undefined) {
+    const { options } = rooms;
+    this.#budget = budget;
+    this.#rooms = rooms;
+    this.#clock = rooms.clock;
+    this.#scope = new Scope(rooms.clock);
     this.#retryMs = options.diskFullRetryMs;
     this.#electionTimeoutTicks = options.electionTimeoutTicks;
-    this.#pause = new GrowthPause(options.clock, () => deps.resume(() => this.#keepRoom()));
-    this.#isFull = !deps.reserve.isWhole;
-    deps.reserve.onGivenUp = () => deps.resume(() => this.#enter());
+    this.#pause = new GrowthPause(rooms.clock, () => rooms.loop.resume(() => this.#keepRoom()));
+    this.#isFull = !rooms.reserve.isWhole;
+    rooms.reserve.onGivenUp = () => rooms.loop.resume(() => this.#enter());
   }
 
   /** Whether proposals must be refused. */
@@ -140,13 +99,15 @@ export class DiskGuard {
 
   /** Whether the disk is far from full, or does not tell. */
   get isRoomy(): boolean {
-    return !this.#isFull && this.#deps.budget?.isRoomy !== false;
+    return !this.#isFull && this.#budget?.isRoomy !== false;
   }
 
   /** Whether this replica should leave leadership to others. */
   get givesWay(): boolean {
-    if (!this.#isFull || this.#deps.isAlone()) return false;
-    return isSilent(this.#fullTicks, this.#electionTimeoutTicks, this.#deps.isFeeding());
+    const { node, snapshots } = this.#rooms;
+    if (!this.#isFull || node.status().voters.length < 2) return false;
+    const isFeeding = snapshots.sender.sending.some(({ ackedBytes }) => ackedBytes > 0);
+    return isSilent(this.#fullTicks, this.#electionTimeoutTicks, isFeeding);
   }
 
   /**
@@ -155,7 +116,7 @@ export class DiskGuard {
    */
   get isAtRest(): boolean {
     if (!this.#isFull) return false;
-    return this.#isWaiting || (this.givesWay && !this.#deps.isLoyal());
+    return this.#isWaiting || (this.givesWay && !this.#isLoyal());
   }
 
   /** What there is no room for; undefined unless the disk is full. */
@@ -173,7 +134,7 @@ export class DiskGuard {
   /** Starts to act, and reports a disk that is already full. */
   start(): void {
     if (!this.#isFull || this.#isStopped) return;
-    this.#clock.defer(() => this.#deps.resume(() => this.#deps.onFull()));
+    this.#clock.defer(() => this.#rooms.loop.resume(() => this.#rooms.loop.onDiskState("full")));
     this.#armTimer();
   }
 
@@ -182,7 +143,7 @@ export class DiskGuard {
    * with `disk_full` if there is still no room.
    */
   append(append: Append): Promise<void> {
-    const mustWait = this.#deps.budget?.isSpent === true && !this.#isFull;
+    const mustWait = this.#budget?.isSpent === true && !this.#isFull;
     return mustWait
       ? this.#untilCompacted().then(() => this.#append(append))
       : this.#append(append);
@@ -215,17 +176,42 @@ export class DiskGuard {
     this.#scope.stop();
     this.#timer?.cancel();
     this.#pause.cancel();
-    await this.#deps.reserve.close();
+    await this.#rooms.reserve.close();
     await this.#working;
     if (this.#measuring !== undefined) await this.#measuring;
   }
 
   #append(append: Append): Promise<void> {
     // A snapshot may free the reserve at any moment for its own use, so a new segment must be small.
-    const makesDo = this.#deps.log.isShortOfRoom && this.#deps.isStoring();
-    return this.#deps
-      .append(append, { makesDo, untilRoom: this.#waitForSpace, untilRetry: this.#waitToRetry })
-      .then(this.#afterAppend, (error: unknown) => this.#appendInNeed(append, error));
+    const makesDo = this.#rooms.log.isShortOfRoom && this.#isStoring();
+    return this.#write(append, makesDo).then(this.#afterAppend, (error: unknown) =>
+      this.#appendInNeed(append, error),
+    );
+  }
+
+  /** Makes one attempt to write, and measures it for this voter's health. */
+  #write(append: Append, makesDo: boolean): Promise<void> {
+    const { log, leadership } = this.#rooms;
+    const how = { makesDo, untilRoom: this.#waitForSpace, untilRetry: this.#waitToRetry };
+    return leadership.own.health.disk.during(log.append(append, how));
+  }
+
+  /** Whether a snapshot is being written, either this replica's own or one from the leader. */
+  #isStoring(): boolean {
+    const { snapshotter, receiver } = this.#rooms.snapshots;
+    return snapshotter.isBusy || receiver.receiving !== undefined;
+  }
+
+  /** Whether this is a follower that still refuses to vote for others, for the sake of its leader. */
+  #isLoyal(): boolean {
+    const { role, leader, electionElapsedTicks } = this.#rooms.node.status();
+    const isFollowing = role === "follower" && leader !== none;
+    return isFollowing && electionElapsedTicks < this.#electionTimeoutTicks;
+  }
+
+  /** Asks whether the file system can hold no further file. */
+  async #lacksFiles(): Promise<boolean> {
+    return (await this.#rooms.options.disk.isOutOfFiles?.()) ?? false;
   }
 
   get #isStopped(): boolean {
@@ -235,7 +221,7 @@ export class DiskGuard {
   /** Leaves the rest of the disk to the next snapshot. If that takes long, the disk counts as full. */
   async #untilCompacted(): Promise<void> {
     if (this.#isStopped) return;
-    if (this.#deps.isStoring()) this.#work(() => this.#relieve());
+    if (this.#isStoring()) this.#work(() => this.#relieve());
     else this.#compactOrGrow();
     const done = Promise.resolve(this.#working).then(() => true);
     const isInTime = await new Scope(this.#clock).within(graceCount * this.#retryMs, done);
@@ -246,19 +232,15 @@ export class DiskGuard {
     this.#isRetrying = false;
     if (!isDiskFull(error) || this.#isStopped) throw error;
     await this.#freeSpace();
-    await this.#deps.append(append, {
-      makesDo: true,
-      untilRoom: this.#waitForSpace,
-      untilRetry: this.#waitToRetry,
-    });
+    await this.#write(append, true);
     this.#afterAppend();
   }
 
   /** Makes room for a write that waits. Resolves with whether the reserve was still there. */
   async #freeSpace(): Promise<boolean> {
     this.#isWaiting = true;
-    this.#deps.resume(() => this.#enter());
-    const hasGiven = await this.#deps.reserve.giveUp().catch((error: unknown) => {
+    this.#rooms.loop.resume(() => this.#enter());
+    const hasGiven = await this.#rooms.reserve.giveUp().catch((error: unknown) => {
       if (!isPassingDiskError(error)) throw error;
       this.#fail(error);
       return false;
@@ -278,7 +260,7 @@ export class DiskGuard {
   /** Pauses a write that could not create its segment. */
   async #untilRetry(error: RaftError): Promise<void> {
     this.#isRetrying = true;
-    const task = this.#deps.background.task("write-log");
+    const task = this.#rooms.background.task("write-log");
     const firstMs = Math.ceil(firstPauseShare * this.#retryMs);
     await this.#scope.sleep(task.fail(error, firstMs, () => this.#isRetrying));
     if (this.#isStopped) throw new RaftError("closed", "the replica was closed");
@@ -288,34 +270,35 @@ export class DiskGuard {
     if (this.#isStopped) return;
     this.#isWaiting = false;
     if (this.#isFull) this.#tryRecovery();
-    else if (this.#deps.log.isShortOfRoom) this.#work(() => this.#relieve());
+    else if (this.#rooms.log.isShortOfRoom) this.#work(() => this.#relieve());
     else this.#keepRoom();
   }
 
   /** Does what keeps the disk from becoming full. */
   #keepRoom(): void {
     if (this.#isStopped || this.#isFull) return;
-    if (this.#deps.budget?.isStale === true || this.#measuring !== undefined) this.#measure();
+    if (this.#budget?.isStale === true || this.#measuring !== undefined) this.#measure();
     else this.#compactOrGrow();
   }
 
   #compactOrGrow(): void {
-    const { reserve, budget } = this.#deps;
+    const { reserve } = this.#rooms;
+    const budget = this.#budget;
     if (budget?.isTight === true && !reserve.isOutgrown) this.#work(() => this.#relieve());
-    else if (!this.#deps.isStoring()) this.#work(() => this.#growReserve());
+    else if (!this.#isStoring()) this.#work(() => this.#growReserve());
     else if (budget?.isRoomy === true && reserve.isOutgrown) this.#pause.start();
   }
 
   /** Updates the budget if that is due, and acts on it. */
   #measure(): void {
-    const { budget } = this.#deps;
+    const budget = this.#budget;
     if (this.#isStopped || this.#isFull || budget?.isStale !== true) return;
     this.#measuring ??= budget
       .update()
       .catch((error: unknown) => this.#fail(error))
       .finally(() => {
         this.#measuring = undefined;
-        this.#deps.resume(() => this.#keepRoom());
+        this.#rooms.loop.resume(() => this.#keepRoom());
       });
   }
 
@@ -323,12 +306,12 @@ export class DiskGuard {
     if (this.#isStopped || this.#isFull) return;
     this.#isFull = true;
     this.#fullTicks = 0;
-    this.#deps.onFull();
+    this.#rooms.loop.onDiskState("full");
     this.#armTimer();
   }
 
   #armTimer(): void {
-    this.#deps.isOutOfFiles().then(
+    this.#lacksFiles().then(
       (isOut) => {
         this.#isOutOfFiles = isOut;
       },
@@ -339,7 +322,7 @@ export class DiskGuard {
     );
     this.#timer?.cancel();
     this.#timer = this.#clock.setTimer(this.#retryMs, () =>
-      this.#deps.resume(() => this.#tryRecovery()),
+      this.#rooms.loop.resume(() => this.#tryRecovery()),
     );
   }
 
@@ -365,17 +348,18 @@ export class DiskGuard {
   }
 
   #fail(error: unknown): void {
-    this.#deps.resume(() => {
+    this.#rooms.loop.resume(() => {
       if (this.#isStopped) return;
-      if (!isPassingDiskError(error)) return this.#deps.onStorageFailed(error);
-      const { background, reserve } = this.#deps;
+      if (!isPassingDiskError(error)) return this.#rooms.loop.onStorageFailed(error);
+      const { background, reserve } = this.#rooms;
       background.task("keep-reserve").fail(error, 0, () => this.#isFull || reserve.isOutgrown);
     });
   }
 
   /** Makes room for the next segment before it is needed, so that no proposal is refused. */
   async #relieve(): Promise<void> {
-    const { log, budget } = this.#deps;
+    const { log } = this.#rooms;
+    const budget = this.#budget;
     const isUrgent = log.isShortOfRoom || budget?.isSpent === true;
     budget?.onCompacting();
     const compacting = this.#compactInTime(isUrgent ? "urgent" : "some");
@@ -386,7 +370,8 @@ export class DiskGuard {
 
   /** Lets the reserve follow the log. If it cannot, the log is compacted while the reserve still suffices. */
   async #growReserve(): Promise<void> {
-    const { reserve, budget } = this.#deps;
+    const { reserve } = this.#rooms;
+    const budget = this.#budget;
     const isRoomy = budget?.isRoomy === true;
     if (isRoomy && (this.#pause.isRunning || !reserve.isOutgrown)) return;
     const beganMs = this.#clock.now();
@@ -397,24 +382,24 @@ export class DiskGuard {
   }
 
   async #recover(): Promise<void> {
-    const { log, reserve } = this.#deps;
+    const { log, reserve } = this.#rooms;
     await this.#compactInTime("all");
     // A waiting write or a running snapshot needs the free space, so the reserve is not restored yet.
-    if (this.#isWaiting || this.#isStopped || this.#deps.isStoring()) return;
+    if (this.#isWaiting || this.#isStopped || this.#isStoring()) return;
     // The reserve comes first: the next segment must not take the room that the next snapshot needs.
     this.#lack = "reserve";
     if (!(await reserve.restore())) return;
     if (this.#isWaiting) return;
     this.#lack = "segment";
     if (log.isShortOfRoom && !(await log.prepare())) return;
-    this.#deps.resume(() => this.#onRecovered());
+    this.#rooms.loop.resume(() => this.#onRecovered());
   }
 
   #onRecovered(): void {
-    if (this.#isStopped || this.#isWaiting || !this.#deps.reserve.isWhole) return;
+    if (this.#isStopped || this.#isWaiting || !this.#rooms.reserve.isWhole) return;
     this.#isFull = false;
     this.#timer?.cancel();
-    this.#deps.onRecovered();
+    this.#rooms.loop.onDiskState("running");
   }
 
   /**
@@ -423,14 +408,14 @@ export class DiskGuard {
    */
   async #compactInTime(extent: Extent): Promise<boolean> {
     if (this.#isStopped) return false;
-    let bytes = this.#deps.unfinishedBytes();
-    const compacting = this.#deps.compact(extent);
+    let bytes = this.#rooms.store.unfinishedBytes;
+    const compacting = this.#rooms.snapshots.snapshotter.freeSpace(extent);
     for (;;) {
       const hasFreed = await this.#scope.within(waitCount * this.#retryMs, compacting);
       if (this.#isStopped) return false;
       if (hasFreed !== undefined) return hasFreed;
       const before = bytes;
-      bytes = this.#deps.unfinishedBytes();
+      bytes = this.#rooms.store.unfinishedBytes;
       if (bytes === before) return false;
     }
   }

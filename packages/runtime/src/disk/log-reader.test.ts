@@ -2,12 +2,14 @@ import {
   type AppendEntries,
   at,
   type Entry,
+  type Message,
   newEntry,
   Outline,
   RaftError,
   type RoleKind,
 } from "@quorate/core";
 import { expect, test } from "vitest";
+import { fakeRooms } from "../../test/fake-rooms.ts";
 import { promiseJobsDone } from "../../test/promise-jobs.ts";
 import { fetchCountMax, LogReader, pieceCountMax } from "./log-reader.ts";
 
@@ -16,6 +18,10 @@ const stored = Array.from({ length: 20 }, (_, offset) =>
 );
 
 type Read = readonly Entry[] | undefined;
+
+function appendsOf(messages: readonly Message[]): AppendEntries[] {
+  return messages.map((one) => (one.kind === "append-entries" ? one : expect.unreachable()));
+}
 
 /** A reader over a log whose first ten entries are evicted, and whose reads end when the test says so. */
 function newRig() {
@@ -26,15 +32,22 @@ function newRig() {
   const reads: { index: number; resolve: (read: Read | Promise<Read>) => void }[] = [];
   const told: string[] = [];
   const shown = (entries: readonly Entry[]): string => entries.map(({ data }) => data[0]).join();
-  const reader = new LogReader(0, {
-    node,
-    log: { read: (index) => new Promise((resolve) => reads.push({ index, resolve })) },
-    send: ({ entries }) => told.push(`send ${shown(entries)}`),
-    apply: (entries) => told.push(`apply ${shown(entries)}`),
-    onGone: () => told.push("gone"),
-    onFailed: (error) => told.push(String(error)),
-    resume: (work) => work(),
-  });
+  const reader = new LogReader(
+    fakeRooms({
+      options: { logTailBytes: 0 },
+      node,
+      log: { read: (index) => new Promise<Read>((resolve) => reads.push({ index, resolve })) },
+      network: {
+        frameSender: {
+          add: (messages) =>
+            told.push(...appendsOf(messages).map(({ entries }) => `send ${shown(entries)}`)),
+        },
+      },
+      state: { queue: { push: (entries) => told.push(`apply ${shown(entries)}`) } },
+      snapshots: { snapshotter: { followDisk: () => told.push("gone") } },
+      loop: { onStorageFailed: (error) => told.push(String(error)) },
+    }),
+  );
   const entries = (from: number, to: number): Entry[] =>
     stored.slice(from - 1, to).map((entry) => (entry.index > 10 ? entry : outline.at(entry.index)));
   const append = (from: number, to: number, peer = 2): AppendEntries => {
@@ -134,15 +147,17 @@ test("many entries are sent and applied in pieces, each of which continues the o
   for (const entry of log) outline.push(entry);
   const sent: AppendEntries[] = [];
   const applied: (readonly Entry[])[] = [];
-  const reader = new LogReader(0, {
-    node: { role: "leader", term: 3, firstIndex: 1, evictedIndex: count, evict: () => {} },
-    log: { read: async (index) => log.slice(index - 1) },
-    send: (append) => sent.push(append),
-    apply: (entries) => applied.push(entries),
-    onGone: () => expect.unreachable(),
-    onFailed: () => expect.unreachable(),
-    resume: (work) => work(),
-  });
+  const reader = new LogReader(
+    fakeRooms({
+      options: { logTailBytes: 0 },
+      node: { role: "leader", term: 3, firstIndex: 1, evictedIndex: count, evict: () => {} },
+      log: { read: async (index) => log.slice(index - 1) },
+      network: { frameSender: { add: (messages) => sent.push(...appendsOf(messages)) } },
+      state: { queue: { push: (entries) => applied.push(entries) } },
+      snapshots: { snapshotter: { followDisk: () => expect.unreachable() } },
+      loop: { onStorageFailed: () => expect.unreachable() },
+    }),
+  );
   const hollow = log.map(({ index }) => outline.at(index));
   const head = { kind: "append-entries", from: 1, to: 2, term: 3, commitIndex: count } as const;
   reader.sendable([{ ...head, prev: { term: 0, index: 0 }, entries: hollow }]);

@@ -11,32 +11,17 @@ import {
   type NodeId,
   none,
   RaftError,
-  type RaftNode,
   totalEntryBytes,
 } from "@quorate/core";
-import { isPassingDiskError, type Wal } from "@quorate/wal";
+import { isPassingDiskError } from "@quorate/wal";
+import type { CoreOf } from "../api/core.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { BackgroundTask } from "../api/background.ts";
 import { failureOf } from "../api/failure.ts";
 import { LogMeter } from "../state/log-meter.ts";
 import { LazyMap, LazySet } from "../time/lazy-collections.ts";
 
-/** What the reader of a log works with. */
-export interface LogReaderDeps {
-  readonly node: Pick<RaftNode, "role" | "term" | "firstIndex" | "evictedIndex" | "evict">;
-  readonly log: Pick<Wal, "read">;
-  /** Hears of the reads that are repeated after a transient error. */
-  readonly task?: BackgroundTask;
-  /** Sends an append that had to wait for the disk. */
-  send(append: AppendEntries): void;
-  /** Applies committed entries that had to wait for the disk. */
-  apply(entries: readonly Entry[]): void;
-  /** The disk no longer has entries that the core may still count on. */
-  onGone(): void;
-  /** The disk can no longer be trusted. */
-  onFailed(error: unknown): void;
-  /** Runs `work`, which the disk delayed, as a separate event. */
-  resume(work: () => void): void;
-}
+type UsedRooms = RoomsWith<"network" | "state" | "snapshots", CoreOf<"disk">>;
 
 /** Work for one follower or for the state machine that waits for the disk, in order. */
 interface Lane<Work> {
@@ -72,7 +57,10 @@ export const fetchCountMax = 8;
  * lanes: that of a follower by what may be in flight, and the other by `applyBytesMax`.
  */
 export class LogReader {
-  readonly #deps: LogReaderDeps;
+  readonly #rooms: UsedRooms;
+  /** Hears of the reads that are repeated after a transient error. */
+  readonly #task: BackgroundTask;
+  /** How much memory the applied entries may take. */
   readonly #tailBytes: number;
   /** Measures the memory of the applied entries. */
   readonly #meter: LogMeter;
@@ -85,9 +73,10 @@ export class LogReader {
   #fetchCount = 0;
   #isStopped = false;
 
-  /** `tailBytes` is how much memory the applied entries may take. */
-  constructor(tailBytes: number, deps: LogReaderDeps) {
-    this.#deps = deps;
+  constructor(rooms: UsedRooms) {
+    const tailBytes = rooms.options.logTailBytes;
+    this.#task = rooms.background.task("read-log");
+    this.#rooms = rooms;
     this.#tailBytes = tailBytes;
     this.#meter = new LogMeter(Math.ceil((tailBytes * stepShare) / 4), none);
   }
@@ -113,7 +102,7 @@ export class LogReader {
     if (this.#meter.bytesAfter(none) <= this.#tailBytes) return;
     const index = this.#meter.indexLeaving(this.#tailBytes * (1 - stepShare));
     this.#meter.restartAfter(index);
-    this.#deps.node.evict(index);
+    this.#rooms.node.evict(index);
   }
 
   /** Returns those of `messages` that can be sent now. The others are sent later, or dropped. */
@@ -175,7 +164,7 @@ export class LogReader {
 
   #hasHollow(entries: readonly Entry[]): boolean {
     const first = entries[0];
-    if (first === undefined || first.index > this.#deps.node.evictedIndex) return false;
+    if (first === undefined || first.index > this.#rooms.node.evictedIndex) return false;
     return entries.some(isHollow);
   }
 
@@ -208,13 +197,17 @@ export class LogReader {
     const [append] = lane.waiting;
     if (append === undefined) return;
     const send = (entries: readonly Entry[] | undefined): void => {
-      const { role, term } = this.#deps.node;
+      const { node, loop, network, snapshots } = this.#rooms;
+      const { role, term } = node;
       lane.waiting.shift();
       if (entries === undefined) {
         lane.waiting = [];
-        this.#deps.onGone();
+        // The disk no longer has entries that the core may still count on.
+        snapshots.snapshotter.followDisk();
+        loop.wake();
       } else if (role === "leader" && term === append.term) {
-        this.#deps.send({ ...append, entries });
+        network.frameSender.add([{ ...append, entries }]);
+        loop.wake();
       }
       if (role !== "leader") lane.waiting = [];
       this.#sendNext(lane);
@@ -230,13 +223,14 @@ export class LogReader {
       if (lane !== this.#applying) return;
       if (entries === undefined) {
         // A snapshot from the leader has replaced these entries. The lane stands still until `onInstall`.
-        const { firstIndex } = this.#deps.node;
+        const { firstIndex } = this.#rooms.node;
         assert(at(committed, 0).index < firstIndex, "only a snapshot takes what is not applied");
         return;
       }
       lane.waiting.shift();
       this.#applyNext(lane);
-      this.#deps.apply(entries);
+      this.#rooms.state.queue.push(entries);
+      this.#rooms.loop.wake();
     });
   }
 
@@ -253,16 +247,20 @@ export class LogReader {
     const end = (work: () => void): void => {
       this.#reads.delete(read);
       lane.wasUsed = true;
-      if (!this.#isStopped) this.#deps.resume(work);
+      if (!this.#isStopped) this.#rooms.loop.resume(work);
     };
     const read: Promise<void> = this.#filled(entries, lane).then(
       (whole) => {
-        this.#deps.task?.clear();
+        this.#task.clear();
         end(() => then(whole));
       },
       (error: unknown) => {
-        this.#deps.task?.fail(failureOf("storage_failed", error));
-        end(isPassingDiskError(error) ? onPassingError : () => this.#deps.onFailed(error));
+        this.#task.fail(failureOf("storage_failed", error));
+        end(
+          isPassingDiskError(error)
+            ? onPassingError
+            : () => this.#rooms.loop.onStorageFailed(error),
+        );
       },
     );
     this.#reads.add(read);
@@ -278,8 +276,8 @@ export class LogReader {
       if (find(lane.ahead, entry.index) === undefined) {
         if (this.#isStopped) return undefined;
         // What is not evicted yet may still be replaced, so it must not be kept for later.
-        const { evictedIndex } = this.#deps.node;
-        const read = await this.#deps.log.read(entry.index);
+        const { evictedIndex } = this.#rooms.node;
+        const read = await this.#rooms.log.read(entry.index);
         if (read === undefined) return undefined;
         lane.ahead = read.slice(0, Math.max(1, evictedIndex + 1 - entry.index));
       }

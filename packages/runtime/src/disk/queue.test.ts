@@ -8,6 +8,8 @@ import {
 } from "@quorate/core";
 import type { Append } from "@quorate/wal";
 import { expect, test } from "vitest";
+import { Runs } from "@quorate/wire";
+import { fakeRooms } from "../../test/fake-rooms.ts";
 import { DiskQueue, heldMessageCountMax } from "./queue.ts";
 import { ManualClock } from "../testing.ts";
 
@@ -23,20 +25,26 @@ class Bench {
   #settle: { resolve: () => void; reject: (error: unknown) => void } | undefined;
 
   constructor() {
-    this.queue = new DiskQueue(this.clock, retryMs, {
-      append: (append) => {
-        this.appends.push({ ...append, entries: [...append.entries] });
-        return new Promise((resolve, reject) => {
-          this.#settle = { resolve, reject };
-        });
+    const append = (one: Append): Promise<void> => {
+      this.appends.push({ ...one, entries: [...one.entries] });
+      return new Promise((resolve, reject) => {
+        this.#settle = { resolve, reject };
+      });
+    };
+    const rooms = fakeRooms({
+      options: { diskFullRetryMs: retryMs },
+      clock: this.clock,
+      runs: new Runs(),
+      disk: { guard: { append } },
+      loop: {
+        onPersisted: (number, messages) => {
+          this.told.push(`persisted ${number}`);
+          for (const { to } of messages) this.told.push(`sent ${to}`);
+        },
+        onStorageFailed: () => this.told.push("failed"),
       },
-      onPersisted: (number, messages) => {
-        this.told.push(`persisted ${number}`);
-        for (const { to } of messages) this.told.push(`sent ${to}`);
-      },
-      onFailed: () => this.told.push("failed"),
-      resume: (work) => work(),
     });
+    this.queue = new DiskQueue(rooms);
   }
 
   /** Gives the queue a Ready and lets it write. */

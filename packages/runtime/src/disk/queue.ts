@@ -10,23 +10,10 @@ import {
   type Ready,
   totalEntryBytes,
 } from "@quorate/core";
-import type { Append } from "@quorate/wal";
-import type { Clock, Timer } from "../api/ports.ts";
+import type { RoomsWith } from "../base/rooms.ts";
+import type { Timer } from "../api/ports.ts";
 
-/** What the disk queue works with. */
-export interface DiskQueueDeps {
-  /**
-   * Writes and syncs; resolves once durable. Rejects with `disk_full`, after which the queue retries by
-   * itself, or with a fatal error.
-   */
-  append(append: Append): Promise<void>;
-  /** All Readys up to `number` are durable; `messages`, which had to wait for that, may now be sent. */
-  onPersisted(number: number, messages: readonly Message[]): void;
-  /** The disk can no longer be trusted. Nothing more is written. */
-  onFailed(error: unknown): void;
-  /** Runs `work`, which the disk delayed, as a separate event. */
-  resume(work: () => void): void;
-}
+type UsedRooms = RoomsWith<"disk" | "instrumentation">;
 
 /** Readys that become durable together. */
 interface Batch {
@@ -59,9 +46,7 @@ export const heldMessageCountMax = 65_536;
  * the next one; losing it costs nothing, since the leader sends it again.
  */
 export class DiskQueue {
-  readonly #deps: DiskQueueDeps;
-  readonly #clock: Clock;
-  readonly #retryMs: number;
+  readonly #rooms: UsedRooms;
   #queued: Batch | undefined;
   #writing: Batch | undefined;
   /** The latest hard state that has not been part of a write yet. */
@@ -74,15 +59,13 @@ export class DiskQueue {
   #retry: Timer | undefined;
   #stopped = false;
   readonly #written = (): void => this.#onWritten();
-  readonly #afterWrite = (): void => this.#deps.resume(this.#written);
+  readonly #afterWrite = (): void => this.#rooms.loop.resumeAtOnce(this.#written);
   readonly #afterRefusal = (error: unknown): void => {
-    this.#deps.resume(() => this.#onRefused(error));
+    this.#rooms.loop.resumeAtOnce(() => this.#onRefused(error));
   };
 
-  constructor(clock: Clock, retryMs: number, deps: DiskQueueDeps) {
-    this.#deps = deps;
-    this.#clock = clock;
-    this.#retryMs = retryMs;
+  constructor(rooms: UsedRooms) {
+    this.#rooms = rooms;
   }
 
   /** Bytes of entries that are not durable yet. */
@@ -105,7 +88,7 @@ export class DiskQueue {
     }
     const batch = this.#queued ?? this.#writing;
     if (batch === undefined) {
-      this.#deps.onPersisted(ready.number, ready.messagesAfterPersist);
+      this.#rooms.loop.onPersisted(ready.number, ready.messagesAfterPersist);
       return;
     }
     batch.number = ready.number;
@@ -134,9 +117,13 @@ export class DiskQueue {
     this.#writing = batch;
     this.#writingHardState = hardState;
     const { entries, reset } = batch;
-    this.#inFlight = this.#deps
-      .append({ entries, hardState, reset })
-      .then(this.#afterWrite, this.#afterRefusal);
+    const { runs, disk, instrumentation } = this.#rooms;
+    const append = { entries, hardState, reset, records: runs.recordsOf(entries) };
+    const write = disk.guard.append(append);
+    this.#inFlight = (instrumentation?.persist(append, write) ?? write).then(
+      this.#afterWrite,
+      this.#afterRefusal,
+    );
   }
 
   #onWritten(): void {
@@ -145,14 +132,14 @@ export class DiskQueue {
     assert(batch !== undefined, "a write that ends was begun");
     this.#writing = undefined;
     this.#full = false;
-    this.#deps.onPersisted(batch.number, batch.messages);
+    this.#rooms.loop.onPersisted(batch.number, batch.messages);
   }
 
   #onRefused(error: unknown): void {
     if (this.#stopped) return;
     if (!(error instanceof RaftError) || error.code !== "disk_full") {
       this.#stopped = true;
-      this.#deps.onFailed(error);
+      this.#rooms.loop.onStorageFailed(error);
       return;
     }
     const batch = this.#writing;
@@ -167,8 +154,8 @@ export class DiskQueue {
     this.#writing = undefined;
     this.#queued = batch;
     this.#hardState ??= this.#writingHardState;
-    this.#retry = this.#clock.setTimer(this.#retryMs, () =>
-      this.#deps.resume(() => this.#tryAgain()),
+    this.#retry = this.#rooms.clock.setTimer(this.#rooms.options.diskFullRetryMs, () =>
+      this.#rooms.loop.resumeAtOnce(() => this.#tryAgain()),
     );
     this.#full = true;
   }

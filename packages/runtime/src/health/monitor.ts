@@ -7,16 +7,14 @@ import {
   type Term,
   type Ticks,
 } from "@quorate/core";
-import type { Clock } from "../api/ports.ts";
-import type { ApplySurvey } from "../calls/apply-survey.ts";
+import { smallFrameBytesMax } from "../network/overtaking.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import { DiskMonitor } from "../disk/monitor.ts";
-import type { ApplyLag } from "../state/lag.ts";
 import { EventLoopMonitor } from "./event-loop-monitor.ts";
 import { type Figure, Gauge, memoryMs, noFigure, periodMs } from "./gauge.ts";
 import { encodeHealth, type HealthReport } from "./messages.ts";
 import { type HealthTiming, ProcessHealth } from "./process.ts";
 import { hasChanged, notableMs } from "./schedule.ts";
-import type { CoreView } from "../api/core.ts";
 
 /** How many election timeouts a write may take before the disk counts as stuck. */
 const stuckTimeouts = 4;
@@ -24,30 +22,20 @@ const stuckTimeouts = 4;
 /** For how many election timeouts a late event loop is remembered. */
 const lagTimeouts = 30;
 
+/** A node is loaded once commands have had to wait for this long, in milliseconds. */
+const loadedMsMin = 3000;
+
 /** The figure of calls that were too short to measure. */
 const fast: Figure = { lowMs: 0, highMs: 0 };
 
-/** What a health monitor works with. */
-export interface HealthDeps {
-  readonly node: CoreView;
-  readonly clock: Clock;
-  readonly survey: Pick<ApplySurvey, "ask">;
-  readonly lag: Pick<ApplyLag, "waitingTicks">;
-  /** The measurements of the host, if this replica is one of many on it. The host measures the event loop. */
-  readonly host?: ProcessHealth | undefined;
-  isConnected(id: NodeId): boolean;
-  isDiskFull(): boolean;
-  isLeaving(): boolean;
-  /** Whether commands or frames are waiting, because this node has more to do than it can. */
-  isLoaded(): boolean;
-}
+type UsedRooms = RoomsWith<"network" | "state" | "peers" | "snapshots" | "calls">;
 
 /** Measures how this node fares, whatever its role. As a follower, it tells its leader when that changes. */
 export class HealthMonitor {
   readonly process: ProcessHealth;
   readonly disk: DiskMonitor;
   readonly #timing: HealthTiming;
-  readonly #deps: HealthDeps;
+  readonly #rooms: UsedRooms;
   /** Undefined on a host, where a handover of each group would only add to the lag of the event loop. */
   readonly #eventLoop: EventLoopMonitor | undefined;
   /** Undefined while all calls of `apply` have been fast, since a host has thousands of replicas. */
@@ -59,12 +47,12 @@ export class HealthMonitor {
   /** What this follower has last told a leader. */
   #told: { readonly term: Term; readonly ms: number; readonly at: number } | undefined;
 
-  constructor(timing: HealthTiming, deps: HealthDeps) {
-    const { tickMs, electionTimeoutTicks } = timing;
-    const { clock, host } = deps;
+  constructor(rooms: UsedRooms) {
+    const { options: timing, clock } = rooms;
+    const { tickMs, electionTimeoutTicks, hostHealth: host } = timing;
     const timeoutMs = electionTimeoutTicks * tickMs;
     this.#timing = timing;
-    this.#deps = deps;
+    this.#rooms = rooms;
     this.process = host ?? new ProcessHealth(clock, timing);
     this.disk = new DiskMonitor(stuckTimeouts * electionTimeoutTicks, clock, this.process.disk);
     // After a heartbeat that arrived in time, followers wait no longer than this for the next.
@@ -76,13 +64,13 @@ export class HealthMonitor {
 
   /** Whether the disk, the state machine or the event loop has lately stood still for an election timeout. */
   get isBlocked(): boolean {
-    const ticks = Math.max(this.disk.writingTicks, this.#deps.lag.waitingTicks);
+    const ticks = Math.max(this.disk.writingTicks, this.#rooms.state.lag.waitingTicks);
     return ticks >= this.#timing.electionTimeoutTicks || (this.#eventLoop?.lateCount ?? 0) > 1;
   }
 
   /** The latest times of the disk, the state machine and the event loop, each followed by its `lowMs`. */
   latestTimes(): number[] {
-    const now = this.#deps.clock.now();
+    const now = this.#rooms.clock.now();
     return [this.process.disk, this.#apply, this.process.loop].flatMap((gauge) => {
       const latestMs = gauge?.latestMs(now) ?? 0;
       return [latestMs, latestMs < notableMs ? 0 : (gauge?.figure(now).lowMs ?? 0)];
@@ -90,8 +78,8 @@ export class HealthMonitor {
   }
 
   report(): HealthReport {
-    const deps = this.#deps;
-    const { node, clock, lag } = deps;
+    const rooms = this.#rooms;
+    const { node, clock, state } = rooms;
     const { tickMs, electionTimeoutTicks } = this.#timing;
     const now = clock.now();
     const peers = membersOf(node.confState).filter((id) => id !== node.id);
@@ -100,30 +88,46 @@ export class HealthMonitor {
       apply: this.#apply?.figure(now) ?? (now - this.#appliedAt > memoryMs ? noFigure : fast),
       loop: this.process.loopFigure(now),
       links: peers
-        .filter((id) => deps.isConnected(id))
+        .filter((id) => rooms.network.contacts.isConnected(id))
         .flatMap((id) => this.process.reportOn(id) ?? []),
-      unconnected: peers.filter((id) => !deps.isConnected(id)),
-      applyWaitMs: lag.waitingTicks * tickMs,
+      unconnected: peers.filter((id) => !rooms.network.contacts.isConnected(id)),
+      applyWaitMs: state.lag.waitingTicks * tickMs,
       lateCount: this.#eventLoop?.lateCount ?? 0,
-      isDiskBlocked: deps.isDiskFull() || this.disk.writingTicks >= electionTimeoutTicks,
-      isLeaving: deps.isLeaving(),
-      isLoaded: deps.isLoaded(),
+      isDiskBlocked: rooms.loop.isDiskFull() || this.disk.writingTicks >= electionTimeoutTicks,
+      isLeaving: rooms.options.instance?.isLeaving?.() === true,
+      isLoaded: this.isLoaded(),
     };
+  }
+
+  /** Whether commands or frames are waiting, because this node has more to do than it can. */
+  isLoaded(): boolean {
+    const { options, node, calls, snapshots } = this.#rooms;
+    if (calls.admission.load.waitingMs >= loadedMsMin || snapshots.sender.sending.length > 0) {
+      return true;
+    }
+    // Commands that arrive no faster than the leader's links carry them can fill those links without waiting.
+    if (calls.admission.hasBytesQueued) return true;
+    return membersOf(node.confState).some(
+      (id) => (options.network.queuedBytes?.(id) ?? 0) > smallFrameBytesMax,
+    );
   }
 
   /** Begins a round trip to each of `ids` to which one is due. */
   ping(ids: readonly NodeId[]): void {
-    const { node, survey } = this.#deps;
+    const { node, peers } = this.#rooms;
     if (ids.length > 0) this.process.sampleLoop();
     for (const id of ids) {
-      const isPeer = id !== node.id && isMember(node.confState, id) && this.#deps.isConnected(id);
-      if (isPeer && this.process.takePing(id)) survey.ask(id);
+      const isPeer =
+        id !== node.id &&
+        isMember(node.confState, id) &&
+        this.#rooms.network.contacts.isConnected(id);
+      if (isPeer && this.process.takePing(id)) peers.survey.ask(id);
     }
   }
 
   /** A call of `apply` has ended at `now`, after `ms`. */
   onApplied(ms: number, now: number): void {
-    const { appliedIndex, commitIndex } = this.#deps.node;
+    const { appliedIndex, commitIndex } = this.#rooms.node;
     if (appliedIndex < (this.#replayIndex ??= commitIndex)) return;
     this.#appliedAt = now;
     if (ms >= notableMs / 4) this.#apply ??= new Gauge();
@@ -134,10 +138,10 @@ export class HealthMonitor {
    * `count` ticks have passed, late by `lateMs`. `isNamed` says whether this node is among the slow members.
    */
   onTicks(count: Ticks, lateMs: number, isNamed: boolean): void {
-    const { node, clock, host } = this.#deps;
+    const { options, node, clock } = this.#rooms;
     this.disk.onTicks(count);
     this.#eventLoop?.onTicks(lateMs);
-    if (host === undefined) this.process.loop.add(lateMs, clock.now());
+    if (options.hostHealth === undefined) this.process.loop.add(lateMs, clock.now());
     this.#uncheckedTicks += count;
     if (this.#uncheckedTicks < this.#timing.electionTimeoutTicks) return;
     this.#uncheckedTicks = 0;
@@ -153,20 +157,21 @@ export class HealthMonitor {
    * lost `id`.
    */
   onCampaign(id: NodeId): void {
-    if (this.#deps.host !== undefined) this.#tell(id, this.#toldMs);
+    if (this.#rooms.options.hostHealth !== undefined) this.#tell(id, this.#toldMs);
   }
 
   get #toldMs(): number {
-    return this.#told?.term === this.#deps.node.term ? this.#told.ms : 0;
+    return this.#told?.term === this.#rooms.node.term ? this.#told.ms : 0;
   }
 
   #tell(suspect: NodeId, ms: number): void {
-    const { node, clock, survey } = this.#deps;
+    const { node, clock, peers } = this.#rooms;
     const { id, leader, term, confState } = node;
     if (leader === none || leader === id || !confState.voters.includes(id)) return;
     const now = clock.now();
-    if (now - (this.#told?.at ?? -Infinity) < periodMs || !this.#deps.isConnected(leader)) return;
+    if (now - (this.#told?.at ?? -Infinity) < periodMs) return;
+    if (!this.#rooms.network.contacts.isConnected(leader)) return;
     this.#told = { term, ms, at: now };
-    survey.ask(leader, encodeHealth({ suspect }));
+    peers.survey.ask(leader, encodeHealth({ suspect }));
   }
 }

@@ -1,10 +1,7 @@
 import type { NodeId, Ticks } from "@quorate/core";
-import type { Clock } from "../api/ports.ts";
-import type { ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
-import type { RunningCall } from "../state/apply-queue.ts";
-import type { ApplyLag } from "../state/lag.ts";
+import type { RoomsWith } from "../base/rooms.ts";
+import type { ApplyReport } from "../calls/apply-survey.ts";
 import type { ApplyProgress } from "./situation.ts";
-import type { CoreView } from "../api/core.ts";
 
 // In election timeouts:
 /** For how long a leader holds commands back before it makes way for a faster voter. */
@@ -16,18 +13,7 @@ const changingTimeouts = 60;
 /** For how long a leader waits for a query. */
 const queryTimeouts = 2;
 
-/** What an apply monitor works with. */
-export interface ApplyMonitorDeps {
-  readonly node: CoreView;
-  readonly clock: Clock;
-  readonly lag: ApplyLag;
-  readonly survey: ApplySurvey;
-  ownReport(): ApplyReport;
-  /** For how long this leader has been holding commands back because of its state machine. */
-  overloadedTicks(): Ticks;
-  runningCall(): RunningCall | undefined;
-  isChangingMembers(): boolean;
-}
+type UsedRooms = RoomsWith<"state" | "peers" | "members" | "observer">;
 
 /** The reports of this node and its peers at one moment. */
 interface Sample {
@@ -41,7 +27,7 @@ interface Sample {
  * election timeout apart. All results come from that state machine, so the group is only as fast as it is.
  */
 export class ApplyMonitor {
-  readonly #deps: ApplyMonitorDeps;
+  readonly #rooms: UsedRooms;
   readonly #timeoutTicks: Ticks;
   /** The earlier sample; undefined while this node has no reason to compare itself. */
   #sample: Sample | undefined;
@@ -49,15 +35,16 @@ export class ApplyMonitor {
   /** The longest `#patienceNow` of the calls that have held up the entry which is waiting. */
   #patienceTimeouts = 0;
 
-  constructor(electionTimeoutTicks: Ticks, deps: ApplyMonitorDeps) {
-    this.#timeoutTicks = electionTimeoutTicks;
-    this.#deps = deps;
+  constructor(rooms: UsedRooms) {
+    this.#timeoutTicks = rooms.options.electionTimeoutTicks;
+    this.#rooms = rooms;
   }
 
   /** `count` ticks have passed. Returns a comparison, if a new one is complete. */
   onTicks(count: Ticks): ApplyProgress | undefined {
-    const { node, lag } = this.#deps;
-    const isBehind = lag.waitingTicks >= this.#timeoutTicks || this.#deps.overloadedTicks() > 0;
+    const { node } = this.#rooms;
+    const { lag } = this.#rooms.state;
+    const isBehind = lag.waitingTicks >= this.#timeoutTicks || this.#overloadedTicks() > 0;
     this.#patienceTimeouts =
       lag.waitingTicks === 0 ? 0 : Math.max(this.#patienceTimeouts, this.#patienceNow());
     if (node.role !== "leader" || !isBehind) {
@@ -76,16 +63,23 @@ export class ApplyMonitor {
     return earlier && this.#compare(earlier, latest);
   }
 
+  /** For how long this leader has been holding commands back because of its state machine. */
+  #overloadedTicks(): Ticks {
+    const { observer, options } = this.#rooms;
+    return observer.bottlenecks.applyOverloadedMs / options.tickMs;
+  }
+
   /** For how many election timeouts the running call may hold up an entry, if any leader would get it. */
   #patienceNow(): number {
-    const call = this.#deps.runningCall();
+    const call = this.#rooms.state.queue.running;
     if (call !== "pin or digest") return call === "query" ? queryTimeouts : 0;
-    return this.#deps.isChangingMembers() ? changingTimeouts : exclusiveTimeouts;
+    return this.#rooms.members.change === undefined ? exclusiveTimeouts : changingTimeouts;
   }
 
   /** Collects the answers to questions since `since`, of the peers that could take over. */
   #takeSample(since: number | undefined): Sample {
-    const { node, clock, survey } = this.#deps;
+    const { node, clock } = this.#rooms;
+    const { survey } = this.#rooms.peers;
     const at = clock.now();
     const peers = new Map<NodeId, ApplyReport>();
     // Learners are asked too, since one may have applied its promotion, which this node has not reached.
@@ -93,18 +87,18 @@ export class ApplyMonitor {
       const report = survey.poll(id, since ?? at)?.report;
       if (report?.canLead === true) peers.set(id, report);
     }
-    return { at, own: this.#deps.ownReport(), peers };
+    return { at, own: this.#rooms.peers.ownReport(), peers };
   }
 
   #compare(earlier: Sample, latest: Sample): ApplyProgress | undefined {
-    const { lag } = this.#deps;
+    const { lag } = this.#rooms.state;
     if (lag.waitingTicks < this.#patienceTimeouts * this.#timeoutTicks) return undefined;
     const { appliedIndex } = latest.own;
     const furthestFirst = [...latest.peers].sort(([, a], [, b]) => b.appliedIndex - a.appliedIndex);
     return {
       isStalled: lag.isStalled,
       mayComeWithRole: this.#patienceTimeouts > 0,
-      isOverloaded: this.#deps.overloadedTicks() >= overloadedTimeouts * this.#timeoutTicks,
+      isOverloaded: this.#overloadedTicks() >= overloadedTimeouts * this.#timeoutTicks,
       entryMs: entryMs(earlier.own, latest.own),
       ahead: furthestFirst.flatMap(([id, report]) => {
         const before = earlier.peers.get(id);

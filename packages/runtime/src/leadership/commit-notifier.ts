@@ -1,11 +1,6 @@
-import { type LogIndex, type Message, none, type RaftNode } from "@quorate/core";
+import { type LogIndex, none, type RaftNode } from "@quorate/core";
+import type { LoopWith } from "../base/rooms.ts";
 import type { Clock, Timer } from "../api/ports.ts";
-
-/** What a commit notifier may ask of the loop. */
-export interface CommitNotifierDeps {
-  sendNow(messages: readonly Message[]): void;
-  resume(work: () => void): void;
-}
 
 type NotifiedNode = Pick<RaftNode, "role" | "commitIndex" | "lastIndex" | "commitNotices">;
 
@@ -32,7 +27,7 @@ const streakMax = 1024;
 export class CommitNotifier {
   readonly #node: NotifiedNode;
   readonly #clock: Clock;
-  readonly #deps: CommitNotifierDeps;
+  readonly #loop: LoopWith<"sendNow" | "resume">;
   readonly #afterProposers: (then: () => void) => void;
   #index: LogIndex = none;
   /** Since when the log has ended with a commit, if it does. */
@@ -46,13 +41,13 @@ export class CommitNotifier {
   constructor(
     node: NotifiedNode,
     clock: Clock,
-    deps: CommitNotifierDeps,
+    loop: LoopWith<"sendNow" | "resume">,
     afterProposers = (then: () => void): void => then(),
   ) {
     this.#afterProposers = afterProposers;
     this.#node = node;
     this.#clock = clock;
-    this.#deps = deps;
+    this.#loop = loop;
   }
 
   /** Call this before `onApplied` if one of the entries was forwarded here, and its result is being sent. */
@@ -105,6 +100,6 @@ export class CommitNotifier {
 
   #announce(index: LogIndex): void {
     if (this.#node.lastIndex !== index) return;
-    this.#deps.resume(() => this.#deps.sendNow(this.#node.commitNotices()));
+    this.#loop.resume(() => this.#loop.sendNow(this.#node.commitNotices()));
   }
 }

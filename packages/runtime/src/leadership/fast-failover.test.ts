@@ -1,5 +1,6 @@
 import { type Message, type NodeId, none } from "@quorate/core";
 import { expect, test } from "vitest";
+import { fakeRooms } from "../../test/fake-rooms.ts";
 import { FastFailover } from "./fast-failover.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 
@@ -17,7 +18,7 @@ const promise: Message = {
 class Bench {
   readonly clock = new ManualClock();
   readonly campaigns: number[] = [];
-  isFrozen = false;
+  readonly guard = { isAtRest: false };
   readonly node = {
     leader: 2,
     term: 1,
@@ -32,14 +33,15 @@ class Bench {
 
   constructor(leaseReads = false) {
     const options = { earlyElections: true, leaseReads, tickMs: 100, electionTimeoutTicks: 10 };
-    this.failover = new FastFailover(options, {
-      node: this.node,
-      clock: this.clock,
-      random: { uint32: () => 0 },
-      isFrozen: () => this.isFrozen,
-      wake: () => {},
-      resume: (work) => work(),
-    });
+    this.failover = new FastFailover(
+      fakeRooms({
+        options: { ...options, random: { uint32: () => 0 } },
+        node: this.node,
+        clock: this.clock,
+        disk: { guard: this.guard },
+        leadership: { own: { isFrozen: false } },
+      }),
+    );
   }
 }
 
@@ -106,11 +108,11 @@ test("a promise or a term that took long to come about gets twice that long", ()
 
 test("a node whose disk could not store a vote does not campaign until it can", () => {
   const bench = new Bench();
-  bench.isFrozen = true;
+  bench.guard.isAtRest = true;
   bench.failover.onPeerGone(2);
   bench.clock.advance(100);
   expect(bench.campaigns).toEqual([]);
-  bench.isFrozen = false;
+  bench.guard.isAtRest = false;
   bench.clock.advance(50);
   expect(bench.campaigns).toEqual([150]);
 });

@@ -1,33 +1,9 @@
-import {
-  type Message,
-  type NodeId,
-  none,
-  type RaftNode,
-  type Term,
-  type Ticks,
-} from "@quorate/core";
-import type { Clock, Random, Timer } from "../api/ports.ts";
+import { type Message, type NodeId, none, type Term } from "@quorate/core";
+import type { CoreOf } from "../api/core.ts";
+import type { RoomsWith } from "../base/rooms.ts";
+import type { Timer } from "../api/ports.ts";
 
-/** The options that a fast failover and a leader monitor need. */
-export interface FastFailoverOptions {
-  readonly earlyElections: boolean;
-  readonly leaseReads: boolean;
-  readonly tickMs: number;
-  readonly electionTimeoutTicks: Ticks;
-}
-
-/** What a fast failover works with. */
-export interface FastFailoverDeps {
-  readonly node: Pick<RaftNode, "leader" | "term" | "forgetLeader" | "campaign">;
-  readonly clock: Clock;
-  readonly random: Random;
-  /** Whether this node must not campaign: its disk could not store a vote. */
-  isFrozen(): boolean;
-  /** The core may have new work. */
-  wake(): void;
-  /** Runs what a timer has delayed. */
-  resume(work: () => void): void;
-}
+type UsedRooms = RoomsWith<"disk" | "leadership", CoreOf<"leadership">>;
 
 /** The least wait before the first campaign, in milliseconds: by then, the others have noticed, too. */
 const firstWaitMs = 10;
@@ -58,15 +34,16 @@ interface LeaderlessPeriod {
  * time, until election timers take over.
  */
 export class FastFailover {
-  readonly #deps: FastFailoverDeps;
+  readonly #rooms: UsedRooms;
   #isEnabled: boolean;
   readonly #timeoutMs: number;
   /** For how long after the end of a leader nobody may vote. */
   readonly #leaseMs: number;
   #leaderless: LeaderlessPeriod | undefined;
 
-  constructor(options: FastFailoverOptions, deps: FastFailoverDeps) {
-    this.#deps = deps;
+  constructor(rooms: UsedRooms) {
+    const { options } = rooms;
+    this.#rooms = rooms;
     this.#isEnabled = options.earlyElections;
     this.#timeoutMs = options.tickMs * options.electionTimeoutTicks;
     this.#leaseMs = options.leaseReads ? this.#timeoutMs : 0;
@@ -74,16 +51,16 @@ export class FastFailover {
 
   /** The process of `peer` has ended, as far as the network can tell. */
   onPeerGone(peer: NodeId): void {
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     if (!this.#isEnabled || node.leader !== peer || this.#leaderless?.leader === peer) return;
     this.#stop();
     // A leader may count on its leases until they have run out, and nobody may vote before.
     if (this.#leaseMs === 0) node.forgetLeader();
     const { leader, term } = node;
     const waitMs = Math.min(firstWaitMs, this.#timeoutMs / 4);
-    const sinceMs = this.#deps.clock.now() + this.#leaseMs;
+    const sinceMs = this.#rooms.clock.now() + this.#leaseMs;
     this.#leaderless = { leader, sinceMs, term, waitMs, timer: this.#wait(this.#leaseMs, waitMs) };
-    this.#deps.wake();
+    this.#rooms.loop.wake();
   }
 
   /** This node is sending `messages`. */
@@ -110,19 +87,25 @@ export class FastFailover {
 
   /** The time so far. An election that begins slowly, as among hundreds on a host, also ends slowly. */
   #tookMs({ sinceMs }: LeaderlessPeriod): number {
-    return this.#deps.clock.now() - sinceMs;
+    return this.#rooms.clock.now() - sinceMs;
   }
 
   #wait(leastMs: number, waitMs: number): Timer {
-    const { clock, random } = this.#deps;
-    const delayMs = leastMs + waitMs * (1 + random.uint32() / 2 ** 32);
-    return clock.setTimer(delayMs, () => this.#deps.resume(() => this.#onTimer()));
+    const { clock, options } = this.#rooms;
+    const delayMs = leastMs + waitMs * (1 + options.random.uint32() / 2 ** 32);
+    return clock.setTimer(delayMs, () => this.#rooms.loop.resume(() => this.#onTimer()));
+  }
+
+  /** Whether this node must not campaign, because its disk could not store a vote. */
+  #isFrozen(): boolean {
+    const { leadership, disk } = this.#rooms;
+    return leadership.own.isFrozen || disk.guard.isAtRest;
   }
 
   #onTimer(): void {
     const leaderless = this.#leaderless;
     if (leaderless === undefined) return;
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     const isLed = node.leader !== none && node.leader !== leaderless.leader;
     leaderless.waitMs *= 2;
     if (isLed || leaderless.waitMs >= this.#timeoutMs) {
@@ -134,9 +117,9 @@ export class FastFailover {
       const leastMs = Math.max(this.#timeoutMs / 4, 2 * this.#tookMs(leaderless));
       leaderless.term = node.term;
       leaderless.waitMs = Math.max(leaderless.waitMs, leastMs);
-    } else if (!this.#deps.isFrozen()) {
+    } else if (!this.#isFrozen()) {
       node.campaign();
-      this.#deps.wake();
+      this.#rooms.loop.wake();
     }
     leaderless.timer = this.#wait(0, leaderless.waitMs);
   }

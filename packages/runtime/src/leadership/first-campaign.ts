@@ -1,4 +1,5 @@
 import { none } from "@quorate/core";
+import type { LoopWith } from "../base/rooms.ts";
 import type { CoreOf } from "../api/core.ts";
 
 /** When a node campaigns without waiting for its first election timeout. */
@@ -12,14 +13,14 @@ export interface FirstCampaignOptions {
 /** Lets a node that has just started campaign at once, if no leader is worth waiting for. */
 export class FirstCampaign {
   readonly #node: CoreOf<"leadership">;
-  readonly #loop: { wake(): void };
+  readonly #loop: LoopWith<"wake">;
   #mayLeadAlone: boolean;
   #state: "due" | "waits" | "over";
 
   constructor(
     { leadsAlone, leadsFirst }: FirstCampaignOptions,
     node: CoreOf<"leadership">,
-    loop: { wake(): void },
+    loop: LoopWith<"wake">,
   ) {
     this.#node = node;
     this.#loop = loop;

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { fakeRooms } from "../../test/fake-rooms.ts";
 import { GracefulShutdown } from "./graceful-shutdown.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 
@@ -14,11 +15,9 @@ function newGracefulShutdown(): {
   const pending = { count: 2 };
   const handOver = (timeoutMs: number): Promise<void> | undefined =>
     timeoutMs === 0 ? undefined : new Promise((resolve) => clock.setTimer(40, resolve));
-  const shutdown = new GracefulShutdown({
-    clock,
-    leadership: { handOver },
-    pendingCount: () => pending.count,
-  });
+  const shutdown = new GracefulShutdown(
+    fakeRooms({ clock, leadership: { own: { handOver } }, calls: pending }),
+  );
   return { shutdown, clock, pending };
 }
 

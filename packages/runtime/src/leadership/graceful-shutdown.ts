@@ -1,25 +1,18 @@
+import type { RoomsWith } from "../base/rooms.ts";
 import { Scope } from "../time/scope.ts";
-import type { Leadership } from "./leadership.ts";
-import type { Clock } from "../api/ports.ts";
 
-/** What a graceful shutdown works with. */
-export interface GracefulShutdownDeps {
-  readonly clock: Clock;
-  readonly leadership: Pick<Leadership, "handOver">;
-  /** How many calls are pending. */
-  pendingCount(): number;
-}
+type UsedRooms = RoomsWith<"calls" | "leadership">;
 
 /**
  * Closes a leader in good order: first another node takes over, then the calls that it has accepted are
  * answered, both for its own users and for those of other replicas. No other call is accepted meanwhile.
  */
 export class GracefulShutdown {
-  readonly #deps: GracefulShutdownDeps;
+  readonly #rooms: UsedRooms;
   #end: (() => void) | undefined;
 
-  constructor(deps: GracefulShutdownDeps) {
-    this.#deps = deps;
+  constructor(rooms: UsedRooms) {
+    this.#rooms = rooms;
   }
 
   /** Whether all that remains is to wait for answers. */
@@ -29,18 +22,18 @@ export class GracefulShutdown {
 
   /** Resolves when it is over, after at most `timeoutMs` milliseconds; undefined if it is not needed. */
   begin(timeoutMs: number): Promise<void> | undefined {
-    const { clock, leadership } = this.#deps;
+    const { clock, leadership } = this.#rooms;
     const deadlineAt = clock.now() + timeoutMs;
-    return leadership.handOver(timeoutMs)?.then(() => this.#wait(deadlineAt - clock.now()));
+    return leadership.own.handOver(timeoutMs)?.then(() => this.#wait(deadlineAt - clock.now()));
   }
 
   /** Call this when calls may have settled. */
   observe(): void {
-    if (this.#end !== undefined && this.#deps.pendingCount() === 0) this.#end();
+    if (this.#end !== undefined && this.#rooms.calls.count === 0) this.#end();
   }
 
   #wait(timeoutMs: number): Promise<void> {
-    return new Scope(this.#deps.clock).within<void>(Math.max(0, timeoutMs), (resolve) => {
+    return new Scope(this.#rooms.clock).within<void>(Math.max(0, timeoutMs), (resolve) => {
       this.#end = resolve;
       this.observe();
       return () => (this.#end = undefined);

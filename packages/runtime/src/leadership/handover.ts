@@ -1,5 +1,6 @@
 import { assert, type NodeId, none, RaftError, type Term, type Ticks } from "@quorate/core";
-import type { Clock, Timer } from "../api/ports.ts";
+import type { RoomsWith } from "../base/rooms.ts";
+import type { Timer } from "../api/ports.ts";
 import type { HandoverReason } from "../api/slowness.ts";
 import type { LeadershipHistory } from "./history.ts";
 import type { Inquiry } from "./inquiry.ts";
@@ -10,16 +11,7 @@ import type { CoreOf } from "../api/core.ts";
 /** Receives the new leader, or the reason why nobody took over. Called once. */
 export type TransferReply = (result: NodeId | RaftError) => void;
 
-/** What a handover works with. */
-export interface HandoverDeps {
-  readonly node: CoreOf<"leadership">;
-  readonly clock: Clock;
-  isConnected(id: NodeId): boolean;
-  /** The core has new work. */
-  wake(): void;
-  /** Runs `work`, which a timer delayed, as a separate event. */
-  resume(work: () => void): void;
-}
+type UsedRooms = RoomsWith<"network", CoreOf<"leadership">>;
 
 /** What a handover knows of its leader. */
 export interface HandoverContext {
@@ -62,7 +54,7 @@ export class Handover {
   readonly term: Term;
   readonly replies: Set<TransferReply> = new Set();
   reason: HandoverReason;
-  readonly #deps: HandoverDeps;
+  readonly #rooms: UsedRooms;
   readonly #context: HandoverContext;
   #asking: Asking | undefined;
   #attempt: Attempt | undefined;
@@ -70,10 +62,10 @@ export class Handover {
   readonly #tried: NodeId[] = [];
   #isOver = false;
 
-  constructor(reason: HandoverReason, deps: HandoverDeps, context: HandoverContext) {
-    this.term = deps.node.term;
+  constructor(reason: HandoverReason, rooms: UsedRooms, context: HandoverContext) {
+    this.term = rooms.node.term;
     this.reason = reason;
-    this.#deps = deps;
+    this.#rooms = rooms;
     this.#context = context;
   }
 
@@ -88,10 +80,10 @@ export class Handover {
 
   /** Asks the voters how they fare, waits at most `patienceMs` for them, and then lets the rule choose. */
   ask(wish: Wish, patienceMs: number): void {
-    const { clock } = this.#deps;
+    const { clock } = this.#rooms;
     this.#asking?.timer.cancel();
     const timer = clock.setTimer(patienceMs, () =>
-      this.#deps.resume(() => {
+      this.#rooms.loop.resume(() => {
         asking.isOverdue = true;
         this.review();
       }),
@@ -99,7 +91,7 @@ export class Handover {
     const asking: Asking = { wish, since: clock.now(), timer, isOverdue: false };
     this.#asking = asking;
     this.#context.inquiry.askAll(wish.reason === "placement");
-    this.#deps.wake();
+    this.#rooms.loop.wake();
   }
 
   /**
@@ -133,7 +125,7 @@ export class Handover {
 
   /** The core may have changed. */
   observe(): void {
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     if (this.#isOver) return;
     if (node.term > this.term) {
       if (node.leader === node.id) this.end(failed("this node was elected again"));
@@ -158,7 +150,7 @@ export class Handover {
   }
 
   get #leads(): boolean {
-    const { role, term } = this.#deps.node;
+    const { role, term } = this.#rooms.node;
     return role === "leader" && term === this.term;
   }
 
@@ -177,32 +169,35 @@ export class Handover {
   }
 
   #reviewAttempt({ to, since, ticks }: Attempt): void {
-    const deps = this.#deps;
+    const rooms = this.#rooms;
     const { inquiry, electionTimeoutTicks } = this.#context;
     const isOverdue = 3 * ticks >= electionTimeoutTicks;
-    const { progress, last } = deps.node.status();
+    const { progress, last } = rooms.node.status();
     const isReady = (id: NodeId): boolean =>
       inquiry.hasAnswered(id, since) &&
       3 * inquiry.followers.silentTicks(id) < electionTimeoutTicks &&
       progress.some((peer) => peer.id === id && peer.matchIndex >= last.index);
     const isWilling = (id: NodeId): boolean =>
-      deps.isConnected(id) && !inquiry.declines(id) && (!isOverdue || isReady(id));
+      rooms.network.contacts.isConnected(id) &&
+      !inquiry.declines(id) &&
+      (!isOverdue || isReady(id));
     if (isWilling(to)) return;
     const next = this.#successors.find(
-      (id) => !this.#tried.includes(id) && deps.node.confState.voters.includes(id) && isWilling(id),
+      (id) =>
+        !this.#tried.includes(id) && rooms.node.confState.voters.includes(id) && isWilling(id),
     );
     if (next !== undefined) {
-      deps.node.abandonTransfer();
+      rooms.node.abandonTransfer();
       this.#transferTo(next);
-    } else if (this.reason === "shutting-down" && !deps.isConnected(to)) {
+    } else if (this.reason === "shutting-down" && !rooms.network.contacts.isConnected(to)) {
       // A leader that is closing does not wait for a lost successor. Any other does, since it may reconnect.
-      deps.node.abandonTransfer();
+      rooms.node.abandonTransfer();
       this.end(failed(`the connection to node ${to} was lost`));
     }
   }
 
   #transferTo(wanted: NodeId): void {
-    const { node, clock } = this.#deps;
+    const { node, clock } = this.#rooms;
     const { inquiry, history } = this.#context;
     assert(!this.#isOver && node.term === this.term, "a handover acts only in its own term");
     const to = node.transferLeadership(wanted);
@@ -213,14 +208,14 @@ export class Handover {
     this.#context.onAttempt();
     history.onAttempt({ from: node.id, to, term: this.term, reason: this.reason });
     inquiry.askAll();
-    this.#deps.wake();
+    this.#rooms.loop.wake();
   }
 
   #giveUp(target: NodeId): void {
     const { inquiry, history } = this.#context;
     if (this.reason === "disk-stuck" || this.reason === "event-loop-lag") {
-      this.#deps.node.stepDown();
-      this.#deps.wake();
+      this.#rooms.node.stepDown();
+      this.#rooms.loop.wake();
     } else {
       inquiry.onFailed(this.#tried, this.reason === "requested");
       history.onFailed(this.term);

@@ -7,13 +7,15 @@ import {
   type Term,
   type Ticks,
 } from "@quorate/core";
+import type { BaseOptions } from "../base/resources.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { ApplyAnswer } from "../calls/apply-survey.ts";
 import { findSlowMembers, type Voters } from "../health/compare.ts";
 import { FollowerMonitor } from "../health/followers.ts";
 import { periodMs } from "../health/gauge.ts";
 import { decodeHealthReport, encodeHealth, type HealthReport } from "../health/messages.ts";
-import type { HealthDeps, HealthMonitor } from "../health/monitor.ts";
-import { type HealthTiming, reachMsOf } from "../health/process.ts";
+import type { HealthMonitor } from "../health/monitor.ts";
+import { reachMsOf } from "../health/process.ts";
 import { SurveySchedule } from "../health/schedule.ts";
 import { idleLearnerTimeouts, isOneOfMany } from "../time/idle.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
@@ -24,21 +26,7 @@ import type { Follower, Situation } from "./situation.ts";
 /** The most unreachable members that one question names. */
 const lostCountMax = 8;
 
-/** The options that an inquiry needs. */
-export interface InquiryOptions extends HealthTiming {
-  readonly handOverWhenSlow: boolean;
-}
-
-/** What an inquiry works with. */
-export interface InquiryDeps extends HealthDeps {
-  /** The priority of a member for becoming leader; 0 if it is unknown. */
-  priorityOf(id: NodeId): number;
-  isWitness(id: NodeId): boolean;
-  /** Whether this leader is making a membership change, which the next leader would not continue. */
-  isChangingMembers(): boolean;
-  /** Whether the host of `id` does not answer. False if this replica does not run on a host. */
-  isAway(id: NodeId): boolean;
-}
+type UsedRooms = RoomsWith<"network" | "peers" | "members">;
 
 /** The part of a situation that the leader does not get from its followers. */
 export type Occasion = Partial<Pick<Situation, "wish" | "apply" | "isPriorityDue">>;
@@ -57,8 +45,8 @@ interface Answer {
 export class Inquiry {
   readonly term: Term;
   readonly followers: FollowerMonitor;
-  readonly #options: InquiryOptions;
-  readonly #deps: InquiryDeps;
+  readonly #options: BaseOptions;
+  readonly #rooms: UsedRooms;
   readonly #health: HealthMonitor;
   readonly #history: LeadershipHistory;
   readonly #schedule = new SurveySchedule();
@@ -78,17 +66,12 @@ export class Inquiry {
   #isOnTrial = false;
   #wasChosen = false;
 
-  constructor(
-    options: InquiryOptions,
-    deps: InquiryDeps,
-    health: HealthMonitor,
-    history: LeadershipHistory,
-  ) {
-    const { node, clock } = deps;
+  constructor(rooms: UsedRooms, health: HealthMonitor, history: LeadershipHistory) {
+    const { options, node, clock } = rooms;
     this.term = node.term;
     this.followers = new FollowerMonitor(node, clock, health.process);
     this.#options = options;
-    this.#deps = deps;
+    this.#rooms = rooms;
     this.#health = health;
     this.#history = history;
     this.#tickIndex = node.commitIndex;
@@ -104,20 +87,22 @@ export class Inquiry {
   get needsTicks(): boolean {
     const missed = this.#missed;
     return (
-      missed !== undefined && this.#deps.clock.now() < missed.until && this.#deps.isAway(missed.id)
+      missed !== undefined &&
+      this.#rooms.clock.now() < missed.until &&
+      this.#rooms.network.isAway(missed.id)
     );
   }
 
   /** `count` ticks have passed. With `needsReports`, the voters are asked even if no survey is running. */
   onTicks(count: Ticks, needsReports: boolean): void {
-    const { node, clock } = this.#deps;
+    const { node, clock } = this.#rooms;
     this.#recentIndex = this.#tickIndex;
     this.#tickIndex = node.commitIndex;
     this.followers.onTicks(count);
     this.#ticks += count;
     const isLookDue = this.#ticks >= this.#options.electionTimeoutTicks;
     if (isLookDue) this.#look();
-    if (this.isSurveying && this.#deps.isLoaded()) this.#health.process.onLoaded();
+    if (this.isSurveying && this.#health.isLoaded()) this.#health.process.onLoaded();
     if (this.isSurveying || needsReports) {
       const isReportDue = clock.now() - this.#askedAt >= reachMsOf(this.#options) / 3;
       this.#ask([...node.confState.voters, ...this.#lost()], isReportDue);
@@ -132,7 +117,7 @@ export class Inquiry {
 
   /** Asks all voters now, which also tells them the history. With `measures`, they measure their links. */
   askAll(measures = false): void {
-    this.#ask(measures ? this.#deps.node.confState.voters : [], true);
+    this.#ask(measures ? this.#rooms.node.confState.voters : [], true);
   }
 
   /** `from` has answered a question of this node. Throws `malformed`. */
@@ -141,7 +126,7 @@ export class Inquiry {
     this.followers.onAnswer(from, none, none);
     this.#answers.set(from, {
       askedAt,
-      arrivedAt: this.#deps.clock.now(),
+      arrivedAt: this.#rooms.clock.now(),
       declines: report?.canLead === false,
       health,
     });
@@ -155,7 +140,7 @@ export class Inquiry {
   onSuspect(from: NodeId, suspect: NodeId): void {
     if (suspect === from) this.#schedule.run();
     else if (this.#options.handOverWhenSlow) {
-      this.#missed = { id: suspect, until: this.#deps.clock.now() + 3 * reachMsOf(this.#options) };
+      this.#missed = { id: suspect, until: this.#rooms.clock.now() + 3 * reachMsOf(this.#options) };
     }
   }
 
@@ -177,7 +162,7 @@ export class Inquiry {
     const { waits } = this.#health.process;
     this.#failed = [...new Set([...this.#failed, ...ids])];
     for (const id of wasRequested ? [] : ids) {
-      if (waits.waitMs(id) === 0) waits.onLoss(id, "failure", this.#deps.clock.now());
+      if (waits.waitMs(id) === 0) waits.onLoss(id, "failure", this.#rooms.clock.now());
     }
   }
 
@@ -196,15 +181,15 @@ export class Inquiry {
     { wish, apply, isPriorityDue = false }: Occasion,
     since: number = -Infinity,
   ): Situation {
-    const deps = this.#deps;
+    const rooms = this.#rooms;
     const { tickMs, electionTimeoutTicks, handOverWhenSlow } = this.#options;
-    const { id, progress, confState, commitIndex, persistedIndex } = deps.node.status();
+    const { id, progress, confState, commitIndex, persistedIndex } = rooms.node.status();
     const { process, disk } = this.#health;
     const all = progress.map((peer) => this.#followerOf(peer, since));
     // The list is rotated, so that the groups which leave a slow host do not all choose the same successor.
     const first = process.handoverCount % Math.max(1, all.length);
     const followers = [...all.slice(first), ...all.slice(0, first)];
-    const leader = { id, priority: deps.priorityOf(id), health: this.#health.report() };
+    const leader = { id, priority: rooms.members.priorityOf(id), health: this.#health.report() };
     const reached = all.filter(({ role, isReached }) => role === "voter" && isReached);
     return {
       voters: { leader, reached: [leader, ...reached], count: confState.voters.length },
@@ -213,16 +198,18 @@ export class Inquiry {
       slow: this.#history.slow.flatMap((slow) => [slow.id, slow.peer ?? slow.id]),
       commitIndex,
       recentIndex: this.#recentIndex,
-      witnessIndex: deps.isWitness(id) ? deps.node.lastIndex : undefined,
+      witnessIndex: rooms.members.isWitness(id) ? rooms.node.lastIndex : undefined,
       // If the other disks are stuck too, nobody could be elected, and this leader still serves reads. If all
       // disks are slow, each is ahead at times, and the leadership would keep moving. So only a disk that has
       // become slower counts.
       isDiskStuck: disk.hasStalled && commitIndex > persistedIndex,
       apply,
       loadedMs: process.loadedMs,
-      isLoadExplained: deps.host !== undefined || this.#history.hasLatelyFailedToHelp,
+      isLoadExplained:
+        rooms.options.hostHealth !== undefined || this.#history.hasLatelyFailedToHelp,
       wasChosen: this.#wasChosen || this.#history.wasChosen(id, this.term),
-      isChangingMembers: isJoint(confState) || deps.isChangingMembers(),
+      // The next leader would not continue a change of members that this one is making.
+      isChangingMembers: isJoint(confState) || rooms.members.change !== undefined,
       isBackingOff: this.#history.isBackingOff,
       isPriorityDue,
       handOverWhenSlow,
@@ -252,7 +239,7 @@ export class Inquiry {
     );
     // A member that seems to have recovered stays in the list for one more period. It may only have missed a
     // report, or its slow link may not be measured yet. And in a real recovery, its figures fall one by one.
-    const now = this.#deps.clock.now();
+    const now = this.#rooms.clock.now();
     const isAnyCleared = before.some(
       ({ id, cause }) => !slow.some((one) => one.id === id && one.cause === cause),
     );
@@ -268,12 +255,12 @@ export class Inquiry {
 
   /** Decides whether a survey is needed. */
   #look(): void {
-    const { node, clock } = this.#deps;
+    const { node, clock } = this.#rooms;
     const now = clock.now();
     const others = node.confState.voters.filter((id) => id !== node.id);
     const theirs = others.map((id) => this.#health.process.acknowledgementsOf(id).latestMs(now));
     // A host judges other hosts by their links, since one copy may be down while its host is well.
-    for (const id of this.#deps.host === undefined ? others : []) {
+    for (const id of this.#rooms.options.hostHealth === undefined ? others : []) {
       if (!this.#isReached(id)) this.#health.process.waits.onFailure(id);
     }
     const times = others.length === 0 ? [] : [...this.#health.latestTimes(), ...theirs];
@@ -289,13 +276,13 @@ export class Inquiry {
    * Unless `isReportDue`, it is left out if another group of this host has just measured that link.
    */
   #ask(pings: readonly NodeId[], isReportDue: boolean): void {
-    const { node, clock, survey } = this.#deps;
+    const { node, clock, peers } = this.#rooms;
     let question: Uint8Array | undefined;
     for (const id of node.confState.voters) {
-      if (id === node.id || !this.#deps.isConnected(id)) continue;
+      if (id === node.id || !this.#rooms.network.contacts.isConnected(id)) continue;
       if (!this.#health.process.takePing(id) && !isReportDue) continue;
       question ??= encodeHealth({ notice: this.#history.noticeOf(this.term), pings });
-      survey.ask(id, question);
+      peers.survey.ask(id, question);
     }
     if (isReportDue) this.#askedAt = clock.now();
     this.#health.ping(pings);
@@ -304,35 +291,39 @@ export class Inquiry {
   /** The members that another voter might reach although this leader does not. Voters come first. */
   #lost(): readonly NodeId[] {
     if (!this.#options.handOverWhenSlow) return [];
-    const { voters, learners } = this.#deps.node.confState;
+    const { voters, learners } = this.#rooms.node.confState;
     return [...voters, ...learners].filter((id) => this.#isSilent(id)).slice(0, lostCountMax);
   }
 
   #isReached(id: NodeId): boolean {
-    return this.#deps.isConnected(id) && !this.#deps.isAway(id) && !this.#isSilent(id);
+    return (
+      this.#rooms.network.contacts.isConnected(id) &&
+      !this.#rooms.network.isAway(id) &&
+      !this.#isSilent(id)
+    );
   }
 
   #isSilent(id: NodeId): boolean {
-    const timeoutCount = isOneOfMany(this.#deps.node.confState, id) ? idleLearnerTimeouts + 1 : 1;
+    const timeoutCount = isOneOfMany(this.#rooms.node.confState, id) ? idleLearnerTimeouts + 1 : 1;
     return this.followers.silentTicks(id) > timeoutCount * this.#options.electionTimeoutTicks;
   }
 
   #followerOf({ id, isVoter, kind, matchIndex }: PeerStatus, since: number): Follower {
-    const deps = this.#deps;
-    const now = deps.clock.now();
+    const rooms = this.#rooms;
+    const now = rooms.clock.now();
     const latest = this.hasAnswered(id, since) ? this.#answers.get(id) : undefined;
     const isFresh = latest !== undefined && now - latest.arrivedAt <= reachMsOf(this.#options);
     const answer = isFresh ? latest : undefined;
     const otherRole = isVoter ? "outgoing" : "learner";
-    const role = deps.node.confState.voters.includes(id) ? "voter" : otherRole;
+    const role = rooms.node.confState.voters.includes(id) ? "voter" : otherRole;
     return {
       id,
-      priority: deps.priorityOf(id),
+      priority: rooms.members.priorityOf(id),
       health: answer?.health,
-      role: deps.isWitness(id) ? "witness" : role,
+      role: rooms.members.isWitness(id) ? "witness" : role,
       isReached: this.#isReached(id),
       silentMs: this.followers.silentTicks(id) * this.#options.tickMs,
-      isReplicating: kind === "replicate" && deps.isConnected(id),
+      isReplicating: kind === "replicate" && rooms.network.contacts.isConnected(id),
       matchIndex,
       reportAgeMs: answer && now - answer.askedAt,
       declines: answer?.declines === true,

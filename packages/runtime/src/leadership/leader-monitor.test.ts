@@ -1,28 +1,28 @@
 import type { NodeId } from "@quorate/core";
 import { expect, test } from "vitest";
+import { fakeRooms } from "../../test/fake-rooms.ts";
 import { LeaderMonitor } from "./leader-monitor.ts";
 
 /** A watch on node 1 with an election timeout of ten ticks, and everything that it does. */
 class Bench {
-  readonly node: { readonly id: NodeId; leader: NodeId } = { id: 1, leader: 2 };
+  readonly node = { id: 1, leader: 2, confState: { learners: [] } };
   readonly asked: { leader: NodeId; timeoutMs: number }[] = [];
   readonly gone: NodeId[] = [];
   readonly monitor: LeaderMonitor;
   #answer: (isThere: boolean) => void = () => {};
 
-  constructor({ earlyElections = true, leaseReads = false, leaderStride = 1 } = {}) {
+  constructor({ earlyElections = true, leaseReads = false, formsItself = false } = {}) {
     const options = { earlyElections, leaseReads, tickMs: 100, electionTimeoutTicks: 10 };
-    this.monitor = new LeaderMonitor(options, {
+    const rooms = fakeRooms({
+      options: { ...options, instance: formsItself ? {} : undefined },
       node: this.node,
-      leaderStride,
-      network: {
-        answers: (leader, timeoutMs) => {
-          this.asked.push({ leader, timeoutMs });
-          return new Promise((resolve) => (this.#answer = resolve));
-        },
+      leadership: { failover: { onPeerGone: (leader) => this.gone.push(leader) } },
+    });
+    this.monitor = new LeaderMonitor(rooms, {
+      answers: (leader, timeoutMs) => {
+        this.asked.push({ leader, timeoutMs });
+        return new Promise((resolve) => (this.#answer = resolve));
       },
-      onGone: (leader) => this.gone.push(leader),
-      resume: (work) => work(),
     });
   }
 
@@ -95,7 +95,7 @@ test("nobody asks who leads itself, has no leader, or may not have early electio
 });
 
 test("a leader that may take two ticks at a time is asked about later, and given up as soon", () => {
-  const bench = new Bench({ leaderStride: 2 });
+  const bench = new Bench({ formsItself: true });
   bench.tick(3);
   expect(bench.asked).toEqual([]);
   bench.tick(1);

@@ -1,20 +1,12 @@
-import { type NodeId, none, type RaftNode, type Ticks } from "@quorate/core";
+import { type NodeId, none, type Ticks } from "@quorate/core";
+import { leaderStride } from "../time/idle.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { Network } from "../api/ports.ts";
-import type { FastFailoverOptions } from "./fast-failover.ts";
 
-/** What a leader monitor works with. */
-export interface LeaderMonitorDeps {
-  readonly node: Pick<RaftNode, "id" | "leader">;
-  readonly network: Required<Pick<Network, "answers">>;
-  /** How many ticks a healthy leader may take at once, which puts its heartbeats further apart. */
-  readonly leaderStride?: Ticks;
-  /** Whether a leader that is well sends this node only a few of its heartbeats. */
-  isSilenceUsual?(): boolean;
-  /** The machine of `leader` does not answer. */
-  onGone(leader: NodeId): void;
-  /** Runs what was waited for, as a separate event. */
-  resume(work: () => void): void;
-}
+/** Finds out whether the machine of a silent leader answers. */
+export type Prober = Required<Pick<Network, "answers">>;
+
+type UsedRooms = RoomsWith<"leadership">;
 
 /**
  * Finds out whether a leader that has fallen silent is busy or gone.
@@ -26,7 +18,8 @@ export interface LeaderMonitorDeps {
  * much less.
  */
 export class LeaderMonitor {
-  readonly #deps: LeaderMonitorDeps;
+  readonly #rooms: UsedRooms;
+  readonly #prober: Prober;
   /** For how long a leader may be silent before this node asks. */
   readonly #timeoutTicks: Ticks;
   readonly #answerMs: number;
@@ -34,11 +27,15 @@ export class LeaderMonitor {
   #silentTicks: Ticks = 0;
   #isAsking = false;
 
-  constructor(options: FastFailoverOptions, deps: LeaderMonitorDeps) {
+  constructor(rooms: UsedRooms, prober: Prober) {
+    const { options } = rooms;
     const { earlyElections, leaseReads, tickMs, electionTimeoutTicks } = options;
     const ticks = Math.ceil(0.3 * electionTimeoutTicks);
-    const extraTicks = (deps.leaderStride ?? 1) - 1;
-    this.#deps = deps;
+    // In a group that forms itself, a leader may take several ticks at once, so its heartbeats are further
+    // apart.
+    const extraTicks = options.instance === undefined ? 0 : leaderStride(options) - 1;
+    this.#prober = prober;
+    this.#rooms = rooms;
     // With leases, nobody may vote for an election timeout, and by then the election timer fires anyway.
     const isUseful = earlyElections && !leaseReads;
     this.#timeoutTicks = isUseful ? ticks + extraTicks : Number.POSITIVE_INFINITY;
@@ -51,23 +48,29 @@ export class LeaderMonitor {
   }
 
   onTicks(count: Ticks): void {
-    const { id, leader } = this.#deps.node;
+    const { id, leader } = this.#rooms.node;
     if (leader !== this.#leader) {
       this.#leader = leader;
       this.#silentTicks = 0;
     }
-    if (leader === none || leader === id || this.#deps.isSilenceUsual?.() === true) return;
+    if (leader === none || leader === id || this.#isSilenceUsual()) return;
     this.#silentTicks += count;
     if (this.#silentTicks >= this.#timeoutTicks && !this.#isAsking) void this.#ask(leader);
   }
 
+  /** Whether a leader that is well sends this node only a few of its heartbeats. */
+  #isSilenceUsual(): boolean {
+    const { options, node } = this.#rooms;
+    return options.instance !== undefined && node.confState.learners.includes(node.id);
+  }
+
   async #ask(leader: NodeId): Promise<void> {
     this.#isAsking = true;
-    const isThere = await this.#deps.network.answers(leader, this.#answerMs);
+    const isThere = await this.#prober.answers(leader, this.#answerMs);
     this.#isAsking = false;
     if (leader !== this.#leader || this.#silentTicks < this.#timeoutTicks) return;
     // If it is only busy, there is no reason to ask again at once.
     if (isThere) this.#silentTicks = 0;
-    else this.#deps.resume(() => this.#deps.onGone(leader));
+    else this.#rooms.loop.resume(() => this.#rooms.leadership.failover.onPeerGone(leader));
   }
 }

@@ -7,6 +7,8 @@ import {
   type Term,
   type Ticks,
 } from "@quorate/core";
+import type { BaseOptions } from "../base/resources.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { HandoverReason } from "../api/slowness.ts";
 import type { LeadershipEnd } from "../api/status.ts";
 import type { ApplyAnswer, SurveyListener } from "../calls/apply-survey.ts";
@@ -14,19 +16,18 @@ import { decodeHealthQuestion, encodeHealth } from "../health/messages.ts";
 import { HealthMonitor } from "../health/monitor.ts";
 import { leadershipWaits, type Loss } from "../health/waits.ts";
 import { Scope } from "../time/scope.ts";
-import type { ApplyMonitor } from "./apply-monitor.ts";
-import { failed, Handover, type HandoverDeps, type TransferReply } from "./handover.ts";
+import { ApplyMonitor } from "./apply-monitor.ts";
+import { failed, Handover, type TransferReply } from "./handover.ts";
 import { LeadershipHistory, slownessReasons } from "./history.ts";
-import { Inquiry, type InquiryDeps, type InquiryOptions, type Occasion } from "./inquiry.ts";
+import { Inquiry, type Occasion } from "./inquiry.ts";
 import { chooseLeader, type Decision } from "./rule.ts";
 import type { Wish } from "./situation.ts";
 import type { CoreOf } from "../api/core.ts";
 
-/** What leadership works with. */
-export interface LeadershipDeps extends InquiryDeps, HandoverDeps {
-  readonly node: CoreOf<"leadership">;
-  readonly applyMonitor?: ApplyMonitor;
-}
+type UsedRooms = RoomsWith<
+  "network" | "state" | "peers" | "snapshots" | "calls" | "members" | "observer",
+  CoreOf<"leadership">
+>;
 
 /** A handover waits for the reports of the voters for at most this share of its time. */
 const askingShare = 0.25;
@@ -42,8 +43,9 @@ const askingShare = 0.25;
 export class Leadership implements SurveyListener {
   readonly health: HealthMonitor;
   readonly history: LeadershipHistory;
-  readonly #options: InquiryOptions;
-  readonly #deps: LeadershipDeps;
+  readonly #applyMonitor: ApplyMonitor;
+  readonly #options: BaseOptions;
+  readonly #rooms: UsedRooms;
   /** The latest leader that this node has known, and for how long this node has been leading. */
   #leader: { readonly id: NodeId; readonly term: Term; readonly since: number } | undefined;
   #leadsTicks: Ticks = 0;
@@ -58,11 +60,12 @@ export class Leadership implements SurveyListener {
   #reason: HandoverReason | undefined;
   #lastEnd: LeadershipEnd | undefined;
 
-  constructor(options: InquiryOptions, deps: LeadershipDeps) {
-    this.#options = options;
-    this.#deps = deps;
-    this.health = new HealthMonitor(options, deps);
-    this.history = new LeadershipHistory(deps.clock);
+  constructor(rooms: UsedRooms) {
+    this.#options = rooms.options;
+    this.#applyMonitor = new ApplyMonitor(rooms);
+    this.#rooms = rooms;
+    this.health = new HealthMonitor(rooms);
+    this.history = new LeadershipHistory(rooms.clock);
   }
 
   /**
@@ -70,12 +73,12 @@ export class Leadership implements SurveyListener {
    * only disturb the others.
    */
   get isFrozen(): boolean {
-    return this.health.disk.isStuck && this.#deps.node.role !== "leader";
+    return this.health.disk.isStuck && this.#rooms.node.role !== "leader";
   }
 
   /** Whether this leader is handing over, and the core refuses commands. */
   get isTransferring(): boolean {
-    return this.#handover?.hasBegun === true && this.#deps.node.status().transferTarget !== none;
+    return this.#handover?.hasBegun === true && this.#rooms.node.status().transferTarget !== none;
   }
 
   /**
@@ -83,12 +86,12 @@ export class Leadership implements SurveyListener {
    * campaign may still be on its way.
    */
   get hasTransferred(): boolean {
-    return this.#transferTerm === this.#deps.node.term;
+    return this.#transferTerm === this.#rooms.node.term;
   }
 
   /** Whether this node leads a group of one: nobody relies on it to go on. */
   get isAlone(): boolean {
-    const { role, confState } = this.#deps.node;
+    const { role, confState } = this.#rooms.node;
     const { voters, votersOutgoing, learners } = confState;
     return role === "leader" && voters.length + votersOutgoing.length + learners.length === 1;
   }
@@ -114,12 +117,12 @@ export class Leadership implements SurveyListener {
    * Returns a function that drops `reply`; the handover continues.
    */
   transfer(to: NodeId, reply: TransferReply): () => void {
-    const { id, term, leader, confState } = this.#deps.node;
+    const { id, term, leader, confState } = this.#rooms.node;
     const inquiry = this.#leading();
     if (inquiry === undefined) {
       throw new RaftError("not_leader", `node ${id} is not the leader of term ${term}`, { leader });
     }
-    if (to !== none && this.#deps.isWitness(to)) {
+    if (to !== none && this.#rooms.members.isWitness(to)) {
       throw new RaftError(
         "invalid_argument",
         `node ${to} is a witness, which has no state to lead with`,
@@ -133,7 +136,7 @@ export class Leadership implements SurveyListener {
       return () => {};
     }
     if (this.#isHandingOver) {
-      const target = this.#deps.node.status().transferTarget;
+      const target = this.#rooms.node.status().transferTarget;
       throw new RaftError("transferring", `node ${id} is handing leadership over`, {
         leader: target,
       });
@@ -141,7 +144,10 @@ export class Leadership implements SurveyListener {
     const wish = { reason: "requested" } as const;
     const successors = to === none ? successorsFor(inquiry, wish) : [to];
     // Without a successor the core would choose one, and it might choose a witness.
-    if (successors.length === 0 && confState.voters.some((voter) => this.#deps.isWitness(voter))) {
+    if (
+      successors.length === 0 &&
+      confState.voters.some((voter) => this.#rooms.members.isWitness(voter))
+    ) {
       throw failed("no other voter with state can take over now");
     }
     const handover = this.#newHandover(inquiry, wish.reason);
@@ -187,8 +193,8 @@ export class Leadership implements SurveyListener {
   resign(reason: "removed" | undefined): void {
     if (this.#leading() === undefined) return;
     this.#reason = reason;
-    this.#deps.node.stepDown();
-    this.#deps.wake();
+    this.#rooms.node.stepDown();
+    this.#rooms.loop.wake();
   }
 
   /**
@@ -215,10 +221,10 @@ export class Leadership implements SurveyListener {
    */
   onTicks(count: Ticks, lateMs: number): void {
     const inquiry = this.#leading();
-    this.health.onTicks(count, lateMs, this.history.isSlow(this.#deps.node.id));
-    const apply = this.#deps.applyMonitor?.onTicks(count);
+    this.health.onTicks(count, lateMs, this.history.isSlow(this.#rooms.node.id));
+    const apply = this.#applyMonitor.onTicks(count);
     if (inquiry === undefined) return;
-    this.history.onLeading(this.#deps.node.id, inquiry.term);
+    this.history.onLeading(this.#rooms.node.id, inquiry.term);
     if (this.#isHandingOver) this.#handover?.onTicks(count);
     this.#leadsTicks += count;
     const settledTicks = leadershipWaits.afterElectionTimeouts * this.#options.electionTimeoutTicks;
@@ -233,12 +239,12 @@ export class Leadership implements SurveyListener {
     this.#handover?.observe();
     if (this.#handover?.isOver === true) this.#handover = undefined;
     const inquiry = this.#leading();
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     if (node.leader !== none && node.term !== this.#leader?.term) this.#onNewLeader();
     if (inquiry === undefined) return;
     if (node.confState.voters.includes(node.id)) {
       // Commands wait while a witness leads, so it does not wait for a tick.
-      if (this.#deps.isWitness(node.id)) this.#consult({});
+      if (this.#rooms.members.isWitness(node.id)) this.#consult({});
       return;
     }
     if (this.#retirement?.term !== node.term) inquiry.askAll();
@@ -257,12 +263,12 @@ export class Leadership implements SurveyListener {
   }
 
   onQuestion(from: NodeId, question: Uint8Array): Uint8Array | undefined {
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     if (!isMember(node.confState, from) && from !== node.leader) return undefined;
     const { notice, pings = [], suspect } = decodeHealthQuestion(question);
     if (suspect !== undefined) {
       this.#leading()?.onSuspect(from, suspect);
-      this.#deps.wake();
+      this.#rooms.loop.wake();
       return undefined;
     }
     if (notice !== undefined && notice.term <= node.term) this.history.onNotice(notice);
@@ -281,7 +287,9 @@ export class Leadership implements SurveyListener {
     if (this.#retirement?.term === inquiry.term) this.#planRetirement(inquiry);
     if (this.#isHandingOver) this.#handover?.review();
     // The rule is asked now, since before the next tick a hosted group may go idle, or the loop block again.
-    else if (this.#deps.host !== undefined || this.health.isBlocked) this.#consult({});
+    else if (this.#rooms.options.hostHealth !== undefined || this.health.isBlocked) {
+      this.#consult({});
+    }
   }
 
   /** The connection to `peer` was lost. */
@@ -295,7 +303,7 @@ export class Leadership implements SurveyListener {
    * whether its disk is full.
    */
   onEnded(isFull: boolean): LeadershipEnd | undefined {
-    this.#lastEnd = endOf(this.#deps.node.status().stepDownReason, this.#reason, isFull);
+    this.#lastEnd = endOf(this.#rooms.node.status().stepDownReason, this.#reason, isFull);
     return this.#lastEnd;
   }
 
@@ -310,24 +318,27 @@ export class Leadership implements SurveyListener {
   }
 
   get #isHandingOver(): boolean {
-    return this.#handover?.isOver === false && this.#handover.term === this.#deps.node.term;
+    return this.#handover?.isOver === false && this.#handover.term === this.#rooms.node.term;
   }
 
   /** Whether a voter that is there has a higher priority than this node. */
   get #isOutranked(): boolean {
-    const deps = this.#deps;
-    const own = deps.priorityOf(deps.node.id);
-    return deps.node.confState.voters.some(
-      (id) => deps.priorityOf(id) > own && deps.isConnected(id) && !deps.isAway(id),
+    const rooms = this.#rooms;
+    const own = rooms.members.priorityOf(rooms.node.id);
+    return rooms.node.confState.voters.some(
+      (id) =>
+        rooms.members.priorityOf(id) > own &&
+        rooms.network.contacts.isConnected(id) &&
+        !rooms.network.isAway(id),
     );
   }
 
   /** Returns the inquiry of the current term, or undefined if this node does not lead. */
   #leading(): Inquiry | undefined {
-    const { role, term } = this.#deps.node;
+    const { role, term } = this.#rooms.node;
     if (role !== "leader") this.#inquiry = undefined;
     else if (this.#inquiry?.term !== term) {
-      this.#inquiry = new Inquiry(this.#options, this.#deps, this.health, this.history);
+      this.#inquiry = new Inquiry(this.#rooms, this.health, this.history);
       this.#reason = undefined;
       this.#leadsTicks = 0;
     }
@@ -336,7 +347,7 @@ export class Leadership implements SurveyListener {
 
   /** Notes how the former leader has lost its office. Every voter does, since any may lead next. */
   #onNewLeader(): void {
-    const { node, clock, host } = this.#deps;
+    const { options, node, clock } = this.#rooms;
     const { waits } = this.health.process;
     const former = this.#leader;
     this.#leader = { id: node.leader, term: node.term, since: clock.now() };
@@ -352,8 +363,8 @@ export class Leadership implements SurveyListener {
     if (loss === "slowness") this.history.onBlamed(former.id);
     // A host's waits apply to all its groups, so a loss whose cause lies in this group alone is not recorded.
     const isOfHost =
-      reason === undefined ? this.#deps.isAway(former.id) : reason !== "state-machine";
-    if (host === undefined || isOfHost) waits.onLoss(former.id, loss, former.since);
+      reason === undefined ? this.#rooms.network.isAway(former.id) : reason !== "state-machine";
+    if (options.hostHealth === undefined || isOfHost) waits.onLoss(former.id, loss, former.since);
   }
 
   /** Asks the rule whether this leader should hand over, and does so. */
@@ -367,7 +378,7 @@ export class Leadership implements SurveyListener {
   }
 
   #carryOut(inquiry: Inquiry, { reason, successors }: Decision): void {
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     const [first = none] = successors;
     if ((reason === "slow" || reason === "unreachable") && !this.health.process.takeTurn()) return;
     if (reason === "state-machine" && !node.confState.voters.includes(first)) {
@@ -387,7 +398,7 @@ export class Leadership implements SurveyListener {
   }
 
   #newHandover(inquiry: Inquiry, reason: HandoverReason): Handover {
-    const handover: Handover = new Handover(reason, this.#deps, {
+    const handover: Handover = new Handover(reason, this.#rooms, {
       inquiry,
       history: this.history,
       electionTimeoutTicks: this.#options.electionTimeoutTicks,
@@ -407,7 +418,7 @@ export class Leadership implements SurveyListener {
   }
 
   #awaitEnd({ replies }: Handover, timeoutMs: number): Promise<void> {
-    return new Scope(this.#deps.clock).within<void>(timeoutMs, (resolve) => {
+    return new Scope(this.#rooms.clock).within<void>(timeoutMs, (resolve) => {
       const reply = (): void => resolve();
       replies.add(reply);
       return () => replies.delete(reply);

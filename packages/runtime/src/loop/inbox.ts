@@ -49,7 +49,7 @@ const contradictionTimeoutCount = 10;
  */
 export class Inbox {
   readonly #rooms: Rooms;
-  readonly #base: Rooms["base"];
+  readonly #base: Rooms;
   readonly #schedule: TickSchedule | undefined;
   /**
    * The term whose leader has a log that contradicts this node's log, and when this node first
@@ -59,7 +59,7 @@ export class Inbox {
 
   constructor(rooms: Rooms, schedule: TickSchedule | undefined) {
     this.#rooms = rooms;
-    this.#base = rooms.base;
+    this.#base = rooms;
     this.#schedule = schedule;
   }
 

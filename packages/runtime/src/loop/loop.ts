@@ -11,22 +11,20 @@ import {
   type Snapshot,
 } from "@quorate/core";
 import type { Frame } from "@quorate/wire";
-import { failureOf } from "../api/failure.ts";
+import { failureOf, machineFailureOf } from "../api/failure.ts";
 import type { Receiver } from "../api/ports.ts";
 import type { Applied, Replica } from "../api/replica.ts";
 import type { LeadershipEnd, ReplicaStatus } from "../api/status.ts";
 import type { Entries } from "../base/resources.ts";
-import type { LoopControl } from "../base/control.ts";
 import type { CountedNetwork } from "../network/counted.ts";
 import { RoleMonitor } from "../observe/role-monitor.ts";
 import { checkCallOptions, checkNotAborted, type ProposalOptions } from "../options/call.ts";
 import type { Restorable } from "../state/apply-queue.ts";
-import type { ApplyListener } from "../state/parts.ts";
 import { allEnded } from "../time/all-ended.ts";
 import { type Context, currentContext } from "../time/context.ts";
 import { Inbox } from "./inbox.ts";
 import type { LoopOptions, Opened } from "./opened.ts";
-import { assembleRooms, type Rooms } from "./rooms.ts";
+import { Rooms } from "./rooms.ts";
 import {
   type FinalState,
   isOver,
@@ -64,7 +62,7 @@ import { ReplicaTicks } from "./ticks.ts";
  *
  * The pump passes through these states:
  *
- * - Idle: an event calls `#wake`, which makes the pump due.
+ * - Idle: an event calls `wake`, which makes the pump due.
  * - Due (`#pumpIsDue`): the pump is scheduled, or held by an event that will run it at its end.
  * - Handing out: the pump takes Readys until the core has none left.
  * - Flushing: the pump starts the sends, the write and the applies. Afterwards it is idle, or due
@@ -105,7 +103,7 @@ export class ReplicaLoop {
   /** Whether the last batch of applied entries consisted only of commands. */
   #wereCommands = false;
   readonly #pumpNow = (): void => this.#pump();
-  readonly #pumpEvent = (): void => this.#event(this.#pumpNow);
+  readonly #pumpEvent = (): void => this.resume(this.#pumpNow);
   readonly #onLeadershipEnded = (): LeadershipEnd | undefined =>
     this.rooms.leadership.own.onEnded(this.#state.kind === "full");
 
@@ -115,7 +113,7 @@ export class ReplicaLoop {
     this.#node = opened.node;
     this.#network = opened.network;
     this.#roleMonitor = new RoleMonitor(opened.node);
-    this.rooms = assembleRooms(options, opened, read, this.#control());
+    this.rooms = new Rooms(options, opened, read, this);
     this.#ticks = new ReplicaTicks(this.rooms);
     this.#inbox = new Inbox(this.rooms, this.#ticks.schedule);
     this.rooms.snapshots.snapshotter.start();
@@ -150,15 +148,21 @@ export class ReplicaLoop {
     this.#endPump();
   }
 
-  /** The write is durable. A follower now sends its acknowledgements, and a leader counts its own. */
-  #onPersisted(number: number, messages: readonly Message[]): void {
+  /**
+   * The Readys up to `number` are durable. A follower now sends its acknowledgements, which are among
+   * `messages`, and a leader counts its own.
+   */
+  onPersisted(number: number, messages: readonly Message[]): void {
     this.#node.persisted(number);
     if (messages.length > 0) this.rooms.bootstrap.promise(messages);
-    this.#wakeUnlessHandingOut();
+    this.send();
   }
 
-  /** A later pump has given committed entries to the state machine, whose results settle the proposals. */
-  #onEntriesApplied(entries: readonly Entry[], results: readonly (Uint8Array | undefined)[]): void {
+  /**
+   * A later pump has given committed entries to the state machine, whose results settle the proposals. There
+   * is at least one entry, and each command has its result at the same place. `onApplied` follows.
+   */
+  onEntriesApplied(entries: readonly Entry[], results: readonly (Uint8Array | undefined)[]): void {
     const { members, snapshots, disk, calls, digests, gate } = this.rooms;
     this.#wereCommands = !results.includes(undefined);
     if (!this.#wereCommands) members.onEntriesApplied(entries);
@@ -171,8 +175,16 @@ export class ReplicaLoop {
 
   // The details of that path.
 
+  /**
+   * The state machine was restored from a snapshot, which replaces everything up to its index. Nobody will
+   * learn the results of entries that had not been applied before. `onApplied` follows.
+   */
+  onRestored(from: Restorable): void {
+    this.#restored = from;
+  }
+
   /** Tells the core, and then the rooms, that the state machine has applied everything up to `index`. */
-  #onApplied(index: LogIndex): void {
+  onApplied(index: LogIndex): void {
     const { members, snapshots, disk, calls, leadership, gate } = this.rooms;
     this.#node.applied(index);
     disk.reader.evict();
@@ -187,7 +199,7 @@ export class ReplicaLoop {
     // A pump does this once, after all its calls of the state machine.
     if (this.#pumping === undefined) calls.admission.onApplied();
     // If only commands were applied and the core has no work, no room needs a pump.
-    if (restored !== undefined || !this.#wereCommands || this.#node.hasReady) this.#wake();
+    if (restored !== undefined || !this.#wereCommands || this.#node.hasReady) this.wake();
   }
 
   /**
@@ -201,7 +213,7 @@ export class ReplicaLoop {
     calls.proposals.startDeadline();
     if (this.#state.kind === "running") leadership.firstCampaign.observe();
     members.observe();
-    if (!this.#isSilent()) calls.reads.request();
+    if (!this.isSilent()) calls.reads.request();
     this.#observe();
     return true;
   }
@@ -210,7 +222,7 @@ export class ReplicaLoop {
     this.rooms.calls.admission.onApplied();
     this.#ticks.adjust();
     this.#pumping = undefined;
-    if (this.#node.hasReady) this.#wake();
+    if (this.#node.hasReady) this.wake();
   }
 
   /**
@@ -223,13 +235,14 @@ export class ReplicaLoop {
     return snapshots.sendInstalls(disk.reader.sendable(network.needed(addressed)));
   }
 
-  #sendNow(messages: readonly Message[]): void {
+  /** Sends `messages` without a pump, after the appends that the core has handed out. */
+  sendNow(messages: readonly Message[]): void {
     if (isOver(this.#state)) return;
     const { network, disk } = this.rooms;
     network.frameSender.add(disk.reader.sendable(messages));
     network.frameSender.flush();
     // The core probes a peer for which the network has refused a frame.
-    if (this.#node.hasReady) this.#wake();
+    if (this.#node.hasReady) this.wake();
   }
 
   #install(snapshot: Snapshot): void {
@@ -240,29 +253,31 @@ export class ReplicaLoop {
 
   /** Reports a new leader or role, and lets work that waited for a leader continue. */
   #observe(): void {
-    const { base, leadership, snapshots, calls } = this.rooms;
+    const { events, background, leadership, snapshots, calls } = this.rooms;
     leadership.own.observe();
     snapshots.sender.observe();
     const role = this.#roleMonitor.roleChange(this.#onLeadershipEnded);
-    if (role !== undefined) base.events.emit(role);
+    if (role !== undefined) events.emit(role);
     const by = this.#removedBy;
     if (by !== none && this.#node.role !== "leader") this.#end({ kind: "removed", by });
     if (isOver(this.#state)) return;
     const leader = this.#roleMonitor.leaderChange();
     if (leader === undefined) return;
-    base.background.onLeaderChanged();
-    base.events.emit(leader);
+    background.onLeaderChanged();
+    events.emit(leader);
     calls.onLeaderChanged();
   }
 
-  #wake(): void {
+  /** Schedules a pump, because the core has new work. */
+  wake(): void {
     if (this.#pumpIsDue || isOver(this.#state)) return;
     this.#pumpIsDue = true;
-    this.#options.clock.defer(this.#pumpEvent);
+    this.rooms.clock.defer(this.#pumpEvent);
   }
 
-  #wakeUnlessHandingOut(): void {
-    if (this.#pumping !== "hands out") this.#wake();
+  /** Makes sure that a pump flushes the messages that wait in the frame sender. */
+  send(): void {
+    if (this.#pumping !== "hands out") this.wake();
   }
 
   /**
@@ -286,7 +301,7 @@ export class ReplicaLoop {
       try {
         this.rooms.calls.proposals.submit(command, timeoutMs, options, resolve, reject);
       } catch (error) {
-        this.#onBroken(error);
+        this.fail(asError(error));
       }
       this.rooms.leadership.shutdown.observe();
     });
@@ -297,46 +312,46 @@ export class ReplicaLoop {
     const { network, members, leadership } = this.rooms;
     return {
       onFrame: (from, frame) => this.context(() => this.#onFrame(from, frame)),
-      onConnected: (peer, incarnation) => this.#event(() => this.#onConnected(peer, incarnation)),
-      onDisconnected: (peer, reason) => this.#event(() => this.#onDisconnected(peer, reason)),
+      onConnected: (peer, incarnation) => this.resume(() => this.#onConnected(peer, incarnation)),
+      onDisconnected: (peer, reason) => this.resume(() => this.#onDisconnected(peer, reason)),
       onConnectFailed: (peer, reason) =>
         network.contacts.onConnectFailed(peer, reason, this.#node.confState),
-      onPeerGone: (peer) => this.#event(() => leadership.failover.onPeerGone(peer)),
-      onRemoved: (by) => this.#event(() => this.#onRemoved(by)),
-      onPeerSeen: (node) => this.#event(() => members.onPeerSeen(node)),
-      onForeignSeen: (node) => this.#event(() => members.onForeignSeen(node)),
+      onPeerGone: (peer) => this.resume(() => leadership.failover.onPeerGone(peer)),
+      onRemoved: (by) => this.resume(() => this.#onRemoved(by)),
+      onPeerSeen: (node) => this.resume(() => members.onPeerSeen(node)),
+      onForeignSeen: (node) => this.resume(() => members.onForeignSeen(node)),
     };
   }
 
   /**
-   * Runs `work` as one event. Proposals and frames, which are the most frequent events, repeat this
-   * code inline to avoid a closure.
+   * Runs `work` as one event: if it throws, the replica stops. Parts use this for work that continues after a
+   * timer or I/O, and pass it on to helpers as a function. Proposals and frames, which are the most frequent
+   * events, repeat this code inline to avoid a closure.
    */
-  #event(work: () => void): void {
+  readonly resume = (work: () => void): void => {
     this.context(() => this.#run(work));
-  }
+  };
 
-  /** Like `#event`, for a caller that is already in the replica's context. */
+  /** Like `resume`, for a caller that is already in the replica's context. */
   #run(work: () => void): void {
     try {
       work();
     } catch (error) {
-      this.#onBroken(error);
+      this.fail(asError(error));
     }
     this.rooms.leadership.shutdown.observe();
   }
 
-  #eventAtOnce(work: () => void): void {
+  /**
+   * Runs `work` as `resume` does. If the work needs a pump, the pump runs immediately, because no further
+   * events are expected to arrive with it.
+   */
+  resumeAtOnce(work: () => void): void {
     const isHeld = this.#holdPump();
     this.context(() => {
       this.#run(work);
       if (isHeld) this.#run(this.#pumpNow);
     });
-  }
-
-  /** Stops the replica because an event has thrown, which means that an invariant is broken. */
-  #onBroken(error: unknown): void {
-    this.#end({ kind: "failed", error: asError(error) });
   }
 
   #onConnected(peer: NodeId, incarnation: Uint8Array | undefined): void {
@@ -358,7 +373,7 @@ export class ReplicaLoop {
       this.#inbox.take(from, frame);
       tellHeard(this.rooms, from);
     } catch (error) {
-      this.#onBroken(error);
+      this.fail(asError(error));
     }
     if (isHeld) this.#run(this.#pumpNow);
     else this.rooms.leadership.shutdown.observe();
@@ -368,39 +383,20 @@ export class ReplicaLoop {
     if (isOver(this.#state)) return;
     this.#removedBy = by;
     this.rooms.leadership.own.resign("removed");
-    this.#wake();
+    this.wake();
   }
 
-  #onDiskState(kind: "full" | "running"): void {
+  /** The disk has become full, or has room again for the reserve and for the log to continue. */
+  onDiskState(kind: "full" | "running"): void {
     if (isOver(this.#state)) return;
     this.#state = { kind };
-    this.rooms.base.events.emit({ kind: kind === "full" ? "disk-full" : "disk-recovered" });
-    this.#ticks.idleGroup?.stir();
+    this.rooms.events.emit({ kind: kind === "full" ? "disk-full" : "disk-recovered" });
+    this.stir();
   }
 
-  /** Returns the interface through which the rooms use the loop. */
-  #control(): LoopControl & ApplyListener {
-    return {
-      wake: () => this.#wake(),
-      resume: (work) => this.#event(work),
-      resumeAtOnce: (work) => this.#eventAtOnce(work),
-      send: () => this.#wakeUnlessHandingOut(),
-      sendNow: (messages) => this.#sendNow(messages),
-      stir: () => this.#ticks.idleGroup?.stir(),
-      fail: (error) => this.#end({ kind: "failed", error }),
-      onStorageFailed: (error) =>
-        this.#end({ kind: "failed", error: failureOf("storage_failed", error) }),
-      onPersisted: (number, messages) => this.#onPersisted(number, messages),
-      onEntriesApplied: (entries, results) => this.#onEntriesApplied(entries, results),
-      onRestored: (from) => (this.#restored = from),
-      onApplied: (index) => this.#onApplied(index),
-      onFull: () => this.#onDiskState("full"),
-      onRecovered: () => this.#onDiskState("running"),
-      isDiskFull: () => this.#state.kind === "full",
-      refusalOf: (options) => this.refusalOf(options),
-      isSilent: () => this.#isSilent(),
-      maySend: () => this.#state.kind !== "failed",
-    };
+  /** Makes an idle group take ticks again. */
+  stir(): void {
+    this.#ticks.idleGroup?.stir();
   }
 
   // The state of the replica, from its start to its end.
@@ -414,7 +410,7 @@ export class ReplicaLoop {
     this.#pumpIsDue = false;
     this.rooms.disk.guard.start();
     startCompanions(this.rooms, replica);
-    this.#wake();
+    this.wake();
   }
 
   get state(): ReplicaState {
@@ -423,11 +419,7 @@ export class ReplicaLoop {
 
   status(): ReplicaStatus {
     const core = this.#node.status();
-    const sources = {
-      log: this.rooms.base.log,
-      network: this.#network,
-      roleMonitor: this.#roleMonitor,
-    };
+    const sources = { network: this.#network, roleMonitor: this.#roleMonitor };
     return replicaStatusOf(
       this.#ticks.idleGroup?.amend(core) ?? core,
       this.#state,
@@ -440,8 +432,18 @@ export class ReplicaLoop {
    * Whether this node is a leader that gives way because its disk is full. It then starts no reads,
    * since they would send heartbeats.
    */
-  #isSilent(): boolean {
+  isSilent(): boolean {
     return this.#node.role === "leader" && this.rooms.disk.guard.givesWay;
+  }
+
+  /** Whether the replica refuses commands for lack of room on its disk. */
+  isDiskFull(): boolean {
+    return this.#state.kind === "full";
+  }
+
+  /** Whether answers may still be sent to other nodes, which is so unless the replica has failed. */
+  maySend(): boolean {
+    return this.#state.kind !== "failed";
   }
 
   /** Returns why a call with `options` cannot be accepted now, or undefined if it can. */
@@ -468,10 +470,28 @@ export class ReplicaLoop {
     await this.#closing;
   }
 
+  /** Stops the replica with `error`, because it cannot continue. */
+  fail(error: Error): void {
+    this.#end({ kind: "failed", error });
+  }
+
+  /** Stops the replica because its disk has failed with `error`, and can no longer be trusted. */
+  onStorageFailed(error: unknown): void {
+    this.fail(failureOf("storage_failed", error));
+  }
+
+  /**
+   * Stops the replica because its state machine has thrown, or has violated its contract. `work` says what it
+   * was doing, such as "applying log index 7".
+   */
+  onMachineFailed(error: unknown, work: string): void {
+    this.fail(machineFailureOf(error, work));
+  }
+
   /** Stops the replica, unless it has stopped. */
   #end(state: FinalState): void {
     if (isOver(this.#state)) return;
-    const { events } = this.rooms.base;
+    const { events } = this.rooms;
     this.#state = state;
     this.#closing = this.#shutDown(pendingIn(state, this.#node.id));
     for (const event of this.#roleMonitor.endings()) events.emit(event);
@@ -484,7 +504,7 @@ export class ReplicaLoop {
    */
   async #shutDown(pending: RaftError): Promise<void> {
     const closed = unhandedIn(this.#state);
-    const { log, store } = this.rooms.base;
+    const { log, store } = this.rooms;
     await this.context(() => {
       this.#ticks.stop();
       return stopRooms(this.rooms, closed, pending);

@@ -36,14 +36,14 @@ export class RunningReplica implements Replica<unknown, unknown> {
   readonly #options: BaseOptions;
 
   constructor(loop: ReplicaLoop) {
-    const { base, members, peers } = loop.rooms;
-    this.id = base.node.id;
-    this.members = membersCallsOf(members, peers.calls, base.options.memberTimeoutMs);
-    this.background = base.background;
+    const { options, node, background, members, peers } = loop.rooms;
+    this.id = node.id;
+    this.members = membersCallsOf(members, peers.calls, options.memberTimeoutMs);
+    this.background = background;
     this.#loop = loop;
     this.#rooms = loop.rooms;
-    this.#options = base.options;
-    setCallTimeout(this, base.options.callTimeoutMs);
+    this.#options = options;
+    setCallTimeout(this, options.callTimeoutMs);
   }
 
   propose(command: Uint8Array | string, options: ProposalOptions = noOptions): Promise<Applied> {
@@ -69,8 +69,8 @@ export class RunningReplica implements Replica<unknown, unknown> {
   forgetLeader(): NodeId {
     const refusal = refusalIn(this.#loop.state);
     if (refusal !== undefined) throw refusal;
-    this.#rooms.base.loop.wake();
-    return this.#rooms.base.node.forgetLeader();
+    this.#loop.wake();
+    return this.#rooms.node.forgetLeader();
   }
 
   async snapshot(options: CallOptions = {}): Promise<SnapshotTaken> {
@@ -104,9 +104,7 @@ export class RunningReplica implements Replica<unknown, unknown> {
     if (leadership.own.health.disk.isStuck || observer.lacksLeader) return true;
     const isSlow = calls.admission.load.state !== "calm" || state.pace.repeatedBlockMs > 0;
     return (
-      isSlow ||
-      state.queue.running !== undefined ||
-      this.#rooms.base.background.failing() !== undefined
+      isSlow || state.queue.running !== undefined || this.#rooms.background.failing() !== undefined
     );
   }
 
@@ -116,11 +114,11 @@ export class RunningReplica implements Replica<unknown, unknown> {
 
   flightRecord(): Uint8Array | undefined {
     const state = this.#loop.state;
-    return flightRecordOf(this.#rooms.base.node, state.kind === "failed" ? state.error : undefined);
+    return flightRecordOf(this.#rooms.node, state.kind === "failed" ? state.error : undefined);
   }
 
   subscribe(listener: (event: ReplicaEvent) => void): () => void {
-    return this.#rooms.base.events.subscribe(listener);
+    return this.#rooms.events.subscribe(listener);
   }
 
   close(): Promise<void> {

@@ -11,21 +11,15 @@ export function replicaStatusOf(
   rooms: Rooms,
   sources: FigureSources,
 ): ReplicaStatus {
-  const { base, disk, peers, gate, observer, digests } = rooms;
-  const { frameSender, contacts } = rooms.network;
-  const { snapshotter, sender, receiver } = rooms.snapshots;
+  const { options, disk, peers, gate, observer, digests } = rooms;
+  const { contacts } = rooms.network;
+  const { sender, receiver } = rooms.snapshots;
   const { proposals, reads, memory } = rooms.calls;
   const leadership = rooms.leadership.own;
-  const figures = figuresOf(status, sources, {
-    frameSender,
-    proposals,
-    reads,
-    snapshotter,
-    events: base.events,
-  });
+  const figures = figuresOf(status, rooms, sources);
   // Spreading objects of this size would take a hundred times as long.
   const whole = Object.assign(status, observer.report(status), figures, {
-    clusterId: base.options.clusterId,
+    clusterId: options.clusterId,
     state: state.kind,
     failure: state.kind === "failed" ? state.error.message : undefined,
     leadershipEnd: leadership.lastEnd,
@@ -41,9 +35,9 @@ export function replicaStatusOf(
     diskLacks: disk.guard.lack,
     memory: memory.use,
     format: gate?.format,
-    isWitness: base.options.isWitness,
+    isWitness: options.isWitness,
     witnessTrouble: rooms.witnesses.trouble,
-    failingTasks: base.background.failing(),
+    failingTasks: rooms.background.failing(),
   });
   return isOver(state) ? withoutLeadership(whole) : whole;
 }

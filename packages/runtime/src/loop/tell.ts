@@ -1,7 +1,6 @@
 // This file tells the rooms of the events that concern several of them, in the order that they need.
 import { type NodeId, RaftError } from "@quorate/core";
 import type { Replica } from "../api/replica.ts";
-import { checkVoter } from "../members/parts.ts";
 import { restoredMembership } from "../members/table.ts";
 import { prepareForJoiner } from "../snapshots/for-joiner.ts";
 import type { Restorable } from "../state/apply-queue.ts";
@@ -19,7 +18,7 @@ export function tellConnected(
   peer: NodeId,
   incarnation: Uint8Array | undefined,
 ): void {
-  const { node, events, loop } = rooms.base;
+  const { node, events, loop } = rooms;
   rooms.network.onConnected(peer);
   rooms.members.onConnected(peer, incarnation);
   events.emit({ kind: "peer-connected", peer });
@@ -36,11 +35,11 @@ export function tellDisconnected(rooms: Rooms, peer: NodeId, reason: string): vo
   rooms.network.onDisconnected(peer, reason);
   rooms.snapshots.sender.onDisconnected(peer);
   rooms.leadership.own.onDisconnected(peer);
-  rooms.base.loop.wake();
+  rooms.loop.wake();
   rooms.calls.onDisconnected(peer);
   rooms.gate?.onDisconnected(peer);
   rooms.witnesses.keeper?.onDisconnected(peer);
-  rooms.base.events.emit({ kind: "peer-disconnected", peer, reason });
+  rooms.events.emit({ kind: "peer-disconnected", peer, reason });
 }
 
 /** The state machine was restored from a snapshot, and the core knows that. */
@@ -77,8 +76,7 @@ export async function stopRooms(
 
 /** The replica has begun to work, so its companions can. */
 export function startCompanions(rooms: Rooms, replica: Replica<unknown, unknown>): void {
-  const { network, snapshots, peers, members } = rooms;
-  const { options, node, store } = rooms.base;
+  const { options, node, store, network, snapshots, peers, members } = rooms;
   for (const companion of peers.companions) {
     companion.start({
       replica,
@@ -88,7 +86,7 @@ export function startCompanions(rooms: Rooms, replica: Replica<unknown, unknown>
       proposeLease: (lease, index) => members.proposeLease(lease, index),
       stepDown: () => rooms.leadership.own.resign(undefined),
       connected: () => network.contacts.connected,
-      isUnfit: (id) => checkVoter(rooms, id) instanceof RaftError,
+      isUnfit: (id) => members.checkVoter(id) instanceof RaftError,
       prepareSnapshot: () =>
         prepareForJoiner(snapshots.snapshotter, store.newest, node.appliedIndex),
     });

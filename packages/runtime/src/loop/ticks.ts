@@ -22,14 +22,14 @@ export class ReplicaTicks {
   #ticker: Ticker | undefined;
 
   constructor(rooms: Rooms) {
-    const { options, node, loop } = rooms.base;
+    const { options, node, loop } = rooms;
     this.#rooms = rooms;
     this.idleGroup =
       options.liveness &&
       new IdleGroup(options, options.liveness, {
         node,
         isBusy: () => needsTicks(rooms),
-        wake: loop.wake,
+        wake: () => loop.wake(),
         hasContact: () => rooms.network.contacts.connected.length > 0,
         onHeard: (peer) => tellHeard(rooms, peer),
       });
@@ -37,7 +37,7 @@ export class ReplicaTicks {
   }
 
   start(): void {
-    const { options, loop } = this.#rooms.base;
+    const { options, loop } = this.#rooms;
     this.#ticker = new Ticker(
       options.clock,
       options.tickMs,
@@ -58,19 +58,20 @@ export class ReplicaTicks {
   }
 
   #isCalm(): boolean {
-    const { base, members } = this.#rooms;
-    return base.options.instance?.isCalm() === true && members.change === undefined;
+    const { options, members } = this.#rooms;
+    return options.instance?.isCalm() === true && members.change === undefined;
   }
 
   #onTicks(count: Ticks, lateMs: number): void {
-    const { base, network, state, disk, calls, gate, leadership, observer } = this.#rooms;
+    const { node, loop, background } = this.#rooms;
+    const { network, state, disk, calls, gate, leadership, observer } = this.#rooms;
     leadership.leaderMonitor.onTicks(count);
     network.onTicks(count, this.#isCalm());
     disk.onTicks(count);
-    base.background.checkWaits();
+    background.checkWaits();
     state.lag.onTicks(count);
     calls.onTicks(lateMs);
-    observer.onTicks(lateMs, base.loop.isDiskFull());
+    observer.onTicks(lateMs, loop.isDiskFull());
     gate?.onTicks();
     this.#rooms.witnesses.onTicks(count);
     const unheld = this.schedule?.onTicks(count) ?? count;
@@ -78,9 +79,9 @@ export class ReplicaTicks {
     if (!disk.guard.isAtRest) {
       leadership.own.onTicks(count, lateMs);
       const passing = leadership.own.isFrozen ? 0 : unheld;
-      for (let tick = 0; tick < passing; tick++) base.node.tick();
+      for (let tick = 0; tick < passing; tick++) node.tick();
     }
-    base.loop.wake();
+    loop.wake();
   }
 }
 

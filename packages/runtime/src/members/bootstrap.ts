@@ -1,17 +1,14 @@
-import { assert, isDiskFull, type Message } from "@quorate/core";
-import { ignorePassingDiskError, type SnapshotStore, type SnapshotWriter } from "@quorate/wal";
+import { assert, isDiskFull, type LogIndex, type Message } from "@quorate/core";
+import {
+  ignorePassingDiskError,
+  isPassingDiskError,
+  type SnapshotStore,
+  type SnapshotWriter,
+} from "@quorate/wal";
+import { encodeMembers } from "@quorate/wire";
+import type { RoomsWith } from "../base/rooms.ts";
 
-/** What the bootstrap of a group works with. */
-export interface BootstrapDeps {
-  /** Writes down which logs the other founders have, as far as this node is connected with them. */
-  write(): Promise<void>;
-  /** Sends messages whose promises may be made. */
-  send(messages: readonly Message[]): void;
-  /** Writing failed. Nothing was promised. */
-  onFailed(error: unknown): void;
-  /** Runs `work`, which the disk delayed, as a separate event. */
-  resume(work: () => void): void;
-}
+type UsedRooms = RoomsWith<"network" | "members">;
 
 /**
  * The first thing that a founder does before it promises anything to anybody (a vote, an acknowledgement, its
@@ -22,21 +19,23 @@ export interface BootstrapDeps {
  * Once the first leader has recorded the logs of all founders, every node learns them from the log.
  */
 export class Bootstrap {
-  readonly #deps: BootstrapDeps;
+  readonly #rooms: UsedRooms;
+  /** The index of the snapshot with which this replica has started. */
+  readonly #startIndex: LogIndex | undefined;
   /** What waits until everything is written down; undefined if nothing has to be, or it was. */
   #held: Message[] | undefined;
   #writing: Promise<void> | undefined;
 
-  /** `isFirst` says whether this node is a founder that has not written down anything about the others. */
-  constructor(isFirst: boolean, deps: BootstrapDeps) {
-    this.#deps = deps;
-    this.#held = isFirst ? [] : undefined;
+  constructor(rooms: UsedRooms) {
+    this.#startIndex = rooms.store.newest?.snapshot.index;
+    this.#rooms = rooms;
+    this.#held = rooms.members.isFirst ? [] : undefined;
   }
 
   /** Sends `messages`, which promise something about this node's disk, as soon as that is allowed. */
   promise(messages: readonly Message[]): void {
     if (this.#held === undefined) {
-      this.#deps.send(messages);
+      this.#send(messages);
       return;
     }
     if (messages.length === 0) return;
@@ -51,23 +50,51 @@ export class Bootstrap {
   }
 
   #write(): void {
-    this.#writing ??= this.#deps.write().then(
-      () => this.#deps.resume(() => this.#onWritten()),
-      (error: unknown) => this.#deps.resume(() => this.#onFailed(error)),
+    this.#writing ??= this.#writeFounders().then(
+      () => this.#rooms.loop.resume(() => this.#onWritten()),
+      (error: unknown) => this.#rooms.loop.resume(() => this.#onFailed(error)),
     );
+  }
+
+  /** Writes down which logs the other founders have, as far as this node is connected with them. */
+  async #writeFounders(): Promise<void> {
+    const { store, loop, background, members } = this.#rooms;
+    if (!this.#isAtStart()) return;
+    const founders = members.founders();
+    await replaceStart(store, encodeMembers(founders));
+    background.task("record-founders").clear();
+    loop.resume(() => {
+      if (this.#isAtStart()) members.onFounded(founders);
+    });
+  }
+
+  /**
+   * Whether the first snapshot is still the latest word on the members: neither the log nor a later snapshot
+   * has changed them.
+   */
+  #isAtStart(): boolean {
+    const { node, store } = this.#rooms;
+    return node.confIndex === this.#startIndex && store.newest?.snapshot.index === node.confIndex;
+  }
+
+  #send(messages: readonly Message[]): void {
+    this.#rooms.network.frameSender.add(messages);
+    this.#rooms.loop.send();
   }
 
   #onWritten(): void {
     const held = this.#held ?? [];
     this.#held = undefined;
-    this.#deps.send(held);
+    this.#send(held);
   }
 
   /** The promises are lost, like messages on a bad network: the others will ask again. */
   #onFailed(error: unknown): void {
     this.#held = [];
     this.#writing = undefined;
-    this.#deps.onFailed(error);
+    const { loop, background } = this.#rooms;
+    if (isPassingDiskError(error)) background.task("record-founders").fail(error);
+    else if (!isDiskFull(error)) loop.onStorageFailed(error);
   }
 }
 
@@ -76,7 +103,7 @@ export class Bootstrap {
  * state if the group begins with a backup. Without room for a copy of that, the group must begin all the
  * same: this node then remembers the others only while it runs, until its log names them.
  */
-export async function replaceStart(store: SnapshotStore, members: Uint8Array): Promise<void> {
+async function replaceStart(store: SnapshotStore, members: Uint8Array): Promise<void> {
   const start = store.newest;
   assert(start !== undefined, "a log that was opened has a snapshot to start from");
   const reader = start.contentBytes > 0 ? await store.read(start) : undefined;

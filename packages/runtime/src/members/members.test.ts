@@ -1,6 +1,6 @@
 import { RaftError, RaftNode } from "@quorate/core";
 import { expect, test } from "vitest";
-import { ManualClock } from "../testing/manual-clock.ts";
+import { fakeRooms } from "../../test/fake-rooms.ts";
 import { SeededRandom } from "../testing/seeded-random.ts";
 import { decodeChanged, encodeChangeMembers } from "./codec.ts";
 import { Members } from "./members.ts";
@@ -10,23 +10,24 @@ import { newMemberTable } from "./table.ts";
 function newChanging() {
   const node = new RaftNode(1, []);
   const membership = { confState: node.confState, table: newMemberTable([[1, "host-1"]]) };
-  const self = { id: 1, address: "host-1", incarnation: new Uint8Array(16).fill(1) };
-  const members = new Members({ membership, committed: membership }, self, {
+  const rooms = fakeRooms({
+    options: {
+      id: 1,
+      address: "host-1",
+      random: new SeededRandom(1),
+      tickMs: 100,
+      electionTimeoutTicks: 10,
+      network: { setPeers() {}, setRemoved() {} },
+    },
     node,
-    clock: new ManualClock(),
-    random: new SeededRandom(1),
-    electionTimeoutMs: 1000,
-    survey: { poll: () => expect.unreachable() },
-    witnessRules: () => undefined,
-    isConnected: () => true,
-    seemsRunning: () => true,
-    deliveredIndex: () => 0,
-    refusal: () => undefined,
-    wake: () => {},
-    onChanged: () => {},
-    onOrigin: () => {},
-    onRecorded: () => {},
+    log: { incarnation: new Uint8Array(16).fill(1) },
+    events: { emit() {} },
+    network: { contacts: { isConnected: () => true, onMembers() {} }, isAway: () => false },
+    calls: { admission: { refusal: () => undefined } },
+    witnesses: {},
   });
+  const members = new Members(rooms, membership, []);
+  Object.assign(rooms, { members });
   /** Persists and applies all that the core has, without a call of `observe`. */
   const applyAll = (): void => {
     while (node.hasReady) {

@@ -12,19 +12,22 @@ import {
   sameConfState,
   type Term,
 } from "@quorate/core";
-import type { MemberTable, Origin } from "@quorate/wire";
+import { encodeMembers, type MemberTable, type Origin } from "@quorate/wire";
+import type { Entries } from "../base/resources.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { MemberPlan } from "../api/member-plan.ts";
-import type { ApplySurvey } from "../calls/apply-survey.ts";
 import type { CallReply, CallBody, ExtendCall } from "../calls/call.ts";
 import { isForeign, isOfFounders, isOfWitness } from "../network/incarnation.ts";
 import { decodeChangeMembers } from "./codec.ts";
-import { MemberOperation, type MemberOperationDeps, type WitnessRules } from "./operation.ts";
+import { MemberOperation } from "./operation.ts";
 import { checkUnchanged, planMembers, retelling } from "./plan.ts";
 import { MemberRecorder } from "./recorder.ts";
 import {
   contextOf,
+  foldMembership,
   goneOf,
   incarnationOf,
+  memberOf,
   type Membership,
   membershipAfter,
   peersOf,
@@ -34,48 +37,15 @@ import type { MemberWish } from "../api/member-wish.ts";
 import type { MembersView } from "../api/members-view.ts";
 import type { GroupOrigin, MemberChangeReport, PeerApart } from "../api/observations.ts";
 import { isSameOrigin, newOrigin, readableOrigin } from "../network/origin.ts";
-import type { Clock, Introduction, Peer, Random } from "../api/ports.ts";
+import type { Introduction } from "../api/ports.ts";
 import { looksAlike, viewOf } from "./view.ts";
 import { LazySet } from "../time/lazy-collections.ts";
 import type { CoreOf } from "../api/core.ts";
 
-/** What the table of members works with. */
-export interface MembersDeps {
-  readonly node: CoreOf<"members">;
-  readonly clock: Clock;
-  readonly random: Random;
-  /** An election timeout, in milliseconds. */
-  readonly electionTimeoutMs: number;
-  /** Whether ids are given out in order, so that only the last few of the removed need to be remembered. */
-  readonly forgetsRemoved?: boolean;
-  /** Whether this node can send to another one. */
-  isConnected(id: NodeId): boolean;
-  /** Whether the process of a node seems to exist, even if it answers nothing. */
-  seemsRunning(id: NodeId): boolean;
-  /** The index of the last snapshot that this leader has delivered to a node, or `none`. */
-  deliveredIndex(id: NodeId): LogIndex;
-  /** Whether a node is known to be gone, which a core that takes no ticks has not noticed. */
-  isAway?(id: NodeId): boolean;
-  /** Why a learner must not become a voter, or that it is too early to say; undefined if it may. */
-  checkVoter?(id: NodeId): RaftError | "wait" | undefined;
-  /** The rules that a leader follows for the witnesses of its group; undefined if there is none. */
-  witnessRules(): WitnessRules | undefined;
-  /** Tells how far the state machines of learners have come. */
-  readonly survey: Pick<ApplySurvey, "poll">;
-  /** Why nothing can be appended now; undefined if something can. */
-  refusal(): RaftError | undefined;
-  /** The core has new work. */
-  wake(): void;
-  /**
-   * The membership changed: the network must be told about these peers and removed nodes, and the loop about
-   * its members.
-   */
-  onChanged(membership: Membership, peers: readonly Peer[], gone: readonly NodeId[]): void;
-  /** The log says where the group began. */
-  onOrigin(origin: Origin): void;
-  /** This leader has put what it knows about the members into its log. */
-  onRecorded(): void;
-}
+type UsedRooms = RoomsWith<
+  "network" | "peers" | "snapshots" | "calls" | "gate" | "members" | "witnesses",
+  CoreOf<"members">
+>;
 
 /** What a member said about itself. */
 interface SelfReport {
@@ -98,8 +68,9 @@ const declining: ReadonlySet<string> = new Set([
  * also makes the requested changes, one at a time, and records what nodes say about themselves.
  */
 export class Members {
-  readonly #deps: MembersDeps;
+  readonly #rooms: UsedRooms;
   readonly #recorder: MemberRecorder;
+  /** What this node says about itself. When it leads, this is recorded like the news of others. */
   readonly #self: Introduction;
   /** What members last said about themselves, if they say where their group began, or it is another one. */
   readonly #claims = new Map<NodeId, SelfReport>();
@@ -125,26 +96,22 @@ export class Members {
   /** The changes in progress, the oldest first. All but at most one of them wait for learners. */
   readonly #operations = new LazySet<MemberOperation>();
 
-  /**
-   * `membership` is that at the core's `appliedIndex`, and `committed` that at its `commitIndex`. `self` is
-   * what this node says about itself: when it leads, this is recorded like the news of others.
-   */
-  constructor(
-    { membership, committed }: { readonly membership: Membership; readonly committed: Membership },
-    self: Introduction,
-    deps: MembersDeps,
-  ) {
+  /** `membership` is that at the core's `appliedIndex`, and `read` has the entries of the log. */
+  constructor(rooms: UsedRooms, membership: Membership, read: Entries) {
+    const { options, node, log, network } = rooms;
+    const self = { id: options.id, address: options.address, incarnation: log.incarnation };
+    const committed = foldMembership(membership, node.appliedIndex, read, node.commitIndex);
     assert(
-      sameConfState(membership.confState, deps.node.confState),
+      sameConfState(membership.confState, node.confState),
       "the table of members and the core start from one configuration",
     );
     this.#membership = membership;
-    this.#atStart = { membership: committed, index: deps.node.commitIndex };
+    this.#atStart = { membership: committed, index: node.commitIndex };
     this.#latest = committed;
-    this.#changedIndex = deps.node.confIndex;
-    this.#deps = deps;
+    this.#changedIndex = node.confIndex;
+    this.#rooms = rooms;
     this.#self = self;
-    this.#recorder = new MemberRecorder((id) => id === self.id || deps.isConnected(id));
+    this.#recorder = new MemberRecorder((id) => id === self.id || network.contacts.isConnected(id));
     this.#recorder.onSeen(self);
     this.#mayHaveWitness = isOfWitness(self.incarnation);
   }
@@ -159,7 +126,7 @@ export class Members {
    * No command may come before that.
    */
   get isBootstrapping(): boolean {
-    return this.#isNew() && this.#recordedIn !== this.#deps.node.term;
+    return this.#isNew() && this.#recordedIn !== this.#rooms.node.term;
   }
 
   /**
@@ -168,7 +135,7 @@ export class Members {
    * were never meant to be one group.
    */
   get founded(): Introduction | undefined {
-    if (!this.#isNew() || this.#deps.node.lastIndex !== none) return undefined;
+    if (!this.#isNew() || this.#rooms.node.lastIndex !== none) return undefined;
     return [...this.#claims.values()].find(({ node }) => node.origin !== undefined)?.node;
   }
 
@@ -202,6 +169,26 @@ export class Members {
     return isOfWitness(incarnationOf(this.#latest.table, id) ?? this.#recorder.incarnationOf(id));
   }
 
+  /** The priority of `id` for becoming leader; 0 for a witness, and if it is unknown. */
+  priorityOf(id: NodeId): number {
+    if (this.isWitness(id)) return 0;
+    return memberOf(this.#membership.table, id)?.priority ?? 0;
+  }
+
+  /**
+   * Returns an error if the learner `id` must not become a voter, "wait" if that is not known yet, and
+   * undefined if it may become one.
+   */
+  checkVoter(id: NodeId): RaftError | "wait" | undefined {
+    const { gate, peers } = this.#rooms;
+    return gate?.checkVoter(id) ?? peers.companions[0].checkVoter(id);
+  }
+
+  /** Returns the member table at the applied index, as a snapshot has it. */
+  encodedTable(): Uint8Array {
+    return encodeMembers(this.#membership.table);
+  }
+
   /** Tells the network about the members. Called once, before the network is opened. */
   start(): void {
     this.#tell();
@@ -227,7 +214,17 @@ export class Members {
 
   /** The members, according to what has been applied here. */
   view(): MembersView {
-    return viewOf(this.#membership, this.#deps.node.appliedIndex);
+    return viewOf(this.#membership, this.#rooms.node.appliedIndex);
+  }
+
+  /** The last entry that visibly changed the membership; at most the core's `appliedIndex`. */
+  get changedIndex(): LogIndex {
+    return this.#changedIndex;
+  }
+
+  /** Whether any change in progress `hasTurn`. */
+  get isTurnTaken(): boolean {
+    return [...this.#operations].some(({ hasTurn }) => hasTurn);
   }
 
   /** The change in progress; undefined if there is none. */
@@ -241,35 +238,22 @@ export class Members {
    */
   plan(wish: MemberWish, ifIndex?: LogIndex): MemberPlan {
     checkUnchanged(this.#changedIndex, ifIndex);
-    return planMembers(this.#membership, wish, this.#deps.node.leader);
+    return planMembers(this.#membership, wish, this.#rooms.node.leader);
   }
 
-  /** The method with which a leader changes members. Throws `malformed`, or `change_pending`. */
+  /**
+   * The method with which a leader changes members. Throws `malformed`, `change_pending`, or a witness's
+   * refusal.
+   */
   perform(payload: Uint8Array, reply: CallReply, extend: ExtendCall): CallBody {
+    this.#rooms.loop.stir();
+    const refusal = this.#rooms.witnesses.own?.refusal();
+    if (refusal !== undefined) throw refusal;
     const asked = decodeChangeMembers(payload);
     if (![...this.#operations].reverse().every((each) => each.giveWay(asked.wish))) {
       throw new RaftError("change_pending", "another change of members is in progress");
     }
-    const { node, clock, electionTimeoutMs, survey } = this.#deps;
-    const deps: MemberOperationDeps = {
-      node,
-      clock,
-      electionTimeoutMs,
-      survey,
-      extend,
-      isTurnTaken: () => [...this.#operations].some(({ hasTurn }) => hasTurn),
-      deliveredIndex: (id) => this.#deps.deliveredIndex(id),
-      seemsRunning: (id) => this.#deps.seemsRunning(id),
-      membership: () => this.#informed(),
-      changedIndex: () => this.#changedIndex,
-      isAway: (id) => this.#deps.isAway?.(id) === true,
-      isForeign: (id) => this.#isForeign(id),
-      checkVoter: (id) => this.#deps.checkVoter?.(id),
-      witnessRules: () => this.#deps.witnessRules(),
-      refusal: () => this.#deps.refusal(),
-      wake: () => this.#deps.wake(),
-    };
-    const operation = new MemberOperation(asked, deps, reply);
+    const operation = new MemberOperation(asked, this.#rooms, reply, extend);
     this.#operations.add(operation);
     operation.advance();
     return operation;
@@ -278,11 +262,11 @@ export class Members {
   /** Does what `InnerHost.proposeLease` describes. */
   proposeLease(lease: Uint8Array, restoredIndex?: LogIndex): boolean {
     const { confState, table } = this.#membership;
-    if (isJoint(confState) || this.#deps.refusal() !== undefined) return false;
+    if (isJoint(confState) || this.#rooms.calls.admission.refusal() !== undefined) return false;
     const told = { ...table, restoredIndex: restoredIndex ?? table.restoredIndex };
     const change = { ...retelling(confState, told), context: contextOf(told, lease) };
     if (!this.#propose(change)) return false;
-    this.#deps.wake();
+    this.#rooms.loop.wake();
     return true;
   }
 
@@ -290,7 +274,7 @@ export class Members {
   get isBusy(): boolean {
     const { table } = this.#membership;
     if (this.#operations.size > 0) return true;
-    if (this.#deps.node.role !== "leader" || !this.#recorder.hasNews(table)) return false;
+    if (this.#rooms.node.role !== "leader" || !this.#recorder.hasNews(table)) return false;
     const isUnfinished = table.origin === undefined || table.leaving.length > 0;
     return isUnfinished || this.#recorder.informed(this.#membership) !== table;
   }
@@ -301,7 +285,7 @@ export class Members {
     if (node.origin !== undefined) this.#claim({ node, isForeign: false });
     this.#recorder.onSeen(node);
     this.#mayHaveWitness ||= isOfWitness(node.incarnation);
-    this.#deps.wake();
+    this.#rooms.loop.wake();
   }
 
   /** The group of a node began elsewhere. This is remembered if the node has the id of a member. */
@@ -325,7 +309,9 @@ export class Members {
     for (const { data, index } of this.#passed) {
       const after = membershipAfter(this.#membership, data, index);
       if (!looksAlike(this.#membership, after)) this.#changedIndex = index;
-      this.#membership = this.#deps.forgetsRemoved === true ? withFewRemoved(after) : after;
+      // A group that forms itself gives out ids in order, so it need remember only the last few of the
+      // removed.
+      this.#membership = this.#rooms.options.instance === undefined ? after : withFewRemoved(after);
     }
     this.#passed = [];
     this.#onChanged();
@@ -336,7 +322,7 @@ export class Members {
     // Earlier versions take snapshots without an origin.
     const origin = table.origin ?? this.#membership.table.origin;
     this.#membership = { confState, table: { ...table, origin } };
-    this.#changedIndex = this.#deps.node.confIndex;
+    this.#changedIndex = this.#rooms.node.confIndex;
     this.#passed = [];
     this.#onChanged();
   }
@@ -354,7 +340,7 @@ export class Members {
   }
 
   /** Whether node `id` came with the log of another group. */
-  #isForeign(id: NodeId): boolean {
+  isForeign(id: NodeId): boolean {
     if (this.#claims.get(id)?.isForeign === true) return true;
     const { table } = this.#membership;
     const incarnation = incarnationOf(table, id) ?? this.#recorder.incarnationOf(id);
@@ -366,7 +352,7 @@ export class Members {
 
   /** Whether nothing has been applied yet that says who the members are. */
   #isNew(): boolean {
-    return this.#membership.table.origin === undefined && this.#deps.node.confIndex === none;
+    return this.#membership.table.origin === undefined && this.#rooms.node.confIndex === none;
   }
 
   #claim(claim: SelfReport): void {
@@ -375,7 +361,7 @@ export class Members {
   }
 
   /** The membership, with everything that this node could record about it if it led. */
-  #informed(): Membership {
+  informed(): Membership {
     const table = this.#recorder.informed(this.#membership, this.#beginning());
     return { ...this.#membership, table };
   }
@@ -385,7 +371,7 @@ export class Members {
     const { confState, table } = this.#membership;
     const { voters } = confState;
     const isFirst = (): boolean => this.#isNew() || isOfFounders(this.#self.incarnation, voters);
-    this.#drawn ??= newOrigin(this.#deps.random, isFirst() ? voters : []);
+    this.#drawn ??= newOrigin(this.#rooms.options.random, isFirst() ? voters : []);
     return table.origin ?? this.#toldOrigin() ?? this.#drawn;
   }
 
@@ -399,7 +385,7 @@ export class Members {
 
   /** Earlier versions leave the origin out of their snapshots, and a leader records it only once. */
   #recallOrigin(): void {
-    const { role, appliedIndex } = this.#deps.node;
+    const { role, appliedIndex } = this.#rooms.node;
     if (this.#isNew() || role === "leader" || appliedIndex < this.#atStart.index) return;
     const origin = this.#toldOrigin();
     if (origin === undefined) return;
@@ -408,11 +394,11 @@ export class Members {
   }
 
   #onChanged(): void {
-    const { confIndex, appliedIndex } = this.#deps.node;
+    const { confIndex, appliedIndex } = this.#rooms.node;
     // The core already has a newer configuration, from a snapshot that the state machine is about to get.
     if (confIndex > appliedIndex) return;
     assert(
-      sameConfState(this.#membership.confState, this.#deps.node.confState),
+      sameConfState(this.#membership.confState, this.#rooms.node.confState),
       "the table of members and the core have one configuration",
     );
     const before = this.#latest;
@@ -427,24 +413,34 @@ export class Members {
     for (const operation of this.#operations) operation.advance();
   }
 
+  /** Tells the network, the other rooms and the listeners who the members are. */
   #tell(): void {
-    const peers = peersOf(this.#latest, this.#deps.node.id);
-    this.#mayHaveWitness ||= peers.some(({ incarnation }) => isOfWitness(incarnation));
-    this.#deps.onChanged(this.#membership, peers, goneOf(this.#latest.table));
+    const { options, node, events, network, snapshots, peers } = this.#rooms;
+    const { confState, table } = this.#membership;
+    const addressed = peersOf(this.#latest, node.id);
+    this.#mayHaveWitness ||= addressed.some(({ incarnation }) => isOfWitness(incarnation));
+    options.network.setPeers(addressed);
+    options.network.setRemoved(goneOf(this.#latest.table));
+    for (const peer of table.removed) {
+      snapshots.sender.forget(peer);
+      peers.forget(peer);
+    }
+    network.contacts.onMembers(confState);
+    events.emit({ kind: "members-changed", index: node.confIndex, confState });
     const { origin } = this.#latest.table;
     if (origin === undefined) return;
     if (this.#origin !== undefined && isSameOrigin(origin, this.#origin)) return;
     this.#origin = origin;
-    this.#deps.onOrigin(origin);
+    options.network.setOrigin?.(origin);
   }
 
   /** Records news about members, if this node leads and there is no other change to make. */
   #record(): void {
-    const { node, clock } = this.#deps;
+    const { node, clock, calls, loop } = this.#rooms;
     const { confState, table: known } = this.#membership;
     if (node.role !== "leader" || isJoint(confState) || !this.#recorder.hasNews(known)) return;
     const now = clock.now();
-    if (!this.#recorder.isDue(known, now) || this.#deps.refusal() !== undefined) return;
+    if (!this.#recorder.isDue(known, now) || calls.admission.refusal() !== undefined) return;
     const beginning = this.#beginning();
     // The core would refuse, at every event until the first entry is committed.
     if (this.isBootstrapping && node.commitIndex === none) return;
@@ -457,13 +453,14 @@ export class Members {
     }
     this.#recorder.onTried(now);
     this.#recordedIn = node.term;
-    this.#deps.onRecorded();
+    calls.proposals.retry();
+    loop.wake();
   }
 
   /** Appends `change`, or returns false if the core refuses it for the moment. */
   #propose(change: ConfChange): boolean {
     try {
-      this.#deps.node.proposeChange(change);
+      this.#rooms.node.proposeChange(change);
       return true;
     } catch (error) {
       if (error instanceof RaftError && declining.has(error.code)) return false;

@@ -8,61 +8,24 @@ import {
   shown,
   type Term,
 } from "@quorate/core";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { PlannedStep } from "../api/member-plan.ts";
 import { abortedUntouched } from "../options/abort-signal.ts";
 import type { MemberWish } from "../api/member-wish.ts";
-import type { ApplySurvey } from "../calls/apply-survey.ts";
 import type { CallEnd, CallBody, ExtendCall } from "../calls/call.ts";
 import { CatchUp, type CatchUpLook } from "./catch-up.ts";
 import { type ChangeMembers, encodeChanged, encodeChangeMembers } from "./codec.ts";
 import { checkUnchanged, planMembers, retelling } from "./plan.ts";
 import { type Precedence, precedenceOf } from "./precedence.ts";
 import { RestoreWait } from "./restore-wait.ts";
-import { memberOf, type Membership } from "./table.ts";
+import { memberOf } from "./table.ts";
 import type { MemberChangeReport, MemberChangeWait } from "../api/observations.ts";
-import type { Clock } from "../api/ports.ts";
 import type { CoreOf } from "../api/core.ts";
 
-/** What the leader of a group with a witness demands of a change. */
-export interface WitnessRules {
-  /** Why the group does not take the witness `id`; undefined for any other node. */
-  checkWitness(id: NodeId): RaftError | undefined;
-  /** Why the voters must not become `voters` yet. */
-  checkVoters(voters: readonly NodeId[]): RaftError | undefined;
-}
-
-/** What an operation works with. */
-export interface MemberOperationDeps {
-  readonly node: CoreOf<"members">;
-  readonly clock: Clock;
-  /** An election timeout, in milliseconds: a round of catching up must take less than this. */
-  readonly electionTimeoutMs: number;
-  /** The membership according to what has been applied. */
-  membership(): Membership;
-  /** The last entry that visibly changed the membership; at most the core's `appliedIndex`. */
-  changedIndex(): LogIndex;
-  /** Whether a node is known to have come with the log of another group. */
-  isForeign(id: NodeId): boolean;
-  /** Whether a node is known to be gone, which a core that takes no ticks has not noticed. */
-  isAway(id: NodeId): boolean;
-  /** Why a learner must not become a voter, or that it is too early to say; undefined if it may. */
-  checkVoter(id: NodeId): RaftError | "wait" | undefined;
-  witnessRules(): WitnessRules | undefined;
-  /** Tells how far the state machines of learners have come. */
-  readonly survey: Pick<ApplySurvey, "poll">;
-  /** Adds time to the timeout of the change. */
-  readonly extend: ExtendCall;
-  /** Whether the process of a node seems to exist, even if it answers nothing. */
-  readonly seemsRunning: (id: NodeId) => boolean;
-  /** The index of the last snapshot that this leader has delivered to a node, or `none`. */
-  deliveredIndex(id: NodeId): LogIndex;
-  /** Whether any operation `hasTurn`. */
-  isTurnTaken(): boolean;
-  /** Why nothing can be appended now; undefined if something can. */
-  refusal(): RaftError | undefined;
-  /** The core has new work. */
-  wake(): void;
-}
+type UsedRooms = RoomsWith<
+  "network" | "peers" | "snapshots" | "calls" | "members" | "witnesses",
+  CoreOf<"members">
+>;
 
 /**
  * What the operation is waiting for.
@@ -104,7 +67,11 @@ const postponing: ReadonlySet<string> = new Set([
 export class MemberOperation implements CallBody {
   readonly #asked: ChangeMembers;
   readonly #reply: (result: Uint8Array | RaftError) => void;
-  readonly #deps: MemberOperationDeps;
+  readonly #rooms: UsedRooms;
+  /** Adds time to the timeout of the change. */
+  readonly #extendCall: ExtendCall;
+  /** An election timeout, in milliseconds: a round of catching up must take less than this. */
+  readonly #electionTimeoutMs: number;
   readonly #term: Term;
   readonly #beganMs: number;
   #waiting: Waiting = { kind: "turn" };
@@ -123,14 +90,17 @@ export class MemberOperation implements CallBody {
   /** `reply` is called once, unless `end` is called first. */
   constructor(
     asked: ChangeMembers,
-    deps: MemberOperationDeps,
+    rooms: UsedRooms,
     reply: (result: Uint8Array | RaftError) => void,
+    extend: ExtendCall,
   ) {
     this.#asked = asked;
-    this.#deps = deps;
+    this.#rooms = rooms;
     this.#reply = reply;
-    this.#term = deps.node.term;
-    this.#beganMs = deps.clock.now();
+    this.#extendCall = extend;
+    this.#electionTimeoutMs = rooms.options.tickMs * rooms.options.electionTimeoutTicks;
+    this.#term = rooms.node.term;
+    this.#beganMs = rooms.clock.now();
   }
 
   get isOver(): boolean {
@@ -146,13 +116,13 @@ export class MemberOperation implements CallBody {
   get report(): MemberChangeReport | undefined {
     const { kind } = this.#asked.wish;
     const waiting = this.#report();
-    const forMs = this.#deps.clock.now() - this.#beganMs;
+    const forMs = this.#rooms.clock.now() - this.#beganMs;
     return waiting && { kind, forMs, waiting };
   }
 
   /** Continues if possible: something has changed, or time has passed. */
   advance(): void {
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     if (this.isOver) return;
     if (node.role !== "leader" || node.term !== this.#term) {
       const waiting = this.#waiting;
@@ -210,7 +180,7 @@ export class MemberOperation implements CallBody {
   #advance(): void {
     switch (this.#waiting.kind) {
       case "applied":
-        if (this.#deps.node.appliedIndex < this.#waiting.index) return;
+        if (this.#rooms.node.appliedIndex < this.#waiting.index) return;
         this.#waiting = { kind: "turn" };
         break;
       case "catching-up": {
@@ -223,9 +193,9 @@ export class MemberOperation implements CallBody {
         const mayVote = this.#mayVote(catchUp.ids);
         const haveRestored = this.#haveRestored(catchUp.ids, look, state === "done");
         if (state === "going-on") return;
-        if (!mayVote || !haveRestored || this.#deps.isTurnTaken()) {
+        if (!mayVote || !haveRestored || this.#rooms.members.isTurnTaken) {
           // By the time they answer, they may be behind again.
-          const again = new CatchUp(catchUp.ids, this.#deps.electionTimeoutMs, look);
+          const again = new CatchUp(catchUp.ids, this.#electionTimeoutMs, look);
           this.#waiting = { kind: "catching-up", catchUp: again };
           return;
         }
@@ -244,17 +214,17 @@ export class MemberOperation implements CallBody {
   }
 
   #takeTurn(): void {
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     if (node.confIndex > node.appliedIndex) {
       const detail = "the state is being restored, and what is known of the members with it";
       this.#postponement = new RaftError("leader_not_ready", detail);
       return;
     }
-    const membership = this.#deps.membership();
+    const membership = this.#rooms.members.informed();
     const { wish, ifIndex } = this.#asked;
     if (this.#proposedCount === 0) {
-      checkUnchanged(this.#deps.changedIndex(), ifIndex);
-      const refusal = this.#deps.refusal();
+      checkUnchanged(this.#rooms.members.changedIndex, ifIndex);
+      const refusal = this.#rooms.calls.admission.refusal();
       if (refusal !== undefined) throw refusal;
     }
     // The leader leaves the joint configuration automatically.
@@ -281,7 +251,7 @@ export class MemberOperation implements CallBody {
   #catchUp({ catchUp: ids }: PlannedStep): void {
     const look = this.#look();
     this.#firstLook = look;
-    const catchUp = new CatchUp(ids, this.#deps.electionTimeoutMs, look);
+    const catchUp = new CatchUp(ids, this.#electionTimeoutMs, look);
     this.#waiting = { kind: "catching-up", catchUp };
     // Members that have the whole log need not wait for news of it.
     this.#advance();
@@ -292,7 +262,7 @@ export class MemberOperation implements CallBody {
    * which is before they can acknowledge anything.
    */
   #checkJoined(ids: readonly NodeId[]): void {
-    const id = ids.find((each) => this.#deps.isForeign(each));
+    const id = ids.find((each) => this.#rooms.members.isForeign(each));
     if (id === undefined) return;
     throw new RaftError(
       "invalid_change",
@@ -303,25 +273,25 @@ export class MemberOperation implements CallBody {
 
   /** Refuses a witness that the group cannot take, also because it would be a second one. */
   #checkWitnesses(ids: readonly NodeId[]): void {
-    const rules = this.#deps.witnessRules();
+    const rules = this.#rooms.witnesses.keeper;
     if (rules === undefined) return;
     const refusal = ids.map((id) => rules.checkWitness(id)).find((each) => each !== undefined);
     if (refusal !== undefined) throw refusal;
-    planMembers(this.#deps.membership(), this.#asked.wish, none);
+    planMembers(this.#rooms.members.informed(), this.#asked.wish, none);
   }
 
   /** Whether every entry is still on enough machines after `step`, although a witness may lack it. */
   #keepsEntries({ confState: { voters } }: PlannedStep): boolean {
-    const before = this.#deps.node.confState.voters;
+    const before = this.#rooms.node.confState.voters;
     if (voters.length === before.length && voters.every((id) => before.includes(id))) return true;
-    const objection = this.#deps.witnessRules()?.checkVoters(voters);
+    const objection = this.#rooms.witnesses.keeper?.checkVoters(voters);
     this.#postponement = objection ?? this.#postponement;
     return objection === undefined;
   }
 
   /** Whether all of `ids` are known to be able to apply the log. Refuses one that is known not to be. */
   #mayVote(ids: readonly NodeId[]): boolean {
-    const verdicts = ids.map((id) => this.#deps.checkVoter(id));
+    const verdicts = ids.map((id) => this.#rooms.members.checkVoter(id));
     const refusal = verdicts.find((verdict) => verdict instanceof RaftError);
     if (refusal !== undefined) throw refusal;
     return !verdicts.includes("wait");
@@ -336,11 +306,12 @@ export class MemberOperation implements CallBody {
     { now, matchIndexOf }: CatchUpLook,
     haveLog: boolean,
   ): boolean {
-    const { electionTimeoutMs, survey, seemsRunning } = this.#deps;
+    const { network, peers } = this.#rooms;
+    const electionTimeoutMs = this.#electionTimeoutMs;
     const { isResumed = false } = this.#asked;
     // A restore can block the learner before the acknowledgement of its snapshot has left.
     const receivedIndexOf = (id: NodeId): LogIndex =>
-      Math.max(matchIndexOf(id), this.#deps.deliveredIndex(id));
+      Math.max(matchIndexOf(id), this.#rooms.snapshots.sender.deliveredIndex(id));
     const takesLong =
       now - this.#beganMs >= electionTimeoutMs && ids.some((id) => receivedIndexOf(id) > none);
     if (haveLog || takesLong || isResumed) {
@@ -349,8 +320,8 @@ export class MemberOperation implements CallBody {
         receivedIndexOf(id) > (this.#firstLook?.matchIndexOf(id) ?? none);
       const silenceMs = electionTimeoutMs / 2;
       this.#restoreWait ??= new RestoreWait(ids, now, {
-        survey,
-        seemsRunning,
+        survey: peers.survey,
+        seemsRunning: (id) => network.contacts.seemsRunning(id),
         extend,
         silenceMs,
         mayBeRestoring: isResumed || ids.some(hasReceived),
@@ -366,16 +337,17 @@ export class MemberOperation implements CallBody {
     if (isTimeoutFixed === true) return;
     // The steps that this change has taken itself must not make the next leader refuse it.
     const isPast = ifIndex !== undefined && this.#proposedCount > 0;
-    const index = isPast ? this.#deps.node.appliedIndex : ifIndex;
-    this.#deps.extend(ms, encodeChangeMembers({ wish, ifIndex: index, isResumed: true }));
+    const index = isPast ? this.#rooms.node.appliedIndex : ifIndex;
+    this.#extendCall(ms, encodeChangeMembers({ wish, ifIndex: index, isResumed: true }));
   }
 
   #precedenceOf(other: MemberWish, catchUp: CatchUp): Precedence {
-    const { clock, electionTimeoutMs, seemsRunning } = this.#deps;
+    const { clock, network } = this.#rooms;
+    const electionTimeoutMs = this.#electionTimeoutMs;
     const now = clock.now();
     const wait = this.#restoreWait;
     const isLong = wait?.describe() !== undefined && now - wait.beganAt >= electionTimeoutMs;
-    if (isLong && catchUp.ids.every(seemsRunning)) {
+    if (isLong && catchUp.ids.every((id) => network.contacts.seemsRunning(id))) {
       return precedenceOf(other, this.#asked, catchUp.ids);
     }
     return catchUp.isStalled(now) ? "displaces" : "is-refused";
@@ -387,7 +359,7 @@ export class MemberOperation implements CallBody {
    */
   #isBorne({ confState: { voters } }: PlannedStep): boolean {
     const { hears } = this.#look();
-    const silent = voters.filter((id) => id !== this.#deps.node.id && !hears(id));
+    const silent = voters.filter((id) => id !== this.#rooms.node.id && !hears(id));
     if (voters.length - silent.length >= quorum(voters.length)) return true;
     const detail = `${silent.length} of ${voters.length} voters after it are silent: ${silent.join(", ")}`;
     this.#postponement = new RaftError("unavailable", detail);
@@ -397,7 +369,7 @@ export class MemberOperation implements CallBody {
   #propose(change: PlannedStep["change"]): void {
     let index: LogIndex;
     try {
-      index = this.#deps.node.proposeChange(change);
+      index = this.#rooms.node.proposeChange(change);
     } catch (error) {
       if (!(error instanceof RaftError) || !postponing.has(error.code)) throw error;
       this.#postponement = error;
@@ -406,7 +378,7 @@ export class MemberOperation implements CallBody {
     }
     this.#proposedCount += 1;
     this.#waiting = { kind: "applied", index };
-    this.#deps.wake();
+    this.#rooms.loop.wake();
   }
 
   #report(): MemberChangeWait | undefined {
@@ -429,13 +401,14 @@ export class MemberOperation implements CallBody {
   }
 
   #look(): CatchUpLook {
-    const { progress, last } = this.#deps.node.status();
+    const { progress, last } = this.#rooms.node.status();
     return {
       lastIndex: last.index,
       matchIndexOf: (id) => progress.find((peer) => peer.id === id)?.matchIndex ?? none,
       hears: (id) =>
-        !this.#deps.isAway(id) && progress.some((peer) => peer.id === id && peer.recentlyActive),
-      now: this.#deps.clock.now(),
+        !this.#rooms.network.isAway(id) &&
+        progress.some((peer) => peer.id === id && peer.recentlyActive),
+      now: this.#rooms.clock.now(),
     };
   }
 
@@ -448,7 +421,7 @@ export class MemberOperation implements CallBody {
         `${reason}, and ${unfinished}; it stays a learner: ${remedy}`,
       );
     }
-    const receiver = this.#deps.node
+    const receiver = this.#rooms.node
       .status()
       .progress.find(
         ({ id, kind }) => kind === "snapshot" && catchUp.ids.includes(id) && look.hears(id),
@@ -460,7 +433,7 @@ export class MemberOperation implements CallBody {
           "transfer goes on: ask again, with a longer timeoutMs for a large state",
       );
     }
-    const { table } = this.#deps.membership();
+    const { table } = this.#rooms.members.informed();
     const addresses = catchUp.ids.map((id) => memberOf(table, id)?.address ?? "");
     return new RaftError(
       "catch_up_failed",
@@ -470,7 +443,7 @@ export class MemberOperation implements CallBody {
   }
 
   #lost(): RaftError {
-    const { leader, id } = this.#deps.node;
+    const { leader, id } = this.#rooms.node;
     if (this.#proposedCount === 0) {
       return new RaftError("not_leader", `node ${id} is no longer the leader`, { leader });
     }

@@ -1,12 +1,13 @@
 import { type Message, newEntry, none } from "@quorate/core";
-import { decodeBatch, decodeFrame } from "@quorate/wire";
+import { BatchFramer, decodeBatch, decodeFrame } from "@quorate/wire";
 import { expect, test } from "vitest";
+import { fakeRooms } from "../../test/fake-rooms.ts";
 import { FrameSender } from "./frame-sender.ts";
 import type { Network } from "../api/ports.ts";
 
 function newBench(
   reachable: (to: number) => boolean,
-  isFutile?: () => boolean,
+  isFutile = (): boolean => false,
 ): {
   frameSender: FrameSender;
   frames: { to: number; messages: Message[] }[];
@@ -25,12 +26,15 @@ function newBench(
     setRemoved: () => {},
     close: async () => {},
   };
-  const frameSender = new FrameSender(
-    network,
-    (peer) => unreachable.push(peer),
-    undefined,
-    isFutile,
-  );
+  const rooms = fakeRooms({
+    options: { network },
+    node: { reportUnreachable: (peer) => unreachable.push(peer) },
+    members: { isFutile },
+    witnesses: {},
+    leadership: { onSent() {} },
+    observer: { onSent() {} },
+  });
+  const frameSender = new FrameSender(rooms, new BatchFramer());
   return { frameSender, frames, unreachable };
 }
 

@@ -1,5 +1,7 @@
 import { at, type Message, type NodeId, none, type RaftNode, totalEntryBytes } from "@quorate/core";
-import { BatchFramer } from "@quorate/wire";
+import type { BatchFramer } from "@quorate/wire";
+import type { RoomsWith } from "../base/rooms.ts";
+import type { CoreOf } from "../api/core.ts";
 import type { Network } from "../api/ports.ts";
 import { smallFrameBytesMax } from "./overtaking.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
@@ -32,12 +34,12 @@ interface Waiting {
   next: Waiting | undefined;
 }
 
+type UsedRooms = RoomsWith<"members" | "witnesses" | "leadership" | "observer", CoreOf<"network">>;
+
 /** Collects the messages of one turn, and sends them as one frame per peer. */
 export class FrameSender {
   readonly #network: Network;
-  readonly #onUnreachable: (peer: NodeId) => void;
-  readonly #onSent: (messages: readonly Message[]) => void;
-  readonly #isFutile: (message: Message) => boolean;
+  readonly #rooms: UsedRooms;
   readonly #framer: BatchFramer;
   /**
    * For each peer, the latest message that could not be sent to it and is worth sending late: a heartbeat
@@ -46,23 +48,16 @@ export class FrameSender {
   readonly #missed = new LazyMap<NodeId, Message>();
   #first: Waiting | undefined;
   #messageCount = 0;
+  /** Whether `message` must never be sent: it would help to found a second group, or to elect a witness. */
+  readonly #isFutile = (message: Message): boolean => {
+    const { members, witnesses } = this.#rooms;
+    return members.isFutile(message) || witnesses.own?.withholds(message) === true;
+  };
 
-  /**
-   * `onUnreachable` is called for every peer that a frame could not be sent to, and `onSent` with everything
-   * that is being sent. A message for which `isFutile` returns true is never sent.
-   */
-  constructor(
-    network: Network,
-    onUnreachable: (peer: NodeId) => void,
-    onSent: (messages: readonly Message[]) => void = () => {},
-    isFutile: (message: Message) => boolean = () => false,
-    framer: BatchFramer = new BatchFramer(),
-  ) {
+  constructor(rooms: UsedRooms, framer: BatchFramer) {
+    this.#rooms = rooms;
+    this.#network = rooms.options.network;
     this.#framer = framer;
-    this.#network = network;
-    this.#onUnreachable = onUnreachable;
-    this.#onSent = onSent;
-    this.#isFutile = isFutile;
   }
 
   /** How many messages the network has accepted. */
@@ -74,7 +69,8 @@ export class FrameSender {
   add(all: readonly Message[]): void {
     if (all.length === 0) return;
     const messages = all.some(this.#isFutile) ? this.#withoutFutile(all) : all;
-    this.#onSent(messages);
+    this.#rooms.observer.onSent(messages);
+    this.#rooms.leadership.onSent(messages);
     for (let offset = 0; offset < messages.length; offset++) this.#queue(at(messages, offset));
   }
 
@@ -114,7 +110,7 @@ export class FrameSender {
   #onMissed({ to, messages }: Waiting): void {
     const message = messages.findLast(({ kind }) => madeUpKinds.has(kind));
     if (message !== undefined) this.#missed.set(to, message);
-    this.#onUnreachable(to);
+    this.#rooms.node.reportUnreachable(to);
   }
 
   #withoutFutile(messages: readonly Message[]): readonly Message[] {

@@ -1,8 +1,9 @@
 import type { AppendEntriesRejection, Message, NodeId, Ticks } from "@quorate/core";
 import { BatchFramer } from "@quorate/wire";
+import type { Liveness } from "../api/liveness.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { CoreOf } from "../api/core.ts";
 import type { Network } from "../api/ports.ts";
-import type { ReplicaBase } from "../base/resources.ts";
 import { Contacts } from "./contacts.ts";
 import { HeartbeatFilter } from "./heartbeat-filter.ts";
 import { FrameSender } from "./frame-sender.ts";
@@ -10,13 +11,7 @@ import { pieceFormOf } from "./paced.ts";
 import { ProbeFilter } from "./probe-filter.ts";
 import { withShortProbes } from "./short-probes.ts";
 
-/** What the network needs of the rooms that are built after it. */
-export interface NetworkHooks {
-  /** Called with all messages that are being sent. */
-  readonly onSent: (messages: readonly Message[]) => void;
-  /** Whether `message` must not be sent, because it would help to found a second group. */
-  readonly isFutile: (message: Message) => boolean;
-}
+type UsedRooms = RoomsWith<"members" | "witnesses" | "leadership" | "observer", CoreOf<"network">>;
 
 /** The path of the core's messages to other nodes, and what is known about the connections to them. */
 export class NetworkParts {
@@ -24,26 +19,30 @@ export class NetworkParts {
   readonly contacts: Contacts;
   readonly #node: CoreOf<"network">;
   readonly #network: Network;
+  readonly #liveness: Liveness | undefined;
   readonly #probes: ProbeFilter;
   /** Present only in a group that forms itself. */
   readonly #heartbeats: HeartbeatFilter | undefined;
 
-  constructor({ options, node, runs }: ReplicaBase<CoreOf<"network">>, hooks: NetworkHooks) {
+  constructor(rooms: UsedRooms) {
+    const { options, node, runs } = rooms;
     const { clock, network, electionTimeoutTicks, instance, liveness } = options;
     const framer = new BatchFramer(runs, liveness === undefined ? pieceFormOf(network) : undefined);
-    const onUnreachable = (peer: NodeId): void => node.reportUnreachable(peer);
-    this.frameSender = new FrameSender(
-      network,
-      onUnreachable,
-      hooks.onSent,
-      hooks.isFutile,
-      framer,
-    );
+    this.frameSender = new FrameSender(rooms, framer);
     this.contacts = new Contacts(clock);
     this.#node = node;
     this.#network = network;
+    this.#liveness = liveness;
     this.#probes = new ProbeFilter(node, electionTimeoutTicks);
     this.#heartbeats = instance && new HeartbeatFilter(node, electionTimeoutTicks);
+  }
+
+  /**
+   * Whether the host of `id` does not answer, which a core that takes no ticks has not noticed. False if this
+   * replica does not run on a host.
+   */
+  isAway(id: NodeId): boolean {
+    return this.#liveness?.isAway(id) === true;
   }
 
   /** Returns `messages` without needless heartbeats and repeated probes, and with long probes cut short. */

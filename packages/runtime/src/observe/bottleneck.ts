@@ -1,10 +1,7 @@
 import { type NodeId, none } from "@quorate/core";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { Bottleneck, Overload } from "../api/observations.ts";
-import type { Clock } from "../api/ports.ts";
-import type { ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
-import type { Load } from "../queues/load.ts";
-import type { CommandWindow } from "../queues/command-window.ts";
-import type { CoreView } from "../api/core.ts";
+import type { ApplyReport } from "../calls/apply-survey.ts";
 
 /** For how long commands must have waited before other members are asked, and an overload is reported. */
 const askedMsMin = 500;
@@ -19,30 +16,20 @@ const tickWeight = 0.1;
 /** A command needs about this many turns of event loops. */
 const turnCount = 10;
 
-/** What the search for a bottleneck works with. */
-export interface BottleneckDeps {
-  readonly node: CoreView;
-  readonly clock: Clock;
-  readonly survey: Pick<ApplySurvey, "poll">;
-  readonly admission: {
-    readonly load: Pick<Load, "state" | "waitingMs" | "isDraining">;
-    readonly window: CommandWindow;
-  };
-  ownReport(): ApplyReport;
-}
+type UsedRooms = RoomsWith<"peers" | "calls">;
 
 /**
  * Finds what limits an overloaded group. Commands pile up in front of the slowest stage, so each tick counts
  * where those in flight are. If late event loops explain the delay, the processor is the limit instead.
  */
 export class BottleneckMonitor {
-  readonly #deps: BottleneckDeps;
+  readonly #rooms: UsedRooms;
   #ownLateMs = 0;
   /** Averages over the ticks of this overload: the commands at each stage, and the delay of event loops. */
   #average: { network: number; disk: number; apply: number; lateMs: number } | undefined;
 
-  constructor(deps: BottleneckDeps) {
-    this.#deps = deps;
+  constructor(rooms: UsedRooms) {
+    this.#rooms = rooms;
   }
 
   /** By how much this node's recent ticks were late, on average. */
@@ -61,33 +48,35 @@ export class BottleneckMonitor {
 
   get overload(): Overload | undefined {
     const { bottleneck } = this;
-    const { waitingMs: forMs, isDraining } = this.#deps.admission.load;
+    const { waitingMs: forMs, isDraining } = this.#rooms.calls.admission.load;
     if (bottleneck === undefined || forMs <= reportedMsMin || isDraining) return undefined;
     return { bottleneck, forMs };
   }
 
   /** For how long this leader has been holding commands back because of its state machine. */
   get applyOverloadedMs(): number {
-    const isOwn = this.#deps.node.role === "leader" && this.bottleneck === "state-machine";
-    const { state, waitingMs } = this.#deps.admission.load;
+    const isOwn = this.#rooms.node.role === "leader" && this.bottleneck === "state-machine";
+    const { state, waitingMs } = this.#rooms.calls.admission.load;
     return isOwn && state === "overloaded" ? waitingMs : 0;
   }
 
   /** Ticks came late by `lateMs`. */
   onTicks(lateMs: number): void {
-    const { node, admission } = this.#deps;
+    const { node } = this.#rooms;
+    const { admission } = this.#rooms.calls;
     this.#ownLateMs += tickWeight * (lateMs - this.#ownLateMs);
     if (admission.load.waitingMs === 0 || node.leader === none) this.#average = undefined;
     else this.#sample();
   }
 
   get #delayMs(): number {
-    const { window } = this.#deps.admission;
-    return Math.max(window.delayMs, window.oldestMs(this.#deps.clock.now()));
+    const { window } = this.#rooms.calls.admission;
+    return Math.max(window.delayMs, window.oldestMs(this.#rooms.clock.now()));
   }
 
   #sample(): void {
-    const { node, admission } = this.#deps;
+    const { node } = this.#rooms;
+    const { admission } = this.#rooms.calls;
     const voters = node.confState.voters.filter((id) => id !== node.leader);
     const followers = voters.flatMap((id) => this.#reportOf(id) ?? []);
     // The fastest followers that make a majority with the leader decide the pace.
@@ -123,9 +112,9 @@ export class BottleneckMonitor {
   }
 
   #reportOf(id: NodeId): ApplyReport | undefined {
-    const { node, clock, survey, admission } = this.#deps;
-    if (id === node.id) return this.#deps.ownReport();
-    if (admission.load.waitingMs <= askedMsMin) return undefined;
-    return survey.poll(id, clock.now() - answerMsMax)?.report;
+    const { node, clock, peers, calls } = this.#rooms;
+    if (id === node.id) return peers.ownReport();
+    if (calls.admission.load.waitingMs <= askedMsMin) return undefined;
+    return peers.survey.poll(id, clock.now() - answerMsMax)?.report;
   }
 }

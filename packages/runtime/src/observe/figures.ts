@@ -1,47 +1,35 @@
 import { membersOf, type Status } from "@quorate/core";
-import type { Wal } from "@quorate/wal";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { ReplicaCounters, LinkFigures, ReplicaFigures } from "../api/figures.ts";
 import type { CountedNetwork } from "../network/counted.ts";
-import type { FrameSender } from "../network/frame-sender.ts";
-import type { Proposals } from "../calls/proposals.ts";
-import type { Reads } from "../calls/reads.ts";
 import type { RoleMonitor } from "./role-monitor.ts";
 import type { Snapshotter } from "../snapshots/snapshotter.ts";
-import type { Events } from "../base/events.ts";
 
-/** Where figures come from, apart from the counting parts. */
+/** Where figures come from, apart from the rooms. */
 export interface FigureSources {
-  readonly log: Pick<Wal, "bytes">;
   readonly network: CountedNetwork;
   readonly roleMonitor: Pick<RoleMonitor, "counts">;
 }
 
-/** The parts of a replica that count something. */
-export interface CountingParts {
-  readonly frameSender: Pick<FrameSender, "messageCount">;
-  readonly proposals: Pick<Proposals, "outcomes">;
-  readonly reads: Pick<Reads<unknown, unknown>, "outcomes">;
-  readonly snapshotter: Pick<Snapshotter, "bytesAfter">;
-  readonly events: Pick<Events, "countOf">;
-}
+type UsedRooms = RoomsWith<"network" | "snapshots" | "calls">;
 
 /** The current figures of a replica whose core has `status`, as a copy. */
 export function figuresOf(
   status: Status,
-  { log, network, roleMonitor }: FigureSources,
-  parts: CountingParts,
+  rooms: UsedRooms,
+  { network, roleMonitor }: FigureSources,
 ): ReplicaFigures {
   return {
-    counters: countersOf(network, parts, roleMonitor),
-    links: linksOf(status, network, parts.snapshotter),
-    logBytes: log.bytes,
+    counters: countersOf(network, rooms, roleMonitor),
+    links: linksOf(status, network, rooms.snapshots.snapshotter),
+    logBytes: rooms.log.bytes,
     certificates: network.certificates(),
   };
 }
 
 function countersOf(
   network: CountedNetwork,
-  { frameSender, proposals, reads, events }: CountingParts,
+  { network: { frameSender }, calls, events }: UsedRooms,
   roleMonitor: Pick<RoleMonitor, "counts">,
 ): ReplicaCounters {
   const { started, won, leaderChanges } = roleMonitor.counts;
@@ -59,8 +47,8 @@ function countersOf(
       received: events.countOf("snapshot-received"),
       restored: events.countOf("snapshot-restored"),
     },
-    proposals: { ...proposals.outcomes },
-    reads: { ...reads.outcomes },
+    proposals: { ...calls.proposals.outcomes },
+    reads: { ...calls.reads.outcomes },
   };
 }
 

@@ -1,43 +1,15 @@
-import { at, type Message, type NodeId, none, type Status, type Ticks } from "@quorate/core";
+import { at, type Message, type NodeId, none, type Status } from "@quorate/core";
+import type { BaseOptions } from "../base/resources.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import { ElectionMonitor } from "./election-monitor.ts";
-import type { Leadership } from "../leadership/leadership.ts";
-import type { Members } from "../members/members.ts";
 import { messageBytes } from "../network/frame-sender.ts";
 import { largeMessageBytes } from "../options/frames.ts";
 import type { Observations, PeerContact, Strain } from "../api/observations.ts";
-import type { Clock, Network } from "../api/ports.ts";
-import type { BottleneckMonitor } from "./bottleneck.ts";
+import { BottleneckMonitor } from "./bottleneck.ts";
 import { Stall } from "../time/stall.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
-import type { CoreView } from "../api/core.ts";
-import type { Contacts } from "../network/contacts.ts";
-import type { StateParts } from "../state/parts.ts";
 
-/** What an observer works with. */
-export interface ObserverDeps {
-  readonly node: CoreView;
-  readonly clock: Clock;
-  readonly network: Pick<Network, "isNarrow">;
-  readonly contacts: Contacts;
-  readonly leadership: Pick<Leadership, "health">;
-  readonly state: StateParts;
-  readonly admission: { readonly isCongested: boolean };
-  readonly bottlenecks: BottleneckMonitor;
-  readonly reads: { readonly oldest: unknown };
-  readonly members: Pick<Members, "change" | "origin" | "apart">;
-}
-
-/** The options that an observer needs. */
-export interface ObserverOptions {
-  readonly tickMs: number;
-  readonly electionTimeoutTicks: Ticks;
-  readonly proposalCountMax: number;
-  readonly proposalBytesMax: number;
-  readonly unpersistedBytesMax: number;
-  readonly unappliedBytesMax: number;
-  readonly poolWaitMs?: (() => number | undefined) | undefined;
-  readonly raft: { readonly uncommittedBytesMax?: number };
-}
+type UsedRooms = RoomsWith<"network" | "state" | "peers" | "calls" | "members" | "leadership">;
 
 /** The minimum time for which the longest delay of the event loop is remembered, in milliseconds. */
 const lateMemoryMs = 5000;
@@ -48,8 +20,8 @@ const uncommittedBytesDefault = 64 * 1024 * 1024;
 /** Watches a replica, so that its behaviour can be explained. It changes nothing. */
 export class Observer {
   readonly bottlenecks: BottleneckMonitor;
-  readonly #deps: ObserverDeps;
-  readonly #options: ObserverOptions;
+  readonly #rooms: UsedRooms;
+  readonly #options: BaseOptions;
   readonly #elections: ElectionMonitor;
   readonly #leaderless = new Stall();
   readonly #commit = new Stall();
@@ -68,18 +40,18 @@ export class Observer {
   /** The longest delay since `sinceMs`, and in the period before that. */
   #late = { sinceMs: 0, worstMs: 0, beforeMs: 0 };
 
-  constructor(options: ObserverOptions, deps: ObserverDeps) {
-    this.#options = options;
-    this.#deps = deps;
-    this.bottlenecks = deps.bottlenecks;
-    this.#elections = new ElectionMonitor(deps.clock);
+  constructor(rooms: UsedRooms) {
+    this.#options = rooms.options;
+    this.#rooms = rooms;
+    this.bottlenecks = new BottleneckMonitor(rooms);
+    this.#elections = new ElectionMonitor(rooms.clock);
   }
 
   /** A frame from `from` was accepted. */
   onFrame(from: NodeId): void {
-    const { node, clock } = this.#deps;
+    const { node, clock } = this.#rooms;
     const now = clock.now();
-    this.#deps.contacts.onHeard(from, node.confState, now);
+    this.#rooms.network.contacts.onHeard(from, node.confState, now);
     if (node.leader !== from) return;
     this.#heardLeader = from;
     this.#leaderHeardMs = now;
@@ -92,7 +64,7 @@ export class Observer {
     const { from, term } = message;
     if (term > (this.#handOver?.term ?? 0)) this.#handOver = { from, term };
     // After `timeout-now` the core no longer takes the sender for its leader, so `onFrame` would miss this.
-    if (from === this.#heardLeader) this.#leaderHeardMs = this.#deps.clock.now();
+    if (from === this.#heardLeader) this.#leaderHeardMs = this.#rooms.clock.now();
   }
 
   /** This node is sending `messages`. */
@@ -114,20 +86,20 @@ export class Observer {
   /** Whether this node has known no leader for longer than an election usually takes. */
   get lacksLeader(): boolean {
     const { tickMs, electionTimeoutTicks } = this.#options;
-    return this.#leaderless.lastedMs(this.#deps.clock.now()) > 3 * tickMs * electionTimeoutTicks;
+    return this.#leaderless.lastedMs(this.#rooms.clock.now()) > 3 * tickMs * electionTimeoutTicks;
   }
 
   /** Ticks arrived, late by `lateMs`; `isFull` says whether the disk is full. */
   onTicks(lateMs: number, isFull: boolean): void {
-    const now = this.#deps.clock.now();
+    const now = this.#rooms.clock.now();
     this.bottlenecks.onTicks(lateMs);
     this.#noteLate(lateMs, now);
     this.#full.look(isFull ? true : undefined, now);
-    if (this.#deps.node.leader !== none) this.#elections.onLed();
+    if (this.#rooms.node.leader !== none) this.#elections.onLed();
     const { tickMs, electionTimeoutTicks } = this.#options;
     if (now - this.#sampledMs < (tickMs * electionTimeoutTicks) / 4) return;
     this.#sampledMs = now;
-    this.#sample(this.#deps.node.status(), now);
+    this.#sample(this.#rooms.node.status(), now);
   }
 
   /** What has been observed so far. */
@@ -135,7 +107,7 @@ export class Observer {
     const { tickMs, electionTimeoutTicks } = this.#options;
     const { proposalCountMax, proposalBytesMax, unpersistedBytesMax, unappliedBytesMax } =
       this.#options;
-    const { clock, bottlenecks, members } = this.#deps;
+    const { clock, members } = this.#rooms;
     const now = clock.now();
     // Whatever has moved since the last check is not stalled.
     this.#sample(status, now);
@@ -143,14 +115,14 @@ export class Observer {
     this.#noteLate(0, now);
     const leader = this.#heardLeader;
     return {
-      runningMs: this.#deps.contacts.runningMs,
+      runningMs: this.#rooms.network.contacts.runningMs,
       electionTimeoutMs: tickMs * electionTimeoutTicks,
       peers: this.#contactsOf(status, now),
       handOver: this.#handOver,
       leaderHeard: leader === none ? undefined : { leader, agoMs: now - this.#leaderHeardMs },
       election: this.#elections.report(),
       strain: this.#strain(now),
-      overload: bottlenecks.overload,
+      overload: this.bottlenecks.overload,
       limits: {
         proposalCountMax,
         proposalBytesMax,
@@ -165,8 +137,8 @@ export class Observer {
   }
 
   #contactsOf({ confState, id }: Status, now: number): readonly PeerContact[] {
-    const { network } = this.#deps;
-    return this.#deps.contacts
+    const { network } = this.#options;
+    return this.#rooms.network.contacts
       .report(confState, id, (peer) => this.#peers.get(peer)?.lastedMs(now) ?? 0)
       .map((contact): PeerContact =>
         network.isNarrow?.(contact.id) === true ? { ...contact, isNarrow: true } : contact,
@@ -180,15 +152,15 @@ export class Observer {
   }
 
   #strain(now: number): Strain {
-    const { leadership, state, admission, bottlenecks } = this.#deps;
-    const { writingTicks, isStuck } = leadership.health.disk;
+    const { leadership, state, calls } = this.#rooms;
+    const { writingTicks, isStuck } = leadership.own.health.disk;
     return {
       leaderlessMs: this.#leaderless.lastedMs(now),
       commitStalledMs: this.#commit.lastedMs(now),
       applyStalledMs: this.#apply.lastedMs(now),
       runningCall: state.queue.running,
-      applyOverloadedMs: bottlenecks.applyOverloadedMs,
-      isCongested: admission.isCongested,
+      applyOverloadedMs: this.bottlenecks.applyOverloadedMs,
+      isCongested: calls.admission.isCongested,
       applyBlockedMs: state.pace.repeatedBlockMs,
       readStalledMs: this.#read.lastedMs(now),
       writingMs: writingTicks * this.#options.tickMs,
@@ -206,14 +178,15 @@ export class Observer {
     this.#commit.look(hasUncommitted ? commitIndex : undefined, now);
     const isApplyDue = Math.min(commitIndex, persistedIndex) > appliedIndex;
     this.#apply.look(isApplyDue ? appliedIndex : undefined, now);
-    this.#read.look(this.#deps.reads.oldest, now);
+    this.#read.look(this.#rooms.calls.reads.oldest, now);
     const { tickMs, electionTimeoutTicks } = this.#options;
     for (const { id, matchIndex } of progress) {
       const stall = this.#peers.get(id) ?? new Stall();
       this.#peers.set(id, stall);
       stall.look(matchIndex < last.index ? matchIndex : undefined, now);
       // A follower that does not even answer heartbeats has not stalled because a message was too large.
-      const isSilent = this.#deps.contacts.silentMs(id) > 2 * tickMs * electionTimeoutTicks;
+      const isSilent =
+        this.#rooms.network.contacts.silentMs(id) > 2 * tickMs * electionTimeoutTicks;
       if (isSilent || stall.lastedMs(now) === 0) this.#unacknowledged.delete(id);
       else if (!this.#unacknowledged.has(id)) this.#unacknowledged.set(id, 0);
     }

@@ -1,7 +1,7 @@
 import { type Entry, ignoreError, RaftError } from "@quorate/core";
 import { ExactlyOnce } from "./exactly-once.ts";
 import { checked, type Given, inTurn } from "../state/results.ts";
-import { decodeHeaded, hasSessionHead } from "./command.ts";
+import { decodeHeaded, hasSessionHead, isSameAttempt } from "./command.ts";
 import { encodeSessionResult } from "./result.ts";
 import { sessionTraces } from "./traces.ts";
 import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
@@ -16,6 +16,8 @@ type Checking = Pick<StateMachine<never, unknown>, "apply" | "commandFlaw">;
  * take their commands for its own, and if it threw, every replica would stop at every start.
  */
 export class SessionSupport {
+  /** Lets a follower recognize the commands that it has forwarded among those that it applies. */
+  readonly isSameAttempt: typeof isSameAttempt = isSameAttempt;
   readonly #machine: Checking;
   /**
    * Whether the machine has decoded a command of a session during an apply, which proves that it

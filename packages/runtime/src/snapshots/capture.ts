@@ -1,9 +1,9 @@
 import { ignoreError, RaftError, type Snapshot } from "@quorate/core";
 import type { SnapshotMetadata, SnapshotStore, StoredSnapshot } from "@quorate/wal";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { Random } from "../api/ports.ts";
 import { type SnapshotChunks, SnapshotContent, snapshotFailed, type Watch } from "./content.ts";
 import { newSnapshotId } from "./source.ts";
-import type { StateMachine } from "../api/state-machine.ts";
 
 /** What must be written: what the snapshot covers, and its content, if it has any. */
 export interface Capture {
@@ -11,20 +11,14 @@ export interface Capture {
   readonly chunks: SnapshotChunks;
 }
 
-/** What capturing a state works with. */
-export interface CaptureDeps {
-  readonly random: Random;
-  readonly stateMachine: Pick<StateMachine<never, unknown>, "snapshots">;
-  /** The member table at the applied index, encoded. */
-  members(): Uint8Array;
-}
+type UsedRooms = RoomsWith<"members">;
 
 /**
  * Captures the present state for a snapshot that covers what `snapshot` says. Throws `snapshot_failed`, also
  * if that is undefined.
  */
-export function captureState(snapshot: Snapshot | undefined, deps: CaptureDeps): Capture {
-  const { snapshots } = deps.stateMachine;
+export function captureState(snapshot: Snapshot | undefined, rooms: UsedRooms): Capture {
+  const { snapshots } = rooms.options.stateMachine;
   if (snapshots === undefined) throw failed("the state machine does not support snapshots");
   if (snapshot === undefined) {
     throw failed(
@@ -32,8 +26,8 @@ export function captureState(snapshot: Snapshot | undefined, deps: CaptureDeps):
     );
   }
   const external = snapshots.kind === "durable";
-  const members = deps.members();
-  const metadata = { snapshot, members, id: newSnapshotId(deps.random), external };
+  const members = rooms.members.encodedTable();
+  const metadata = { snapshot, members, id: newSnapshotId(rooms.options.random), external };
   if (external) return { metadata, chunks: [] };
   try {
     return { metadata, chunks: snapshots.save() };

@@ -2,9 +2,9 @@ import { confStateOf, entryOverheadBytes, newEntry, RaftNode } from "@quorate/co
 import { openWal } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
+import { fakeRooms } from "../../test/fake-rooms.ts";
 import { validateSnapshotOptions } from "../options/snapshots.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
-import { BackgroundTasks } from "../time/background.ts";
 import { LogCompactor } from "./log-compactor.ts";
 
 test("a full disk keeps evicted entries until they are applied, even if a snapshot covers them", async () => {
@@ -24,16 +24,15 @@ test("a full disk keeps evicted entries until they are applied, even if a snapsh
   await (await store.create({ snapshot, members, id, external: false })).commit();
   const compactor = new LogCompactor(
     validateSnapshotOptions({}),
-    {
+    fakeRooms({
       node,
       store,
       log,
-      clock: new ManualClock(),
-      background: new BackgroundTasks(new ManualClock()),
-      neededIndex: () => Infinity,
-      onStorageFailed: (error) => expect.unreachable(String(error)),
-      resume: (work) => work(),
-    },
+      snapshots: { sender: { neededIndex: Infinity, sentBytes: 0 } },
+      disk: { guard: { isRoomy: true } },
+      witnesses: {},
+      loop: { onStorageFailed: (error) => expect.unreachable(String(error)) },
+    }),
     0,
   );
   await compactor.compactAll();
@@ -65,27 +64,26 @@ test.each([
     };
     const node = new RaftNode(1, [2], { storage, appliedIndex: 1000 });
     const clock = new ManualClock();
-    let neededIndex = 0;
+    const sender = { neededIndex: 0, sentBytes: 100 * 2 ** 20 };
     const compactor = new LogCompactor(
       validateSnapshotOptions(options),
-      {
+      fakeRooms({
         node,
         store: opened.snapshots,
         log: opened.wal,
         clock,
-        neededIndex: () => neededIndex,
-        background: new BackgroundTasks(clock),
-        sentBytes: () => 100 * 2 ** 20,
-        onStorageFailed: (error) => expect.unreachable(String(error)),
-        resume: (work) => work(),
-      },
+        snapshots: { sender },
+        disk: { guard: { isRoomy: true } },
+        witnesses: {},
+        loop: { onStorageFailed: (error) => expect.unreachable(String(error)) },
+      }),
       0,
     );
     compactor.add(entries);
     compactor.compact();
     expect(1001 - node.firstIndex).toBe(keptMiB);
     // What exceeds the usual limit goes without another snapshot.
-    neededIndex = 1000;
+    sender.neededIndex = 1000;
     clock.advance(10_000);
     expect(1001 - node.firstIndex).toBeLessThanOrEqual(256);
     expect(clock.timerCount).toBe(0);

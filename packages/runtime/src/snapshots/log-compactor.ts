@@ -1,37 +1,12 @@
 import { type Entry, type LogIndex, none } from "@quorate/core";
-import { isPassingDiskError, type SnapshotStore, type Wal } from "@quorate/wal";
-import type { Background } from "../api/background.ts";
-import type { Clock, Timer } from "../api/ports.ts";
+import { isPassingDiskError } from "@quorate/wal";
+import type { RoomsWith } from "../base/rooms.ts";
+import type { Timer } from "../api/ports.ts";
 import { LogMeter } from "../state/log-meter.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
-import type { SnapshotWitnesses } from "./sender.ts";
 import type { CoreOf } from "../api/core.ts";
 
-/** What compacting the log works with. */
-export interface LogCompactorDeps {
-  readonly node: CoreOf<"snapshots">;
-  readonly store: SnapshotStore;
-  readonly log: Pick<
-    Wal,
-    "compact" | "recycle" | "keptBytes" | "dropKept" | "committedIndex" | "base"
-  >;
-  readonly clock: Clock;
-  readonly background: Background;
-  /** Some follower needs the log after this index; `Infinity` if none does. */
-  neededIndex(): LogIndex;
-  /**
-   * The size of the snapshot that was sent to a follower, if the disk has room for a log that grows with it.
-   */
-  sentBytes?(): number;
-  /** A witness drops only what its leader allows, whatever else limits its log. */
-  readonly witnesses?: () => Pick<SnapshotWitnesses, "own">;
-  /** Whether the first entry goes with the first snapshot, so that a node without a log is sent that. */
-  readonly dropsFirstEntry?: boolean;
-  /** The disk can no longer be trusted. */
-  onStorageFailed(error: unknown): void;
-  /** Runs `work` as a separate event. */
-  resume(work: () => void): void;
-}
+type UsedRooms = RoomsWith<"snapshots" | "disk" | "witnesses", CoreOf<"snapshots">>;
 
 /** Every limit other than 0 is at least this many portions. */
 const portionCount = 64;
@@ -47,7 +22,7 @@ const againMs = 10_000;
  */
 export class LogCompactor {
   readonly #options: CompleteSnapshotOptions;
-  readonly #deps: LogCompactorDeps;
+  readonly #rooms: UsedRooms;
   readonly #meter: LogMeter;
   /** The current work on the disk, if any; never rejects. */
   #working: Promise<void> | undefined;
@@ -65,9 +40,9 @@ export class LogCompactor {
   #isStopped = false;
 
   /** Measures the entries after `index`. */
-  constructor(options: CompleteSnapshotOptions, deps: LogCompactorDeps, index: LogIndex) {
+  constructor(options: CompleteSnapshotOptions, rooms: UsedRooms, index: LogIndex) {
     this.#options = options;
-    this.#deps = deps;
+    this.#rooms = rooms;
     const { snapshotEveryBytes, snapshotTailBytes, snapshotKeepBytesMax } = options;
     const limits = [snapshotEveryBytes, snapshotTailBytes, snapshotKeepBytesMax];
     const least = Math.min(...limits.filter((bytes) => bytes > 0));
@@ -91,7 +66,7 @@ export class LogCompactor {
 
   /** Removes everything that the latest snapshot allows to remove. */
   compact(): void {
-    const { node, store } = this.#deps;
+    const { node, store } = this.#rooms;
     const snapshot = store.newest?.snapshot;
     if (this.#isStopped || snapshot === undefined || snapshot.index === none) return;
     if (snapshot.index > node.appliedIndex) return;
@@ -112,7 +87,7 @@ export class LogCompactor {
    */
   async compactAll(keepsNeeded = false): Promise<void> {
     // A snapshot that the core has not installed yet counts, too: a restart would begin with it.
-    const index = this.droppableIndex(this.#deps.store.newest?.snapshot.index ?? none);
+    const index = this.droppableIndex(this.#rooms.store.newest?.snapshot.index ?? none);
     if (this.#isStopped || index === none) return;
     this.#nextIndex = Math.max(
       keepsNeeded ? this.unneededIndex(index) : index,
@@ -128,7 +103,7 @@ export class LogCompactor {
    * which needs them is sent a snapshot.
    */
   followDisk(): void {
-    const { node, store, log } = this.#deps;
+    const { node, store, log } = this.#rooms;
     const snapshot = store.newest?.snapshot;
     const index = Math.min(log.base.index, node.evictedIndex);
     if (snapshot === undefined || snapshot.index > node.appliedIndex) return;
@@ -142,7 +117,7 @@ export class LogCompactor {
    * `compact` would remove some of it, `needed` if followers need all of it.
    */
   surplus(): "removable" | "needed" | undefined {
-    const { node, store } = this.#deps;
+    const { node, store } = this.#rooms;
     const index = store.newest?.snapshot.index ?? none;
     const firstIndex = Math.max(node.firstIndex, node.evictedIndex + 1);
     if (index > node.appliedIndex || this.#tailIndex(index) < firstIndex) return undefined;
@@ -160,7 +135,8 @@ export class LogCompactor {
 
   /** How much of what a snapshot that ends at `index` covers may ever be dropped. */
   droppableIndex(index: LogIndex): LogIndex {
-    return Math.min(index, this.#deps.witnesses?.().own?.droppableIndex ?? index);
+    // A witness drops only what its leader allows, whatever else limits its log.
+    return Math.min(index, this.#rooms.witnesses.own?.droppableIndex ?? index);
   }
 
   /**
@@ -168,8 +144,11 @@ export class LogCompactor {
    * ends at `index`.
    */
   unneededIndex(index: LogIndex): LogIndex {
-    const needed = this.#deps.neededIndex();
-    const extraBytes = this.#options.snapshotKeepPerStateByte * (this.#deps.sentBytes?.() ?? 0);
+    const { snapshots, disk } = this.#rooms;
+    const needed = snapshots.sender.neededIndex;
+    // The log may grow with the snapshot that was sent to a follower only if the disk has room for that.
+    const sentBytes = disk.guard.isRoomy ? snapshots.sender.sentBytes : 0;
+    const extraBytes = this.#options.snapshotKeepPerStateByte * sentBytes;
     return Math.min(index, Math.max(this.#boundIndex(index, extraBytes), needed));
   }
 
@@ -182,7 +161,9 @@ export class LogCompactor {
 
   /** The index up to which the log can be compacted, given a snapshot that ends at `index`. */
   #compactionIndex(index: LogIndex): LogIndex {
-    const least = this.#deps.dropsFirstEntry === true ? 1 : none;
+    // A group that forms itself drops its first entry at once, so that a node without a log is sent a
+    // snapshot.
+    const least = this.#rooms.options.instance === undefined ? none : 1;
     return Math.max(least, Math.min(this.#tailIndex(index), this.unneededIndex(index)));
   }
 
@@ -195,13 +176,15 @@ export class LogCompactor {
 
   #compactAfter(ms: number): void {
     this.#againTimer?.cancel();
-    this.#againTimer = this.#deps.clock.setTimer(ms, () => this.#deps.resume(() => this.compact()));
+    this.#againTimer = this.#rooms.clock.setTimer(ms, () =>
+      this.#rooms.loop.resume(() => this.compact()),
+    );
     this.#againTimer.keepAlive?.(false);
   }
 
   async #compactDisk(): Promise<void> {
-    const { node, log, store } = this.#deps;
-    const task = this.#deps.background.task("compact-log");
+    const { node, log, store } = this.#rooms;
+    const task = this.#rooms.background.task("compact-log");
     const limitMs = this.#options.snapshotStallMs;
     try {
       while (this.#nextIndex !== undefined) {
@@ -228,7 +211,7 @@ export class LogCompactor {
 
   /** Lets an idle log give back the room of its kept files. */
   #watchKept(): void {
-    const { log, clock } = this.#deps;
+    const { log, clock } = this.#rooms;
     const { keptBytes } = log;
     this.#keptTimer?.cancel();
     this.#keptTimer = undefined;
@@ -242,18 +225,18 @@ export class LogCompactor {
   }
 
   #dropKept(): void {
-    this.#deps.log.dropKept().then(
-      () => this.#deps.background.task("compact-log").clear(),
+    this.#rooms.log.dropKept().then(
+      () => this.#rooms.background.task("compact-log").clear(),
       (error: unknown) => this.#fail(error, () => this.#watchKept()),
     );
   }
 
   /** After a passing error, calls `retry` with the pause that is due. Any other error stops the replica. */
   #fail(error: unknown, retry: (pauseMs: number) => void): void {
-    this.#deps.resume(() => {
+    this.#rooms.loop.resume(() => {
       if (this.#isStopped) return;
-      if (!isPassingDiskError(error)) return this.#deps.onStorageFailed(error);
-      retry(this.#deps.background.task("compact-log").fail(error, this.#options.snapshotRetryMs));
+      if (!isPassingDiskError(error)) return this.#rooms.loop.onStorageFailed(error);
+      retry(this.#rooms.background.task("compact-log").fail(error, this.#options.snapshotRetryMs));
     });
   }
 }

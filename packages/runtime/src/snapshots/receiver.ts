@@ -8,18 +8,18 @@ import {
   type Snapshot,
   type Term,
 } from "@quorate/core";
-import { isPassingDiskError, type SnapshotStore, type StoredSnapshot } from "@quorate/wal";
+import { isPassingDiskError, type StoredSnapshot } from "@quorate/wal";
 import {
   encodeFrame,
   encodeSnapshotReceipt,
   type SnapshotChunk,
   type SnapshotOffer,
 } from "@quorate/wire";
-import type { Background } from "../api/background.ts";
+import type { BaseOptions } from "../base/resources.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { SnapshotReceiving } from "../api/status.ts";
 import type { Restorable } from "../state/apply-queue.ts";
-import type { Clock, Network, Timer } from "../api/ports.ts";
-import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
+import type { Timer } from "../api/ports.ts";
 import { IncomingSnapshot } from "./incoming.ts";
 import { restorableOf } from "./restore.ts";
 import { isStateless } from "./source.ts";
@@ -27,32 +27,7 @@ import { Scope } from "../time/scope.ts";
 import { LazySet } from "../time/lazy-collections.ts";
 import type { CoreOf } from "../api/core.ts";
 
-/** What the receiver of snapshots works with. */
-export interface SnapshotReceiverDeps {
-  readonly node: CoreOf<"snapshots">;
-  readonly clock: Clock;
-  readonly network: Network;
-  readonly store: SnapshotStore;
-  readonly background: Background;
-  /** Whether the state machine can be restored. */
-  readonly canRestore: boolean;
-  readonly isWitness?: boolean | undefined;
-  /**
-   * A snapshot is durable, `ms` milliseconds after it was first offered, and the core has been told: the
-   * next Ready says what to do with it, if anything.
-   */
-  onReceived(stored: StoredSnapshot, from: NodeId, ms: number): void;
-  /** The state machine was restored from a snapshot, `ms` milliseconds after it was received. */
-  onRestored(index: LogIndex, ms: number): void;
-  /** A snapshot from `from` was refused. It will be offered again. */
-  onRefused(from: NodeId, error: RaftError): void;
-  /** The disk can no longer be trusted. */
-  onStorageFailed(error: unknown): void;
-  /** The core has new work. */
-  wake(): void;
-  /** Runs `work` as a separate event. */
-  resume(work: () => void): void;
-}
+type UsedRooms = RoomsWith<never, CoreOf<"snapshots">>;
 
 /** Identifies a stream: who sends it, and its id. */
 interface Stream {
@@ -86,8 +61,8 @@ const keptStallCount = 4;
  * machine.
  */
 export class SnapshotReceiver {
-  readonly #options: CompleteSnapshotOptions;
-  readonly #deps: SnapshotReceiverDeps;
+  readonly #options: BaseOptions;
+  readonly #rooms: UsedRooms;
   #incoming: Incoming | undefined;
   /** The snapshot that the core has, but the state machine does not have yet. */
   #installing: StoredSnapshot | undefined;
@@ -100,9 +75,9 @@ export class SnapshotReceiver {
   #pauses: Scope | undefined;
   #isStopped = false;
 
-  constructor(options: CompleteSnapshotOptions, deps: SnapshotReceiverDeps) {
-    this.#options = options;
-    this.#deps = deps;
+  constructor(rooms: UsedRooms) {
+    this.#options = rooms.options;
+    this.#rooms = rooms;
   }
 
   /** The snapshot that is being received, if any. */
@@ -119,15 +94,15 @@ export class SnapshotReceiver {
     const { streamId, term, snapshot } = offer;
     const stream = { from, streamId, term };
     const incoming = this.#incoming;
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     if (term < Math.max(node.term, incoming?.stream.term ?? 0)) {
       this.#refuse(stream, deposed(term));
     } else if (snapshot.index <= node.commitIndex) {
       this.#answer(stream, 0, "installed");
-    } else if (!this.#deps.canRestore) {
+    } else if (this.#options.stateMachine.snapshots === undefined) {
       const detail = "the state machine cannot be restored from snapshots";
       this.#refuse(stream, new RaftError("snapshot_failed", detail));
-    } else if (isStateless(offer.snapshotId) && this.#deps.isWitness !== true) {
+    } else if (isStateless(offer.snapshotId) && this.#options.isWitness !== true) {
       this.#refuse(stream, new RaftError("snapshot_failed", "the snapshot is meant for a witness"));
     } else if (this.#installing !== undefined) {
       const detail = `the snapshot at ${this.#installing.snapshot.index} is still being restored`;
@@ -142,7 +117,7 @@ export class SnapshotReceiver {
     const incoming = this.#incoming;
     if (incoming?.stream.streamId !== chunk.streamId || incoming.stream.from !== from) return;
     const { download, stream } = incoming;
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     if (stream.term < node.term) {
       // What was received is kept for the next leader, but the rest of this stream is ignored.
       incoming.stream = { ...stream, streamId: none };
@@ -157,7 +132,7 @@ export class SnapshotReceiver {
 
   /** The state of the snapshot in a Ready; the snapshot was received earlier. */
   restorable(snapshot: Snapshot): Restorable {
-    const { store, node, clock, background } = this.#deps;
+    const { store, node, clock, background } = this.#rooms;
     return restorableOf(store, snapshot, this.#installing, async (error) => {
       const isWanted = (): boolean => node.appliedIndex < snapshot.index;
       const task = background.task("read-snapshot");
@@ -169,7 +144,8 @@ export class SnapshotReceiver {
 
   /** The state machine was restored from the snapshot that ends at `index`. `onApplied` follows. */
   onRestored(index: LogIndex): void {
-    this.#deps.onRestored(index, this.#deps.clock.now() - this.#installingAt);
+    const ms = this.#rooms.clock.now() - this.#installingAt;
+    this.#rooms.events.emit({ kind: "snapshot-restored", index, ms });
   }
 
   /** The state machine has applied everything up to `index`: by commands, if the log held them. */
@@ -195,9 +171,9 @@ export class SnapshotReceiver {
    * could install it. What is committed remains committed in every later term.
    */
   #installStored(stream: Stream, { index }: Snapshot): boolean {
-    const { newest } = this.#deps.store;
+    const { newest } = this.#rooms.store;
     if (newest === undefined || newest.external || newest.snapshot.index < index) return false;
-    this.#install(stream, newest, this.#deps.clock.now());
+    this.#install(stream, newest, this.#rooms.clock.now());
     return true;
   }
 
@@ -207,7 +183,7 @@ export class SnapshotReceiver {
       if (sameBytes(incoming.download.metadata.id, offer.snapshotId)) {
         incoming.stream = stream;
         // Its sender has not given up, however slow it is.
-        incoming.progressAt = this.#deps.clock.now();
+        incoming.progressAt = this.#rooms.clock.now();
         if (incoming.download.isOpen) this.#answerMore(incoming);
         return;
       }
@@ -225,7 +201,7 @@ export class SnapshotReceiver {
   }
 
   #begin(stream: Stream, { snapshotId, snapshot, members, bytes }: SnapshotOffer): void {
-    const { clock, store } = this.#deps;
+    const { clock, store } = this.#rooms;
     const beganAt = clock.now();
     // Copied: the bytes of the offer are part of a frame, which would otherwise be kept in memory.
     const id = snapshotId.slice();
@@ -245,7 +221,7 @@ export class SnapshotReceiver {
         this.#forget();
         this.#onFailed(incoming.stream, error);
       },
-      resume: (work) => this.#deps.resume(work),
+      resume: this.#rooms.loop.resume,
     });
     const incoming: Incoming = { download, stream, bytes, progressAt: beganAt };
     this.#incoming = incoming;
@@ -256,7 +232,7 @@ export class SnapshotReceiver {
    * Hands a durable snapshot to the core, as a message from its sender. It was first offered at `beganAt`.
    */
   #install(stream: Stream, stored: StoredSnapshot, beganAt: number): void {
-    const { node, clock } = this.#deps;
+    const { node, clock } = this.#rooms;
     const { from, term } = stream;
     const { snapshot, contentBytes } = stored;
     if (term < node.term) {
@@ -284,15 +260,21 @@ export class SnapshotReceiver {
     if (node.appliedIndex < snapshot.index) this.#installing = stored;
     this.#installingAt = clock.now();
     this.#answer(stream, contentBytes, "installed");
-    this.#deps.onReceived(stored, from, this.#installingAt - beganAt);
-    this.#deps.wake();
+    this.#rooms.events.emit({
+      kind: "snapshot-received",
+      peer: from,
+      index: snapshot.index,
+      bytes: contentBytes,
+      ms: this.#installingAt - beganAt,
+    });
+    this.#rooms.loop.wake();
   }
 
   #onFailed(stream: Stream, error: unknown): void {
     const isHarmless =
       isPassingDiskError(error) || (error instanceof RaftError && harmlessCodes.has(error.code));
     if (isHarmless) this.#refuse(stream, error);
-    else this.#deps.onStorageFailed(error);
+    else this.#rooms.loop.onStorageFailed(error);
   }
 
   /** Gives up on the snapshot that is being received, if any, and removes its file. */
@@ -306,7 +288,8 @@ export class SnapshotReceiver {
       },
       (error: unknown) => {
         this.#leaving.delete(leaving);
-        if (!this.#isStopped) this.#deps.resume(() => this.#deps.onStorageFailed(error));
+        const { loop } = this.#rooms;
+        if (!this.#isStopped) loop.resume(() => loop.onStorageFailed(error));
       },
     );
     this.#leaving.add(leaving);
@@ -323,13 +306,13 @@ export class SnapshotReceiver {
     const incoming = this.#incoming;
     if (incoming === undefined) return;
     const keptMs = keptStallCount * this.#options.snapshotStallMs;
-    const leftMs = incoming.progressAt + keptMs - this.#deps.clock.now();
+    const leftMs = incoming.progressAt + keptMs - this.#rooms.clock.now();
     if (leftMs <= 0 && !incoming.download.isEnding) {
       this.#drop();
       return;
     }
-    this.#timer = this.#deps.clock.setTimer(Math.max(leftMs, this.#options.snapshotStallMs), () =>
-      this.#deps.resume(() => this.#armTimer()),
+    this.#timer = this.#rooms.clock.setTimer(Math.max(leftMs, this.#options.snapshotStallMs), () =>
+      this.#rooms.loop.resume(() => this.#armTimer()),
     );
   }
 
@@ -341,7 +324,7 @@ export class SnapshotReceiver {
     // A write was in progress when its leader was deposed: nobody waits for the result.
     if (streamId === none) return;
     const receipt = encodeSnapshotReceipt({ streamId, received, state });
-    this.#deps.network.send(from, encodeFrame("snapshot-receipt", receipt));
+    this.#options.network.send(from, encodeFrame("snapshot-receipt", receipt));
   }
 
   #refuse({ from, streamId }: Stream, error: RaftError): void {
@@ -349,15 +332,15 @@ export class SnapshotReceiver {
     const receipt = { streamId, received: 0, state: "refused", code, message } as const;
     if (streamId !== none) {
       const payload = encodeSnapshotReceipt(receipt);
-      this.#deps.network.send(from, encodeFrame("snapshot-receipt", payload));
+      this.#options.network.send(from, encodeFrame("snapshot-receipt", payload));
     }
     if (error.code !== "busy" && error.code !== "not_leader") {
-      const { node, background } = this.#deps;
+      const { node, background } = this.#rooms;
       const { commitIndex } = node;
       // A node that has moved on has got a snapshot, or has done without.
       background.task("receive-snapshot").fail(error, 0, () => node.commitIndex === commitIndex);
     }
-    this.#deps.onRefused(from, error);
+    this.#rooms.events.refuse(from, error);
   }
 }
 

@@ -9,21 +9,19 @@ import {
   RaftError,
   type Term,
 } from "@quorate/core";
-import type { SnapshotStore } from "@quorate/wal";
 import {
   encodeFrame,
   encodeSnapshotChunk,
   encodeSnapshotOffer,
   type SnapshotReceipt,
 } from "@quorate/wire";
-import type { Background } from "../api/background.ts";
+import type { BaseOptions } from "../base/resources.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import { failureOf } from "../api/failure.ts";
 import { Scope } from "../time/scope.ts";
 import type { SnapshotSending } from "../api/status.ts";
-import type { ExclusiveTask } from "../state/apply-queue.ts";
-import type { Clock, Network, Random, Timer } from "../api/ports.ts";
+import type { Timer } from "../api/ports.ts";
 import { orFailed, type Watch } from "./content.ts";
-import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 import {
   newSnapshotId,
   PinnedSource,
@@ -33,48 +31,15 @@ import {
 } from "./source.ts";
 import { SnapshotStream, type StreamEnding, type StreamPurpose } from "./stream.ts";
 import { SnapshotThrottle } from "./throttle.ts";
-import type { StateMachine } from "../api/state-machine.ts";
 import { LazyMap, LazySet } from "../time/lazy-collections.ts";
 import type { CoreOf } from "../api/core.ts";
 import { pinWait } from "../api/peer-texts.ts";
 import { closeWaitMs } from "../state/close-wait.ts";
 
-/** What snapshots need to know of the witnesses of their group. */
-export interface SnapshotWitnesses {
-  /** Present if this replica is one. */
-  readonly own: { readonly droppableIndex: LogIndex } | undefined;
-  readonly keeper: { maySkip(id: NodeId, index: LogIndex): boolean } | undefined;
-  isWitness(id: NodeId): boolean;
-}
-
-/** What the sender of snapshots works with. */
-export interface SnapshotSenderDeps {
-  readonly node: CoreOf<"snapshots">;
-  readonly clock: Clock;
-  readonly background: Background;
-  readonly random: Random;
-  readonly network: Network;
-  readonly store: SnapshotStore;
-  readonly stateMachine: Pick<StateMachine<never, unknown>, "snapshots">;
-  /** The member table at the applied index, encoded. */
-  members(): Uint8Array;
-  /** Queues work to be done between applies. */
-  interrupt(task: ExclusiveTask): void;
-  readonly electionTimeoutMs: number;
-  /** For how long nothing has arrived from `peer`, in milliseconds. */
-  silentMs(peer: NodeId): number;
-  readonly witnesses?: () => SnapshotWitnesses;
-  /** A follower has the snapshot, `ms` after it was started. */
-  onSent(peer: NodeId, index: LogIndex, ms: number): void;
-  /** A snapshot could not be sent; it will be retried. If `error` is `corrupt`, the stored one is damaged. */
-  onGivenUp(peer: NodeId, error: RaftError): void;
-  /** A stream has ended, however it did, and needs neither its snapshot nor the log after it any more. */
-  onReleased(): void;
-  /** The core has new work. */
-  wake(): void;
-  /** Runs `work` as a separate event. */
-  resume(work: () => void): void;
-}
+type UsedRooms = RoomsWith<
+  "network" | "state" | "snapshots" | "members" | "witnesses",
+  CoreOf<"snapshots">
+>;
 
 /**
  * For how many times `snapshotStallMs` the log is kept for a silent follower that was sent a snapshot. A
@@ -97,8 +62,8 @@ export function isInstall(message: Message): message is InstallSnapshot {
  * runs, the one report answers both. Nothing is reported once the leadership is over: it is forgotten.
  */
 export class SnapshotSender {
-  readonly #options: CompleteSnapshotOptions;
-  readonly #deps: SnapshotSenderDeps;
+  readonly #options: BaseOptions;
+  readonly #rooms: UsedRooms;
   readonly #throttle: SnapshotThrottle;
   readonly #streams = new LazyMap<NodeId, SnapshotStream>();
   /** Followers whose stream was given up. When the timer fires, the core is told. */
@@ -111,14 +76,17 @@ export class SnapshotSender {
   #lastStreamId: number;
   #isStopped = false;
 
-  constructor(options: CompleteSnapshotOptions, deps: SnapshotSenderDeps) {
+  constructor(rooms: UsedRooms) {
+    const { options } = rooms;
     this.#options = options;
-    this.#deps = deps;
-    this.#throttle = new SnapshotThrottle(deps.clock, options.snapshotBytesPerSecond, (work) =>
-      deps.resume(work),
+    this.#rooms = rooms;
+    this.#throttle = new SnapshotThrottle(
+      rooms.clock,
+      options.snapshotBytesPerSecond,
+      rooms.loop.resume,
     );
     // Ids start anywhere in [0, 2^52), so that a receipt for an earlier run matches nothing.
-    this.#lastStreamId = deps.random.uint32() * 2 ** 20 + (deps.random.uint32() >>> 12);
+    this.#lastStreamId = options.random.uint32() * 2 ** 20 + (options.random.uint32() >>> 12);
   }
 
   /** The snapshots that are being sent. */
@@ -134,14 +102,15 @@ export class SnapshotSender {
 
   /** Some follower needs the log after this index, or else another snapshot; `Infinity` if none does. */
   get neededIndex(): LogIndex {
-    const { node, electionTimeoutMs } = this.#deps;
+    const { node, network } = this.#rooms;
+    const electionTimeoutMs = this.#options.tickMs * this.#options.electionTimeoutTicks;
     let needed = Number.POSITIVE_INFINITY;
     // A pinned state is newer than the snapshot that the core asked for, but the core continues from
     // the latter.
     for (const { purpose } of this.#streams.values()) needed = Math.min(needed, purpose.index);
     for (const { id, kind, recentlyActive, matchIndex } of node.status().progress) {
       if (kind === "snapshot") continue;
-      const silentMs = this.#deps.silentMs(id);
+      const silentMs = network.contacts.silentMs(id);
       const delivered = this.#delivered.get(id);
       const mayRestore = silentMs < restoreStallCount * this.#options.snapshotStallMs;
       if (delivered?.term === node.term && mayRestore) {
@@ -162,7 +131,7 @@ export class SnapshotSender {
   /** The index of the last snapshot that `peer` has received in full in this term, or `none`. */
   deliveredIndex(peer: NodeId): LogIndex {
     const delivered = this.#delivered.get(peer);
-    return delivered?.term === this.#deps.node.term ? delivered.index : none;
+    return delivered?.term === this.#rooms.node.term ? delivered.index : none;
   }
 
   /** Handles each `install-snapshot` among the `messages` of a Ready, and returns the others. */
@@ -174,35 +143,35 @@ export class SnapshotSender {
   /** Handles an `install-snapshot` from a Ready: sends the state that belongs to it. */
   send(message: InstallSnapshot): void {
     // The follower waits for a leader with state, to which a witness hands over as soon as it can.
-    if (this.#isStopped || this.#deps.witnesses?.().own !== undefined) return;
+    if (this.#isStopped || this.#rooms.witnesses.own !== undefined) return;
     const { to: peer, term, snapshot } = message;
     this.#pauses.get(peer)?.cancel();
     this.#pauses.delete(peer);
     const before = this.#streams.get(peer);
     // An older snapshot will do, as long as the log continues from its end.
-    const { firstIndex } = this.#deps.node.status();
+    const { firstIndex } = this.#rooms.node.status();
     if (before?.purpose.term === term && before.index + 1 >= firstIndex) return;
     if (before !== undefined) this.#cancel(before);
     const streamId = ++this.#lastStreamId;
     const stream = new SnapshotStream(
       { peer, streamId, term, index: snapshot.index },
       {
-        clock: this.#deps.clock,
+        clock: this.#rooms.clock,
         options: this.#options,
         throttle: this.#throttle,
         open: () => this.#open(peer, () => this.#streams.get(peer)?.purpose.streamId === streamId),
         close: (source) => this.#close(source),
-        hasQueued: (to) => (this.#deps.network.queuedBytes?.(to) ?? 0) > 0,
+        hasQueued: (to) => (this.#options.network.queuedBytes?.(to) ?? 0) > 0,
         sendOffer: (to, offer) =>
-          this.#deps.network.send(to, encodeFrame("snapshot-offer", encodeSnapshotOffer(offer))),
+          this.#options.network.send(to, encodeFrame("snapshot-offer", encodeSnapshotOffer(offer))),
         sendChunk: (to, chunk, onSent) =>
-          this.#deps.network.send(
+          this.#options.network.send(
             to,
             encodeFrame("snapshot-chunk", encodeSnapshotChunk(chunk)),
             onSent,
           ),
         onEnded: (ended, ending) => this.#onEnded(ended, ending),
-        resume: (work) => this.#deps.resume(work),
+        resume: this.#rooms.loop.resume,
       },
     );
     this.#streams.set(peer, stream);
@@ -225,7 +194,7 @@ export class SnapshotSender {
   /** Ends the streams of a leadership that is over. Call this before asking the core for a Ready. */
   observe(): void {
     if (this.#streams.size === 0) return;
-    const { term, role } = this.#deps.node;
+    const { term, role } = this.#rooms.node;
     for (const stream of [...this.#streams.values()]) {
       if (role !== "leader" || stream.purpose.term !== term) this.#cancel(stream);
     }
@@ -250,46 +219,49 @@ export class SnapshotSender {
     this.#pauses.clear();
     for (const stream of [...this.#streams.values()]) this.#cancel(stream);
     if (this.#leaving.size === 0) return;
-    await new Scope(this.#deps.clock).within(closeWaitMs, Promise.all(this.#leaving));
+    await new Scope(this.#rooms.clock).within(closeWaitMs, Promise.all(this.#leaving));
   }
 
   #onEnded(stream: SnapshotStream, ending: StreamEnding): void {
     const { peer, term } = stream.purpose;
     const { index } = stream;
     this.#cancel(stream);
-    const task = this.#deps.background.task("send-snapshot", peer);
+    const task = this.#rooms.background.task("send-snapshot", peer);
     if (ending.kind === "installed") {
       task.clear();
       this.#delivered.set(peer, stream.purpose);
       // A follower that already had the snapshot has acknowledged none of it.
       if (stream.ackedBytes > 0) this.#deliveredBytes = stream.ackedBytes;
       this.#report(peer, term, true);
-      this.#deps.onSent(peer, index, this.#deps.clock.now() - stream.beganAt);
+      const ms = this.#rooms.clock.now() - stream.beganAt;
+      this.#rooms.events.emit({ kind: "snapshot-sent", peer, index, ms });
       return;
     }
     const failure = asFailure(ending.error);
     const pauseMs = task.fail(failure, this.#options.snapshotRetryMs, () =>
       this.#needsSnapshot(peer),
     );
-    const pause = this.#deps.clock.setTimer(pauseMs, () =>
-      this.#deps.resume(() => {
+    const pause = this.#rooms.clock.setTimer(pauseMs, () =>
+      this.#rooms.loop.resume(() => {
         this.#pauses.delete(peer);
         this.#report(peer, term, false);
       }),
     );
     this.#pauses.set(peer, pause);
-    this.#deps.onGivenUp(peer, failure);
+    // A damaged snapshot is of no use to anybody, so a new one is taken to replace it.
+    if (failure.code === "corrupt") this.#rooms.snapshots.snapshotter.need();
+    this.#rooms.events.emit({ kind: "snapshot-given-up", peer, error: failure });
   }
 
   #needsSnapshot(peer: NodeId): boolean {
-    const { progress, firstIndex } = this.#deps.node.status();
+    const { progress, firstIndex } = this.#rooms.node.status();
     return progress.some(({ id, matchIndex }) => id === peer && matchIndex + 1 < firstIndex);
   }
 
   async #close(source: SnapshotSource): Promise<void> {
     // A file that was only read has nothing to lose.
     if (!(source instanceof PinnedSource)) return source.close().catch(ignoreError);
-    const task = this.#deps.background.task("release-state");
+    const task = this.#rooms.background.task("release-state");
     try {
       const what = "`chunks` to end and `release` to return";
       await task.watch(what, this.#options.snapshotStallMs, source.close());
@@ -300,16 +272,18 @@ export class SnapshotSender {
   }
 
   #report(peer: NodeId, term: Term, ok: boolean): void {
-    if (this.#deps.node.term !== term) return;
-    this.#deps.node.reportSnapshot(peer, ok);
-    this.#deps.wake();
+    if (this.#rooms.node.term !== term) return;
+    this.#rooms.node.reportSnapshot(peer, ok);
+    this.#rooms.loop.wake();
   }
 
   #cancel(stream: SnapshotStream): void {
     this.#streams.delete(stream.purpose.peer);
     const leaving = stream.cancel().then(() => {
       this.#leaving.delete(leaving);
-      if (!this.#isStopped) this.#deps.resume(() => this.#deps.onReleased());
+      // The stream needs neither its snapshot nor the log after it any more.
+      const { loop, snapshots } = this.#rooms;
+      if (!this.#isStopped) loop.resume(() => snapshots.snapshotter.compact());
     });
     this.#leaving.add(leaving);
   }
@@ -319,20 +293,20 @@ export class SnapshotSender {
    * `isWanted` says whether its stream still runs.
    */
   async #open(peer: NodeId, isWanted: () => boolean): Promise<SnapshotSource> {
-    const { newest } = this.#deps.store;
+    const { newest } = this.#rooms.store;
     assert(newest !== undefined, "who has forgotten a part of the log has a snapshot of it");
-    const witnesses = this.#deps.witnesses?.();
-    if (witnesses?.isWitness(peer) === true) {
+    const { members, witnesses } = this.#rooms;
+    if (members.isWitness(peer)) {
       if (witnesses.keeper?.maySkip(peer, newest.snapshot.index) === true) {
-        return statelessSource(newest, this.#deps.random);
+        return statelessSource(newest, this.#options.random);
       }
       const reason =
         "the witness must wait until the new voters have the entries that it would skip";
       throw new RaftError("unavailable", reason);
     }
-    if (!newest.external) return storedSource(await this.#deps.store.read(newest));
+    if (!newest.external) return storedSource(await this.#rooms.store.read(newest));
     return new Promise((resolve, reject) => {
-      this.#deps.interrupt({
+      this.#rooms.state.interrupt({
         run: () => this.#pin(peer, isWanted).then(resolve, reject),
         onStopped: () => reject(new RaftError("closed", "the replica was closed")),
       });
@@ -341,19 +315,19 @@ export class SnapshotSender {
 
   /** Called between applies, and none begins before this ends, so the state is that at the current index. */
   async #pin(peer: NodeId, isWanted: () => boolean): Promise<SnapshotSource> {
-    const { snapshots } = this.#deps.stateMachine;
+    const { snapshots } = this.#options.stateMachine;
     if (snapshots?.kind !== "durable") {
       throw new RaftError("snapshot_failed", "the stored snapshot has no content");
     }
-    const snapshot = this.#deps.node.snapshotPoint();
-    const members = this.#deps.members();
-    const id = newSnapshotId(this.#deps.random);
-    const task = this.#deps.background.task("send-snapshot", peer);
+    const snapshot = this.#rooms.node.snapshotPoint();
+    const members = this.#rooms.members.encodedTable();
+    const id = newSnapshotId(this.#options.random);
+    const task = this.#rooms.background.task("send-snapshot", peer);
     const watch: Watch = (what, step) => task.watch(what, this.#options.snapshotStallMs, step);
     const pinning = orFailed(() => snapshots.pin());
     const pinned = await watch(pinWait, pinning);
     const pause = async (): Promise<void> => {
-      await new Promise<void>((resolve) => this.#deps.clock.defer(resolve));
+      await new Promise<void>((resolve) => this.#rooms.clock.defer(resolve));
       if (!isWanted()) throw new RaftError("closed", "the snapshot is no longer being sent");
     };
     return new PinnedSource({ snapshot, members, id }, pinned, pause, watch);

@@ -11,38 +11,23 @@ import {
   type Snapshot,
   type Term,
 } from "@quorate/core";
-import { isPassingDiskError, type StoredSnapshot, type Wal } from "@quorate/wal";
-import type { ExclusiveTask } from "../state/apply-queue.ts";
+import { isPassingDiskError, type StoredSnapshot } from "@quorate/wal";
+import type { CoreOf } from "../api/core.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { BackgroundTask } from "../api/background.ts";
 import { failureOf } from "../api/failure.ts";
 import { Scope } from "../time/scope.ts";
-import { LogCompactor, type LogCompactorDeps } from "./log-compactor.ts";
+import { LogCompactor } from "./log-compactor.ts";
 import type { Timer } from "../api/ports.ts";
-import {
-  type Capture,
-  type CaptureDeps,
-  captureState,
-  withoutContent,
-  writeSnapshot,
-} from "./capture.ts";
+import { type Capture, captureState, withoutContent, writeSnapshot } from "./capture.ts";
 import { orFailed, type Watch } from "./content.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 import { closeWaitMs } from "../state/close-wait.ts";
 
-/** What taking snapshots works with. */
-export interface SnapshotterDeps extends LogCompactorDeps, CaptureDeps {
-  readonly log: LogCompactorDeps["log"] & Pick<Wal, "frees">;
-  /** Queues work to be done between applies, and makes sure that it runs. */
-  interrupt(task: ExclusiveTask): void;
-  /** A snapshot was taken in `ms` milliseconds: it is durable, and the core relies on it. */
-  onTaken(stored: StoredSnapshot, ms: number): void;
-  /** Whether `Bootstrap` may still rewrite the first snapshot, which nothing else must do meanwhile. */
-  isFounding?(): boolean;
-  /** Another piece of a snapshot was written. */
-  onProgress?(): void;
-  /** A snapshot could not be taken. Another attempt follows. */
-  onFailed(error: RaftError): void;
-}
+type UsedRooms = RoomsWith<
+  "state" | "snapshots" | "disk" | "members" | "witnesses",
+  CoreOf<"snapshots">
+>;
 
 /** A caller that asked for a snapshot. */
 interface Requester {
@@ -81,7 +66,7 @@ const unsyncedStallCount = 10;
  */
 export class Snapshotter {
   readonly #options: CompleteSnapshotOptions;
-  readonly #deps: SnapshotterDeps;
+  readonly #rooms: UsedRooms;
   readonly #compactor: LogCompactor;
   /** Whether a snapshot is being taken. */
   #isBusy = false;
@@ -109,21 +94,21 @@ export class Snapshotter {
     this.#task.watch(what, this.#options.snapshotStallMs, step);
 
   /** `log` has the entries with which the core starts. Those that are already applied count. */
-  constructor(options: CompleteSnapshotOptions, deps: SnapshotterDeps, log: Iterable<Entry> = []) {
+  constructor(options: CompleteSnapshotOptions, rooms: UsedRooms, log: Iterable<Entry>) {
     this.#options = options;
-    this.#deps = deps;
-    this.#task = deps.background.task("take-snapshot");
-    this.#scope = new Scope(deps.clock);
-    const { appliedIndex } = deps.node;
+    this.#rooms = rooms;
+    this.#task = rooms.background.task("take-snapshot");
+    this.#scope = new Scope(rooms.clock);
+    const { appliedIndex } = rooms.node;
     const [first] = log;
     const baseIndex = Math.min(appliedIndex, (first?.index ?? Infinity) - 1);
-    this.#compactor = new LogCompactor(options, deps, baseIndex);
+    this.#compactor = new LogCompactor(options, rooms, baseIndex);
     for (const entry of log) {
       if (entry.index > appliedIndex) break;
       this.onEntriesApplied([entry]);
     }
     // The log may hold nothing up to the end of its snapshot, or no command there.
-    const { term, index } = deps.store.newest?.snapshot ?? origin;
+    const { term, index } = rooms.store.newest?.snapshot ?? origin;
     if (index > this.#lastCommand.index) this.#setLastCommand(term, index);
   }
 
@@ -182,10 +167,11 @@ export class Snapshotter {
   /**
    * Makes room on a disk that is almost full: compacts the log behind the latest snapshot. If that frees
    * nothing, or `all` must go, takes a new one and does so again. For `some` room, the entries that
-   * followers need stay. Resolves with whether it could.
+   * followers need stay; an `urgent` call gives those up as well. Resolves with whether it could, and never
+   * rejects.
    */
   async freeSpace(extent: "some" | "urgent" | "all"): Promise<boolean> {
-    const { log, store } = this.#deps;
+    const { log, store } = this.#rooms;
     // A failure either passes, or has killed the log and is reported by its next write.
     const hasDropped = log.keptBytes > 0 && (await log.dropKept().catch(orElse(false)));
     if (hasDropped && extent !== "all") return true;
@@ -263,7 +249,7 @@ export class Snapshotter {
     this.#waiting = [];
     for (const requester of asking) requester.onFailed(closed());
     const writing = this.#isBusy
-      ? new Scope(this.#deps.clock).within(closeWaitMs, this.#writing)
+      ? new Scope(this.#rooms.clock).within(closeWaitMs, this.#writing)
       : undefined;
     await Promise.all([writing, this.#compactor.stop()]);
   }
@@ -275,7 +261,7 @@ export class Snapshotter {
 
   /** Whether to take a snapshot, after `share` of the usual entries. */
   #isDue(share = 1): boolean {
-    const { node, store } = this.#deps;
+    const { node, store } = this.#rooms;
     const newestIndex = store.newest?.snapshot.index ?? none;
     const { snapshotEveryCount, snapshotEveryBytes } = this.#options;
     const isWanted =
@@ -291,11 +277,13 @@ export class Snapshotter {
 
   /** The newest snapshot, if it has content that a durable state machine has as well. */
   #secondCopy(): StoredSnapshot | undefined {
-    if (this.#deps.stateMachine.snapshots?.kind !== "durable") return undefined;
-    const { newest } = this.#deps.store;
+    if (this.#rooms.options.stateMachine.snapshots?.kind !== "durable") return undefined;
+    const { newest } = this.#rooms.store;
     if (newest === undefined || newest.contentBytes === 0) return undefined;
-    const isApplied = newest.snapshot.index <= this.#lastCommand.index;
-    return isApplied && this.#deps.isFounding?.() !== true ? newest : undefined;
+    if (newest.snapshot.index > this.#lastCommand.index) return undefined;
+    // Until the logs of the founders are known, only `Bootstrap` may rewrite the first snapshot.
+    const { members } = this.#rooms.members.membership.table;
+    return members.every(({ incarnation }) => incarnation === undefined) ? undefined : newest;
   }
 
   /**
@@ -305,12 +293,13 @@ export class Snapshotter {
    * since that command.
    */
   #point(): Snapshot | undefined {
-    const { node, stateMachine } = this.#deps;
+    const { node, options } = this.#rooms;
+    const { stateMachine } = options;
     const { snapshot, appliedIndex, confState, confIndex } = node;
     const isRestoring = snapshot !== undefined && snapshot.index > appliedIndex;
     const isJoining = confState.voters.length === 0;
     if (isRestoring || isJoining || stateMachine.snapshots === undefined) return undefined;
-    const isWitness = this.#deps.witnesses?.().own !== undefined;
+    const isWitness = this.#rooms.witnesses.own !== undefined;
     if (stateMachine.snapshots.kind === "memory" || isWitness) return node.snapshotPoint();
     const { term, index } = this.#lastCommand;
     return confIndex <= index ? { term, index, confState } : undefined;
@@ -318,7 +307,7 @@ export class Snapshotter {
 
   #begin(): void {
     this.#isBusy = true;
-    this.#deps.interrupt({ run: () => this.#onTurn(), onStopped: () => this.#onNoTurn() });
+    this.#rooms.state.interrupt({ run: () => this.#onTurn(), onStopped: () => this.#onNoTurn() });
   }
 
   /** Nothing is applied any more: the replica is stopping. */
@@ -338,12 +327,12 @@ export class Snapshotter {
     const point = this.#point();
     this.#wasPossible = (copy ?? point) !== undefined;
     if (copy !== undefined) {
-      this.#store(() => withoutContent(copy, this.#deps.random));
+      this.#store(() => withoutContent(copy, this.#rooms.options.random));
       return;
     }
     this.#served = this.#waiting;
     this.#waiting = [];
-    const { newest } = this.#deps.store;
+    const { newest } = this.#rooms.store;
     if (point === undefined && this.#served.length === 0) {
       // It was due, and will be again.
       this.#isBusy = false;
@@ -358,13 +347,13 @@ export class Snapshotter {
         return;
       }
     }
-    this.#store(() => captureState(point, this.#deps));
+    this.#store(() => captureState(point, this.#rooms));
   }
 
   /** Writes in the background what `take` captures now. */
   #store(take: () => Capture): void {
     let capture: Capture;
-    this.#beganAt = this.#deps.clock.now();
+    this.#beganAt = this.#rooms.clock.now();
     try {
       capture = take();
     } catch (error) {
@@ -374,8 +363,8 @@ export class Snapshotter {
     // The state machine may have closed its own replica.
     if (this.#isStopped()) return;
     this.#writing = this.#write(capture).then(
-      (stored) => this.#deps.resume(() => this.#onTaken(stored, true)),
-      (error: unknown) => this.#deps.resume(() => this.#onFailed(error)),
+      (stored) => this.#rooms.loop.resume(() => this.#onTaken(stored, true)),
+      (error: unknown) => this.#rooms.loop.resume(() => this.#onFailed(error)),
     );
   }
 
@@ -397,15 +386,15 @@ export class Snapshotter {
     this.#progress = progress;
     const pause = (): Promise<void> => {
       progress.writtenBytes += snapshotChunkBytes;
-      this.#deps.onProgress?.();
+      this.#rooms.disk.guard.onSnapshotProgress();
       return this.#pause(0);
     };
-    return writeSnapshot(this.#deps.store, capture, snapshotChunkBytes, pause, this.#watch);
+    return writeSnapshot(this.#rooms.store, capture, snapshotChunkBytes, pause, this.#watch);
   }
 
   /** Waits until a state machine that keeps its own state has made the command at `index` durable. */
   async #untilDurable(index: LogIndex): Promise<void> {
-    const { snapshots } = this.#deps.stateMachine;
+    const { snapshots } = this.#rooms.options.stateMachine;
     assert(snapshots?.kind === "durable", "the state machine stores the state itself");
     for (;;) {
       const asked = orFailed(() => snapshots.appliedIndex());
@@ -431,7 +420,7 @@ export class Snapshotter {
     else if (!this.#isStopped()) {
       await this.#scope.within(
         Infinity,
-        new Promise<void>((resolve) => this.#deps.clock.defer(resolve)),
+        new Promise<void>((resolve) => this.#rooms.clock.defer(resolve)),
       );
     }
     if (this.#isStopped()) throw closed();
@@ -445,7 +434,12 @@ export class Snapshotter {
     for (const requester of served) requester.onTaken(stored);
     if (isNew) {
       this.#task.clear();
-      this.#deps.onTaken(stored, this.#deps.clock.now() - this.#beganAt);
+      const { clock, loop, events } = this.#rooms;
+      const { snapshot, contentBytes: bytes } = stored;
+      const ms = clock.now() - this.#beganAt;
+      // Wake an idle group, because only a tick measures how much memory the snapshot has freed.
+      loop.stir();
+      events.emit({ kind: "snapshot-taken", index: snapshot.index, bytes, ms });
       this.compact();
     }
     if (!this.#goOn()) this.onApplied();
@@ -462,17 +456,19 @@ export class Snapshotter {
     for (const requester of served) requester.onFailed(failure);
     if (this.#isStopped()) return;
     if (!isHarmless) {
-      this.#deps.onStorageFailed(failure);
+      this.#rooms.loop.onStorageFailed(failure);
       return;
     }
     this.#retry?.cancel();
-    this.#retry = this.#deps.clock.setTimer(this.#noteFailure(failure), () =>
-      this.#deps.resume(() => {
+    this.#retry = this.#rooms.clock.setTimer(this.#noteFailure(failure), () =>
+      this.#rooms.loop.resume(() => {
         this.#retry = undefined;
         this.onApplied();
       }),
     );
-    if (failure.code !== "closed") this.#deps.onFailed(failure);
+    if (failure.code !== "closed") {
+      this.#rooms.events.emit({ kind: "snapshot-failed", error: failure });
+    }
     this.#goOn();
   }
 

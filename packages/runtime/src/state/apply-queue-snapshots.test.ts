@@ -247,7 +247,7 @@ test("ApplyQueue starts where the state machine is", () => {
     onEntriesApplied: () => {},
     onApplied: () => {},
     onRestored: () => {},
-    onFailed: () => {},
+    onMachineFailed: () => {},
     resume: (work: () => void) => work(),
   };
   const queue = new ApplyQueue<string, string>(machine, host, 7);
@@ -284,7 +284,7 @@ test("ApplyQueue takes an exclusive task from within onApplied, and overlaps not
       told.push("told");
     },
     onRestored: () => {},
-    onFailed: () => {},
+    onMachineFailed: () => {},
     resume: (work) => work(),
   });
   queue.push(newEntries(1, "command"));

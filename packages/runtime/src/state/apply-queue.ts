@@ -9,6 +9,7 @@ import {
   RaftError,
   type Snapshot,
 } from "@quorate/core";
+import type { LoopWith } from "../base/rooms.ts";
 import { nextDigestIndex } from "../options/digests.ts";
 import type { ApplyPace } from "./pace.ts";
 import { checked, settle } from "./results.ts";
@@ -49,27 +50,10 @@ export interface ExclusiveTask {
   onStopped(): void;
 }
 
-/** What the apply queue works with. */
-export interface ApplyQueueDeps {
-  /** Successive `entries` were applied, at least one. Each command has its result at the same place. */
-  onEntriesApplied(entries: readonly Entry[], results: readonly (Uint8Array | undefined)[]): void;
-  /** Everything up to `index` has been applied. */
-  onApplied(index: LogIndex): void;
-  /**
-   * The state machine was restored from a snapshot, which replaces everything up to its index: nobody will
-   * learn the results of entries that had not been applied before. `onApplied` follows.
-   */
-  onRestored(from: Restorable): void;
-  /**
-   * The state machine threw, or violated its contract. Nothing more is applied. `work` says what it was
-   * doing, such as "applying log index 7".
-   */
-  onFailed(error: unknown, work: string): void;
-  /** Runs `work`, which an asynchronous state machine delayed, as a separate event. */
-  resume(work: () => void): void;
-  /** Limits the size of calls, and pauses between them. Without it, a call gets all that is queued. */
-  readonly pace?: ApplyPace;
-}
+/** Who is told what the state machine has done. After `onMachineFailed`, nothing more is applied. */
+type Loop = LoopWith<
+  "onEntriesApplied" | "onApplied" | "onRestored" | "onMachineFailed" | "resume"
+>;
 
 /** A function of the state machine that keeps later entries from being applied. */
 export type RunningCall = "apply" | "restore" | "query" | "pin or digest";
@@ -89,14 +73,16 @@ type Step =
  * The length of the queue is limited by the core, which hands out only `applyBytesMax` before `onApplied`.
  */
 export class ApplyQueue<Query, Answer> {
-  readonly #deps: ApplyQueueDeps;
+  readonly #loop: Loop;
+  /** Limits the size of calls, and pauses between them. Without it, a call gets all that is queued. */
+  readonly #pace: ApplyPace | undefined;
   readonly #stateMachine: Pick<StateMachine<Query, Answer>, "apply" | "query" | "snapshots">;
   #steps: Step[] = [];
   #appliedIndex: LogIndex;
   readonly #restEveryCount: number;
   /** The apply, restore or exclusive task that is running, if any. */
   #busy: RunningCall | undefined;
-  /** Whether a callback of the dependencies is running, to report what was applied. */
+  /** Whether the loop is being told what was applied. */
   #isTelling = false;
   readonly #exclusiveTasks = new Set<ExclusiveTask>();
   #askingCount = 0;
@@ -118,11 +104,13 @@ export class ApplyQueue<Query, Answer> {
    */
   constructor(
     stateMachine: Pick<StateMachine<Query, Answer>, "apply" | "query" | "snapshots">,
-    deps: ApplyQueueDeps,
+    loop: Loop,
     appliedIndex: LogIndex = none,
     restEveryCount = 0,
+    pace?: ApplyPace,
   ) {
-    this.#deps = deps;
+    this.#loop = loop;
+    this.#pace = pace;
     this.#stateMachine = stateMachine;
     this.#appliedIndex = appliedIndex;
     this.#restEveryCount = restEveryCount;
@@ -174,7 +162,7 @@ export class ApplyQueue<Query, Answer> {
   /** Does what can be done now. A call during a callback takes effect after that callback. */
   run(): void {
     while (!this.#stopped && !this.#isBusy() && !this.#isTelling) {
-      if (this.#deps.pace?.isPaused === true) return;
+      if (this.#pace?.isPaused === true) return;
       const task =
         this.#exclusiveTasks.size > 0 ? this.#exclusiveTasks.values().next().value : undefined;
       if (task !== undefined) {
@@ -207,7 +195,7 @@ export class ApplyQueue<Query, Answer> {
   #end(): void {
     this.#stopped = true;
     this.#steps = [];
-    this.#deps.pace?.stop();
+    this.#pace?.stop();
     const exclusiveTasks = [...this.#exclusiveTasks];
     this.#exclusiveTasks.clear();
     for (const task of exclusiveTasks) task.onStopped();
@@ -225,7 +213,7 @@ export class ApplyQueue<Query, Answer> {
       this.#rest();
       return;
     }
-    void running.then(() => this.#deps.resume(() => this.#onDone(() => this.run())));
+    void running.then(() => this.#loop.resume(() => this.#onDone(() => this.run())));
   }
 
   /** The state machine is no longer busy: continues with `next`, unless the queue was stopped. */
@@ -252,10 +240,10 @@ export class ApplyQueue<Query, Answer> {
       await chunks.return();
     } catch (error) {
       const work = `restoring the snapshot at log index ${index}`;
-      this.#deps.resume(() => this.#onDone(() => this.#fail(error, work)));
+      this.#loop.resume(() => this.#onDone(() => this.#fail(error, work)));
       return;
     }
-    this.#deps.resume(() => this.#onDone(() => this.#onRestored(from)));
+    this.#loop.resume(() => this.#onDone(() => this.#onRestored(from)));
   }
 
   /**
@@ -272,8 +260,8 @@ export class ApplyQueue<Query, Answer> {
   #onRestored(from: Restorable): void {
     this.#appliedIndex = from.snapshot.index;
     this.#isTelling = true;
-    this.#deps.onRestored(from);
-    this.#deps.onApplied(this.#appliedIndex);
+    this.#loop.onRestored(from);
+    this.#loop.onApplied(this.#appliedIndex);
     this.#isTelling = false;
     this.#askReady();
     this.run();
@@ -285,9 +273,9 @@ export class ApplyQueue<Query, Answer> {
     const { index } = at(entries, 0);
     const count = Math.min(
       every === 0 ? entries.length : nextDigestIndex(index, every) - index + 1,
-      this.#deps.pace?.limit(entries.length) ?? entries.length,
+      this.#pace?.limit(entries.length) ?? entries.length,
     );
-    this.#replayIndex ??= this.#deps.pace === undefined ? none : index + entries.length - 1;
+    this.#replayIndex ??= this.#pace === undefined ? none : index + entries.length - 1;
     if (count >= entries.length) return entries;
     this.#steps.unshift({ kind: "apply", entries: entries.slice(count) });
     return entries.slice(0, count);
@@ -296,7 +284,7 @@ export class ApplyQueue<Query, Answer> {
   #apply(entries: readonly Entry[]): void {
     const commands = entries.every(isCommand) ? entries.slice() : entries.filter(isCommand);
     this.#busy = "apply";
-    if (commands.length > 0) this.#deps.pace?.begin();
+    if (commands.length > 0) this.#pace?.begin();
     let results: readonly Uint8Array[] | PromiseLike<readonly Uint8Array[]>;
     try {
       results = commands.length === 0 ? [] : this.#stateMachine.apply(commands);
@@ -313,12 +301,12 @@ export class ApplyQueue<Query, Answer> {
     commands: readonly Entry[],
     results: PromiseLike<readonly Uint8Array[]>,
   ): void {
-    this.#deps.pace?.onPromised();
+    this.#pace?.onPromised();
     void settle(
       results,
       (given) =>
-        this.#deps.resume(() => this.#onDone(() => this.#onSlow(entries, commands, given))),
-      (error) => this.#deps.resume(() => this.#onDone(() => this.#fail(error, applying(commands)))),
+        this.#loop.resume(() => this.#onDone(() => this.#onSlow(entries, commands, given))),
+      (error) => this.#loop.resume(() => this.#onDone(() => this.#fail(error, applying(commands)))),
     );
   }
 
@@ -338,7 +326,7 @@ export class ApplyQueue<Query, Answer> {
     commands: readonly Entry[],
     given: readonly Uint8Array[],
   ): void {
-    if (commands.length > 0) this.#deps.pace?.onApplied(commands.length);
+    if (commands.length > 0) this.#pace?.onApplied(commands.length);
     let results: readonly Uint8Array[];
     try {
       results = checked(given, commands.length);
@@ -348,21 +336,21 @@ export class ApplyQueue<Query, Answer> {
     }
     this.#appliedIndex = at(entries, entries.length - 1).index;
     this.#isTelling = true;
-    this.#deps.onEntriesApplied(entries, alignedWith(entries, results));
-    this.#deps.onApplied(this.#appliedIndex);
+    this.#loop.onEntriesApplied(entries, alignedWith(entries, results));
+    this.#loop.onApplied(this.#appliedIndex);
     this.#isTelling = false;
   }
 
   #fail(error: unknown, work: string): void {
     this.#end();
-    this.#deps.onFailed(error, work);
+    this.#loop.onMachineFailed(error, work);
   }
 
   #askReady(): void {
     if (this.#requesters.size === 0 || this.#appliedIndex < (this.#replayIndex ?? none)) return;
     if (this.#stopped || this.#readIndexLeast > this.#appliedIndex) return;
     this.#readIndexLeast = Number.POSITIVE_INFINITY;
-    const { pace } = this.#deps;
+    const pace = this.#pace;
     pace?.begin();
     for (const requester of this.#requesters) {
       if (requester.readIndex > this.#appliedIndex) {
@@ -403,7 +391,7 @@ export class ApplyQueue<Query, Answer> {
   }
 
   #onAsked(tell: () => void): void {
-    this.#deps.resume(() => {
+    this.#loop.resume(() => {
       this.#endAsking(tell);
       if (!this.#stopped) this.run();
     });

@@ -1,5 +1,6 @@
 import { type EntryKind, type Message, newEntry } from "@quorate/core";
 import { expect, test } from "vitest";
+import { fakeRooms } from "../../test/fake-rooms.ts";
 import { CommandBuffers } from "./command-buffers.ts";
 
 /** Creates an owner whose log ends at index 5. */
@@ -7,16 +8,12 @@ function setUp() {
   const node = { firstIndex: 1, lastIndex: 5, appliedIndex: 0, evictedIndex: 0 };
   const holders = { isReading: false, unsent: new Set<ArrayBufferLike>() };
   const freed: number[] = [];
-  const buffers = new CommandBuffers({
-    node,
-    isReading: () => holders.isReading,
-    port: {
-      bufferBytesMin: 100,
-      commandBytesMin: 10,
-      isAlone: ({ byteOffset }) => byteOffset === 0,
-      unsent: () => holders.unsent,
-      free: ({ byteLength }) => void freed.push(byteLength),
-    },
+  const buffers = new CommandBuffers(fakeRooms({ node, disk: { reader: holders } }), {
+    bufferBytesMin: 100,
+    commandBytesMin: 10,
+    isAlone: ({ byteOffset }) => byteOffset === 0,
+    unsent: () => holders.unsent,
+    free: ({ byteLength }) => void freed.push(byteLength),
   });
   /** Returns the lengths of the buffers that are freed after this progress. */
   const sweep = (progress: Partial<typeof node> = { appliedIndex: 6, evictedIndex: 6 }) => {

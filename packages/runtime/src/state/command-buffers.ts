@@ -1,16 +1,11 @@
-import type { LogIndex, Message, RaftNode } from "@quorate/core";
+import type { LogIndex, Message } from "@quorate/core";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { BufferPort } from "../api/buffers.ts";
 
 /** How many bytes of buffers are owned at most. Further ones are left to the garbage collector. */
 const ownedBytesMax = 32 * 1024 * 1024;
 
-/** What the owner of the buffers works with. */
-export interface CommandBuffersDeps {
-  readonly node: Pick<RaftNode, "firstIndex" | "lastIndex" | "appliedIndex" | "evictedIndex">;
-  readonly port: BufferPort;
-  /** Whether entries wait for a read of the log, among which may be some that were still in memory. */
-  isReading(): boolean;
-}
+type UsedRooms = RoomsWith<"disk">;
 
 /**
  * Owns the buffers of long commands, and frees each as soon as nobody needs it. Left to itself, V8 would
@@ -18,7 +13,8 @@ export interface CommandBuffersDeps {
  * instead, and so left to the garbage collector. docs/internals/log.md lists the holders.
  */
 export class CommandBuffers {
-  readonly #deps: CommandBuffersDeps;
+  readonly #rooms: UsedRooms;
+  readonly #port: BufferPort;
   /** A buffer is due once the entry at its `index` is applied, and has left the core's memory. */
   #owned: { readonly buffer: ArrayBufferLike; readonly index: LogIndex }[] = [];
   #ownedBytes = 0;
@@ -26,13 +22,15 @@ export class CommandBuffers {
   readonly #inResults = new WeakSet<ArrayBufferLike>();
   #lastInResult: ArrayBufferLike | undefined;
 
-  constructor(deps: CommandBuffersDeps) {
-    this.#deps = deps;
+  constructor(rooms: UsedRooms, port: BufferPort) {
+    this.#port = port;
+    this.#rooms = rooms;
   }
 
   /** Takes a buffer that holds nothing but `count` commands, which the core has been given. */
   adopt(buffer: ArrayBufferLike, count: number): void {
-    const { node, port } = this.#deps;
+    const { node } = this.#rooms;
+    const port = this.#port;
     const { byteLength } = buffer;
     if (byteLength < port.bufferBytesMin || byteLength < count * port.commandBytesMin) return;
     if (this.#ownedBytes + byteLength > ownedBytesMax) return;
@@ -44,7 +42,7 @@ export class CommandBuffers {
 
   /** Takes the buffer of a frame whose `messages` have added to the log, if nothing else is in it. */
   adoptFrame(payload: Uint8Array, messages: readonly Message[]): void {
-    const { port } = this.#deps;
+    const port = this.#port;
     if (payload.length < port.bufferBytesMin || !port.isAlone(payload)) return;
     let count = 0;
     for (const message of messages) {
@@ -80,12 +78,14 @@ export class CommandBuffers {
   sweep(): void {
     const owned = this.#owned;
     if (owned.length === 0) return;
-    const { node, port } = this.#deps;
+    const { node } = this.#rooms;
+    const port = this.#port;
     const doneIndex = Math.min(node.appliedIndex, Math.max(node.evictedIndex, node.firstIndex - 1));
     let dueCount = 0;
     while ((owned[dueCount]?.index ?? Infinity) <= doneIndex) dueCount++;
     if (dueCount === 0) return;
-    const unsent = this.#deps.isReading() ? undefined : port.unsent();
+    // Among the entries that wait for a read of the log may be some that were still in memory.
+    const unsent = this.#rooms.disk.reader.isReading ? undefined : port.unsent();
     for (const { buffer } of owned.splice(0, dueCount)) {
       this.#ownedBytes -= buffer.byteLength;
       if (unsent?.has(buffer) === false && !this.#inResults.has(buffer)) port.free(buffer);

@@ -1,3 +1,4 @@
+import type { RoomsWith } from "../base/rooms.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 import { BatchSize } from "./batch-size.ts";
 
@@ -27,8 +28,7 @@ export class ApplyPace {
   readonly batchSize: BatchSize;
   readonly #clock: Clock;
   readonly #sliceMs: number;
-  readonly #onResumed: () => void;
-  readonly #onTimed: ((ms: number, now: number) => void) | undefined;
+  readonly #rooms: RoomsWith<"leadership">;
   /** When the latest call began or ended. */
   #markMs = 0;
   /** For how long recent calls have blocked the loop, less what the time between them has made up for. */
@@ -44,18 +44,11 @@ export class ApplyPace {
     this.#hasLoopTurned = true;
   };
 
-  /** `onResumed` is called at the end of each pause, and `onTimed` at the end of each call of `apply`. */
-  constructor(
-    clock: Clock,
-    sliceMs: number,
-    onResumed: () => void,
-    onTimed?: (ms: number, now: number) => void,
-  ) {
+  constructor(rooms: RoomsWith<"leadership">, sliceMs: number) {
     this.batchSize = new BatchSize(sliceMs);
-    this.#clock = clock;
+    this.#clock = rooms.clock;
     this.#sliceMs = sliceMs;
-    this.#onResumed = onResumed;
-    this.#onTimed = onTimed;
+    this.#rooms = rooms;
   }
 
   /** Whether the state machine must not be called now. */
@@ -105,7 +98,7 @@ export class ApplyPace {
     this.#markMs = now;
     this.#appliedAt = now;
     this.#totalMs += ms;
-    this.#onTimed?.(ms, now);
+    this.#rooms.leadership.own.health.onApplied(ms, now);
     this.batchSize.onCall(count, ms, !this.#hasLoopTurned);
     this.#blockedMs = this.#hasLoopTurned ? 0 : this.#blockedMs + ms;
     // A call of the largest size takes a little less than a slice, and must still be followed by a pause.
@@ -133,7 +126,7 @@ export class ApplyPace {
     this.#pause?.cancel();
     this.#pause = this.#clock.setTimer(this.#sliceMs / workPerPause, () => {
       this.#pause = undefined;
-      this.#onResumed();
+      this.#rooms.loop.wake();
     });
   }
 }

@@ -1,12 +1,10 @@
 import { expected } from "@quorate/core";
-import { machineFailureOf } from "../api/failure.ts";
-import type { Clock } from "../api/ports.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { StateMachine } from "../api/state-machine.ts";
-import type { ReplicaBase } from "../base/resources.ts";
 import { digestEveryCountOf } from "../options/digests.ts";
 import { Scope } from "../time/scope.ts";
 import { ApplyBacklog } from "./apply-backlog.ts";
-import { ApplyQueue, type ApplyQueueDeps, type ExclusiveTask } from "./apply-queue.ts";
+import { ApplyQueue, type ExclusiveTask } from "./apply-queue.ts";
 import { closeWaitMs } from "./close-wait.ts";
 import { ApplyLag } from "./lag.ts";
 import { ApplyPace } from "./pace.ts";
@@ -20,14 +18,7 @@ const slicesPerTimeout = 20;
 /** On a host, a time slice is this many times shorter, since each group's state machine gets one in turn. */
 const hostDivisor = 4;
 
-/** Who is told what the state machine has done. */
-export type ApplyListener = Pick<ApplyQueueDeps, "onEntriesApplied" | "onRestored" | "onApplied">;
-
-/** What the state machine's room reports to the loop, and to the monitor of this voter's health. */
-export interface StateHooks extends ApplyListener {
-  /** A call of `apply` took `ms`, and ended at `now`. */
-  readonly onTimed: (ms: number, now: number) => void;
-}
+type UsedRooms = RoomsWith<"leadership">;
 
 /** The only access to the state machine, and the measurements of its speed. */
 export class StateParts {
@@ -35,36 +26,29 @@ export class StateParts {
   readonly backlog: ApplyBacklog;
   readonly pace: ApplyPace;
   readonly lag: ApplyLag;
-  /** Runs `task` while the state machine applies nothing. */
-  readonly interrupt: (task: ExclusiveTask) => void;
-  readonly #clock: Clock;
+  readonly #rooms: UsedRooms;
 
   /** `machine` is the user's state machine inside all that guards or measures it. */
   constructor(
-    { options, node, loop }: ReplicaBase,
+    rooms: UsedRooms,
     machine: Pick<StateMachine<unknown, unknown>, "apply" | "query" | "snapshots">,
-    { onTimed, onEntriesApplied, onRestored, onApplied }: StateHooks,
   ) {
-    const { clock, tickMs, electionTimeoutTicks, liveness } = options;
+    const { options, node, loop } = rooms;
+    const { tickMs, electionTimeoutTicks, liveness } = options;
     const ownSliceMs = Math.min(sliceMsMax, (tickMs * electionTimeoutTicks) / slicesPerTimeout);
     const sliceMs = liveness === undefined ? ownSliceMs : ownSliceMs / hostDivisor;
-    this.pace = new ApplyPace(clock, sliceMs, loop.wake, onTimed);
+    this.pace = new ApplyPace(rooms, sliceMs);
     this.lag = new ApplyLag(electionTimeoutTicks, node);
     this.backlog = new ApplyBacklog(node, options.unappliedBytesMax);
-    const deps: ApplyQueueDeps = {
-      onEntriesApplied,
-      onRestored,
-      onApplied,
-      onFailed: (error, work) => loop.fail(machineFailureOf(error, work)),
-      pace: this.pace,
-      resume: loop.resume,
-    };
-    this.queue = new ApplyQueue(machine, deps, node.appliedIndex, digestEveryCountOf(options));
-    this.interrupt = (task) => {
-      this.queue.interrupt(task);
-      loop.wake();
-    };
-    this.#clock = clock;
+    const restEveryCount = digestEveryCountOf(options);
+    this.queue = new ApplyQueue(machine, loop, node.appliedIndex, restEveryCount, this.pace);
+    this.#rooms = rooms;
+  }
+
+  /** Queues `task` to run while the state machine applies nothing, and makes sure that it runs. */
+  interrupt(task: ExclusiveTask): void {
+    this.queue.interrupt(task);
+    this.#rooms.loop.wake();
   }
 
   /** Applies what is queued, and answers the reads that have waited for it. */
@@ -81,7 +65,7 @@ export class StateParts {
     const stopped = this.queue.stop();
     const { running } = this.queue;
     if (running === undefined || running === "apply" || running === "restore") return stopped;
-    return Scope.ofCall(this.#clock, {}, closeWaitMs)
+    return Scope.ofCall(this.#rooms.clock, {}, closeWaitMs)
       .wait("the state machine", stopped)
       .catch(expected);
   }

@@ -9,9 +9,8 @@ import {
   type Ticks,
 } from "@quorate/core";
 import type { Call } from "@quorate/wire";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { CoreOf } from "../api/core.ts";
-import type { Disk } from "../api/ports.ts";
-import type { PeerRequests } from "../calls/peer-requests.ts";
 import { decodeDroppable, encodeRoom } from "./messages.ts";
 
 /** After this many election timeouts without a leader, every voter with state has had its chance. */
@@ -26,35 +25,14 @@ const fruitlessTimeouts = 10;
  */
 const offeredShare = 1 / 2;
 
-/** The options that a witness needs. */
-export interface WitnessLimits {
-  readonly disk: Pick<Disk, "freeBytes">;
-  readonly electionTimeoutTicks: Ticks;
-  readonly reserveBytes: number;
-}
-
-/** What a witness works with. */
-export interface WitnessDeps {
-  readonly node: CoreOf<"witness">;
-  isDiskFull(): boolean;
-  /** More of the log may be dropped. */
-  compact(): void;
-  /** Drops all of the log that may be dropped, with a snapshot if that needs one. Never rejects. */
-  freeSpace(): Promise<unknown>;
-  /** The size of the log on the disk, in bytes. */
-  logBytes(): number;
-  readonly requests: Pick<PeerRequests, "answer">;
-  /** Runs `work`, which the disk delayed, as a separate event. */
-  resume(work: () => void): void;
-}
+type UsedRooms = RoomsWith<"peers" | "snapshots", CoreOf<"witness">>;
 
 /**
  * What a replica does differently because it is a witness. To Raft it is an ordinary voter. But it drops only
  * the entries that its leader allows, and it leads only to give a voter with state what that lacks.
  */
 export class Witness {
-  readonly #limits: WitnessLimits;
-  readonly #deps: WitnessDeps;
+  readonly #rooms: UsedRooms;
   #droppableIndex: LogIndex = none;
   /** Whether a leader has called. One that does not know witnesses never does. */
   #isAdmitted = false;
@@ -65,9 +43,8 @@ export class Witness {
   /** While this node leads: how much its followers have in sum, and for how long that has not grown. */
   #progress = { sum: 0, idleTicks: 0 };
 
-  constructor(limits: WitnessLimits, deps: WitnessDeps) {
-    this.#limits = limits;
-    this.#deps = deps;
+  constructor(rooms: UsedRooms) {
+    this.#rooms = rooms;
   }
 
   /** The index up to which the log may be dropped. It is not stored, so a restart drops nothing. */
@@ -77,7 +54,7 @@ export class Witness {
 
   /** Whether this node takes entries and snapshots. An empty one waits for a leader that knows its rules. */
   get takesEntries(): boolean {
-    return this.#isAdmitted || this.#deps.node.lastIndex > none;
+    return this.#isAdmitted || this.#rooms.node.lastIndex > none;
   }
 
   /** Whether `message`, which has arrived, must not reach the core. */
@@ -88,13 +65,14 @@ export class Witness {
   /** Whether `message` must not leave: it would begin a campaign that a voter with state should win. */
   withholds({ kind }: Message): boolean {
     if (kind !== "pre-vote") return false;
-    const hasWaited = this.#leaderlessTicks >= patienceTimeouts * this.#limits.electionTimeoutTicks;
-    return this.#deps.node.lastIndex === none || !(hasWaited || this.#hasRefused);
+    const hasWaited =
+      this.#leaderlessTicks >= patienceTimeouts * this.#rooms.options.electionTimeoutTicks;
+    return this.#rooms.node.lastIndex === none || !(hasWaited || this.#hasRefused);
   }
 
   /** The core has taken `message`. */
   onMessage(message: Message): void {
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     if (node.leader !== none) {
       if (message.from === node.leader) [this.#leaderlessTicks, this.#hasRefused] = [0, false];
     } else if (message.kind === "pre-vote" || message.kind === "request-vote") {
@@ -106,7 +84,7 @@ export class Witness {
   }
 
   onTicks(count: Ticks): void {
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     if (node.role !== "leader") {
       this.#leaderlessTicks += count;
       this.#progress = { sum: 0, idleTicks: 0 };
@@ -116,12 +94,12 @@ export class Witness {
     const sum = node.status().progress.reduce((total, peer) => total + peer.matchIndex, 0);
     const idleTicks = sum > this.#progress.sum ? 0 : this.#progress.idleTicks + count;
     this.#progress = { sum, idleTicks };
-    if (idleTicks >= fruitlessTimeouts * this.#limits.electionTimeoutTicks) node.stepDown();
+    if (idleTicks >= fruitlessTimeouts * this.#rooms.options.electionTimeoutTicks) node.stepDown();
   }
 
   /** Why a command or a change of members that another member has sent here is not taken. */
   refusal(): RaftError {
-    const { id, role, leader } = this.#deps.node;
+    const { id, role, leader } = this.#rooms.node;
     if (role !== "leader") {
       return new RaftError("not_leader", `node ${id} is not the leader`, { leader });
     }
@@ -131,33 +109,35 @@ export class Witness {
 
   /** The leader says how far the log may be dropped, and asks how much room is left. Throws `malformed`. */
   onCall(from: NodeId, { requestId, payload, term }: Call): void {
-    const deps = this.#deps;
-    if (from !== deps.node.leader || term !== deps.node.term) return;
+    const rooms = this.#rooms;
+    if (from !== rooms.node.leader || term !== rooms.node.term) return;
     this.#isAdmitted = true;
     const index = decodeDroppable(payload);
-    const freesMore = this.#droppableIndex < Math.min(index, deps.node.snapshot?.index ?? none);
+    const freesMore = this.#droppableIndex < Math.min(index, rooms.node.snapshot?.index ?? none);
     this.#droppableIndex = Math.max(this.#droppableIndex, index);
-    if (freesMore) deps.compact();
+    if (freesMore) rooms.snapshots.snapshotter.compact();
     if (!this.#isMeasuring) void this.#answer(from, requestId);
   }
 
   async #answer(leader: NodeId, requestId: number): Promise<void> {
-    const deps = this.#deps;
-    const { disk, reserveBytes } = this.#limits;
+    const rooms = this.#rooms;
+    const { disk, reserveBytes } = this.#rooms.options;
     this.#isMeasuring = true;
     const measure = async (): Promise<number> =>
       (await disk.freeBytes?.().catch(orElse(Infinity))) ?? Infinity;
     let freeBytes = await measure();
     // No snapshot would become due while the leader refuses commands.
-    if (offeredShare * freeBytes - reserveBytes < deps.logBytes()) {
-      await deps.freeSpace();
+    if (offeredShare * freeBytes - reserveBytes < rooms.log.bytes) {
+      await rooms.snapshots.snapshotter.freeSpace("all");
       freeBytes = await measure();
     }
     this.#isMeasuring = false;
-    deps.resume(() => {
-      const offered = deps.isDiskFull() ? 0 : Math.floor(offeredShare * freeBytes - reserveBytes);
+    rooms.loop.resume(() => {
+      const offered = rooms.loop.isDiskFull()
+        ? 0
+        : Math.floor(offeredShare * freeBytes - reserveBytes);
       const bytes = Math.min(Math.max(0, offered), Number.MAX_SAFE_INTEGER);
-      deps.requests.answer(leader, requestId, encodeRoom(bytes));
+      rooms.peers.deps.requests.answer(leader, requestId, encodeRoom(bytes));
     });
   }
 }

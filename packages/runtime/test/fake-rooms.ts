@@ -1,0 +1,22 @@
+import type { Rooms } from "../src/loop/rooms.ts";
+import { ManualClock } from "../src/testing/manual-clock.ts";
+import { BackgroundTasks } from "../src/time/background.ts";
+
+/** Any part of `T`, at any depth, also in the results of its functions. */
+export type Partly<T> = T extends (...given: infer Given) => infer Result
+  ? (...given: Given) => Partly<Result>
+  : T extends object
+    ? { [Key in keyof T]?: Partly<T[Key]> }
+    : T;
+
+/**
+ * Returns rooms for the test of one part, with only what the test gives, a clock and background tasks. The
+ * loop runs all work at once. If the part calls anything else, it throws a `TypeError`.
+ */
+export function fakeRooms(given: Partly<Rooms>): Rooms {
+  const clock = (given.clock ?? new ManualClock()) as Rooms["clock"];
+  const run = (work: () => void): void => work();
+  const loop = { wake() {}, stir() {}, resume: run, resumeAtOnce: run, ...given.loop };
+  const options = { clock, ...given.options };
+  return { background: new BackgroundTasks(clock), ...given, options, clock, loop } as Rooms;
+}
