@@ -266,7 +266,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/keeper.ts`,
-        find: "!mustWait || this.#roundIndex > none",
+        find: "!mustWait || this.#periodIndex > none",
         replace: "true",
       },
     ],

@@ -81,7 +81,7 @@ export interface Day extends Equipment {
 }
 
 /** How long a single small write at the leader of an idle group takes, without jitter. */
-export function roundMsOf(day: Omit<Day, "phases">): number {
+export function idleWriteMsOf(day: Omit<Day, "phases">): number {
   const applyMs = day.service === "store" ? 0 : day.callMs + day.commandMs;
   return (day.memberCount > 1 ? day.roundTripMs : 0) + day.syncMs + applyMs;
 }

@@ -5,7 +5,7 @@ import {
   type Incident,
   type Load,
   type Phase,
-  roundMsOf,
+  idleWriteMsOf,
 } from "./day.ts";
 
 type Setting = Omit<Day, "phases">;
@@ -99,7 +99,7 @@ function costMsOf(setting: Setting, bytes: number): number {
 /** How long a single small write can take at a follower of the idle group. */
 function waitMsOf(setting: Setting): number {
   const forwardingMs = setting.memberCount === 1 ? 0 : setting.roundTripMs;
-  return roundMsOf(setting) + forwardingMs + 100 - (setting.quotaMs ?? 100);
+  return idleWriteMsOf(setting) + forwardingMs + 100 - (setting.quotaMs ?? 100);
 }
 
 function drawPlace(draw: Draw): Load["at"] {
@@ -108,7 +108,7 @@ function drawPlace(draw: Draw): Load["at"] {
 
 /** The default timeout or a long one, unless the group is so slow that it needs the long one. */
 function drawTimeout(setting: Setting, draw: Draw): number {
-  return roundMsOf(setting) > 1000 ? 30_000 : draw.pick([5000, 5000, 5000, 30_000]);
+  return idleWriteMsOf(setting) > 1000 ? 30_000 : draw.pick([5000, 5000, 5000, 30_000]);
 }
 
 /** A phase has at most two of these, so each takes up to 0.4 of the capacity. */
@@ -125,7 +125,7 @@ function drawSteady(setting: Setting, draw: Draw): Load {
 /** A few callers whose timeouts are too short, for longer than a warning takes. */
 function drawHasty(setting: Setting, draw: Draw): Load {
   const perSecond = draw.pick([2, 10]);
-  const timeoutMs = Math.ceil(draw.pick([0.1, 0.5, 1, 1.5]) * roundMsOf(setting)) + 1;
+  const timeoutMs = Math.ceil(draw.pick([0.1, 0.5, 1, 1.5]) * idleWriteMsOf(setting)) + 1;
   const calls = { count: 15 * perSecond, bytes: 16, timeoutMs, at: drawPlace(draw) };
   return { kind: "steady", perSecond, ...calls, isHasty: true };
 }
@@ -137,7 +137,7 @@ function drawLoop(setting: Setting, draw: Draw): Load {
   const callerCount = Math.min(fitting, draw.pick([1, 4, 16, 64, 256]));
   const turnCount = Math.max(
     3,
-    Math.min(40, Math.ceil(10_000 / (roundMsOf(setting) + 1)), Math.floor(300 / callerCount)),
+    Math.min(40, Math.ceil(10_000 / (idleWriteMsOf(setting) + 1)), Math.floor(300 / callerCount)),
   );
   const count = callerCount * turnCount;
   return { kind: "loop", callerCount, count, bytes, timeoutMs, at: drawPlace(draw) };

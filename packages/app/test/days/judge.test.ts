@@ -29,7 +29,7 @@ function callsOf(ms: number, last: Partial<Call> = {}): Call[] {
 
 const refused = callsOf(10, { position: undefined, failure: { code: "busy", message: "" } });
 
-/** The names of the violations, on a day whose round takes 10 ms and whose load took the releases `ms`. */
+/** The names of the violations, on a day whose write takes 10 ms and whose load took the releases `ms`. */
 async function namesOf(load: Load, calls: Call[], ms: number, rest: Partial<Course> = {}) {
   const day: Day = {
     seed: 1,
@@ -72,7 +72,7 @@ test("a call that meets an incident is exempt", async () => {
   expect(await namesOf(steady, refused, 10, { incidents })).toEqual([]);
 });
 
-test("a steady load may take one round more than a release allows, and a burst three", async () => {
+test("a steady load may take one write time more than a release allows, and a burst three", async () => {
   expect(await namesOf(steady, callsOf(180), 100)).toEqual([]);
   expect(await namesOf(steady, callsOf(181), 100)).toEqual(["much-slower"]);
   expect(await namesOf(burst, callsOf(200), 100)).toEqual([]);

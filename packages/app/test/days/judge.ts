@@ -1,6 +1,6 @@
 import { at } from "@quorate/core";
 import type { Call } from "./callers.ts";
-import { type Day, describeLoad, type Load, type Phase, roundMsOf } from "./day.ts";
+import { type Day, describeLoad, type Load, type Phase, idleWriteMsOf } from "./day.ts";
 import { type Course, placedWithinMs, type Span } from "./play.ts";
 import { type Yardstick, yardsticks } from "./releases.ts";
 import { describeTally, hasFailures, meets, type Tallies, type Tally, talliesOf } from "./tally.ts";
@@ -122,24 +122,24 @@ function leastMsOf(day: Day, load: Load): number {
   const applyMs = day.service === "store" ? 0 : (count - 1) * day.commandMs;
   const linkMs = day.memberCount === 1 ? 0 : (count * load.bytes) / (125 * day.linkMbitPerSecond);
   // The jitter can save a tenth.
-  return 0.9 * (roundMsOf(day) + Math.max(applyMs, linkMs));
+  return 0.9 * (idleWriteMsOf(day) + Math.max(applyMs, linkMs));
 }
 
 /**
  * How long a load may take that took a release `releasedMs`. A first burst cannot enter whole, so it may take
- * three more rounds. Other calls may just miss a round that they caught in the release.
+ * three more write times. Other calls may just miss a batch that they caught in the release.
  */
 function allowedMs(day: Day, load: Load, releasedMs: number): number {
   const throttledMs = 100 - (day.quotaMs ?? 100);
   // A forwarded call waits for one more process to run.
   const forwardMs = load.at === "leader" ? 0 : day.roundTripMs + throttledMs;
-  const roundMs = forwardMs + roundMsOf(day) + throttledMs;
-  return 1.5 * releasedMs + (load.kind === "burst" ? 3 : 1) * roundMs + 20;
+  const writeMs = forwardMs + idleWriteMsOf(day) + throttledMs;
+  return 1.5 * releasedMs + (load.kind === "burst" ? 3 : 1) * writeMs + 20;
 }
 
 /** Whether a change of the leader explains all failures among `calls`, or else their delay. */
 function isDueToHandover(day: Day, { elections, incidents }: Course, calls: readonly Call[]) {
-  const marginMs = 2000 + 4 * roundMsOf(day);
+  const marginMs = 2000 + 4 * idleWriteMsOf(day);
   const handovers = elections
     .filter(({ atMs }) => !isIn(atMs, incidents) && atMs >= (calls[0]?.beganMs ?? 0))
     .map(({ atMs }) => ({ fromMs: atMs - marginMs, toMs: atMs + marginMs }));

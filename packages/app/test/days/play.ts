@@ -2,7 +2,7 @@ import type { NodeId } from "@quorate/core";
 import type { Finding } from "@quorate/runtime";
 import { Draw } from "../../../sim/src/engine/draw.ts";
 import { type Call, makeCalls, type Stage } from "./callers.ts";
-import { type Day, type Phase, roundMsOf } from "./day.ts";
+import { type Day, type Phase, idleWriteMsOf } from "./day.ts";
 import { type Election, Group } from "./group.ts";
 import type { Build } from "./releases.ts";
 import { VirtualTime } from "./time.ts";
@@ -87,7 +87,7 @@ class Player {
       await time.sleep(incident.afterMs);
       await group.suffer(incident);
       // An election can take two timeouts of up to 2 s, and then the calls that have waited need their turn.
-      await time.sleep(4000 + 4 * roundMsOf(day));
+      await time.sleep(4000 + 4 * idleWriteMsOf(day));
       this.#incidents.push({ fromMs: fromMs + incident.afterMs, toMs: time.now() });
       await this.#untilRest(fromMs + incident.afterMs);
     }

@@ -7,7 +7,7 @@ export const backupTimes = {
   survey: 2000,
   /** How long a backup that was found to be damaged is not read again. */
   damaged: 60_000,
-  /** How long a round of removing old files lasts, and how long a claim or a backup waits for it. */
+  /** How long a pass of removing old files lasts, and how long a claim or a backup waits for it. */
   pruning: 5000,
   pruningWait: 1000,
   /** How long a leaving instance tries to save a backup. */

@@ -10,7 +10,7 @@ export interface PrunerDeps {
   warn(error: RaftError): void;
 }
 
-/** After how many failed rounds in a row there is a warning. */
+/** After how many failed passes in a row there is a warning. */
 const failureCountMin = 3;
 
 /** Removes the old files of one kind. No claim and no backup fails because they cannot be removed. */
@@ -26,24 +26,24 @@ export class Pruner {
   }
 
   /**
-   * Begins a round that removes `files`, unless one is under way, and waits for it for a moment. The newest
-   * file comes first. What is left over is for the next round.
+   * Begins a pass that removes `files`, unless one is under way, and waits for it for a moment. The newest
+   * file comes first. What is left over is for the next pass.
    */
   async prune(files: readonly ListedFile[]): Promise<void> {
     if (this.#isBusy || files.length === 0) return;
     this.#isBusy = true;
-    const round = this.#remove([...files]).finally(() => (this.#isBusy = false));
-    await new Scope(this.#deps.clock).within(backupTimes.pruningWait, round);
+    const pass = this.#remove([...files]).finally(() => (this.#isBusy = false));
+    await new Scope(this.#deps.clock).within(backupTimes.pruningWait, pass);
   }
 
   async #remove(left: ListedFile[]): Promise<void> {
     const { clock, target } = this.#deps;
-    const round = new Scope(clock, undefined, backupTimes.pruning);
+    const pass = new Scope(clock, undefined, backupTimes.pruning);
     let failure: RaftError | undefined;
     // The oldest files may be another user's, and the newest may still be retained. So both ends are tried.
     for (const next of [() => left.pop(), () => left.shift()]) {
       try {
-        for (let file; !round.isOverdue() && (file = next());) await target.remove(file.name);
+        for (let file; !pass.isOverdue() && (file = next());) await target.remove(file.name);
       } catch (error) {
         failure = expected(error);
       }

@@ -25,7 +25,7 @@ const passing: ReadonlySet<string> = new Set([
 ]);
 
 /** For how many default timeouts a call waits while copies move: an hour, as a group waits for a restore. */
-const roundCountMax = 60;
+const timeoutCountMax = 60;
 
 type MembersDeps = CallDeps & { readonly links: Pick<Links, "isAlive"> };
 
@@ -116,12 +116,12 @@ export class Members implements HostMembers {
       `host ${id} to give away its copy of ${groupsNamed(this.#heldBy(id).map(nameOf))}. ` +
       "The moves continue, if a group has a majority and another host can take the copy: ask again, " +
       "or see explain(). A group that has lost its majority for good can only be removed";
-    let round = call;
+    let scope = call;
     for (let count = 1; ; count++) {
       const heldCount = this.#heldBy(id).length;
       try {
         await untilHolds(
-          round,
+          scope,
           catalog,
           () => isCalledOff() || this.#heldBy(id).length === 0,
           what,
@@ -129,16 +129,16 @@ export class Members implements HostMembers {
         break;
       } catch (error) {
         const mayRenew =
-          options.timeoutMs === undefined && round.isRunning && count < roundCountMax;
+          options.timeoutMs === undefined && scope.isRunning && count < timeoutCountMax;
         if (!mayRenew || !(this.#heldBy(id).length < heldCount || this.#isMovingFrom(id))) {
           throw error;
         }
-        round = newCall(this.#deps, options);
-        round.mayHaveApplied = call.mayHaveApplied;
+        scope = newCall(this.#deps, options);
+        scope.mayHaveApplied = call.mayHaveApplied;
       }
     }
     if (isCalledOff()) throw new RaftError("configuration_changed", `host ${id} was added again`);
-    return round;
+    return scope;
   }
 
   #heldBy(id: NodeId): GroupRecord[] {

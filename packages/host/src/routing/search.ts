@@ -12,7 +12,7 @@ import type { Requests } from "../api/ports.ts";
 import { decodeReply, type Reply } from "./codec.ts";
 import { type Copy, type Route, withoutEnd } from "./route.ts";
 
-/** The longest pause between two rounds over the hosts, in milliseconds. */
+/** The longest pause between two passes over the hosts, in milliseconds. */
 const pauseMsMax = 250;
 /** How often a call that may overlap checks on the host that has it, in milliseconds. */
 const checkMs = 250;
@@ -124,7 +124,7 @@ export class Search<Result> {
 
   async #run(): Promise<Result> {
     const { clock, retryMs } = this.#deps;
-    for (let roundCount = 1; ; roundCount++) {
+    for (let passCount = 1; ; passCount++) {
       const hosts = this.#candidates();
       for (const host of hosts) {
         const timeoutMs = this.#endMs - clock.now();
@@ -143,7 +143,7 @@ export class Search<Result> {
       if (refusals[0] && refusals.every((error) => error?.code === "disk_full")) throw refusals[0];
       if (!this.#scope.isRunning || clock.now() >= this.#endMs) throw this.#expiry();
       const backoff = { firstMs: retryMs, longestMs: Math.max(retryMs, pauseMsMax) };
-      await this.#scope.sleep(backoffMs(roundCount, backoff), { routine: retrying });
+      await this.#scope.sleep(backoffMs(passCount, backoff), { routine: retrying });
     }
   }
 

@@ -83,7 +83,7 @@ export class Acceptor {
   readonly #options: AcceptorOptions;
   readonly #accepted = new Map<NodeId, Accepted>();
   #endWelcomes: (() => void) | undefined;
-  #roundCount = 0;
+  #repeatCount = 0;
   #isClosed = false;
 
   constructor(options: AcceptorOptions) {
@@ -246,10 +246,10 @@ export class Acceptor {
   /** Tells peers that this node is alive, and what has arrived. */
   #repeatWelcomes(): void {
     const { calmCount } = this.#options;
-    const round = ++this.#roundCount;
+    const count = ++this.#repeatCount;
     for (const accepted of this.#accepted.values()) {
       const isBusy = accepted.received - accepted.confirmed >= pieceBytesMax;
-      const isDue = round % (calmCount * (accepted.isSpare ? spareFactor : 1)) === 0;
+      const isDue = count % (calmCount * (accepted.isSpare ? spareFactor : 1)) === 0;
       if (accepted.eagerCount-- > 0 || isBusy || isDue) confirm(accepted);
     }
   }

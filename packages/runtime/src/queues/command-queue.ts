@@ -5,10 +5,10 @@ import { type Flight, CommandWindow, type CommandWindowOptions } from "./command
 
 /** A waiting command needs this share of its timeout as a margin, in case it takes longer than others. */
 export const leftShareMin = 0.25;
-/** Delays vary by a round at most, so a long timeout needs no larger margin than this, in milliseconds. */
+/** Delays vary by a round trip at most, so no timeout needs a larger margin than this, in milliseconds. */
 const marginMsMax = 1000;
 
-/** The margin is so much wider while the queue grows: a round on a throttled disk takes 0.5 s to 1.5 s. */
+/** The margin is so much wider while the queue grows: a round trip on a throttled disk takes up to 1.5 s. */
 const growingFactor = 1.5;
 
 /** The usual time that a command with `timeoutMs` keeps beyond its expected delay. */
@@ -92,7 +92,7 @@ export class CommandQueue<Command extends Queued> {
       const delayMs = this.#window.nextDelayMs(weight);
       // Some commands must be refused anyway, so it costs nothing to pass on only those with much time left.
       if (this.load.isGrowing) return delayMs + growingFactor * marginMsOf(timeoutMs);
-      // Short rounds vary less than long ones, so a short delay needs as little as half the margin.
+      // Short round trips vary less than long ones, so a short delay needs as little as half the margin.
       return (
         delayMs + Math.max(marginMsOf(timeoutMs / 2), Math.min(delayMs, marginMsOf(timeoutMs)))
       );

@@ -37,7 +37,7 @@ export const callerQueueMs: number = 2 * leaderQueueMs;
 /** For how many milliseconds a burst may queue. Reads and renewals behind it still finish in time. */
 const burstQueueMs = 1000;
 
-/** A queue may also be this many times the fixed delay, so that a full round spends most time on work. */
+/** A queue may also be this many times the fixed delay, so that most of a round trip goes to work. */
 const fixedFactor = 3;
 
 /** The share of its time beyond the fixed delay that a command may be expected to spend in a queue. */
@@ -45,7 +45,7 @@ const queuedShare = 0.8;
 
 /**
  * Under overload all commands enter with little time left, and a wrong guess would fail all of them. So the
- * share is smaller. Once a queue has stood for two rounds, the weight in flight must also fit into that
+ * share is smaller. Once a queue has stood for two round trips, the weight in flight must also fit into that
  * share at a rate that has been reached.
  */
 const overloadedShare = 2 / 3;
@@ -57,7 +57,7 @@ const overloadedShare = 2 / 3;
 const probeMs = 10_000;
 const probeFactor = 40;
 
-/** The group has stalled if no command ends for two rounds and this long, the default election timeout. */
+/** The group has stalled if no command ends for two round trips and this default election timeout. */
 export const stallMs = 1000;
 
 /** For how long commands in flight may queue in `state`. `standingMs` is the limit under overload. */
@@ -117,9 +117,9 @@ export interface CommandWindowOptions {
 
 /**
  * The commands in flight, and how many there may be. Their *weight* is their length plus an overhead. The
- * window measures how long the weight takes, and lets in what is expected to queue only briefly. A *round* is
- * the time from a command's entry to its answer. A *probe* is a command for which the window was emptied, so
- * that its round shows the delay without any queue.
+ * window measures how long the weight takes, and lets in what is expected to queue only briefly. A command's
+ * *round trip* lasts from its entry to its answer. A *probe* is a command for which the window was emptied,
+ * so that its round trip shows the delay without any queue.
  */
 export class CommandWindow {
   readonly #options: CommandWindowOptions;
@@ -162,7 +162,7 @@ export class CommandWindow {
     return Math.max(this.#cost.fixedMs, this.#options.apply?.cost.fixedMs ?? 0);
   }
 
-  /** The shorter delay of the last two rounds, since a single pause says nothing about the next round. */
+  /** The shorter delay of the last two round trips, since a single pause says nothing about the next one. */
   get delayMs(): number {
     return this.#delayMs;
   }
@@ -173,7 +173,7 @@ export class CommandWindow {
   }
 
   /**
-   * The delay of the next command to enter, if it has `weight`. That is the delay of the last rounds, unless
+   * The delay of the next command to enter, if it has `weight`. That is the latest measured delay, unless
    * the limit has fallen since, or the command is larger than theirs.
    */
   nextDelayMs(weight: number): number {
@@ -184,7 +184,7 @@ export class CommandWindow {
     return Math.max(Math.min(this.#delayMs, fullMs), cost.knownMs(weight));
   }
 
-  /** The least time in which a command of `weight` can be done, according to the last rounds. */
+  /** The least time in which a command of `weight` can be done, according to the last round trips. */
   leastDelayMs(weight: number): number {
     return Math.max(Math.min(this.#delayMs, this.#cost.baseMs), this.#cost.knownMs(weight));
   }
@@ -200,7 +200,7 @@ export class CommandWindow {
     return now - Math.max(this.#doneAt, enteredAt) > stallMs + 2 * this.#delayMs;
   }
 
-  /** Whether two rounds in a row have shown a queue. */
+  /** Whether two round trips in a row have shown a queue. */
   get hasStandingQueue(): boolean {
     return this.#hasQueued && this.#showsQueue(this.#delayMs);
   }
@@ -315,7 +315,7 @@ export class CommandWindow {
   /**
    * Sets the limits for a burst or for an overload. A full window cannot tell a longer path from a lower
    * rate, so under overload it is emptied now and then for a probe. The probe is put off if the window is not
-   * empty after three rounds.
+   * empty after three round trips.
    */
   setState(state: LoadState, now: number): void {
     const drainingMs = Math.max(now - this.#probeAt, this.oldestMs(now));
@@ -353,8 +353,8 @@ export class CommandWindow {
    * for longer than two lone commands take. So once one does, the allowance is 0.
    */
   #trickleCount(now: number): number {
-    const roundCount = this.oldestMs(now) / this.#cost.baseMs;
-    return this.#state === "calm" && roundCount <= 2 ? trickleCountMax * roundCount : 0;
+    const tripCount = this.oldestMs(now) / this.#cost.baseMs;
+    return this.#state === "calm" && tripCount <= 2 ? trickleCountMax * tripCount : 0;
   }
 
   #showsQueue(delayMs: number): boolean {
@@ -384,7 +384,7 @@ export class CommandWindow {
   #measure(oldest: Flight, newest: Flight, now: number): void {
     const cost = this.#cost;
     this.#delayMs = Math.min(now - oldest.enteredAt, oldest.earlierMs);
-    // A probe had no queue before it, but the next round has. So a probe's delay is not used to predict it.
+    // A probe had no queue before it, but the next command has. So a probe's delay is not used to predict it.
     if (!oldest.isProbe) this.#latestMs = now - oldest.enteredAt;
     if (this.#options.apply?.wasStall === true) this.#resumedAt = now;
     if (newest.enteredAt < this.#resumedAt) return;

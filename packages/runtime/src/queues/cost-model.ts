@@ -14,7 +14,7 @@ const trustedShare = 0.97;
 
 /**
  * Later work may cost more than what was measured, so an amount is trusted up to this multiple of a measured
- * one. Two such steps lead from a few commands to 16,000, so that a burst takes three rounds.
+ * one. Two such steps lead from a few commands to 16,000, so that a burst takes three round trips.
  */
 const growthMax = 64;
 
@@ -24,7 +24,7 @@ const keptShare = 0.9;
 /** If the fixed part is this share of a measured time, the rest may be jitter, and not the amount's cost. */
 const flatShare = 0.9;
 
-/** With a fixed part below this many milliseconds, it costs next to nothing to split work into rounds. */
+/** With a fixed part below this many milliseconds, a further round trip costs next to nothing. */
 const negligibleMs = 0.1;
 
 /**

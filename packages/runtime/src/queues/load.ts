@@ -1,11 +1,11 @@
 import { assert } from "@quorate/core";
 import type { LoadState, CommandWindow } from "./command-window.ts";
 
-/** A burst needs up to this many rounds to open the window. A usual round takes at most half a second. */
-const burstRoundCount = 3;
-const burstMsMax = burstRoundCount * 500;
+/** A burst needs up to this many round trips to open the window. Each usually takes at most half a second. */
+const burstTripCount = 3;
+const burstMsMax = burstTripCount * 500;
 
-/** An overload has ended once no command has waited for a round and this many milliseconds. */
+/** An overload has ended once no command has waited for a round trip and this many milliseconds. */
 const calmMs = 500;
 
 /** Commands that wait for less than this, a default tick, do not keep the queue in the state `overloaded`. */
@@ -108,13 +108,13 @@ export class Load {
         this.#beganAt = this.#waitedAt = now;
         return this.#enter("burst");
       case "burst":
-        // A round may end many commands at once and empty the queue, so an empty queue alone ends no burst.
+        // A round trip may end all waiting commands at once, so an empty queue alone ends no burst.
         if (hasRested || (!isWaiting && window.count === 0)) {
           return this.#calmDown(isWaiting, now, window);
         }
         if (!isWaiting) return;
         this.#waitedAt = now;
-        if (this.#servingMs < Math.max(burstMsMax, burstRoundCount * window.fixedMs)) return;
+        if (this.#servingMs < Math.max(burstMsMax, burstTripCount * window.fixedMs)) return;
         return this.#enter("overloaded");
       case "overloaded":
         if (now - this.#unbrokenSince >= briefMsMax) this.#waitedAt = now;

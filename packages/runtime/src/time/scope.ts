@@ -205,7 +205,7 @@ export class Scope {
   }
 
   /**
-   * Sleeps between two rounds of a loop, unless `wake` has been called since the last `idle`. So the
+   * Sleeps between two passes of a loop, unless `wake` has been called since the last `idle`. So the
    * loop does not miss a change that happens while it works.
    * @internal
    */

@@ -64,11 +64,11 @@ export class WitnessKeeper {
   readonly #startIndex: LogIndex;
   readonly #members = new Map<NodeId, Member>();
   #ticks: Ticks = 0;
-  /** What the witnesses are told, and what they may be told in the next round. */
+  /** What the witnesses are told, and what they may be told in the next *period*, an election timeout. */
   #toldIndex: LogIndex = none;
   #nextIndex: LogIndex = none;
-  /** What was committed when this round began, and when the one before did. A sound voter has the latter. */
-  #roundIndex: LogIndex = none;
+  /** What was committed when this period began, and when the one before did. A sound voter has the latter. */
+  #periodIndex: LogIndex = none;
   #dueIndex: LogIndex = none;
   /** Since when a voter with state has kept that index from growing, and what was committed then. */
   #stall: { readonly since: number; readonly index: LogIndex; readonly volume: number } | undefined;
@@ -117,11 +117,11 @@ export class WitnessKeeper {
 
   onTicks(count: Ticks): void {
     this.#ticks += count;
-    const isRound = this.#ticks >= this.#deps.electionTimeoutTicks;
-    if (isRound) this.#beginRound();
+    const isNewPeriod = this.#ticks >= this.#deps.electionTimeoutTicks;
+    if (isNewPeriod) this.#beginPeriod();
     this.#noteNeeded();
     this.#askOthers();
-    this.#askWitnesses(isRound);
+    this.#askWitnesses(isNewPeriod);
   }
 
   /** The next process of `id` may be of another version. */
@@ -183,12 +183,12 @@ export class WitnessKeeper {
       .every(({ voters }) => votersLacking(voters, index, holdings).length === 0);
   }
 
-  /** A witness is told what held a round ago, so that a new voter that follows closely has as much. */
-  #beginRound(): void {
+  /** A witness is told what held a period ago, so that a new voter that follows closely has as much. */
+  #beginPeriod(): void {
     const { node, clock } = this.#deps;
     const { commitIndex } = node;
     this.#ticks = 0;
-    [this.#dueIndex, this.#roundIndex] = [this.#roundIndex, commitIndex];
+    [this.#dueIndex, this.#periodIndex] = [this.#periodIndex, commitIndex];
     // Until then, a change of members that this log lacks may still be committed.
     if (commitIndex < this.#startIndex) return;
     const index = droppableIndex(this.#configurations(), commitIndex, this.#holdings());
@@ -231,13 +231,13 @@ export class WitnessKeeper {
     for (const id of this.#unanswered()) if (!this.#deps.isWitness(id)) this.#ask(id);
   }
 
-  /** The first call admits an empty witness, so for a round it waits for the answers of the others. */
-  #askWitnesses(isRound: boolean): void {
+  /** The first call admits an empty witness, so for a period it waits for the answers of the others. */
+  #askWitnesses(isNewPeriod: boolean): void {
     const { isWitness, isConnected, isHeard } = this.#deps;
     const unanswered = this.#unanswered();
     const mustWait = unanswered.some((id) => !isWitness(id) && isHeard(id));
     for (const id of this.#witnesses()) {
-      const isDue = unanswered.includes(id) ? !mustWait || this.#roundIndex > none : isRound;
+      const isDue = unanswered.includes(id) ? !mustWait || this.#periodIndex > none : isNewPeriod;
       if (isDue && isConnected(id) && this.#refusalOf(id) === undefined) this.#ask(id);
     }
   }

@@ -4,8 +4,8 @@ import type { CopyReport, GroupSummary, Host, HostReport, HostsUpdate } from "@q
 import { allEnded, type Finding, findingKey, ranked } from "@quorate/runtime";
 import { decodeHostReport } from "./report.ts";
 
-/** The time between two rounds, and how long one waits for answers, in milliseconds. */
-export const times = { roundMs: 1000, graceMs: 500 } as const;
+/** The time between two polls, and how long one waits for answers, in milliseconds. */
+export const times = { pollMs: 1000, graceMs: 500 } as const;
 /** How long a question stays open, and for how long its answer is of the present, in milliseconds. */
 const presentMs = 4000;
 
@@ -17,12 +17,12 @@ interface Heard {
   readonly copies: ReadonlyMap<string, CopyReport & { readonly rate: number }>;
 }
 
-/** Gathers the reports of all hosts whenever somebody asks, but at most once in a round. */
+/** Gathers the reports of all hosts whenever somebody asks, but at most once in `pollMs`. */
 export class HostSurvey {
   readonly #host: Host;
   readonly #heard = new Map<NodeId, Heard>();
   readonly #asked = new Set<NodeId>();
-  #round: { readonly beganMs: number; readonly update: Promise<HostsUpdate> } | undefined;
+  #poll: { readonly beganMs: number; readonly update: Promise<HostsUpdate> } | undefined;
 
   constructor(host: Host) {
     this.#host = host;
@@ -30,10 +30,10 @@ export class HostSurvey {
 
   update(): Promise<HostsUpdate> {
     const now = performance.now();
-    if (this.#round === undefined || now - this.#round.beganMs >= times.roundMs) {
-      this.#round = { beganMs: now, update: this.#gather() };
+    if (this.#poll === undefined || now - this.#poll.beganMs >= times.pollMs) {
+      this.#poll = { beganMs: now, update: this.#gather() };
     }
-    return this.#round.update;
+    return this.#poll.update;
   }
 
   async #gather(): Promise<HostsUpdate> {

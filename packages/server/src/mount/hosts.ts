@@ -55,7 +55,7 @@ async function* eventsOf(
   yield first;
   try {
     for (;;) {
-      await scope.sleep(times.roundMs, { keepAlive: false });
+      await scope.sleep(times.pollMs, { keepAlive: false });
       yield await next();
     }
   } catch (thrown) {

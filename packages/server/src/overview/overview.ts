@@ -117,7 +117,7 @@ export class GroupOverview {
     replica.subscribe(
       passive((event) => {
         if (!this.#journal.note(replica.id, withHandover(event, replica), words)) return;
-        // After these, the process may not live to see another round.
+        // After these, the process may not live to see another poll.
         if (event.kind === "failed" || event.kind === "removed") poller.show();
         else poller.hurry();
       }),

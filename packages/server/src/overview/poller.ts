@@ -4,11 +4,11 @@ import { type GroupView, groupViewOf, newestMembers } from "./group-view.ts";
 import type { MemberReport, ReportQuestion } from "./report.ts";
 import { type Ask, Source } from "./source.ts";
 
-/** The time between two rounds, in milliseconds. */
-const roundMs = 1000;
-/** How long after an event a round begins, in milliseconds. Events in between share it. */
+/** The time between two polls, in milliseconds. */
+const pollMs = 1000;
+/** How long after an event a poll begins, in milliseconds. Events in between share it. */
 const soonMs = 100;
-/** How long a round waits for members that have been answering, in milliseconds. */
+/** How long a poll waits for members that have been answering, in milliseconds. */
 const graceMs = 100;
 
 /** What a poller works with. */
@@ -22,17 +22,17 @@ export interface GroupPollerDeps {
 /** A function that receives each view of the group. It must not throw. */
 export type Viewer = (groupView: GroupView) => void;
 
-/** Asks all members in rounds, and shows the result to all viewers. Without a viewer it does nothing. */
+/** Polls all members, and shows the result to all viewers. Without a viewer it does nothing. */
 export class GroupPoller {
   readonly #deps: GroupPollerDeps;
   #own: Source;
   readonly #sources = new Map<NodeId, Source>();
   readonly #viewers = new Set<Viewer>();
   #groupView: GroupView | undefined;
-  /** Begins the next round, at `#dueMs`. */
+  /** Begins the next poll, at `#dueMs`. */
   #next: Timer | undefined;
   #dueMs = 0;
-  /** Ends the present round; undefined between rounds. */
+  /** Ends the present poll; undefined between polls. */
   #grace: Timer | undefined;
 
   /** `id` is the reporter's. */
@@ -90,7 +90,7 @@ export class GroupPoller {
 
   #begin(): void {
     const { clock } = this.#deps;
-    this.#beginIn(roundMs);
+    this.#beginIn(pollMs);
     this.#grace ??= clock.setTimer(graceMs, () => this.show());
     this.#look();
     for (const source of this.#sources.values()) {
@@ -103,7 +103,7 @@ export class GroupPoller {
     await source.ask(this.#deps.ask);
     this.#showIfComplete();
     if (this.#grace !== undefined || source.present === undefined) return;
-    // A round does not wait for a member that is back.
+    // A poll does not wait for a member that is back.
     const shown = this.#groupView?.members.find(({ member }) => member.id === source.id);
     if (shown?.member.silence !== undefined) this.hurry();
   }

@@ -5,16 +5,16 @@ import type { Group } from "./group.ts";
 /** The longest delay for which a timer is set, in milliseconds. */
 const delayMsMax = 3_600_000;
 
-/** Work that a member does in the background, in rounds. */
+/** Work that a member does in the background, in passes. */
 interface Chore {
   readonly name: TaskName;
-  /** When the next round is due, on the member's clock: `-Infinity` for now, and `Infinity` for never. */
+  /** When the next pass is due, on the member's clock: `-Infinity` for now, and `Infinity` for never. */
   dueAt(): number;
   /**
    * Proposes what is due. Resolves with false if the chore has to wait, and rejects with a `RaftError`
-   * if the round has failed. Failures that go on become a finding.
+   * if the pass has failed. Failures that go on become a finding.
    */
-  round(): Promise<boolean | void>;
+  pass(): Promise<boolean | void>;
   /**
    * How long to wait before another attempt, in milliseconds, which grows with each failure. An event
    * in the group ends the wait early.
@@ -22,7 +22,7 @@ interface Chore {
   readonly retryMs: number;
 }
 
-/** Runs the rounds of a chore when they are due, one at a time, until the member ends. */
+/** Runs the passes of a chore when they are due, one at a time, until the member ends. */
 export class ChoreRunner {
   readonly #group: Group;
   readonly #chore: Chore;
@@ -36,7 +36,7 @@ export class ChoreRunner {
     this.#chore = chore;
   }
 
-  /** Call this when the time of the next round may have changed. */
+  /** Call this when the time of the next pass may have changed. */
   plan(): void {
     if (this.#isWorking) return;
     const dueAt = this.#dueAt;
@@ -74,7 +74,7 @@ export class ChoreRunner {
       const task = this.#group.replica.background?.task(this.#chore.name);
       let pauseMs = this.#chore.retryMs;
       try {
-        const isDone = (await this.#chore.round()) !== false;
+        const isDone = (await this.#chore.pass()) !== false;
         task?.clear();
         if (isDone) continue;
       } catch (error) {

@@ -58,7 +58,7 @@ export interface CheckpointParts {
  * at least so old. It also *dates* the checkpoints that are in the log, which means that it finds
  * out how long ago they were made.
  *
- * A round is due when a new lease needs its first checkpoint, or it is time for a sweep over all leases.
+ * A pass is due when a new lease needs its first checkpoint, or it is time for a sweep over all leases.
  */
 export class Checkpoints {
   readonly #parts: CheckpointParts;
@@ -97,8 +97,8 @@ export class Checkpoints {
     this.#leadership = new Leadership(parts.group, parts.untilBumped);
     this.#runner = new ChoreRunner(parts.group, {
       name: "record-leases",
-      dueAt: () => this.#roundAt,
-      round: () => this.#round(),
+      dueAt: () => this.#passAt,
+      pass: () => this.#pass(),
       retryMs: 100,
     });
   }
@@ -213,12 +213,12 @@ export class Checkpoints {
     return this.#leadership.term !== none && machine.format > 2 && times.count > 0;
   }
 
-  get #roundAt(): number {
+  get #passAt(): number {
     if (!this.#isNeeded) return Infinity;
     return this.#new.size > 0 ? -Infinity : this.#sweepAt;
   }
 
-  async #round(): Promise<void> {
+  async #pass(): Promise<void> {
     const { group, clocks } = this.#parts;
     const { term, caughtUpIn } = this.#leadership;
     if (caughtUpIn !== term) await this.#leadership.catchUp(term);

@@ -6,13 +6,13 @@ import { lastRenewedAt, type LeaseTimes, provenAt, type Timing } from "./times.t
 
 /** How many leases are examined together, and are ended by one entry. */
 const batchCount = 256;
-/** The pause before the first round of a term and between rounds, in milliseconds, for other events. */
+/** The pause before the first pass of a term and between passes, in milliseconds, for other events. */
 const gapMs = 1;
 
 /**
  * Ends the leases whose time has run out, while this member leads. See docs/internals/store.md.
  *
- * A round is due when a lease may have run out. The first round of a term only catches up. Each later one
+ * A pass is due when a lease may have run out. The first pass of a term only catches up. Each later one
  * examines a batch of due leases, and proposes to end those that are over.
  */
 export class Expiry {
@@ -35,7 +35,7 @@ export class Expiry {
     this.#runner = new ChoreRunner(group, {
       name: "expire-leases",
       dueAt: () => (group.ledTerm === none ? Infinity : Math.max(times.dueAt, this.#restsUntil)),
-      round: () => this.#round(),
+      pass: () => this.#pass(),
       retryMs: 50,
     });
   }
@@ -49,7 +49,7 @@ export class Expiry {
     this.#runner.plan();
   }
 
-  async #round(): Promise<void> {
+  async #pass(): Promise<void> {
     this.observe();
     const { clock } = this.#group;
     const { term, caughtUpIn } = this.#leadership;

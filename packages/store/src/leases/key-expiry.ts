@@ -36,7 +36,7 @@ export interface KeyExpiryParts {
 /**
  * Ends the keys whose time to live is over, while this member leads. See docs/internals/store.md.
  *
- * It works in rounds, each of which proposes at most one command. That command has a reading of the
+ * It works in passes, each of which proposes at most one command. That command has a reading of the
  * group's clock, dates the leases that have no end yet, ends the keys that are due, and drops
  * windows if they take too much memory.
  */
@@ -46,9 +46,9 @@ export class KeyExpiry {
   /** Those who wait until leases are dated. Nothing is put off while there are any. */
   readonly #waiters = new WaitQueue();
   readonly #runner: ChoreRunner;
-  /** When to look at the time of day again, if no round comes first. */
+  /** When to look at the time of day again, if no pass comes first. */
   #lookAt = 0;
-  /** No round begins before this time, unless somebody waits for it. */
+  /** No pass begins before this time, unless somebody waits for it. */
   #restsUntil = 0;
   /** Whether the voters, or their clocks, may have changed since they were last read. */
   #isInDoubt = false;
@@ -61,7 +61,7 @@ export class KeyExpiry {
     this.#runner = new ChoreRunner(parts.group, {
       name: "expire-keys",
       dueAt: () => Math.min(this.dueAt, this.#isNeeded ? this.#lookAt : Infinity),
-      round: () => this.#round(),
+      pass: () => this.#pass(),
       retryMs: 50,
     });
   }
@@ -130,7 +130,7 @@ export class KeyExpiry {
     this.#lookAt = this.#parts.group.clock.now() + lookMs;
   }
 
-  async #round(): Promise<boolean> {
+  async #pass(): Promise<boolean> {
     const { group, groupClock, untilBumped } = this.#parts;
     this.#lookForJump();
     if (this.dueAt > group.clock.now()) return true;

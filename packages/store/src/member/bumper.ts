@@ -25,7 +25,7 @@ const awaited = "the group to begin: is a majority of it running?";
  * that comes from another group does the same for the revisions that it has seen there.
  *
  * While a bump is due, calls to the store wait. Once there is a leader and the format has revisions, each
- * round proposes a bump, or a note that the bump is skipped.
+ * pass proposes a bump, or a note that the bump is skipped.
  */
 export class Bumper {
   readonly #group: Group;
@@ -53,7 +53,7 @@ export class Bumper {
    */
   #warn: CompleteMemberOptions["warn"];
 
-  /** `onDone` is called after a round that leaves nothing to do, even if no entry was applied. */
+  /** `onDone` is called after a pass that leaves nothing to do, even if no entry was applied. */
   constructor(
     group: Group,
     machine: StoreMachine,
@@ -69,7 +69,7 @@ export class Bumper {
     this.#runner = new ChoreRunner(group, {
       name: "raise-revision",
       dueAt: () => (this.#canWork ? -Infinity : Infinity),
-      round: () => this.#round(),
+      pass: () => this.#pass(),
       retryMs,
     });
   }
@@ -131,7 +131,7 @@ export class Bumper {
     return this.isDue && node.leader !== none && this.#machine.format > 1;
   }
 
-  async #round(): Promise<boolean> {
+  async #pass(): Promise<boolean> {
     const failure = await this.#settle().catch(expected);
     if (failure instanceof RaftError && this.#canWork) throw failure;
     if (this.#canWork) return false;
@@ -144,7 +144,7 @@ export class Bumper {
     await group.catchUp();
     if (!this.#canWork) return;
     if (this.#losslessIndex === group.restoredIndex) {
-      // If the note is refused, the next round proposes a bump.
+      // If the note is refused, the next pass proposes a bump.
       this.#losslessIndex = undefined;
       return group.propose([{ kind: "administer", change: skipOf(group.restoredIndex) }]);
     }

@@ -20,7 +20,7 @@ const surveyMs = 500;
  * Every member asks, so that each can report whom the group waits for, but only the leader
  * proposes.
  *
- * A round is due while the group's format is older than `formatMax`, or while this member leads and has
+ * A pass is due while the group's format is older than `formatMax`, or while this member leads and has
  * not yet checked the limits in its term.
  */
 export class FormatUpgrader {
@@ -53,7 +53,7 @@ export class FormatUpgrader {
     this.#runner = new ChoreRunner(group, {
       name: "upgrade-format",
       dueAt: () => (this.#isBehind || this.#owesLimits ? -Infinity : Infinity),
-      round: () => this.#round(),
+      pass: () => this.#pass(),
       retryMs: surveyMs,
     });
   }
@@ -115,7 +115,7 @@ export class FormatUpgrader {
     return hasTarget && ledTerm !== none && ledTerm !== this.#limitedIn;
   }
 
-  async #round(): Promise<boolean> {
+  async #pass(): Promise<boolean> {
     const eventCount = this.#eventCount;
     const isDone = await (this.#owesLimits ? this.#limit() : this.#upgrade()).catch(expected);
     if (eventCount !== this.#eventCount) return true;
