@@ -35,7 +35,7 @@ export abstract class ForwardingReplica<Query, Answer> implements Required<Repli
     }
   }
 
-  protected forwardTo(replica: Replica<Query, Answer>): void {
+  forwardTo(replica: Replica<Query, Answer>): void {
     this.#replica = replica;
   }
 
