@@ -230,7 +230,7 @@ export const writeMutants: readonly Mutant[] = [
     ...ofRepeatedFrames,
     patches: [
       {
-        file: "packages/runtime/src/calls/forwarding.ts",
+        file: "packages/runtime/src/calls/peer-requests.ts",
         find: "term >= ownTerm",
         replace: "term >= 0",
       },

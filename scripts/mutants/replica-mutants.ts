@@ -152,7 +152,7 @@ export const spotMutants: readonly Mutant[] = [
     id: "L14-answer-to-earlier-run-taken",
     property: "LIN",
     level: "unit",
-    tests: ["packages/runtime/src/calls/forwarding.test.ts"],
+    tests: ["packages/runtime/src/calls/peer-requests.test.ts"],
     patches: [{ file: requestTable, find: "this.#lastId = lastId;", replace: "this.#lastId = 0;" }],
     why: "Every run uses the same ids, so a late answer to an earlier run settles another command.",
   },

@@ -1,6 +1,7 @@
 import { joinChunks, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
 import { type Call, decodeRecord, encodeRecord, forwardTimeoutMsMax } from "@quorate/wire";
-import { type CallsDeps, methods } from "./calls.ts";
+import type { RoomsWith } from "../base/rooms.ts";
+import { methods } from "./calls.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 
 /** How far the state machine of a node has come, and where its other work waits. */
@@ -32,28 +33,10 @@ export interface ApplyAnswer {
   readonly report: ApplyReport | undefined;
 }
 
-/** The part that asks and answers questions about the health of nodes. */
-export interface SurveyListener {
-  /** Returns the `health` for the answer to a question that is not empty. Throws `malformed`. */
-  onQuestion(from: NodeId, question: Uint8Array): Uint8Array | undefined;
-  /** `from` has answered any question, after this node has waited for `ms`. */
-  onRoundTrip(from: NodeId, ms: number): void;
-  /** `from` has answered a question that was not empty. Throws `malformed`. */
-  onAnswer(from: NodeId, answer: ApplyAnswer): void;
-}
-
 /** How many questions to one peer are remembered. Answers to older ones are ignored. */
 const repeatCountMax = 256;
 
-/** What the questions and answers work with. */
-export interface ApplySurveyDeps extends Pick<CallsDeps, "clock" | "requests"> {
-  /** A peer is polled at most once in this time. */
-  readonly pauseMs: number;
-  ownReport(): ApplyReport;
-  listener(): SurveyListener;
-  /** `poll` has a new answer. */
-  wake(): void;
-}
+type UsedRooms = RoomsWith<"peers" | "state" | "calls" | "leadership" | "observer">;
 
 interface Peer {
   /** Whether `poll` was called for this peer, so that `answer` must be kept. */
@@ -68,11 +51,11 @@ interface Peer {
  * Any node asks while it is overloaded. The same calls carry the reports on health, and measure round trips.
  */
 export class ApplySurvey {
-  readonly #deps: ApplySurveyDeps;
+  readonly #rooms: UsedRooms;
   readonly #peers = new LazyMap<NodeId, Peer>();
 
-  constructor(deps: ApplySurveyDeps) {
-    this.#deps = deps;
+  constructor(rooms: UsedRooms) {
+    this.#rooms = rooms;
   }
 
   /**
@@ -81,42 +64,68 @@ export class ApplySurvey {
    */
   poll(id: NodeId, since: number): ApplyAnswer | undefined {
     const peer = this.#peerOf(id);
-    const { clock, pauseMs } = this.#deps;
     peer.isPolled = true;
-    if (peer.askedAt < since || clock.now() - peer.askedAt >= pauseMs) this.ask(id);
+    const isDue = this.#rooms.clock.now() - peer.askedAt >= this.#pauseMs();
+    if (peer.askedAt < since || isDue) this.ask(id);
     return peer.answer !== undefined && peer.answer.askedAt >= since ? peer.answer : undefined;
   }
 
-  /** Asks `id` once. The answer goes to the listener. */
+  /** Asks `id` once. The round trip goes to `Leadership`, and so does the answer to a `payload`. */
   ask(id: NodeId, payload: Uint8Array = new Uint8Array(0)): void {
-    const deps = this.#deps;
-    const { clock, requests } = deps;
+    const { clock, loop, leadership } = this.#rooms;
+    const { requests } = this.#rooms.peers;
     const peer = this.#peerOf(id);
     const askedAt = (peer.askedAt = clock.now());
     const method = methods.askApplied;
-    const timeoutMs = Math.min(forwardTimeoutMsMax, Math.ceil(repeatCountMax * deps.pauseMs));
+    const timeoutMs = Math.min(forwardTimeoutMsMax, Math.ceil(repeatCountMax * this.#pauseMs()));
     const onAnswer = (answer: Uint8Array | RaftError, since: number): void => {
-      deps.listener().onRoundTrip(id, clock.now() - since);
+      leadership.own.onRoundTrip(id, clock.now() - since);
       if (!peer.isPolled && requests.countOf(id, method) === 0) this.forget(id);
       const report = answer instanceof RaftError ? undefined : decodeApplyReport(answer);
       peer.answer = { askedAt, report };
-      if (payload.length > 0) deps.listener().onAnswer(id, peer.answer);
-      if (peer.isPolled) deps.wake();
+      if (payload.length > 0) leadership.own.onAnswer(id, peer.answer);
+      if (peer.isPolled) loop.wake();
     };
     requests.ask(id, { method, payload, timeoutMs }, { onAnswer, repeatCountMax });
   }
 
+  /** Returns the report of this node. */
+  own(): ApplyReport {
+    const { options, node, state, calls, observer } = this.#rooms;
+    const { lag, pace } = state;
+    const isWitness = options.isWitness === true;
+    const { id, appliedIndex, commitIndex, firstIndex, lastIndex, confState } = node;
+    const isRestoring = appliedIndex < firstIndex - 1;
+    const canLead = confState.voters.includes(id) && !isWitness && !isRestoring && !lag.isStalled;
+    return {
+      appliedIndex,
+      commitIndex,
+      isRestoring,
+      canLead,
+      applyMs: Math.round(pace.totalMs),
+      lastIndex,
+      unpersistedCount: Math.max(0, lastIndex - node.status().persistedIndex),
+      proposalCount: calls.proposals.count,
+      lateMs: Math.max(0, Math.round(observer.bottlenecks.lateMs)),
+    };
+  }
+
   /** Answers the question of a peer. Throws `malformed`. */
   onCall(from: NodeId, { requestId, payload }: Call): void {
-    const deps = this.#deps;
-    const health = payload.length === 0 ? undefined : deps.listener().onQuestion(from, payload);
-    deps.requests.answer(from, requestId, encodeApplyReport({ ...deps.ownReport(), health }));
+    const { peers, leadership } = this.#rooms;
+    const health = payload.length === 0 ? undefined : leadership.own.onQuestion(from, payload);
+    peers.requests.answer(from, requestId, encodeApplyReport({ ...this.own(), health }));
   }
 
   /** Forgets the answer of `peer`, whose process may have ended. */
   forget(peer: NodeId): void {
     this.#peers.delete(peer);
-    this.#deps.requests.removeAll(peer, methods.askApplied);
+    this.#rooms.peers.requests.removeAll(peer, methods.askApplied);
+  }
+
+  /** A peer is polled at most once in this time. */
+  #pauseMs(): number {
+    return this.#rooms.options.tickMs / 2;
   }
 
   #peerOf(id: NodeId): Peer {

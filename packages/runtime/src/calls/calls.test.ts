@@ -4,9 +4,8 @@ import { expect, test } from "vitest";
 import type { CallEnd, CallReply } from "./call.ts";
 import { callCountMax, Calls } from "./calls.ts";
 import { Deadlines } from "../time/deadlines.ts";
-import { Forwarding } from "./forwarding.ts";
 import { PeerRequests } from "./peer-requests.ts";
-import type { Network } from "../api/ports.ts";
+import { fakeRooms } from "../../test/fake-rooms.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 import { SeededRandom } from "../testing/seeded-random.ts";
 
@@ -41,26 +40,21 @@ class Bench {
       if (this.isConnected) this.sent.push({ to, frame: decodeFrame(chunks) });
       return this.isConnected;
     };
-    const network: Network = {
-      open: async () => {},
-      send,
-      setPeers: () => {},
-      setRemoved: () => {},
-      close: async () => {},
-    };
-    const resume = (work: () => void): void => work();
-    const deadlines = new Deadlines(clock, resume);
-    this.requests = new PeerRequests(clock, deadlines, new SeededRandom(1), send);
-    this.calls = new Calls({
-      node,
-      clock,
+    const deadlines = new Deadlines(clock, (work) => work());
+    const requests = new PeerRequests(
+      { clock, random: new SeededRandom(1), network: { send } },
       deadlines,
-      requests: this.requests,
-      forwarding: new Forwarding(network, this.requests),
-      retryMs: 20,
-      refusal: () => this.refusal,
-      resume,
-    });
+    );
+    this.requests = requests;
+    this.calls = new Calls(
+      fakeRooms({
+        node,
+        clock,
+        options: { retryMs: 20 },
+        loop: { refusalOf: () => this.refusal },
+        peers: { deadlines, requests },
+      }),
+    );
     this.calls.define(7, (payload, timeoutMs, reply) => {
       const ends: CallEnd[] = [];
       this.performed.push({ payload, timeoutMs, reply, ends });

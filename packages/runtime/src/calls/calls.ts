@@ -10,15 +10,13 @@ import {
   type RemoteCaller,
   replyTo,
 } from "./call.ts";
-import type { Deadlines } from "../time/deadlines.ts";
-import type { Forwarding } from "./forwarding.ts";
-import type { PeerRequests } from "./peer-requests.ts";
+import { refusalOfTerm } from "./peer-requests.ts";
 import type { Asker } from "./request-table.ts";
-import type { Clock, Timer } from "../api/ports.ts";
+import type { Timer } from "../api/ports.ts";
 import type { CallOptions } from "../api/replica.ts";
 import { retrying, routinely } from "../time/routine.ts";
 import { LazySet } from "../time/lazy-collections.ts";
-import type { CoreView } from "../api/core.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 
 /** How many calls may be pending; more are refused as `busy`. */
 export const callCountMax = 1024;
@@ -42,21 +40,6 @@ export const methods = {
   askWitness: 12,
 } as const;
 
-/** What calls work with. */
-export interface CallsDeps {
-  readonly node: CoreView;
-  readonly clock: Clock;
-  readonly deadlines: Deadlines;
-  readonly requests: PeerRequests;
-  readonly forwarding: Forwarding;
-  /** How long a refused call waits before it is retried, in milliseconds. */
-  readonly retryMs: number;
-  /** Why no call can be accepted now, or not one with these options; undefined if it can. */
-  refusal(options: CallOptions): RaftError | undefined;
-  /** Runs `work`, which came from outside, as a separate event. */
-  resume(work: () => void): void;
-}
-
 /** The codes that mean that another node, or the same one a little later, may do what was asked. */
 const retryable: ReadonlySet<string> = new Set([
   "not_leader",
@@ -75,7 +58,7 @@ const retryable: ReadonlySet<string> = new Set([
  * method has extended is also repeated after its leader is lost.
  */
 export class Calls {
-  readonly #deps: CallsDeps;
+  readonly #rooms: RoomsWith<"peers">;
   readonly #methods = new Map<number, Method>();
   /** The methods that every node performs, not only the leader. */
   readonly #anyones = new Set<number>();
@@ -83,11 +66,11 @@ export class Calls {
   readonly #pending = new LazySet<Call>();
   #retry: Timer | undefined;
   readonly #onExpired = (call: Call): void => {
-    this.#settle(call, expiryOf(call, this.#deps.node.leader));
+    this.#settle(call, expiryOf(call, this.#rooms.node.leader));
   };
 
-  constructor(deps: CallsDeps) {
-    this.#deps = deps;
+  constructor(rooms: RoomsWith<"peers">) {
+    this.#rooms = rooms;
   }
 
   /** The number of pending calls. */
@@ -116,23 +99,23 @@ export class Calls {
     timeoutMs: number,
   ): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
-      const refusal = this.#deps.refusal(options);
+      const refusal = this.#rooms.loop.refusalOf(options);
       if (refusal !== undefined) {
         reject(refusal);
         return;
       }
       const asked = { method, payload, timeoutMs: options.timeoutMs ?? timeoutMs };
-      this.#deps.resume(() => this.#submit(asked, options, replyTo(resolve, reject)));
+      this.#rooms.loop.resume(() => this.#submit(asked, options, replyTo(resolve, reject)));
     });
   }
 
   /** A `call` frame arrived from `peer`. A duplicate is ignored. */
   onCall(peer: NodeId, frame: CallFrame): void {
     const { requestId } = frame;
-    const { forwarding, requests } = this.#deps;
-    if (!forwarding.isNew(peer, "call", requestId)) return;
+    const { requests } = this.#rooms.peers;
+    if (!requests.isNew(peer, "call", requestId)) return;
     const reply: CallReply = (result) => requests.answer(peer, requestId, result);
-    const refusal = forwarding.refusalOfTerm(frame.term, this.#deps.node.term);
+    const refusal = refusalOfTerm(frame.term, this.#rooms.node.term);
     if (refusal !== undefined) return reply(refusal);
     const call = this.#accept(frame, reply, { peer, requestId });
     if (call !== undefined) this.#dispatch(call);
@@ -140,14 +123,14 @@ export class Calls {
 
   /** `peer` says that a call which was forwarded to it has `timeoutMs` left. */
   onExtended(peer: NodeId, { requestId, timeoutMs, payload }: CallFrame): void {
-    const { clock, requests } = this.#deps;
+    const { clock, peers } = this.#rooms;
     const call = [...this.#pending].find(
       ({ place }) =>
         place.kind === "forwarded" && place.leader === peer && place.requestId === requestId,
     );
     if (call === undefined) {
       const method = methods.abandonCall;
-      requests.tell(peer, { method, payload: new Uint8Array(0), timeoutMs }, requestId);
+      peers.requests.tell(peer, { method, payload: new Uint8Array(0), timeoutMs }, requestId);
     } else this.#extend(call, clock.now() + timeoutMs + answerMsMax, new Uint8Array(payload));
   }
 
@@ -161,8 +144,8 @@ export class Calls {
 
   /** Retries waiting calls: a leader may now be known, or reachable. */
   retry(): void {
-    if (this.#deps.node.leader === none) return;
-    const now = this.#deps.clock.now();
+    if (this.#rooms.node.leader === none) return;
+    const now = this.#rooms.clock.now();
     // A copy, since a call that is refused again waits again.
     for (const call of [...this.#pending]) {
       if (call.place.kind !== "waiting") continue;
@@ -189,7 +172,7 @@ export class Calls {
     if (call === undefined) return;
     if (signal !== undefined) {
       const unlisten = listen(signal, () =>
-        this.#deps.resume(() => {
+        this.#rooms.loop.resume(() => {
           if (call.place.kind !== "settled") this.#settle(call, abortOf(call, signal.reason));
         }),
       );
@@ -208,16 +191,16 @@ export class Calls {
       return undefined;
     }
     const { timeoutMs } = asked;
-    const deadlineAt = this.#deps.clock.now() + timeoutMs;
+    const deadlineAt = this.#rooms.clock.now() + timeoutMs;
     const call = new Call(this.#onExpired, asked, reply, remote, deadlineAt);
-    call.deadlineKey = this.#deps.deadlines.add(call, timeoutMs);
+    call.deadlineKey = this.#rooms.peers.deadlines.add(call, timeoutMs);
     this.#pending.add(call);
     return call;
   }
 
   /** Performs or forwards a waiting call, if there is a node that can do it. */
   #dispatch(call: Call): void {
-    const { role, leader, id } = this.#deps.node;
+    const { role, leader, id } = this.#rooms.node;
     if (role === "leader" || this.#anyones.has(call.method)) this.#perform(call);
     else if (call.remote === undefined) this.#forward(call);
     else {
@@ -231,7 +214,7 @@ export class Calls {
       this.#settle(call, new RaftError("unknown_message", `there is no method ${call.method}`));
       return;
     }
-    const timeoutMs = Math.max(1, Math.ceil(call.deadlineAt - this.#deps.clock.now()));
+    const timeoutMs = Math.max(1, Math.ceil(call.deadlineAt - this.#rooms.clock.now()));
     const place: Call["place"] = { kind: "performed", performance: undefined };
     this.#move(call, place);
     try {
@@ -253,9 +236,9 @@ export class Calls {
 
   /** Puts off the deadline of `call`, unless the node that has forwarded it cannot be told. */
   #extend(call: Call, deadlineAt: number, payload: Uint8Array): void {
-    const { clock, deadlines, requests } = this.#deps;
+    const { deadlines, requests } = this.#rooms.peers;
     call.resumePayload = payload;
-    const timeoutMs = Math.min(deadlineAt - clock.now(), forwardTimeoutMsMax);
+    const timeoutMs = Math.min(deadlineAt - this.#rooms.clock.now(), forwardTimeoutMsMax);
     if (deadlineAt <= call.deadlineAt || timeoutMs <= 0) return;
     if (call.remote !== undefined) {
       const { peer, requestId } = call.remote;
@@ -268,8 +251,8 @@ export class Calls {
   }
 
   #forward(call: Call): void {
-    const { leader, term } = this.#deps.node;
-    const leftMs = call.deadlineAt - this.#deps.clock.now();
+    const { leader, term } = this.#rooms.node;
+    const leftMs = call.deadlineAt - this.#rooms.clock.now();
     if (leader === none || leftMs <= 0) {
       this.#wait(call);
       return;
@@ -278,11 +261,12 @@ export class Calls {
     // The leader gets slightly less time, so that its answer, which is more precise, arrives in time.
     const timeoutMs = Math.ceil(leftMs - Math.min(leftMs / 8, answerMsMax));
     const lost = `the connection to leader ${leader} was lost`;
+    const { requests } = this.#rooms.peers;
     const asker: Asker = {
       onAnswer: (answer) => this.#onOutcome(call, answer),
       onLost: () => this.#onOutcome(call, new RaftError("leadership_lost", lost)),
     };
-    const requestId = this.#deps.requests.ask(leader, { method, payload, timeoutMs, term }, asker);
+    const requestId = requests.ask(leader, { method, payload, timeoutMs, term }, asker);
     if (requestId === none) this.#wait(call);
     else this.#move(call, { kind: "forwarded", leader, requestId });
   }
@@ -302,9 +286,9 @@ export class Calls {
   /** Makes a call wait: for a leader, in which case `retry` is called, or for a moment. */
   #wait(call: Call): void {
     if (call.place.kind !== "waiting") this.#move(call, { kind: "waiting" });
-    this.#retry ??= this.#deps.clock.setTimer(this.#deps.retryMs, () => {
+    this.#retry ??= this.#rooms.clock.setTimer(this.#rooms.options.retryMs, () => {
       this.#retry = undefined;
-      this.#deps.resume(() => this.retry());
+      this.#rooms.loop.resume(() => this.retry());
     });
     routinely(this.#retry, retrying);
   }
@@ -312,7 +296,7 @@ export class Calls {
   #settle(call: Call, result: Uint8Array | RaftError): void {
     if (call.place.kind === "settled") return;
     this.#move(call, { kind: "settled" });
-    this.#deps.deadlines.remove(call.deadlineKey);
+    this.#rooms.peers.deadlines.remove(call.deadlineKey);
     call.unlisten?.();
     const isPartlyDone = result instanceof RaftError && call.interruption !== undefined;
     call.reply(isPartlyDone ? expected(withUnknownOutcome(result)) : result);
@@ -320,7 +304,7 @@ export class Calls {
 
   #move(call: Call, place: Call["place"]): void {
     const { place: left } = call;
-    if (left.kind === "forwarded") this.#deps.requests.remove(left.leader, left.requestId);
+    if (left.kind === "forwarded") this.#rooms.peers.requests.remove(left.leader, left.requestId);
     call.place = place;
     this.#pending.delete(call);
     if (place.kind !== "settled") this.#pending.add(call);

@@ -1,8 +1,8 @@
 import { type NodeId, none, RaftError } from "@quorate/core";
 import { type Call, wholeTimeout } from "@quorate/wire";
 import type { InnerCompanion, InnerHost } from "../api/companion.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import { type CallReply, replyTo } from "./call.ts";
-import type { CallsDeps } from "./calls.ts";
 import type { Asker } from "./request-table.ts";
 import { guarded } from "../time/guarded.ts";
 
@@ -16,23 +16,27 @@ const questionCountMax = 256;
  * that does not answer takes no room from those, and does not hold up a leader that is closing.
  */
 export class CompanionLink<Query, Answer> {
-  readonly #deps: CallsDeps;
+  readonly #rooms: RoomsWith<"peers">;
   readonly #method: number;
   readonly #companion: Linked<Query, Answer> | undefined;
   #isRunning = false;
 
   /** Creates the link. The companion's questions to other members are sent as calls of `method`. */
-  constructor(method: number, companion: Linked<Query, Answer> | undefined, deps: CallsDeps) {
+  constructor(
+    method: number,
+    companion: Linked<Query, Answer> | undefined,
+    rooms: RoomsWith<"peers">,
+  ) {
     this.#method = method;
     this.#companion = companion;
-    this.#deps = deps;
+    this.#rooms = rooms;
   }
 
   start(given: Omit<InnerHost<Query, Answer>, "node" | "ask">): void {
     this.#isRunning = true;
     this.#companion?.start({
       ...given,
-      node: this.#deps.node,
+      node: this.#rooms.node,
       ask: (to, request, timeoutMs) =>
         new Promise((resolve, reject) =>
           this.#ask(to, request, timeoutMs, replyTo(resolve, reject)),
@@ -40,17 +44,17 @@ export class CompanionLink<Query, Answer> {
     });
   }
 
-  /** Stops the companion. `warn` gets what it throws. */
-  stop(warn?: (error: unknown) => void): void {
+  stop(): void {
     if (!this.#isRunning) return;
     this.#isRunning = false;
-    guarded(this.#deps.clock, () => this.#companion?.stop(), warn)();
+    const { clock, options } = this.#rooms;
+    guarded(clock, () => this.#companion?.stop(), options.onFunctionError)();
   }
 
   checkVoter(id: NodeId): RaftError | "wait" | undefined {
     if (this.#companion?.checkVoter === undefined) return undefined;
     // A node that has taken no entries may not know its leader yet, and would refuse the leader's question.
-    const { progress } = this.#deps.node.status();
+    const { progress } = this.#rooms.node.status();
     const follows = progress.some((peer) => peer.id === id && peer.matchIndex > none);
     return this.#isRunning && follows ? this.#companion.checkVoter(id) : "wait";
   }
@@ -58,24 +62,26 @@ export class CompanionLink<Query, Answer> {
   /** A call arrived from `peer`. Returns whether it is one of these questions. A duplicate is ignored. */
   onCall(peer: NodeId, { requestId, method, payload }: Call): boolean {
     if (method !== this.#method) return false;
-    if (!this.#deps.forwarding.isNew(peer, "call", requestId)) return true;
-    this.#answer(payload, (result) => this.#deps.requests.answer(peer, requestId, result));
+    const { requests } = this.#rooms.peers;
+    if (!requests.isNew(peer, "call", requestId)) return true;
+    this.#answer(payload, (result) => requests.answer(peer, requestId, result));
     return true;
   }
 
   #ask(to: NodeId, payload: Uint8Array, timeoutMs: number, reply: CallReply): void {
-    const { node, requests } = this.#deps;
+    const { requests } = this.#rooms.peers;
+    const isOwn = to === this.#rooms.node.id;
     const method = this.#method;
     if (!this.#isRunning) throw new RaftError("closed", "the replica is closed");
     if (requests.countOf(to, method) >= questionCountMax) {
       throw new RaftError("busy", `${questionCountMax} questions wait for node ${to}`);
     }
     const asker: Asker = {
-      onAnswer: (answer) => reply(to === node.id ? answer : fromPeer(to, answer)),
+      onAnswer: (answer) => reply(isOwn ? answer : fromPeer(to, answer)),
       onLost: reply,
       onDeadline: () => reply(new RaftError("deadline_exceeded", `node ${to} has not answered`)),
     };
-    if (to === node.id) {
+    if (isOwn) {
       const requestId = requests.newId();
       requests.add(to, { requestId, method, timeoutMs: wholeTimeout(timeoutMs) }, asker);
       this.#answer(payload, (answer) => requests.settle(to, requestId, answer));
@@ -85,10 +91,10 @@ export class CompanionLink<Query, Answer> {
   }
 
   #answer(request: Uint8Array, reply: CallReply): void {
-    const { id } = this.#deps.node;
+    const { id } = this.#rooms.node;
     const tell = (result: unknown): void => {
       if (!this.#isRunning) return;
-      this.#deps.resume(() => {
+      this.#rooms.loop.resume(() => {
         if (result instanceof Uint8Array || result instanceof RaftError) reply(result);
         else throw result;
       });

@@ -78,12 +78,8 @@ export class CallParts {
 
   /** Settles the calls that cannot have taken effect with `untouched`, and the others with `pending`. */
   stop(untouched: RaftError, pending: RaftError): void {
-    const { calls, companions, deps } = this.#peers;
     this.proposals.stop(untouched, pending);
     this.reads.stop(untouched);
-    calls.stop(untouched, pending);
-    deps.requests.close(pending);
-    for (const companion of companions) companion.stop(this.#options.onFunctionError);
-    deps.deadlines.clear();
+    this.#peers.stop(untouched, pending);
   }
 }

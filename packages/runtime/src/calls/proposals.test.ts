@@ -45,7 +45,7 @@ function newProposals(): { proposals: Proposals; bench: Bench; admission: Admiss
       loop: { isDiskFull: () => false },
       sessions: { refusalOf: () => undefined },
       state: { backlog: { bytes: 0 }, pace: {} },
-      peers: { deps: { deadlines: new Deadlines(clock, (work) => work()), forwarding: { send } } },
+      peers: { deadlines: new Deadlines(clock, (work) => work()), requests: { forward: send } },
       disk: { queue: { unpersistedBytes: 0 } },
       witnesses: {},
       observer: { bottlenecks: { bottleneck: "network" } },

@@ -253,7 +253,7 @@ export class Proposals {
     if (this.#deadline?.join(proposal, timeoutMs) !== true) {
       this.startDeadline();
       this.#deadline = new SharedDeadline(
-        this.#rooms.peers.deps.deadlines,
+        this.#rooms.peers.deadlines,
         timeoutMs,
         this.#onExpired,
         proposal,
@@ -410,7 +410,7 @@ export class Proposals {
     const requestId =
       leader === none || timeoutMs < 1
         ? none
-        : this.#rooms.peers.deps.forwarding.send(leader, proposal.command, timeoutMs, term);
+        : this.#rooms.peers.requests.forward(leader, proposal.command, timeoutMs, term);
     if (requestId === none) return this.#wait(proposal);
     if (!this.awaitsAnswer) this.#waiting.restartSilence();
     this.#leave(proposal);

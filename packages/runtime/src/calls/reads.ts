@@ -162,7 +162,7 @@ export class Reads {
       const read = new Read(this, query, demand.atLeast, resolve, reject);
       read.context = currentContext(this.#rooms.clock);
       this.#pending.add(read);
-      read.deadlineKey = this.#rooms.peers.deps.deadlines.add(read, timeoutMs);
+      read.deadlineKey = this.#rooms.peers.deadlines.add(read, timeoutMs);
       if (options.signal !== undefined) this.#listen(read, options.signal);
       if (!read.isSettled) this.#begin(read, demand);
     });
@@ -279,7 +279,7 @@ export class Reads {
     this.#arrived.delete(read);
     this.#asked.get(read.readId)?.reads.delete(read);
     this.#rooms.state.queue.forget(read);
-    this.#rooms.peers.deps.deadlines.remove(read.deadlineKey);
+    this.#rooms.peers.deadlines.remove(read.deadlineKey);
     read.unlisten?.();
     return true;
   }

@@ -26,10 +26,8 @@ function newBench(digest: () => Uint8Array | Promise<Uint8Array> = () => Uint8Ar
       node: new RaftNode(1, [2, 3]),
       events: { emit: (event) => events.push(event) },
       peers: {
-        deps: {
-          requests: {
-            tell: (to, { payload }) => sent.push({ to, digests: decodeDigests(payload) }) > 0,
-          },
+        requests: {
+          tell: (to, { payload }) => sent.push({ to, digests: decodeDigests(payload) }) > 0,
         },
       },
       loop: { fail: (error) => failures.push(error) },

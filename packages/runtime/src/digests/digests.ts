@@ -179,7 +179,7 @@ export class Digests {
     const payload = encodeDigests(this.#own);
     const call = { method: methods.tellDigests, payload, timeoutMs: forwardTimeoutMsMax };
     // If it is lost, the next one makes up for it.
-    for (const member of members) this.#rooms.peers.deps.requests.tell(member, call);
+    for (const member of members) this.#rooms.peers.requests.tell(member, call);
   }
 
   #check(own: OwnDigest): void {

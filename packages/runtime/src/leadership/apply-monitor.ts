@@ -87,7 +87,7 @@ export class ApplyMonitor {
       const report = survey.poll(id, since ?? at)?.report;
       if (report?.canLead === true) peers.set(id, report);
     }
-    return { at, own: this.#rooms.peers.ownReport(), peers };
+    return { at, own: this.#rooms.peers.survey.own(), peers };
   }
 
   #compare(earlier: Sample, latest: Sample): ApplyProgress | undefined {

@@ -11,7 +11,7 @@ import type { BaseOptions } from "../base/resources.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { HandoverReason } from "../api/slowness.ts";
 import type { LeadershipEnd } from "../api/status.ts";
-import type { ApplyAnswer, SurveyListener } from "../calls/apply-survey.ts";
+import type { ApplyAnswer } from "../calls/apply-survey.ts";
 import { decodeHealthQuestion, encodeHealth } from "../health/messages.ts";
 import { HealthMonitor } from "../health/monitor.ts";
 import { leadershipWaits, type Loss } from "../health/waits.ts";
@@ -40,7 +40,7 @@ const askingShare = 0.25;
  * `rule.ts` says who should lead. This class says when the rule is asked, and remembers why a leadership
  * ended.
  */
-export class Leadership implements SurveyListener {
+export class Leadership {
   readonly health: HealthMonitor;
   readonly history: LeadershipHistory;
   readonly #applyMonitor: ApplyMonitor;
@@ -262,6 +262,7 @@ export class Leadership implements SurveyListener {
     else this.#inquiry?.followers.onMessage(message);
   }
 
+  /** Returns the `health` for the answer to a question that is not empty. Throws `malformed`. */
   onQuestion(from: NodeId, question: Uint8Array): Uint8Array | undefined {
     const { node } = this.#rooms;
     if (!isMember(node.confState, from) && from !== node.leader) return undefined;
@@ -276,10 +277,12 @@ export class Leadership implements SurveyListener {
     return encodeHealth(this.health.report());
   }
 
+  /** `from` has answered any question, after this node has waited for `ms`. */
   onRoundTrip(from: NodeId, ms: number): void {
     this.health.process.onRoundTrip(from, ms);
   }
 
+  /** `from` has answered a question that was not empty. Throws `malformed`. */
   onAnswer(from: NodeId, answer: ApplyAnswer): void {
     const inquiry = this.#leading();
     if (inquiry === undefined) return;

@@ -23,6 +23,7 @@ import {
   readBatch,
 } from "@quorate/wire";
 import { methods } from "../calls/calls.ts";
+import { refusalOfTerm } from "../calls/peer-requests.ts";
 import type { Reply } from "../calls/proposal.ts";
 import { isBacklogFull } from "../admission/follower-backlog.ts";
 import type { TickSchedule } from "../time/idle.ts";
@@ -90,14 +91,14 @@ export class Inbox {
         const result = decodeForwardResult(frame.payload);
         calls.proposals.onResult(from, result);
         // Only the gate forwards commands of its own, to find out which ones a peer has.
-        if (gate !== undefined) peers.deps.requests.onResult(from, result);
+        if (gate !== undefined) peers.requests.onResult(from, result);
         break;
       }
       case "call":
         this.#onCall(from, decodeCall(frame.payload));
         break;
       case "call-result":
-        peers.deps.requests.onResult(from, decodeCallResult(frame.payload));
+        peers.requests.onResult(from, decodeCallResult(frame.payload));
         break;
       case "snapshot-offer":
         if (witnesses.own?.takesEntries === false) break;
@@ -238,15 +239,15 @@ export class Inbox {
   }
 
   #onForward(from: NodeId, { requestId, command, timeoutMs, term }: Forward): void {
-    const { forwarding } = this.#rooms.peers.deps;
+    const { requests } = this.#rooms.peers;
     const { proposals } = this.#rooms.calls;
-    if (!forwarding.isNew(from, "forward", requestId)) return;
+    if (!requests.isNew(from, "forward", requestId)) return;
     const reply: Reply = (result) => {
-      if (this.#base.loop.maySend()) forwarding.answer(from, requestId, result);
+      requests.answerForward(from, requestId, result);
       if (!(result instanceof RaftError)) this.#rooms.leadership.notifier?.onAnswered();
     };
     const refusal =
-      forwarding.refusalOfTerm(term, this.#base.node.term) ?? this.#rooms.witnesses.own?.refusal();
+      refusalOfTerm(term, this.#base.node.term) ?? this.#rooms.witnesses.own?.refusal();
     if (refusal === undefined) proposals.submitRemote(from, command, timeoutMs, reply);
     else reply(refusal);
   }

@@ -113,7 +113,7 @@ export class BottleneckMonitor {
 
   #reportOf(id: NodeId): ApplyReport | undefined {
     const { node, clock, peers, calls } = this.#rooms;
-    if (id === node.id) return peers.ownReport();
+    if (id === node.id) return peers.survey.own();
     if (calls.admission.load.waitingMs <= askedMsMin) return undefined;
     return peers.survey.poll(id, clock.now() - answerMsMax)?.report;
   }

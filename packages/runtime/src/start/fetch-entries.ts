@@ -64,7 +64,8 @@ export class EntryFetcher {
   constructor({ clock, random, send }: EntryFetcherDeps) {
     this.#clock = clock;
     this.#scope = new Scope(clock);
-    this.#requests = new PeerRequests(clock, new Deadlines(clock, (work) => work()), random, send);
+    const deadlines = new Deadlines(clock, (work) => work());
+    this.#requests = new PeerRequests({ clock, random, network: { send } }, deadlines);
   }
 
   /** What the members answered, as text for people. */

@@ -16,6 +16,8 @@ export function newGate(rooms: RoomsWith<"peers" | "calls" | "members">): Comman
     members: () => membersOf(node.confState).filter((id) => !rooms.members.isWitness(id)),
     propose: (command, reply) => proposals.submit(command, callTimeoutMs, {}, reply, reply),
     onChanged: () => proposals.retry(),
-    ...peers.deps,
+    node,
+    clock: options.clock,
+    requests: peers.requests,
   });
 }

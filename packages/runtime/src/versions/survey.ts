@@ -1,6 +1,7 @@
 import { type NodeId, none, RaftError } from "@quorate/core";
 import type { Call } from "@quorate/wire";
-import { type CallsDeps, methods } from "../calls/calls.ts";
+import { methods } from "../calls/calls.ts";
+import type { PeerRequests } from "../calls/peer-requests.ts";
 import type { Asker } from "../calls/request-table.ts";
 import { encodeSessionCommand } from "../sessions/command.ts";
 import { uint48Max } from "../sessions/uint48.ts";
@@ -17,7 +18,8 @@ const waitMs = 2000;
 const pauseTicksMax = 64;
 
 /** What a survey works with. */
-export interface SurveyDeps extends Pick<CallsDeps, "requests" | "forwarding"> {
+export interface SurveyDeps {
+  readonly requests: PeerRequests;
   readonly tickMs: number;
 }
 
@@ -125,7 +127,7 @@ export class Survey {
   }
 
   #ask(id: NodeId, peer: Peer): void {
-    const { requests, forwarding } = this.#deps;
+    const { requests } = this.#deps;
     const about = (name?: string): Asker => ({
       onAnswer: (answer) => this.#onAnswer(id, peer, answer, name),
     });
@@ -138,7 +140,7 @@ export class Survey {
       const place = { stamp: 0, session: uint48Max, sequence: 1, floor: 1 };
       const command = this.#registry.encodeCall(name);
       const probe = encodeSessionCommand({ kind: "command", ...place, command });
-      const requestId = forwarding.send(id, probe, waitMs);
+      const requestId = requests.forward(id, probe, waitMs);
       if (requestId === none) continue;
       requests.add(id, { requestId, method, timeoutMs: waitMs }, about(name));
     }

@@ -11,6 +11,7 @@ import {
 import { type Call, decodeCall, decodeFrame } from "@quorate/wire";
 import { describe, expect, test } from "vitest";
 import type { CoreView } from "../api/core.ts";
+import type { Network } from "../api/ports.ts";
 import { PeerRequests } from "../calls/peer-requests.ts";
 import { ManualClock, SeededRandom } from "../testing.ts";
 import { Deadlines } from "../time/deadlines.ts";
@@ -49,9 +50,10 @@ function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {})
   const silent = new Set<NodeId>();
   const clock = new ManualClock();
   const deadlines = new Deadlines(clock, (work) => work());
-  const requests = new PeerRequests(clock, deadlines, new SeededRandom(1), (to, chunks) =>
-    Boolean(calls.set(to, decodeCall(decodeFrame(chunks).payload))),
-  );
+  const send: Network["send"] = (to, chunks) =>
+    Boolean(calls.set(to, decodeCall(decodeFrame(chunks).payload)));
+  const random = new SeededRandom(1);
+  const requests = new PeerRequests({ clock, random, network: { send } }, deadlines);
   const keeper = new WitnessKeeper({
     node: node as unknown as CoreView,
     clock,

@@ -13,7 +13,8 @@ import {
 import type { CoreView } from "../api/core.ts";
 import type { Clock } from "../api/ports.ts";
 import type { WitnessTrouble } from "../api/status.ts";
-import { type CallsDeps, methods } from "../calls/calls.ts";
+import { methods } from "../calls/calls.ts";
+import type { PeerRequests } from "../calls/peer-requests.ts";
 import { decodeRoom, encodeDroppable } from "./messages.ts";
 import {
   droppableIndex,
@@ -27,7 +28,8 @@ import {
 const entryOverheadBytes = 128;
 
 /** What the leader of a group with a witness works with. */
-export interface KeeperDeps extends Pick<CallsDeps, "requests"> {
+export interface KeeperDeps {
+  readonly requests: PeerRequests;
   readonly node: CoreView;
   readonly clock: Pick<Clock, "now">;
   readonly electionTimeoutTicks: Ticks;

@@ -50,7 +50,7 @@ export class WitnessParts {
   /** A leader has called `askWitness`. A member with state only shows that it knows the method. */
   onCall(from: NodeId, call: Call): void {
     if (this.own !== undefined) this.own.onCall(from, call);
-    else this.#rooms.peers.deps.requests.answer(from, call.requestId, encodeRoom(undefined));
+    else this.#rooms.peers.requests.answer(from, call.requestId, encodeRoom(undefined));
   }
 }
 
@@ -62,7 +62,7 @@ function newKeeper(rooms: UsedRooms): WitnessKeeper {
     clock,
     electionTimeoutTicks,
     refusal: refusalOf(options),
-    requests: peers.deps.requests,
+    requests: peers.requests,
     isWitness: (id) => members.isWitness(id),
     isConnected: (id) => network.contacts.isConnected(id),
     isHeard: (id) => network.contacts.silentMs(id) < tickMs * electionTimeoutTicks,

@@ -137,7 +137,7 @@ export class Witness {
         ? 0
         : Math.floor(offeredShare * freeBytes - reserveBytes);
       const bytes = Math.min(Math.max(0, offered), Number.MAX_SAFE_INTEGER);
-      rooms.peers.deps.requests.answer(leader, requestId, encodeRoom(bytes));
+      rooms.peers.requests.answer(leader, requestId, encodeRoom(bytes));
     });
   }
 }
