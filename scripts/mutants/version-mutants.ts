@@ -2,7 +2,7 @@ import type { Mutant, TestedMutant } from "./mutant.ts";
 
 const gate = "packages/runtime/src/versions/gate.ts";
 const registry = "packages/runtime/src/versions/registry.ts";
-const survey = "packages/runtime/src/versions/survey.ts";
+const versions = "packages/runtime/src/versions/peer-versions.ts";
 const upgrader = "packages/runtime/src/versions/upgrader.ts";
 const state = "packages/typed/src/machine/state.ts";
 const machine = "packages/typed/src/machine/machine.ts";
@@ -50,7 +50,7 @@ export const versionMutants: readonly Mutant[] = [
     id: "L15-old-library-not-asked",
     property: "CRASH",
     ...told,
-    patches: [{ file: survey, find: 'code !== "invalid_argument"', replace: "true" }],
+    patches: [{ file: versions, find: 'code !== "invalid_argument"', replace: "true" }],
     why: "A member with Quorate 0.2.0 is taken to have every command.",
   },
   {

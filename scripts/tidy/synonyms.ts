@@ -56,6 +56,11 @@ export const synonyms: readonly Synonym[] = [
     instead: "which one it is, as in CommandWindow, ApplyBacklog or ReadRound",
   },
   {
+    name: /^([A-Z]\w*)?Survey$/,
+    instead: "what is asked for, as in PeerReports (a survey is when voters measure their links)",
+    folder: "packages/runtime/src/",
+  },
+  {
     name: /^Outbox$/,
     instead: "…Sender (the outbox is where the core keeps messages for the next Ready)",
     except: /^packages\/core\/src\/outbox\.ts:/,

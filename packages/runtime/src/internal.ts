@@ -39,7 +39,7 @@ export { formingStatuses, isUp, presentStatuses } from "./overview/members.ts";
 export { type Cost, nextCost } from "./overview/next-cost.ts";
 export { decodeFlight, encodeFlight } from "./flight/file.ts";
 export { RecordedNode } from "./flight/recorded-node.ts";
-export { decodeApplyReport, encodeApplyReport } from "./calls/apply-survey.ts";
+export { decodeApplyReport, encodeApplyReport } from "./calls/peer-reports.ts";
 export { decodeHealthQuestion, decodeHealthReport, encodeHealth } from "./health/messages.ts";
 export { DigestBudget } from "./digests/schedule.ts";
 export { inBackground } from "./state/background-digest.ts";

@@ -1,7 +1,7 @@
 import { at, type NodeId, RaftError } from "@quorate/core";
 import type { ChangeOptions, DurableSnapshots } from "@quorate/runtime";
 import { expect, test, vi, onTestFinished } from "vitest";
-import { ApplySurvey } from "../src/calls/apply-survey.ts";
+import { PeerReports } from "../src/calls/peer-reports.ts";
 import { PeerRequests } from "../src/calls/peer-requests.ts";
 import { Cluster, type ClusterOptions, Watched } from "./cluster.ts";
 import { DurableLedger, Ledger } from "./ledger.ts";
@@ -185,7 +185,7 @@ test("an add fails within its timeout once the blocked learner has died", async 
 });
 
 test("an add waits for a learner that ignores the question, as 0.5.0 may at first", async () => {
-  const spy = vi.spyOn(ApplySurvey.prototype, "onCall").mockImplementation(() => {});
+  const spy = vi.spyOn(PeerReports.prototype, "onCall").mockImplementation(() => {});
   onTestFinished(() => spy.mockRestore());
   const { cluster, finish } = await adding("leader");
   cluster.clock.setTimer(9000, () => spy.mockRestore());

@@ -1,7 +1,7 @@
 import type { NodeId, RaftError } from "@quorate/core";
 import type { RoomsWith } from "../base/rooms.ts";
 import { Deadlines } from "../time/deadlines.ts";
-import { ApplySurvey } from "./apply-survey.ts";
+import { PeerReports } from "./peer-reports.ts";
 import { Calls, methods } from "./calls.ts";
 import { CompanionLink } from "./companion-link.ts";
 import { PeerRequests } from "./peer-requests.ts";
@@ -13,7 +13,7 @@ export class PeerCalls {
   readonly deadlines: Deadlines;
   readonly requests: PeerRequests;
   readonly calls: Calls;
-  readonly survey: ApplySurvey;
+  readonly reports: PeerReports;
   /** The links to the user's companion, and to that of the instance in a group that forms itself. */
   readonly companions: readonly [CompanionLink<unknown, unknown>, CompanionLink<unknown, unknown>];
 
@@ -22,7 +22,7 @@ export class PeerCalls {
     this.deadlines = new Deadlines(clock, loop.resume);
     this.requests = new PeerRequests(options, this.deadlines, loop);
     this.calls = new Calls(rooms);
-    this.survey = new ApplySurvey(rooms);
+    this.reports = new PeerReports(rooms);
     this.companions = [
       new CompanionLink(methods.askCompanion, options.companion, rooms),
       new CompanionLink(methods.report, options.instance, rooms),
@@ -31,13 +31,13 @@ export class PeerCalls {
 
   onDisconnected(peer: NodeId): void {
     this.requests.onDisconnected(peer);
-    this.survey.forget(peer);
+    this.reports.forget(peer);
   }
 
   /** Forgets `peer`, which the group has removed. */
   forget(peer: NodeId): void {
     this.requests.forget(peer);
-    this.survey.forget(peer);
+    this.reports.forget(peer);
   }
 
   /** See `CallParts.stop`. */

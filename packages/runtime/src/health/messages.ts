@@ -1,4 +1,4 @@
-// What voters tell one another about their health. It travels as JSON in the calls of `ApplySurvey`.
+// What voters tell one another about their health. It travels as JSON in the calls of `PeerReports`.
 import { type NodeId, RaftError, type Term } from "@quorate/core";
 import {
   decodeJson,

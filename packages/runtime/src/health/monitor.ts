@@ -121,7 +121,7 @@ export class HealthMonitor {
         id !== node.id &&
         isMember(node.confState, id) &&
         this.#rooms.network.contacts.isConnected(id);
-      if (isPeer && this.process.takePing(id)) peers.survey.ask(id);
+      if (isPeer && this.process.takePing(id)) peers.reports.ask(id);
     }
   }
 
@@ -172,6 +172,6 @@ export class HealthMonitor {
     if (now - (this.#told?.at ?? -Infinity) < periodMs) return;
     if (!this.#rooms.network.contacts.isConnected(leader)) return;
     this.#told = { term, ms, at: now };
-    peers.survey.ask(leader, encodeHealth({ suspect }));
+    peers.reports.ask(leader, encodeHealth({ suspect }));
   }
 }

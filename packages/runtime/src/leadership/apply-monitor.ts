@@ -1,6 +1,6 @@
 import type { NodeId, Ticks } from "@quorate/core";
 import type { RoomsWith } from "../base/rooms.ts";
-import type { ApplyReport } from "../calls/apply-survey.ts";
+import type { ApplyReport } from "../calls/peer-reports.ts";
 import type { ApplyProgress } from "./situation.ts";
 
 // In election timeouts:
@@ -79,15 +79,15 @@ export class ApplyMonitor {
   /** Collects the answers to questions since `since`, of the peers that could take over. */
   #takeSample(since: number | undefined): Sample {
     const { node, clock } = this.#rooms;
-    const { survey } = this.#rooms.peers;
+    const { reports } = this.#rooms.peers;
     const at = clock.now();
     const peers = new Map<NodeId, ApplyReport>();
     // Learners are asked too, since one may have applied its promotion, which this node has not reached.
     for (const { id } of node.status().progress) {
-      const report = survey.poll(id, since ?? at)?.report;
+      const report = reports.poll(id, since ?? at)?.report;
       if (report?.canLead === true) peers.set(id, report);
     }
-    return { at, own: this.#rooms.peers.survey.own(), peers };
+    return { at, own: this.#rooms.peers.reports.own(), peers };
   }
 
   #compare(earlier: Sample, latest: Sample): ApplyProgress | undefined {

@@ -9,7 +9,7 @@ import {
 } from "@quorate/core";
 import type { BaseOptions } from "../base/resources.ts";
 import type { RoomsWith } from "../base/rooms.ts";
-import type { ApplyAnswer } from "../calls/apply-survey.ts";
+import type { ApplyAnswer } from "../calls/peer-reports.ts";
 import { findSlowMembers, type Voters } from "../health/compare.ts";
 import { FollowerMonitor } from "../health/followers.ts";
 import { periodMs } from "../health/gauge.ts";
@@ -282,7 +282,7 @@ export class Inquiry {
       if (id === node.id || !this.#rooms.network.contacts.isConnected(id)) continue;
       if (!this.#health.process.takePing(id) && !isReportDue) continue;
       question ??= encodeHealth({ notice: this.#history.noticeOf(this.term), pings });
-      peers.survey.ask(id, question);
+      peers.reports.ask(id, question);
     }
     if (isReportDue) this.#askedAt = clock.now();
     this.#health.ping(pings);

@@ -11,7 +11,7 @@ import type { BaseOptions } from "../base/resources.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { HandoverReason } from "../api/slowness.ts";
 import type { LeadershipEnd } from "../api/status.ts";
-import type { ApplyAnswer } from "../calls/apply-survey.ts";
+import type { ApplyAnswer } from "../calls/peer-reports.ts";
 import { decodeHealthQuestion, encodeHealth } from "../health/messages.ts";
 import { HealthMonitor } from "../health/monitor.ts";
 import { leadershipWaits, type Loss } from "../health/waits.ts";

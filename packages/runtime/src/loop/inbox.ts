@@ -229,7 +229,7 @@ export class Inbox {
     if (call.method === methods.abandonCall) return peers.calls.onAbandoned(from, call);
     // A joining node is asked some things before it knows the members: any node may ask how far it has
     // applied, whether it knows witnesses and which commands it has, and its leader may ask its companion.
-    if (call.method === methods.askApplied) return peers.survey.onCall(from, call);
+    if (call.method === methods.askApplied) return peers.reports.onCall(from, call);
     if (call.method === methods.askWitness) return witnesses.onCall(from, call);
     if (call.method === methods.listCommands && gate !== undefined) return gate.onCall(from, call);
     const isForCompanion = call.method === methods.askCompanion;

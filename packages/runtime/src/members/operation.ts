@@ -320,7 +320,7 @@ export class MemberOperation implements CallBody {
         receivedIndexOf(id) > (this.#firstLook?.matchIndexOf(id) ?? none);
       const silenceMs = electionTimeoutMs / 2;
       this.#restoreWait ??= new RestoreWait(ids, now, {
-        survey: peers.survey,
+        reports: peers.reports,
         seemsRunning: (id) => network.contacts.seemsRunning(id),
         extend,
         silenceMs,

@@ -1,12 +1,12 @@
 import { type LogIndex, type NodeId, none } from "@quorate/core";
-import type { ApplyAnswer, ApplyReport, ApplySurvey } from "../calls/apply-survey.ts";
+import type { ApplyAnswer, ApplyReport, PeerReports } from "../calls/peer-reports.ts";
 
 /** By how much the state machines of learners can extend the timeout of a change, in milliseconds. */
 const extensionMsMax = 3_600_000;
 
 /** What a `RestoreWait` works with. */
 export interface RestoreWaitDeps {
-  readonly survey: Pick<ApplySurvey, "poll">;
+  readonly reports: Pick<PeerReports, "poll">;
   /** After how many milliseconds without an answer a learner counts as silent. */
   readonly silenceMs: number;
   /** Whether a learner may have begun a restore before it could be asked. */
@@ -79,11 +79,11 @@ export class RestoreWait {
 
   /** Asks the learners, and takes note of their answers. Call this at least once per tick. */
   look(now: number): void {
-    const { survey, silenceMs } = this.#deps;
+    const { reports, silenceMs } = this.#deps;
     const since = this.#caughtUpAt ?? this.beganAt;
     this.#silentId = undefined;
     this.#awaited = this.#ids.filter((id) => {
-      const answer = survey.poll(id, since);
+      const answer = reports.poll(id, since);
       if (answer !== undefined && this.#note(id, answer)) return false;
       const isSilent = now - (answer?.askedAt ?? since) >= silenceMs;
       if (isSilent && this.#mayWorkSilently(id)) this.#silentId = id;

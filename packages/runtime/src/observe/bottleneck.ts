@@ -1,7 +1,7 @@
 import { type NodeId, none } from "@quorate/core";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { Bottleneck, Overload } from "../api/observations.ts";
-import type { ApplyReport } from "../calls/apply-survey.ts";
+import type { ApplyReport } from "../calls/peer-reports.ts";
 
 /** For how long commands must have waited before other members are asked, and an overload is reported. */
 const askedMsMin = 500;
@@ -113,8 +113,8 @@ export class BottleneckMonitor {
 
   #reportOf(id: NodeId): ApplyReport | undefined {
     const { node, clock, peers, calls } = this.#rooms;
-    if (id === node.id) return peers.survey.own();
+    if (id === node.id) return peers.reports.own();
     if (calls.admission.load.waitingMs <= askedMsMin) return undefined;
-    return peers.survey.poll(id, clock.now() - answerMsMax)?.report;
+    return peers.reports.poll(id, clock.now() - answerMsMax)?.report;
   }
 }

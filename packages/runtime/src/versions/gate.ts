@@ -11,13 +11,13 @@ import type { FormatStatus } from "../api/status.ts";
 import { decodeSessionCommand } from "../sessions/command.ts";
 import { type CommandRegistry, isReportedToLack } from "./registry.ts";
 import { Reporter, type ReporterDeps } from "./reporter.ts";
-import { Survey, type SurveyDeps } from "./survey.ts";
+import { PeerVersions, type PeerVersionsDeps } from "./peer-versions.ts";
 import { Upgrader } from "./upgrader.ts";
 import { lackRefusal, voterRefusal } from "./words.ts";
 import type { CoreView } from "../api/core.ts";
 
 /** What the gate works with. */
-export interface GateDeps extends SurveyDeps, ReporterDeps {
+export interface GateDeps extends PeerVersionsDeps, ReporterDeps {
   readonly node: CoreView;
   /** Commands and learners that had to wait may pass now, or be refused. */
   onChanged(): void;
@@ -30,7 +30,7 @@ export interface GateDeps extends SurveyDeps, ReporterDeps {
 export class CommandGate {
   readonly #registry: CommandRegistry;
   readonly #deps: GateDeps;
-  readonly #survey: Survey;
+  readonly #versions: PeerVersions;
   readonly #reporter: Reporter;
   readonly #upgrader: Upgrader;
   /** The term of the last applied entry. */
@@ -51,12 +51,12 @@ export class CommandGate {
     this.#appliedTerm = last?.term ?? none;
     this.#registry = registry;
     this.#deps = deps;
-    this.#survey = new Survey(registry, deps, () => {
+    this.#versions = new PeerVersions(registry, deps, () => {
       this.#open = undefined;
       this.#review();
     });
-    this.#reporter = new Reporter(registry, this.#survey, deps);
-    this.#upgrader = new Upgrader(registry, this.#survey, deps);
+    this.#reporter = new Reporter(registry, this.#versions, deps);
+    this.#upgrader = new Upgrader(registry, this.#versions, deps);
   }
 
   get format(): FormatStatus {
@@ -65,7 +65,7 @@ export class CommandGate {
 
   /** Whether it waits for ticks: to ask a peer again, or to propose once more. */
   get isBusy(): boolean {
-    return this.#survey.isAsking || this.#reporter.isWaiting || this.#upgrader.isWaiting;
+    return this.#versions.isAsking || this.#reporter.isWaiting || this.#upgrader.isWaiting;
   }
 
   /** Why `command` must not be handed over, or that it is too early to say; undefined if it may. */
@@ -96,7 +96,7 @@ export class CommandGate {
     const { format, migrations } = this.#registry;
     if (format === 1 && migrations.size === 0) return undefined;
     if (!this.#deps.members().includes(id)) return undefined;
-    const answer = this.#survey.answerOf(id);
+    const answer = this.#versions.answerOf(id);
     if (answer === undefined) return "wait";
     if (answer.formatNewest < format) return voterRefusal(id, `format ${format}`, "Quorate");
     const name = [...migrations].find((each) => !answer.names.has(each));
@@ -111,7 +111,7 @@ export class CommandGate {
   }
 
   onTicks(): void {
-    this.#survey.onTicks();
+    this.#versions.onTicks();
     this.#review();
   }
 
@@ -123,17 +123,17 @@ export class CommandGate {
 
   onConnected(peer: NodeId): void {
     this.#open = undefined;
-    this.#survey.onConnected(peer);
+    this.#versions.onConnected(peer);
   }
 
   onDisconnected(peer: NodeId): void {
     this.#open = undefined;
-    this.#survey.onDisconnected(peer);
+    this.#versions.onDisconnected(peer);
   }
 
   /** A peer asks for the commands of this replica. */
   onCall(from: NodeId, call: Call): void {
-    this.#survey.onCall(from, call);
+    this.#versions.onCall(from, call);
   }
 
   /** Whether this replica has applied all that earlier leaders have committed. */
@@ -172,8 +172,8 @@ export class CommandGate {
     if (id === this.#deps.node.id) return names.has(name) ? "has" : "lacks";
     const isReported = isReportedToLack(this.#registry, id, name);
     const isInUse = uses.has(name) && !isReported;
-    const mayWait = this.#survey.isRecent(id);
-    const answer = this.#survey.answerOf(id);
+    const mayWait = this.#versions.isRecent(id);
+    const answer = this.#versions.answerOf(id);
     if (answer === undefined) {
       if (mayWait && !isInUse) return "wait";
       return isReported ? "lacks" : "has";
@@ -187,7 +187,7 @@ export class CommandGate {
     const { id: own } = this.#deps.node;
     const ids = new Set([own, ...this.#deps.members()].sort((a, b) => a - b));
     const lacking = [...ids].filter((id) => this.#verdict(id, name) === "lacks");
-    const absent = lacking.filter((id) => id !== own && !this.#survey.isConnected(id));
+    const absent = lacking.filter((id) => id !== own && !this.#versions.isConnected(id));
     return lackRefusal(name, lacking, absent, this.#registry.uses.has(name));
   }
 

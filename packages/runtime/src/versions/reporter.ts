@@ -4,7 +4,7 @@ import type { Clock } from "../api/ports.ts";
 import type { Applied } from "../api/replica.ts";
 import { Alerts } from "../time/alerts.ts";
 import { type CommandRegistry, type CommandReport, isReportedToLack } from "./registry.ts";
-import type { PeerAnswer, Survey } from "./survey.ts";
+import type { PeerAnswer, PeerVersions } from "./peer-versions.ts";
 import { addedWarning, lackedWarning } from "./words.ts";
 
 /** How long to wait after a proposal has first failed, in milliseconds. */
@@ -35,7 +35,7 @@ export interface ReporterDeps {
  */
 export class Reporter {
   readonly #registry: CommandRegistry;
-  readonly #survey: Survey;
+  readonly #versions: PeerVersions;
   readonly #deps: ReporterDeps;
   /** The answers that the log has had. */
   readonly #logged = new WeakSet<PeerAnswer>();
@@ -46,9 +46,9 @@ export class Reporter {
   #nextAt = Number.NEGATIVE_INFINITY;
   #nextIndex: LogIndex = none;
 
-  constructor(registry: CommandRegistry, survey: Survey, deps: ReporterDeps) {
+  constructor(registry: CommandRegistry, versions: PeerVersions, deps: ReporterDeps) {
     this.#registry = registry;
-    this.#survey = survey;
+    this.#versions = versions;
     this.#deps = deps;
   }
 
@@ -70,7 +70,7 @@ export class Reporter {
       reports.set(node.id, { names: this.#registry.names, index: node.appliedIndex });
     }
     for (const id of members) {
-      const answer = this.#survey.answerOf(id);
+      const answer = this.#versions.answerOf(id);
       if (answer === undefined || this.#logged.has(answer)) continue;
       const names = this.#newsOf(id, answer);
       if (names === undefined) this.#logged.add(answer);

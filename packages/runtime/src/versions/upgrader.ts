@@ -2,7 +2,7 @@ import type { NodeId } from "@quorate/core";
 import type { FormatStatus } from "../api/status.ts";
 import type { CommandRegistry } from "./registry.ts";
 import { pauseAfter, type ReporterDeps } from "./reporter.ts";
-import type { Survey } from "./survey.ts";
+import type { PeerVersions } from "./peer-versions.ts";
 import type { CoreView } from "../api/core.ts";
 
 /** What an upgrader works with. */
@@ -16,14 +16,14 @@ export interface UpgraderDeps extends ReporterDeps {
  */
 export class Upgrader {
   readonly #registry: CommandRegistry;
-  readonly #survey: Survey;
+  readonly #versions: PeerVersions;
   readonly #deps: UpgraderDeps;
   /** Nothing is proposed before this time. */
   #nextAt = Number.NEGATIVE_INFINITY;
 
-  constructor(registry: CommandRegistry, survey: Survey, deps: UpgraderDeps) {
+  constructor(registry: CommandRegistry, versions: PeerVersions, deps: UpgraderDeps) {
     this.#registry = registry;
-    this.#survey = survey;
+    this.#versions = versions;
     this.#deps = deps;
   }
 
@@ -66,7 +66,7 @@ export class Upgrader {
   #members(): FormatStatus["waitsFor"] {
     const { id: own } = this.#deps.node;
     const newestOf = (id: NodeId): number =>
-      (id === own ? this.#registry : this.#survey.answerOf(id))?.formatMax ?? 0;
+      (id === own ? this.#registry : this.#versions.answerOf(id))?.formatMax ?? 0;
     return this.#deps.members().map((id) => ({ id, newest: newestOf(id) }));
   }
 }

@@ -50,7 +50,7 @@ interface Peer {
  * only of the log. A leader asks while it promotes a learner, or while its own state machine is behind.
  * Any node asks while it is overloaded. The same calls carry the reports on health, and measure round trips.
  */
-export class ApplySurvey {
+export class PeerReports {
   readonly #rooms: UsedRooms;
   readonly #peers = new LazyMap<NodeId, Peer>();
 

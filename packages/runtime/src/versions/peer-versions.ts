@@ -17,8 +17,8 @@ const waitMs = 2000;
 /** The longest pause between two attempts to ask a peer. */
 const pauseTicksMax = 64;
 
-/** What a survey works with. */
-export interface SurveyDeps {
+/** What the questions about versions work with. */
+export interface PeerVersionsDeps {
   readonly requests: PeerRequests;
   readonly tickMs: number;
 }
@@ -46,14 +46,14 @@ interface Peer {
  * leads. So it is sent a call of each command, in a session that does not exist, where no call is run.
  * It has format 1.
  */
-export class Survey {
+export class PeerVersions {
   readonly #registry: CommandRegistry;
-  readonly #deps: SurveyDeps;
+  readonly #deps: PeerVersionsDeps;
   readonly #onAnswered: () => void;
   readonly #peers = new Map<NodeId, Peer>();
 
   /** `onAnswered` is called whenever the answer of a peer is complete. */
-  constructor(registry: CommandRegistry, deps: SurveyDeps, onAnswered: () => void) {
+  constructor(registry: CommandRegistry, deps: PeerVersionsDeps, onAnswered: () => void) {
     this.#registry = registry;
     this.#deps = deps;
     this.#onAnswered = onAnswered;
