@@ -134,8 +134,8 @@ export const spotMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/loop/inbox.ts",
-        find: "    if (isMember(this.#base.node.confState, from)) return;\n",
-        replace: "    if (isMember(this.#base.node.confState, from) || from > 0) return;\n",
+        find: "    if (isMember(this.#rooms.node.confState, from)) return;\n",
+        replace: "    if (isMember(this.#rooms.node.confState, from) || from > 0) return;\n",
       },
     ],
     why: "Commands of a node that was removed are taken, and one that comes late is applied once too often.",

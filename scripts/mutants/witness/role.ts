@@ -305,8 +305,8 @@ export const witnessRoleMutants: readonly Mutant[] = [
     property: "LIVE",
     patches: [
       {
-        file: `${runtime}/versions/parts.ts`,
-        find: ".filter((id) => !rooms.members.isWitness(id))",
+        file: `${runtime}/members/members.ts`,
+        find: ".filter((id) => !this.isWitness(id))",
         replace: "",
       },
     ],

@@ -31,7 +31,7 @@ function newBench(digest: () => Uint8Array | Promise<Uint8Array> = () => Uint8Ar
         },
       },
       loop: { fail: (error) => failures.push(error) },
-      members: { isWitness: () => false },
+      members: { withState: () => [1, 2, 3] },
       state: { interrupt: (task) => exclusiveTasks.push(task) },
     }),
   );

@@ -4,7 +4,6 @@ import {
   hexOf,
   ignoreError,
   type LogIndex,
-  membersOf,
   type NodeId,
   RaftError,
   type Term,
@@ -159,10 +158,8 @@ export class Digests {
 
   /** A witness has no state, so nobody sends it digests or waits for its own. */
   #others(): readonly NodeId[] {
-    const { id, confState } = this.#rooms.node;
-    return membersOf(confState).filter(
-      (member) => member !== id && !this.#rooms.members.isWitness(member),
-    );
+    const { node, members } = this.#rooms;
+    return members.withState().filter((id) => id !== node.id);
   }
 
   #onTaken(taken: StateDigest): void {

@@ -50,7 +50,6 @@ const contradictionTimeoutCount = 10;
  */
 export class Inbox {
   readonly #rooms: Rooms;
-  readonly #base: Rooms;
   readonly #schedule: TickSchedule | undefined;
   /**
    * The term whose leader has a log that contradicts this node's log, and when this node first
@@ -60,7 +59,6 @@ export class Inbox {
 
   constructor(rooms: Rooms, schedule: TickSchedule | undefined) {
     this.#rooms = rooms;
-    this.#base = rooms;
     this.#schedule = schedule;
   }
 
@@ -74,7 +72,7 @@ export class Inbox {
   }
 
   #take(from: NodeId, frame: Frame): void {
-    if (from === this.#base.node.id) {
+    if (from === this.#rooms.node.id) {
       throw new RaftError("stranger", `node ${from} sends to itself`);
     }
     const { calls, peers, gate, witnesses } = this.#rooms;
@@ -127,12 +125,12 @@ export class Inbox {
    * knows all members.
    */
   #checkMember(from: NodeId): void {
-    if (isMember(this.#base.node.confState, from)) return;
+    if (isMember(this.#rooms.node.confState, from)) return;
     throw new RaftError("stranger", `node ${from} is not a member of this group`);
   }
 
   #onMessages(from: NodeId, payload: Uint8Array): void {
-    const { node, runs } = this.#base;
+    const { node, runs } = this.#rooms;
     const messages = readBatch(payload, runs);
     const { lastIndex } = node;
     for (let offset = 0; offset < messages.length; offset++) {
@@ -143,7 +141,7 @@ export class Inbox {
       }
     }
     if (node.lastIndex > lastIndex) this.#rooms.disk.buffers?.adoptFrame(payload, messages);
-    this.#base.loop.wake();
+    this.#rooms.loop.wake();
   }
 
   #onMessage(from: NodeId, message: Message): void {
@@ -156,7 +154,7 @@ export class Inbox {
     const { state, calls, members, leadership, observer } = this.#rooms;
     const witness = this.#rooms.witnesses.own;
     // A silent leader starts no reads. The sender will repeat its request.
-    if (message.kind === "read-index" && this.#base.loop.isSilent()) return;
+    if (message.kind === "read-index" && this.#rooms.loop.isSilent()) return;
     // A node whose state machine is far behind declines the leadership.
     if (message.kind === "timeout-now" && state.lag.isStalled) return;
     if (members.isFutile(message) || witness?.ignores(message) === true) return;
@@ -171,15 +169,14 @@ export class Inbox {
   }
 
   #stepRejection(rejection: AppendEntriesRejection): void {
-    const wasProbing = this.#base.node.isProbing(rejection.from);
+    const wasProbing = this.#rooms.node.isProbing(rejection.from);
     this.#step(rejection);
     this.#rooms.network.onRejection(rejection, wasProbing);
   }
 
   /** Whether so much waits for the disk or the state machine that appends must be dropped. */
   #isBehind(): boolean {
-    const { options, node } = this.#base;
-    const { disk, state, calls } = this.#rooms;
+    const { options, node, disk, state, calls } = this.#rooms;
     return (
       disk.queue.unpersistedBytes > options.unpersistedBytesMax ||
       isBacklogFull(node, state.backlog.bytes, options) ||
@@ -194,14 +191,14 @@ export class Inbox {
    * may be lying.
    */
   #step(message: Message): void {
-    const { node } = this.#base;
+    const { node } = this.#rooms;
     try {
       node.step(message);
     } catch (error) {
       if (error instanceof RaftError && isMember(node.confState, message.from)) {
         const isLost = error.code === "log_lost";
         if (isLost || (error.code === "diverged" && this.#lasts(message.term))) {
-          this.#base.loop.fail(error);
+          this.#rooms.loop.fail(error);
         }
       }
       throw error;
@@ -214,7 +211,7 @@ export class Inbox {
    * soon steps down.
    */
   #lasts(term: Term): boolean {
-    const { clock, tickMs, electionTimeoutTicks } = this.#base.options;
+    const { clock, tickMs, electionTimeoutTicks } = this.#rooms.options;
     const now = clock.now();
     if (this.#contradiction?.term !== term) this.#contradiction = { term, sinceMs: now };
     return (
@@ -233,7 +230,7 @@ export class Inbox {
     if (call.method === methods.askWitness) return witnesses.onCall(from, call);
     if (call.method === methods.listCommands && gate !== undefined) return gate.onCall(from, call);
     const isForCompanion = call.method === methods.askCompanion;
-    if (!isForCompanion || from !== this.#base.node.leader) this.#checkMember(from);
+    if (!isForCompanion || from !== this.#rooms.node.leader) this.#checkMember(from);
     if (peers.companions.some((companion) => companion.onCall(from, call))) return;
     peers.calls.onCall(from, call);
   }
@@ -247,7 +244,7 @@ export class Inbox {
       if (!(result instanceof RaftError)) this.#rooms.leadership.notifier?.onAnswered();
     };
     const refusal =
-      refusalOfTerm(term, this.#base.node.term) ?? this.#rooms.witnesses.own?.refusal();
+      refusalOfTerm(term, this.#rooms.node.term) ?? this.#rooms.witnesses.own?.refusal();
     if (refusal === undefined) proposals.submitRemote(from, command, timeoutMs, reply);
     else reply(refusal);
   }
@@ -258,6 +255,6 @@ export class Inbox {
    */
   #refuse(from: NodeId, error: unknown): void {
     if (!(error instanceof RaftError)) throw error;
-    this.#base.events.refuse(from, error);
+    this.#rooms.events.refuse(from, error);
   }
 }

@@ -1,10 +1,9 @@
 import type { Ticks } from "@quorate/core";
-import { IdleGroup } from "../time/idle-group.ts";
+import { IdleGroup } from "./idle-group.ts";
 import { IdleTicks } from "../time/idle-ticks.ts";
 import type { TickSchedule } from "../time/idle.ts";
 import { Ticker } from "../time/ticker.ts";
 import type { Rooms } from "./rooms.ts";
-import { tellHeard } from "./tell.ts";
 
 /**
  * Passes ticks to the rooms and to the core, and lets an idle group take fewer of them.
@@ -22,17 +21,9 @@ export class ReplicaTicks {
   #ticker: Ticker | undefined;
 
   constructor(rooms: Rooms) {
-    const { options, node, loop } = rooms;
+    const { options, node } = rooms;
     this.#rooms = rooms;
-    this.idleGroup =
-      options.liveness &&
-      new IdleGroup(options, options.liveness, {
-        node,
-        isBusy: () => needsTicks(rooms),
-        wake: () => loop.wake(),
-        hasContact: () => rooms.network.contacts.connected.length > 0,
-        onHeard: (peer) => tellHeard(rooms, peer),
-      });
+    this.idleGroup = options.liveness && new IdleGroup(rooms, options.liveness);
     this.schedule = options.instance ? new IdleTicks(options, node) : this.idleGroup;
   }
 
@@ -83,15 +74,4 @@ export class ReplicaTicks {
     }
     loop.wake();
   }
-}
-
-/** Whether a group on a host must not go idle. Every room that can need ticks or pumps is asked here. */
-function needsTicks({ calls, disk, members, gate, leadership }: Rooms): boolean {
-  return (
-    calls.needsTicks ||
-    disk.needsTicks ||
-    members.isBusy ||
-    gate?.isBusy === true ||
-    leadership.own.needsTicks
-  );
 }

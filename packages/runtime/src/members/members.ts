@@ -5,6 +5,7 @@ import {
   isJoint,
   isMember,
   type LogIndex,
+  membersOf,
   type Message,
   type NodeId,
   none,
@@ -167,6 +168,11 @@ export class Members {
   isWitness(id: NodeId): boolean {
     if (!this.#mayHaveWitness) return false;
     return isOfWitness(incarnationOf(this.#latest.table, id) ?? this.#recorder.incarnationOf(id));
+  }
+
+  /** Returns the members of the core's configuration that have a state machine, which a witness has not. */
+  withState(): readonly NodeId[] {
+    return membersOf(this.#rooms.node.confState).filter((id) => !this.isWitness(id));
   }
 
   /** The priority of `id` for becoming leader; 0 for a witness, and if it is unknown. */

@@ -7,21 +7,16 @@ import {
   type Term,
 } from "@quorate/core";
 import type { Call } from "@quorate/wire";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { FormatStatus } from "../api/status.ts";
 import { decodeSessionCommand } from "../sessions/command.ts";
 import { type CommandRegistry, isReportedToLack } from "./registry.ts";
-import { Reporter, type ReporterDeps } from "./reporter.ts";
-import { PeerVersions, type PeerVersionsDeps } from "./peer-versions.ts";
+import { Reporter } from "./reporter.ts";
+import { PeerVersions } from "./peer-versions.ts";
 import { Upgrader } from "./upgrader.ts";
 import { lackRefusal, voterRefusal } from "./words.ts";
-import type { CoreView } from "../api/core.ts";
 
-/** What the gate works with. */
-export interface GateDeps extends PeerVersionsDeps, ReporterDeps {
-  readonly node: CoreView;
-  /** Commands and learners that had to wait may pass now, or be refused. */
-  onChanged(): void;
-}
+type UsedRooms = RoomsWith<"peers" | "calls" | "members">;
 
 /**
  * Keeps a command or a format out of the log while a member lacks it, since that member would stop at the
@@ -29,7 +24,7 @@ export interface GateDeps extends PeerVersionsDeps, ReporterDeps {
  */
 export class CommandGate {
   readonly #registry: CommandRegistry;
-  readonly #deps: GateDeps;
+  readonly #rooms: UsedRooms;
   readonly #versions: PeerVersions;
   readonly #reporter: Reporter;
   readonly #upgrader: Upgrader;
@@ -42,21 +37,21 @@ export class CommandGate {
   /** While every member has all commands of this one, and so none is looked at: what that rests on. */
   #open: { readonly reports: object; readonly confState: ConfState } | undefined;
 
-  constructor(registry: CommandRegistry, deps: GateDeps) {
-    const { node } = deps;
+  constructor(registry: CommandRegistry, rooms: UsedRooms) {
+    const { node } = rooms;
     const { appliedIndex, snapshot } = node;
     // In an idle group, nothing more is applied.
     const [last = snapshot] =
       appliedIndex > (snapshot?.index ?? none) ? node.entries(appliedIndex, appliedIndex) : [];
     this.#appliedTerm = last?.term ?? none;
     this.#registry = registry;
-    this.#deps = deps;
-    this.#versions = new PeerVersions(registry, deps, () => {
+    this.#rooms = rooms;
+    this.#versions = new PeerVersions(registry, rooms, () => {
       this.#open = undefined;
       this.#review();
     });
-    this.#reporter = new Reporter(registry, this.#versions, deps);
-    this.#upgrader = new Upgrader(registry, this.#versions, deps);
+    this.#reporter = new Reporter(registry, this.#versions, rooms);
+    this.#upgrader = new Upgrader(registry, this.#versions, rooms);
   }
 
   get format(): FormatStatus {
@@ -71,12 +66,12 @@ export class CommandGate {
   /** Why `command` must not be handed over, or that it is too early to say; undefined if it may. */
   check(command: Uint8Array): RaftError | "wait" | undefined {
     // A new leader may have reports in its log that it has yet to apply.
-    if (this.#deps.node.role === "leader" && !this.#isCurrent) return "wait";
+    if (this.#rooms.node.role === "leader" && !this.#isCurrent) return "wait";
     if (this.#upgrader.holdsBack(command)) return "wait";
     if (this.#isOpen) return undefined;
     const name = this.#nameOf(command);
     if (name === undefined) return undefined;
-    const members = this.#deps.members();
+    const members = this.#rooms.members.withState();
     const verdicts = members.map((id) => this.#verdict(id, name));
     if (verdicts.every((verdict) => verdict === "has")) return undefined;
     return verdicts.includes("wait") || !this.#isCurrent ? "wait" : this.#refusal(name);
@@ -95,7 +90,7 @@ export class CommandGate {
   checkVoter(id: NodeId): RaftError | "wait" | undefined {
     const { format, migrations } = this.#registry;
     if (format === 1 && migrations.size === 0) return undefined;
-    if (!this.#deps.members().includes(id)) return undefined;
+    if (!this.#rooms.members.withState().includes(id)) return undefined;
     const answer = this.#versions.answerOf(id);
     if (answer === undefined) return "wait";
     if (answer.formatNewest < format) return voterRefusal(id, `format ${format}`, "Quorate");
@@ -117,7 +112,7 @@ export class CommandGate {
 
   /** The state machine has applied more. */
   observe(): void {
-    const { term } = this.#deps.node;
+    const { term } = this.#rooms.node;
     if (this.#reviewedTerm !== term && this.#isCurrent) this.#review();
   }
 
@@ -138,23 +133,27 @@ export class CommandGate {
 
   /** Whether this replica has applied all that earlier leaders have committed. */
   get #isCurrent(): boolean {
-    const { term, leader } = this.#deps.node;
+    const { term, leader } = this.#rooms.node;
     return leader !== none && this.#appliedTerm === term;
   }
 
   get #isOpen(): boolean {
     const open = this.#open;
-    return open?.reports === this.#registry.reports && open.confState === this.#deps.node.confState;
+    return (
+      open?.reports === this.#registry.reports && open.confState === this.#rooms.node.confState
+    );
   }
 
   #review(): void {
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     if (!this.#isOpen) {
       const { names, reports } = this.#registry;
       const { confState } = node;
       const hasAll = (id: NodeId): boolean =>
         [...names].every((name) => this.#verdict(id, name) === "has");
-      this.#open = this.#deps.members().every(hasAll) ? { reports, confState } : undefined;
+      this.#open = this.#rooms.members.withState().every(hasAll)
+        ? { reports, confState }
+        : undefined;
     }
     if (!this.#isCurrent) return;
     this.#startIndex ??= node.commitIndex;
@@ -163,13 +162,14 @@ export class CommandGate {
       this.#reporter.run();
       this.#upgrader.run();
     }
-    this.#deps.onChanged();
+    // Commands that had to wait may pass now, or be refused.
+    this.#rooms.calls.proposals.retry();
   }
 
   /** What a member says itself counts; else what the log says. Without either, it holds up nothing. */
   #verdict(id: NodeId, name: string): "has" | "lacks" | "wait" {
     const { names, uses } = this.#registry;
-    if (id === this.#deps.node.id) return names.has(name) ? "has" : "lacks";
+    if (id === this.#rooms.node.id) return names.has(name) ? "has" : "lacks";
     const isReported = isReportedToLack(this.#registry, id, name);
     const isInUse = uses.has(name) && !isReported;
     const mayWait = this.#versions.isRecent(id);
@@ -184,8 +184,8 @@ export class CommandGate {
   }
 
   #refusal(name: string): RaftError {
-    const { id: own } = this.#deps.node;
-    const ids = new Set([own, ...this.#deps.members()].sort((a, b) => a - b));
+    const { id: own } = this.#rooms.node;
+    const ids = new Set([own, ...this.#rooms.members.withState()].sort((a, b) => a - b));
     const lacking = [...ids].filter((id) => this.#verdict(id, name) === "lacks");
     const absent = lacking.filter((id) => id !== own && !this.#versions.isConnected(id));
     return lackRefusal(name, lacking, absent, this.#registry.uses.has(name));

@@ -1,7 +1,7 @@
 import { type NodeId, none, RaftError } from "@quorate/core";
 import type { Call } from "@quorate/wire";
+import type { RoomsWith } from "../base/rooms.ts";
 import { methods } from "../calls/calls.ts";
-import type { PeerRequests } from "../calls/peer-requests.ts";
 import type { Asker } from "../calls/request-table.ts";
 import { encodeSessionCommand } from "../sessions/command.ts";
 import { uint48Max } from "../sessions/uint48.ts";
@@ -17,11 +17,7 @@ const waitMs = 2000;
 /** The longest pause between two attempts to ask a peer. */
 const pauseTicksMax = 64;
 
-/** What the questions about versions work with. */
-export interface PeerVersionsDeps {
-  readonly requests: PeerRequests;
-  readonly tickMs: number;
-}
+type UsedRooms = RoomsWith<"peers">;
 
 /** What a peer has said. */
 export interface PeerAnswer extends Abilities {
@@ -48,14 +44,14 @@ interface Peer {
  */
 export class PeerVersions {
   readonly #registry: CommandRegistry;
-  readonly #deps: PeerVersionsDeps;
+  readonly #rooms: UsedRooms;
   readonly #onAnswered: () => void;
   readonly #peers = new Map<NodeId, Peer>();
 
   /** `onAnswered` is called whenever the answer of a peer is complete. */
-  constructor(registry: CommandRegistry, deps: PeerVersionsDeps, onAnswered: () => void) {
+  constructor(registry: CommandRegistry, rooms: UsedRooms, onAnswered: () => void) {
     this.#registry = registry;
-    this.#deps = deps;
+    this.#rooms = rooms;
     this.#onAnswered = onAnswered;
   }
 
@@ -77,13 +73,13 @@ export class PeerVersions {
   /** Whether `id` has connected so recently that commands may wait for it. */
   isRecent(id: NodeId): boolean {
     const peer = this.#peers.get(id);
-    return peer !== undefined && peer.ticks * this.#deps.tickMs < waitMs;
+    return peer !== undefined && peer.ticks * this.#rooms.options.tickMs < waitMs;
   }
 
   onConnected(id: NodeId): void {
     const peer: Peer = { ticks: 0, probed: undefined, answer: undefined };
     this.#peers.set(id, peer);
-    this.#deps.requests.removeAll(id, method);
+    this.#rooms.peers.requests.removeAll(id, method);
     this.#ask(id, peer);
   }
 
@@ -97,14 +93,14 @@ export class PeerVersions {
       const ticks = ++peer.ticks;
       if (peer.answer !== undefined) continue;
       const isOverdue = ticks % pauseTicksMax === 0;
-      if (isOverdue) this.#deps.requests.removeAll(id, method);
+      if (isOverdue) this.#rooms.peers.requests.removeAll(id, method);
       if (isOverdue || pauseTicksMax % ticks === 0) this.#ask(id, peer);
     }
   }
 
   /** Answers the question of a peer. */
   onCall(from: NodeId, { requestId }: Call): void {
-    this.#deps.requests.answer(from, requestId, encodeAbilities(this.#registry));
+    this.#rooms.peers.requests.answer(from, requestId, encodeAbilities(this.#registry));
   }
 
   /** Takes the answer to a question about the command `name`, or about all. Throws `malformed`. */
@@ -122,12 +118,12 @@ export class PeerVersions {
       peer.answer ??= { names: new Set(names), formatMax: 1, formatNewest: 1, isPartial: true };
     }
     if (peer.answer === undefined) return;
-    this.#deps.requests.removeAll(from, method);
+    this.#rooms.peers.requests.removeAll(from, method);
     this.#onAnswered();
   }
 
   #ask(id: NodeId, peer: Peer): void {
-    const { requests } = this.#deps;
+    const { requests } = this.#rooms.peers;
     const about = (name?: string): Asker => ({
       onAnswer: (answer) => this.#onAnswer(id, peer, answer, name),
     });

@@ -1,6 +1,6 @@
-import { type LogIndex, type NodeId, none, RaftError, type RaftNode } from "@quorate/core";
-import type { Background, BackgroundTask } from "../api/background.ts";
-import type { Clock } from "../api/ports.ts";
+import { type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
+import type { RoomsWith } from "../base/rooms.ts";
+import type { BackgroundTask } from "../api/background.ts";
 import type { Applied } from "../api/replica.ts";
 import { Alerts } from "../time/alerts.ts";
 import { type CommandRegistry, type CommandReport, isReportedToLack } from "./registry.ts";
@@ -10,6 +10,15 @@ import { addedWarning, lackedWarning } from "./words.ts";
 /** How long to wait after a proposal has first failed, in milliseconds. */
 const retryMs = 500;
 
+/** Proposes `command`, and calls `reply` once. */
+export function propose(
+  { options, calls }: RoomsWith<"calls">,
+  command: Uint8Array,
+  reply: (result: Applied | RaftError) => void,
+): void {
+  calls.proposals.submit(command, options.callTimeoutMs, {}, reply, reply);
+}
+
 /** Reports to `task` how a proposal has ended, and returns the pause before the next one. */
 export function pauseAfter(result: Applied | RaftError, task: BackgroundTask): number {
   if (result instanceof RaftError) return task.fail(result, retryMs);
@@ -17,16 +26,7 @@ export function pauseAfter(result: Applied | RaftError, task: BackgroundTask): n
   return 0;
 }
 
-/** What a reporter works with. */
-export interface ReporterDeps {
-  readonly node: Pick<RaftNode, "id" | "confState" | "appliedIndex">;
-  readonly clock: Clock;
-  readonly background: Background;
-  /** The members that apply commands. A witness does not, so it agrees to every version. */
-  members(): readonly NodeId[];
-  /** Proposes `command`, and calls `reply` once. */
-  propose(command: Uint8Array, reply: (result: Applied | RaftError) => void): void;
-}
+type UsedRooms = RoomsWith<"calls" | "members">;
 
 /**
  * Keeps the log's reports true, so that they can speak for members that are down. A replica corrects its own
@@ -36,7 +36,7 @@ export interface ReporterDeps {
 export class Reporter {
   readonly #registry: CommandRegistry;
   readonly #versions: PeerVersions;
-  readonly #deps: ReporterDeps;
+  readonly #rooms: UsedRooms;
   /** The answers that the log has had. */
   readonly #logged = new WeakSet<PeerAnswer>();
   readonly #alerts = new Alerts<"difference">();
@@ -46,22 +46,23 @@ export class Reporter {
   #nextAt = Number.NEGATIVE_INFINITY;
   #nextIndex: LogIndex = none;
 
-  constructor(registry: CommandRegistry, versions: PeerVersions, deps: ReporterDeps) {
+  constructor(registry: CommandRegistry, versions: PeerVersions, rooms: UsedRooms) {
     this.#registry = registry;
     this.#versions = versions;
-    this.#deps = deps;
+    this.#rooms = rooms;
   }
 
   /** Whether a proposal is pending, or has failed a moment ago. */
   get isWaiting(): boolean {
-    return this.#deps.clock.now() < this.#nextAt;
+    return this.#rooms.clock.now() < this.#nextAt;
   }
 
   /** Proposes what the log lacks. Call this only once the replica has caught up. */
   run(): void {
-    const { node, clock } = this.#deps;
+    const { node, clock } = this.#rooms;
     if (clock.now() < this.#nextAt || node.appliedIndex < this.#nextIndex) return;
-    const members = this.#deps.members();
+    // A witness applies no commands, so it agrees to every version.
+    const members = this.#rooms.members.withState();
     if (!members.includes(node.id)) return;
     const reports = new Map<NodeId, CommandReport | undefined>();
     const answers: PeerAnswer[] = [];
@@ -84,8 +85,9 @@ export class Reporter {
       if (!members.includes(id)) reports.set(id, undefined);
     }
     this.#nextAt = Number.POSITIVE_INFINITY;
-    this.#deps.propose(this.#registry.encodeReports(reports), (result) => {
-      this.#nextAt = clock.now() + pauseAfter(result, this.#deps.background.task("report-version"));
+    propose(this.#rooms, this.#registry.encodeReports(reports), (result) => {
+      this.#nextAt =
+        clock.now() + pauseAfter(result, this.#rooms.background.task("report-version"));
       if (result instanceof RaftError) return;
       this.#nextIndex = result.index;
       for (const answer of answers) this.#logged.add(answer);
@@ -95,7 +97,7 @@ export class Reporter {
   #isOwnWrong(): boolean {
     const { reports, names } = this.#registry;
     if (reports === this.#checked) return false;
-    const reported = reports.get(this.#deps.node.id)?.names;
+    const reported = reports.get(this.#rooms.node.id)?.names;
     const isRight =
       reported?.size === names.size &&
       [...names].every((name) => reported.has(name)) &&
@@ -107,7 +109,7 @@ export class Reporter {
   /** The commands in use that this replica lacks, unknown to the log. */
   #dropped(): readonly string[] {
     const { names, uses } = this.#registry;
-    const { id, appliedIndex } = this.#deps.node;
+    const { id, appliedIndex } = this.#rooms.node;
     return [...uses]
       .filter(([name, index]) => index <= appliedIndex && !names.has(name))
       .map(([name]) => name)
@@ -133,7 +135,7 @@ export class Reporter {
   #warn(members: readonly NodeId[]): void {
     if (this.#alerts.has("difference")) return;
     const { names, reports, uses, warn } = this.#registry;
-    const before = reports.get(this.#deps.node.id)?.names ?? names;
+    const before = reports.get(this.#rooms.node.id)?.names ?? names;
     const added = [...names].filter((name) => !before.has(name) && !uses.has(name));
     // A command that all have given up is history.
     const lacked = this.#dropped().filter((name) =>

@@ -1,14 +1,11 @@
 import type { NodeId } from "@quorate/core";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { FormatStatus } from "../api/status.ts";
 import type { CommandRegistry } from "./registry.ts";
-import { pauseAfter, type ReporterDeps } from "./reporter.ts";
+import { pauseAfter, propose } from "./reporter.ts";
 import type { PeerVersions } from "./peer-versions.ts";
-import type { CoreView } from "../api/core.ts";
 
-/** What an upgrader works with. */
-export interface UpgraderDeps extends ReporterDeps {
-  readonly node: CoreView;
-}
+type UsedRooms = RoomsWith<"calls" | "members">;
 
 /**
  * Takes the group to the newest format that all members agree to, learners too. Only what a member has said
@@ -17,14 +14,14 @@ export interface UpgraderDeps extends ReporterDeps {
 export class Upgrader {
   readonly #registry: CommandRegistry;
   readonly #versions: PeerVersions;
-  readonly #deps: UpgraderDeps;
+  readonly #rooms: UsedRooms;
   /** Nothing is proposed before this time. */
   #nextAt = Number.NEGATIVE_INFINITY;
 
-  constructor(registry: CommandRegistry, versions: PeerVersions, deps: UpgraderDeps) {
+  constructor(registry: CommandRegistry, versions: PeerVersions, rooms: UsedRooms) {
     this.#registry = registry;
     this.#versions = versions;
-    this.#deps = deps;
+    this.#rooms = rooms;
   }
 
   get status(): FormatStatus {
@@ -35,7 +32,7 @@ export class Upgrader {
 
   /** Whether a proposal is pending, or has failed a moment ago. */
   get isWaiting(): boolean {
-    return this.#deps.clock.now() < this.#nextAt;
+    return this.#rooms.clock.now() < this.#nextAt;
   }
 
   /** Whether `command` is a switch that not all agree to. They may have, before it had to wait. */
@@ -46,27 +43,28 @@ export class Upgrader {
 
   /** Proposes the switch, if this replica leads and all agree. Call this only once it has caught up. */
   run(): void {
-    const { node, clock } = this.#deps;
+    const { node, clock } = this.#rooms;
     const { format, formatMax } = this.#registry;
     if (format >= formatMax || node.role !== "leader" || clock.now() < this.#nextAt) return;
     const agreed = this.#agreed();
     if (agreed <= format) return;
     this.#nextAt = Number.POSITIVE_INFINITY;
-    this.#deps.propose(this.#registry.encodeSwitch(agreed), (result) => {
-      this.#nextAt = clock.now() + pauseAfter(result, this.#deps.background.task("upgrade-format"));
+    propose(this.#rooms, this.#registry.encodeSwitch(agreed), (result) => {
+      this.#nextAt =
+        clock.now() + pauseAfter(result, this.#rooms.background.task("upgrade-format"));
     });
   }
 
   #agreed(): number {
     // The log may have a member that was not asked.
-    if (this.#deps.node.status().hasUnappliedChange) return 0;
+    if (this.#rooms.node.status().hasUnappliedChange) return 0;
     return Math.min(this.#registry.formatMax, ...this.#members().map(({ newest }) => newest));
   }
 
   #members(): FormatStatus["waitsFor"] {
-    const { id: own } = this.#deps.node;
+    const { id: own } = this.#rooms.node;
     const newestOf = (id: NodeId): number =>
       (id === own ? this.#registry : this.#versions.answerOf(id))?.formatMax ?? 0;
-    return this.#deps.members().map((id) => ({ id, newest: newestOf(id) }));
+    return this.#rooms.members.withState().map((id) => ({ id, newest: newestOf(id) }));
   }
 }

@@ -9,21 +9,9 @@ import {
   type Ticks,
 } from "@quorate/core";
 import { type IdlePoint, isSamePoint, type Liveness } from "../api/liveness.ts";
-import type { TickSchedule, TickOptions } from "./idle.ts";
-import type { CoreView } from "../api/core.ts";
-
-/** What an idle group depends on. */
-export interface IdleGroupDeps {
-  readonly node: CoreView;
-  /** Whether a call is pending, or a part of the replica waits for ticks. */
-  isBusy(): boolean;
-  /** Whether any node is connected, member or not. */
-  hasContact(): boolean;
-  /** `peer` counts as heard from, now. */
-  onHeard(peer: NodeId): void;
-  /** Asks for a pump. */
-  wake(): void;
-}
+import type { TickSchedule } from "../time/idle.ts";
+import type { Rooms } from "./rooms.ts";
+import { tellHeard } from "./tell.ts";
 
 /**
  * Holds the ticks of a replica while its group is idle, so that it has no timer and sends nothing. To the
@@ -41,7 +29,7 @@ export interface IdleGroupDeps {
 export class IdleGroup implements TickSchedule {
   readonly #timeoutTicks: Ticks;
   readonly #liveness: Liveness;
-  readonly #deps: IdleGroupDeps;
+  readonly #rooms: Rooms;
   #announced: IdlePoint | undefined;
   #isHolding = false;
   /** The peers whose announcements stand in for their heartbeats, or for their answers. */
@@ -52,12 +40,12 @@ export class IdleGroup implements TickSchedule {
   /** The ticks since there last was a leader or a connection. */
   #loneTicks: Ticks = 0;
 
-  constructor(options: TickOptions, liveness: Liveness, deps: IdleGroupDeps) {
-    this.#timeoutTicks = options.electionTimeoutTicks;
+  constructor(rooms: Rooms, liveness: Liveness) {
+    this.#timeoutTicks = rooms.options.electionTimeoutTicks;
     this.#liveness = liveness;
-    this.#deps = deps;
+    this.#rooms = rooms;
     liveness.watch(() => {
-      if (this.#isHolding) deps.wake();
+      if (this.#isHolding) rooms.loop.wake();
     });
   }
 
@@ -74,11 +62,11 @@ export class IdleGroup implements TickSchedule {
   }
 
   onTicks(count: Ticks): Ticks {
-    const { id, term, lastIndex, leader } = this.#deps.node;
+    const { id, term, lastIndex, leader } = this.#rooms.node;
     const hasMoved = term !== this.#term || lastIndex !== this.#lastIndex;
     this.#term = term;
     this.#lastIndex = lastIndex;
-    this.#loneTicks = leader !== none || this.#deps.hasContact() ? 0 : this.#loneTicks + count;
+    this.#loneTicks = leader !== none || this.#hasContact() ? 0 : this.#loneTicks + count;
     // The heartbeat of this tick tells all what is committed.
     const point = hasMoved ? undefined : this.#point();
     this.#findVouching(point);
@@ -95,7 +83,7 @@ export class IdleGroup implements TickSchedule {
   stir(): void {
     if (!this.#isHolding) return;
     this.#isHolding = false;
-    this.#deps.wake();
+    this.#rooms.loop.wake();
   }
 
   /** The replica has ended. Its network may stay open for long, if its disk or its state machine hangs. */
@@ -115,13 +103,13 @@ export class IdleGroup implements TickSchedule {
   }
 
   #hear(): void {
-    for (const peer of this.#vouching) this.#deps.onHeard(peer);
+    for (const peer of this.#vouching) tellHeard(this.#rooms, peer);
   }
 
   /** Where this replica stands; undefined if it has no leader, or anything to do. */
   #point(): IdlePoint | undefined {
-    const { leader, term, lastIndex: index, appliedIndex } = this.#deps.node;
-    const isSettled = leader !== none && appliedIndex === index && !this.#deps.isBusy();
+    const { leader, term, lastIndex: index, appliedIndex } = this.#rooms.node;
+    const isSettled = leader !== none && appliedIndex === index && !this.#isBusy();
     return isSettled ? { leader, term, index } : undefined;
   }
 
@@ -132,13 +120,13 @@ export class IdleGroup implements TickSchedule {
       if (this.#vouching.length > 0) this.#vouching = [];
       return;
     }
-    const { id, confState } = this.#deps.node;
+    const { id, confState } = this.#rooms.node;
     const peers = point.leader === id ? membersOf(confState) : [point.leader];
     this.#vouching = peers.filter((peer) => isSamePoint(this.#liveness.pointOf(peer), point));
   }
 
   #isSupported({ leader }: IdlePoint): boolean {
-    const { id, confState } = this.#deps.node;
+    const { id, confState } = this.#rooms.node;
     if (leader !== id) return this.#vouching.includes(leader);
     const supports = (peer: NodeId): boolean => peer === id || this.#vouching.includes(peer);
     const isAccountedFor = (peer: NodeId): boolean => supports(peer) || this.#liveness.isAway(peer);
@@ -147,7 +135,7 @@ export class IdleGroup implements TickSchedule {
 
   /** Whether the core is as a round of heartbeats leaves it. It will stay so. */
   #mayBegin({ leader, index }: IdlePoint): boolean {
-    const { id, progress, electionElapsedTicks, pendingReadCount } = this.#deps.node.status();
+    const { id, progress, electionElapsedTicks, pendingReadCount } = this.#rooms.node.status();
     if (pendingReadCount > 0) return false;
     // Otherwise single ticks, hours apart, would add up to an election timeout.
     if (leader !== id) return 2 * electionElapsedTicks < this.#timeoutTicks;
@@ -160,16 +148,32 @@ export class IdleGroup implements TickSchedule {
 
   /** Whether it has campaigned in vain and can reach nobody. By then, it owes no leader a lease. */
   #isIsolated(): boolean {
-    const { id, leader } = this.#deps.node;
+    const { id, leader } = this.#rooms.node;
     if (leader !== none || this.#loneTicks <= 2 * this.#timeoutTicks) return false;
-    const deps = this.#deps;
-    return !deps.hasContact() && !deps.isBusy() && !this.#isMajority((voter) => voter === id);
+    return !this.#hasContact() && !this.#isBusy() && !this.#isMajority((voter) => voter === id);
   }
 
   #isMajority(isAmong: (voter: NodeId) => boolean): boolean {
-    const { voters, votersOutgoing } = this.#deps.node.confState;
+    const { voters, votersOutgoing } = this.#rooms.node.confState;
     const has = (ids: readonly NodeId[]): boolean =>
       ids.filter(isAmong).length >= quorum(ids.length);
     return voters.length > 0 && has(voters) && (votersOutgoing.length === 0 || has(votersOutgoing));
+  }
+
+  /** Whether any node is connected, member or not. */
+  #hasContact(): boolean {
+    return this.#rooms.network.contacts.connected.length > 0;
+  }
+
+  /** Whether the group must not go idle. Every room that can need ticks or pumps is asked here. */
+  #isBusy(): boolean {
+    const { calls, disk, members, gate, leadership } = this.#rooms;
+    return (
+      calls.needsTicks ||
+      disk.needsTicks ||
+      members.isBusy ||
+      gate?.isBusy === true ||
+      leadership.own.needsTicks
+    );
   }
 }
