@@ -196,3 +196,11 @@ test("the size of all calls has a limit, and a caller that retries at once lets 
   void queue.runNow(2 ** 31, () => new Promise(() => {}));
   expect(await time.done(call(true))).toMatchObject({ error: { code: "busy" }, tookMs: 10 });
 });
+
+test("a first burst outgrows the assumed weight, although each round trip takes seconds", async () => {
+  const { time, caller, burst } = served(0, 2000);
+  caller.timeoutMs = 30_000;
+  const calls = await time.done(burst(160));
+  expect(calls.filter(({ error }) => error !== undefined)).toEqual([]);
+  expect(Math.max(...calls.map(({ tookMs = Infinity }) => tookMs))).toBeLessThan(9000);
+});

@@ -334,10 +334,18 @@ export class CommandWindow {
     const fits = this.#weight + weight <= cost.amountWithin(queueMs);
     const isOverloaded = this.#state === "overloaded";
     if (!isOverloaded && !this.#hasQueued && this.isLight) return true;
+    if (this.#needsContrast(weight, leftMs)) return true;
     if (!isOverloaded && !this.hasStandingQueue) return fits;
     // One command at a time cannot show how much of its delay is fixed, so a second one may enter.
     if (this.#count === 1 && !cost.hasLine && leftMs > 2 * this.#latestMs) return true;
     return fits && this.#weight + weight <= cost.provenRate * overloadedShare * leftMs;
+  }
+
+  /** Round trips of one size cannot show how much of their delay is fixed, so twice that size may enter. */
+  #needsContrast(weight: number, leftMs: number): boolean {
+    const cost = this.#cost;
+    if (cost.hasLine || this.#state === "overloaded" || cost.baseMs === 0) return false;
+    return this.#weight + weight <= 2 * cost.largestAmount && leftMs > 4 * this.#latestMs;
   }
 
   /** Whether the state machine of a leader takes another command within `queueMs`. */
