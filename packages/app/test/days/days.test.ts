@@ -18,6 +18,10 @@ const mended: readonly (readonly [string, number])[] = [
   ["a small command that meets a stall says nothing about a larger one", 3133],
   ["a quota explains the round trips of an earlier survey too", 3155],
   ["one slow command does not make each later call of apply take one", 3290],
+  ["the first call of a restarted state machine is no yardstick", 4032],
+  ["a voter without round trips is no yardstick for links", 4188],
+  ["the event loop of a restarted host is no yardstick", 4358],
+  ["a follower with larger calls of apply does not count as faster", 4367],
 ];
 
 const faults = knownFaults.filter((fault) => "days" in fault);

@@ -87,6 +87,8 @@ export function writeTimesOf(
 /** Causes before their effects: a blocking state machine delays the event loop, which delays all else. */
 const causes: readonly Bottleneck[] = ["state-machine", "processor", "disk", "network"];
 
+const figureNames = { "state-machine": "apply", processor: "loop", disk: "disk" } as const;
+
 /** A late event loop can explain a time of up to this multiple of its own delay. */
 const delayCountMax = 4;
 
@@ -103,7 +105,7 @@ export function findSlowMembers(
   const slow = known.flatMap((voter) => {
     const excuse = excuseOf(voter, voters, isLeaderLoaded);
     const found = causes.flatMap((cause) => {
-      const others = known.filter((other) => other !== voter && isKnown(other, cause));
+      const others = known.filter((other) => other !== voter && isKnown(other, cause, voters));
       const othersMs = medianOf(
         others.map((one) => timeOf(one, cause, voters, "highMs", "nothing")),
       );
@@ -142,9 +144,9 @@ function excuseOf(voter: Voter, { leader, reached }: Voters, isLeaderLoaded: boo
   return reached.some(({ priority }) => priority < leader.priority) ? "distance" : "nothing";
 }
 
-function isKnown({ health }: Voter, cause: Bottleneck): boolean {
-  if (cause === "disk") return health?.disk.isUnknown !== true;
-  return cause !== "state-machine" || health?.apply.isUnknown !== true;
+function isKnown(voter: Voter, cause: Bottleneck, voters: Voters): boolean {
+  if (cause === "network") return linkedOf(voter, voters).length >= quorum(voters.count) - 1;
+  return voter.health?.[figureNames[cause]].isUnknown !== true;
 }
 
 /** A link is slow if a detour through a third voter would be much faster. Distance cannot explain that. */
@@ -191,9 +193,7 @@ function timeOf(
       return excuse === "load" ? 0 : (voter.health?.loop[bound] ?? 0);
     case "network":
       return ofMajority(
-        othersOf(voter, voters)
-          .filter(({ id }) => linkOf(voter, id) !== undefined)
-          .map((other) => roundTripMs(voter, other, bound, excuse)),
+        linkedOf(voter, voters).map((other) => roundTripMs(voter, other, bound, excuse)),
         voters,
       );
   }
@@ -207,6 +207,11 @@ function roundTripMs(from: Voter, to: Voter, bound: Bound, excuse: Excuse): numb
 
 function othersOf(voter: Voter, { reached }: Voters): readonly Voter[] {
   return reached.filter(({ id }) => id !== voter.id);
+}
+
+/** The other voters to which `voter` has lately measured a round trip. */
+function linkedOf(voter: Voter, voters: Voters): readonly Voter[] {
+  return othersOf(voter, voters).filter(({ id }) => linkOf(voter, id) !== undefined);
 }
 
 /** The time by which enough of a voter's peers have answered to make a majority with it. */

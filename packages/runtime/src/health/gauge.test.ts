@@ -18,12 +18,16 @@ const lossy = [2, 2, 2, 2, 200];
 
 test.each([
   ["three slow periods", [[2], [300], [300], [300]], 300, 300],
-  ["only two periods", [[300], [300]], 0, 300],
   ["a slow period at the end", [[3], [3], [300]], 3, 300],
   ["a slow period at the beginning", [[300], [3], [3]], 3, 102],
   ["lost packets", [lossy, lossy, lossy], 200, 200],
 ])("the figure after %s", (_, periods, lowMs, highMs) => {
   expect(gaugeOf(periods).figure(periods.length * periodMs)).toEqual({ lowMs, highMs });
+});
+
+test("a figure of only two periods is unknown", () => {
+  const figure = gaugeOf([[300], [300]]).figure(2 * periodMs);
+  expect(figure).toEqual({ lowMs: 0, highMs: 300, isUnknown: true });
 });
 
 test("a stall weighs as much as it lasts, although it is only one measurement", () => {

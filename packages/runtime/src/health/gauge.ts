@@ -24,12 +24,18 @@ export interface Figure {
   readonly lowMs: number;
   /** The mean time of those periods, or that of the latest or the open period if that is more. */
   readonly highMs: number;
-  /** Present if nothing was measured lately. Such a figure is neither good nor bad. */
+  /** Present if too little was measured lately. Such a figure is neither good nor bad. */
   readonly isUnknown?: boolean | undefined;
 }
 
 /** The figure of something that was not measured lately. */
 export const noFigure: Figure = { lowMs: 0, highMs: 0, isUnknown: true };
+
+/**
+ * A time depends on the load, so voters can be compared only if they have met the same load. The figure of
+ * one that has restarted is therefore unknown until its measurements span this many milliseconds.
+ */
+export const spanMsMin: number = 2 * periodMs;
 
 interface Period {
   readonly ms: number;
@@ -52,8 +58,15 @@ export class Gauge {
   #weightedSum = 0;
   #addedAt = -Infinity;
   #endsAt = -Infinity;
+  #beganAt: number | undefined;
+
+  /** `beganAt` is the time of the first measurement, if the earlier ones were too short to be added. */
+  constructor(beganAt?: number) {
+    this.#beganAt = beganAt;
+  }
 
   add(ms: number, now: number): void {
+    this.#beganAt ??= now;
     if (now >= this.#endsAt) {
       this.#endPeriod(now);
       this.#endsAt = (now < this.#endsAt + periodMs ? this.#endsAt : now) + periodMs;
@@ -70,10 +83,12 @@ export class Gauge {
     const times = this.#periods.map(({ ms }) => ms);
     if (times.length === 0 && this.#open === undefined) return noFigure;
     const meanMs = times.reduce((sum, ms) => sum + ms / times.length, 0);
-    return {
+    const figure = {
       lowMs: times.length < periodCount ? 0 : Math.round(Math.min(...times)),
       highMs: Math.round(Math.max(meanMs, times.at(-1) ?? 0, this.#openMs())),
     };
+    const isTooNew = this.#addedAt - (this.#beganAt ?? now) < spanMsMin;
+    return isTooNew ? { isUnknown: true, ...figure } : figure;
   }
 
   /** The time in the latest period. It shows a change sooner than the figure does. */

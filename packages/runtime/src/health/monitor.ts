@@ -11,7 +11,7 @@ import { smallFrameBytesMax } from "../network/overtaking.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import { DiskMonitor } from "../disk/monitor.ts";
 import { EventLoopMonitor } from "./event-loop-monitor.ts";
-import { type Figure, Gauge, memoryMs, noFigure, periodMs } from "./gauge.ts";
+import { type Figure, Gauge, memoryMs, noFigure, spanMsMin, periodMs } from "./gauge.ts";
 import { encodeHealth, type HealthReport } from "./messages.ts";
 import { type HealthTiming, ProcessHealth } from "./process.ts";
 import { hasChanged, notableMs } from "./schedule.ts";
@@ -40,6 +40,8 @@ export class HealthMonitor {
   readonly #eventLoop: EventLoopMonitor | undefined;
   /** Undefined while all calls of `apply` have been fast, since a host has thousands of replicas. */
   #apply: Gauge | undefined;
+  /** When the first and the latest call of `apply` after the replay have ended. */
+  #firstAppliedAt: number | undefined;
   #appliedAt = -Infinity;
   /** The commit index at the start. A replay up to there has large calls, which must not count as slow. */
   #replayIndex: LogIndex | undefined;
@@ -85,7 +87,7 @@ export class HealthMonitor {
     const peers = membersOf(node.confState).filter((id) => id !== node.id);
     return {
       disk: this.process.disk.figure(now),
-      apply: this.#apply?.figure(now) ?? (now - this.#appliedAt > memoryMs ? noFigure : fast),
+      apply: this.#applyFigure(now),
       loop: this.process.loopFigure(now),
       links: peers
         .filter((id) => rooms.network.contacts.isConnected(id))
@@ -129,8 +131,9 @@ export class HealthMonitor {
   onApplied(ms: number, now: number): void {
     const { appliedIndex, commitIndex } = this.#rooms.node;
     if (appliedIndex < (this.#replayIndex ??= commitIndex)) return;
+    this.#firstAppliedAt ??= now;
     this.#appliedAt = now;
-    if (ms >= notableMs / 4) this.#apply ??= new Gauge();
+    if (ms >= notableMs / 4) this.#apply ??= new Gauge(this.#firstAppliedAt);
     this.#apply?.add(ms, now);
   }
 
@@ -158,6 +161,12 @@ export class HealthMonitor {
    */
   onCampaign(id: NodeId): void {
     if (this.#rooms.options.hostHealth !== undefined) this.#tell(id, this.#toldMs);
+  }
+
+  #applyFigure(now: number): Figure {
+    if (this.#apply !== undefined) return this.#apply.figure(now);
+    const isTooNew = this.#appliedAt - (this.#firstAppliedAt ?? now) < spanMsMin;
+    return isTooNew || now - this.#appliedAt > memoryMs ? noFigure : fast;
   }
 
   get #toldMs(): number {

@@ -117,7 +117,7 @@ export class ProcessHealth {
   loopFigure(now: number): Figure {
     const figure = this.loop.figure(now);
     const sampledMs = this.#sampledLoop?.figure(now).highMs ?? 0;
-    return sampledMs > figure.highMs ? { lowMs: figure.lowMs, highMs: sampledMs } : figure;
+    return sampledMs > figure.highMs ? { ...figure, highMs: sampledMs } : figure;
   }
 
   /** Cancels a sample that is still to come, since a replica is closing. */

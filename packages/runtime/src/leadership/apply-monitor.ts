@@ -106,7 +106,7 @@ export class ApplyMonitor {
         return {
           id,
           wasAhead: before.appliedIndex > appliedIndex,
-          entryMs: entryMs(before, report),
+          entryMs: entryMs(before, report, appliedIndex - earlier.own.appliedIndex),
         };
       }),
     };
@@ -115,9 +115,10 @@ export class ApplyMonitor {
 
 /**
  * How long `apply` took for an entry between two reports. NaN, which compares as false, if there was none.
+ * At most `countMax` entries count: a larger call spreads its fixed cost over more, without being faster.
  */
-function entryMs(earlier: ApplyReport, later: ApplyReport): number {
-  const count = later.appliedIndex - earlier.appliedIndex;
+function entryMs(earlier: ApplyReport, later: ApplyReport, countMax = Infinity): number {
+  const count = Math.min(countMax, later.appliedIndex - earlier.appliedIndex);
   const ms = later.applyMs - earlier.applyMs;
   return count > 0 && ms >= 0 ? ms / count : Number.NaN;
 }
