@@ -119,7 +119,8 @@ export class SendWindow {
     this.#path.onRoundTrip(trip, wasLoaded);
     const measuredBytes = this.#measure(bytes, nowMs);
     const pauseMs = Math.max(0, last.silentMs - this.#path.ms);
-    const isSmallest = this.#bytes === bytesMin && flightBytes <= 1.5 * bytesMin;
+    // A window just above the smallest one counts too, or too short an estimate would keep it there.
+    const isSmallest = Math.max(this.#bytes, flightBytes) <= 1.5 * bytesMin;
     if (wasLoaded && 2 * opposingBytes >= bytesMin) {
       const share = opposingBytes / (opposingBytes + flightBytes);
       const baseMs = this.#path.ms + (this.yields ? 0.75 : 1.5) * spanMs;
