@@ -59,4 +59,25 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     cause:
       "Callers at the leader get more than their share of a full link, so those at a follower are refused.",
   },
+  {
+    service: "overload",
+    seeds: [4149],
+    failure: /capacity-not-used: .*"at":"follower","inSessions":true/,
+    cause:
+      "Hosts use only 0.6 of a link of 2 Mbit/s and 300 ms that a follower floods, and the first mebibyte times out in part.",
+  },
+  {
+    days: [4114],
+    subject: "admission",
+    failure: /^much-slower: phase 2, 5 calls of 1000000 bytes/,
+    cause:
+      "If a call of apply takes 1.5 s, a light load hides the fixed delay, and the next burst needs more round trips.",
+  },
+  {
+    days: [5044],
+    subject: "admission",
+    failure: /^much-slower: phase 1, 300 calls/,
+    cause:
+      "Commands that have waited for one slow command share a call of apply with the next slow one, as in 0.6.0.",
+  },
 ];

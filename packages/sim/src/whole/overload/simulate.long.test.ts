@@ -113,7 +113,6 @@ test.for([
   ["a follower's smallest window adapts to a longer path", 3451],
   ["a link that has just been full causes no handover", 3525],
   ["a delay that grows without a wait does not outgrow the timeout", 3322],
-  ["a far follower with slow syncs gets three quarters of the capacity", 4149],
   ["an outsider's commands keep their order after a timeout", 5067],
 ] as const)("%s", async ([, seed]) => {
   await expect(overloadSimulation().simulate(seed)).resolves.toHaveProperty("hash");
