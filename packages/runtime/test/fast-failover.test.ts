@@ -67,7 +67,8 @@ test("a leader whose process has ended is replaced at once, in one election", as
 });
 
 test("a leader that is back within moments costs one election", async () => {
-  const cluster = await Cluster.ready(3);
+  // Three voters would have elected the next leader before any time has passed.
+  const cluster = await Cluster.ready(5);
   const term = termOf(cluster);
   const { id } = cluster.leader;
   const crashing = cluster.crash(id);

@@ -1,4 +1,4 @@
-import { type Message, type NodeId, none } from "@quorate/core";
+import { confStateOf, type Message, type NodeId, none } from "@quorate/core";
 import { expect, test } from "vitest";
 import { fakeRooms } from "../../test/fake-rooms.ts";
 import { FastFailover } from "./fast-failover.ts";
@@ -22,6 +22,7 @@ class Bench {
   readonly node = {
     leader: 2,
     term: 1,
+    confState: confStateOf([1, 2, 3, 4, 5]),
     forgetLeader: (): NodeId => {
       const { leader } = this.node;
       this.node.leader = none;
@@ -31,11 +32,11 @@ class Bench {
   };
   readonly failover: FastFailover;
 
-  constructor(leaseReads = false) {
+  constructor(leaseReads = false, liveness?: object) {
     const options = { earlyElections: true, leaseReads, tickMs: 100, electionTimeoutTicks: 10 };
     this.failover = new FastFailover(
       fakeRooms({
-        options: { ...options, random: { uint32: () => 0 } },
+        options: { ...options, liveness, random: { uint32: () => 0 } },
         node: this.node,
         clock: this.clock,
         disk: { guard: this.guard },
@@ -51,6 +52,18 @@ test("campaigns after a leader is gone are ever further apart, and then left to 
   bench.clock.advance(10_000);
   expect(bench.campaigns).toEqual([10, 30, 70, 150, 310, 630]);
   expect(bench.clock.timerCount).toBe(0);
+});
+
+test.each<[string, Bench, "onPeerGone" | "onLeaderSilent", number]>([
+  ["at once if the leader's process has ended", new Bench(), "onPeerGone", 0],
+  ["after a wait if the leader is only silent", new Bench(), "onLeaderSilent", 10],
+  ["after the leases have run out", new Bench(true), "onPeerGone", 1010],
+  ["after a wait if it is a copy on a host", new Bench(false, {}), "onPeerGone", 10],
+])("one of three voters campaigns %s", (_, bench, report, firstMs) => {
+  bench.node.confState = confStateOf([1, 2, 3]);
+  bench.failover[report](2);
+  bench.clock.advance(2000);
+  expect(bench.campaigns[0]).toBe(firstMs);
 });
 
 test("whoever has promised its vote to another node waits once more", () => {

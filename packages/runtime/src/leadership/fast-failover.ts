@@ -1,4 +1,4 @@
-import { type Message, type NodeId, none, type Term } from "@quorate/core";
+import { isJoint, type Message, type NodeId, none, type Term } from "@quorate/core";
 import type { CoreOf } from "../api/core.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { Timer } from "../api/ports.ts";
@@ -51,8 +51,23 @@ export class FastFailover {
 
   /** The process of `peer` has ended, as far as the network can tell. */
   onPeerGone(peer: NodeId): void {
+    const { node, options } = this.#rooms;
+    if (!this.#giveUp(peer) || this.#leaseMs > 0) return;
+    const hasOneRival = node.confState.voters.length <= 3 && !isJoint(node.confState);
+    // Two nodes cannot split the vote, since one gives way in the pre-vote, so they need no random wait. The
+    // copies on a host still wait, or the same host would win that tie in hundreds of groups.
+    if (hasOneRival && options.liveness === undefined) this.#campaign();
+  }
+
+  /** The machine of `leader` does not answer. It may only have paused, so this node always waits a moment. */
+  onLeaderSilent(leader: NodeId): void {
+    this.#giveUp(leader);
+  }
+
+  /** Begins the time without a leader. Returns false if `peer` does not lead, or was given up before. */
+  #giveUp(peer: NodeId): boolean {
     const { node } = this.#rooms;
-    if (!this.#isEnabled || node.leader !== peer || this.#leaderless?.leader === peer) return;
+    if (!this.#isEnabled || node.leader !== peer || this.#leaderless?.leader === peer) return false;
     this.#stop();
     // A leader may count on its leases until they have run out, and nobody may vote before.
     if (this.#leaseMs === 0) node.forgetLeader();
@@ -61,6 +76,7 @@ export class FastFailover {
     const sinceMs = this.#rooms.clock.now() + this.#leaseMs;
     this.#leaderless = { leader, sinceMs, term, waitMs, timer: this.#wait(this.#leaseMs, waitMs) };
     this.#rooms.loop.wake();
+    return true;
   }
 
   /** This node is sending `messages`. */
@@ -96,10 +112,12 @@ export class FastFailover {
     return clock.setTimer(delayMs, () => this.#rooms.loop.resume(() => this.#onTimer()));
   }
 
-  /** Whether this node must not campaign, because its disk could not store a vote. */
-  #isFrozen(): boolean {
-    const { leadership, disk } = this.#rooms;
-    return leadership.own.isFrozen || disk.guard.isAtRest;
+  /** Campaigns, unless the disk could not store a vote. */
+  #campaign(): void {
+    const { node, leadership, disk, loop } = this.#rooms;
+    if (leadership.own.isFrozen || disk.guard.isAtRest) return;
+    node.campaign();
+    loop.wake();
   }
 
   #onTimer(): void {
@@ -117,10 +135,7 @@ export class FastFailover {
       const leastMs = Math.max(this.#timeoutMs / 4, 2 * this.#tookMs(leaderless));
       leaderless.term = node.term;
       leaderless.waitMs = Math.max(leaderless.waitMs, leastMs);
-    } else if (!this.#isFrozen()) {
-      node.campaign();
-      this.#rooms.loop.wake();
-    }
+    } else this.#campaign();
     leaderless.timer = this.#wait(0, leaderless.waitMs);
   }
 }

@@ -16,7 +16,7 @@ class Bench {
     const rooms = fakeRooms({
       options: { ...options, instance: formsItself ? {} : undefined },
       node: this.node,
-      leadership: { failover: { onPeerGone: (leader) => this.gone.push(leader) } },
+      leadership: { failover: { onLeaderSilent: (leader) => this.gone.push(leader) } },
     });
     this.monitor = new LeaderMonitor(rooms, {
       answers: (leader, timeoutMs) => {

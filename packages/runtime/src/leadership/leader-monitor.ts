@@ -71,6 +71,6 @@ export class LeaderMonitor {
     if (leader !== this.#leader || this.#silentTicks < this.#timeoutTicks) return;
     // If it is only busy, there is no reason to ask again at once.
     if (isThere) this.#silentTicks = 0;
-    else this.#rooms.loop.resume(() => this.#rooms.leadership.failover.onPeerGone(leader));
+    else this.#rooms.loop.resume(() => this.#rooms.leadership.failover.onLeaderSilent(leader));
   }
 }
