@@ -125,5 +125,5 @@ export interface WitnessStartOptions extends Omit<
    * Makes this node a witness: a voter that keeps the log, and has no state machine. Its data directory
    * belongs to a witness for ever.
    */
-  readonly witness: true;
+  readonly witness: boolean;
 }

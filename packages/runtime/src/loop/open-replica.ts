@@ -116,7 +116,7 @@ export async function openReplica<Query, Answer>(
 }
 
 /** Whether `options`, which may come from JavaScript, ask for a witness. Throws `invalid_options`. */
-export function isForWitness(options: object): options is { readonly witness: true } {
+export function isForWitness(options: object): options is { readonly witness: boolean } {
   const witness: unknown = Reflect.get(options, "witness");
   if (witness !== undefined) checkFlag("witness", witness);
   return witness === true;

@@ -9,7 +9,7 @@ export type WitnessOptions = Omit<ReplicaOptions<never, never>, "stateMachine" |
    * Makes this replica a witness: a voter that keeps the log, and has no state machine. Its disk belongs to a
    * witness for ever.
    */
-  readonly witness: true;
+  readonly witness: boolean;
 };
 
 /** A witness needs no room for snapshots, only for elections and changes of members. */
