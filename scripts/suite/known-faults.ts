@@ -64,20 +64,20 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     seeds: [4149],
     failure: /capacity-not-used: .*"at":"follower","inSessions":true/,
     cause:
-      "Hosts use only 0.6 of a link of 2 Mbit/s and 300 ms that a follower floods, and the first mebibyte times out in part.",
+      "Hosts use only 0.6 of a link of 2 Mbit/s with round trips of 300 ms, if a follower floods it.",
   },
   {
     days: [4114],
     subject: "admission",
     failure: /^much-slower: phase 2, 5 calls of 1000000 bytes/,
     cause:
-      "If a call of apply takes 1.5 s, a light load hides the fixed delay, and the next burst needs more round trips.",
+      "With calls of apply of 1.5 s, a light load hides the fixed delay, which slows the next burst.",
   },
   {
     days: [5044],
     subject: "admission",
     failure: /^much-slower: phase 1, 300 calls/,
     cause:
-      "Commands that have waited for one slow command share a call of apply with the next slow one, as in 0.6.0.",
+      "Commands that waited for a slow one share a call of apply with the next slow one, as in 0.6.0.",
   },
 ];

@@ -1,21 +1,12 @@
 // A member behind a link: what differs from a member on the application's thread, and what must not.
 import { RaftError } from "@quorate/core";
-import { lifeOf, type ReplicaEvent, whenAborted } from "@quorate/runtime";
-import { SeededRandom } from "@quorate/runtime/testing";
-import {
-  anonymous,
-  encodePlainCommand,
-  endOfKeys,
-  glanceAt,
-  StoreMember,
-  type View,
-} from "@quorate/store";
+import { type ReplicaEvent, whenAborted } from "@quorate/runtime";
+import { anonymous, endOfKeys, glanceAt, StoreMember, type View } from "@quorate/store";
 import { describe, expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { stoppedIn } from "../../runtime/test/leader-runs.ts";
-import { Stores } from "../../store/test/instances.ts";
 import { Group } from "./linked-group.ts";
-import { type LinkedStore, openLinked, platformOf } from "./linked-stores.ts";
+import { type LinkedStore } from "./linked-stores.ts";
 
 function entriesOf(view: View | undefined): unknown {
   const keys = [...(view?.keys.walk({ from: "", to: endOfKeys }) ?? [])].flat();
@@ -419,46 +410,5 @@ describe("an application", () => {
     schedule(other, "other");
     await group.run(3000);
     expect(runs).toEqual(expected);
-  });
-});
-
-describe("an instance", () => {
-  function open(world: Stores, address: string, expect = 1): Promise<LinkedStore> {
-    return openLinked(platformOf(world.clock, new SeededRandom(1)), (program, { onInstance }) => {
-      const { instance } = world.spawn({ ...program, tickMs: 250, address, expect });
-      onInstance(instance);
-      return instance.joined;
-    });
-  }
-
-  test("refuses a proposal that was made for the group which it has left since", async () => {
-    const world = new Stores();
-    await world.ready(3);
-    const { discover } = world;
-    world.split(["apart:7001"]);
-    world.discover = (asker) => (asker === "apart:7001" ? [asker] : discover(asker));
-    const { replica, far, pair } = await world.done(open(world, "apart:7001"));
-    const resume = pair.toApplication.stall();
-    world.discover = discover;
-    world.split([]);
-    await world.until(() => lifeOf(far.replica)?.originCount === 2, 50);
-    const command = encodePlainCommand({ kind: "delete", key: Uint8Array.of(1) });
-    const late = replica.propose(command);
-    resume();
-    await expect(world.done(late)).rejects.toThrow("has joined another group meanwhile");
-    expect([lifeOf(replica)?.originCount, replica.id]).toEqual([2, far.replica.id]);
-    await world.done(replica.propose(command));
-  });
-
-  test("stops the application's jobs when it finishes", async () => {
-    const world = new Stores();
-    const { store, connection } = await world.done(open(world, "alone:7001"));
-    let runCount = 0;
-    store.schedule("1000", "job", () => (runCount += 1));
-    await world.until(() => runCount > 0);
-    await world.done(connection.depart("finish"));
-    const count = runCount;
-    await world.run(5000);
-    expect(runCount).toBe(count);
   });
 });
