@@ -29,6 +29,8 @@ class Bench {
   readonly ended: (number | string)[] = [];
   readonly errors: RaftError[] = [];
   isConnected = true;
+  /** What the network does from within `send`. */
+  onSend: (() => void) | undefined = undefined;
   refusal: RaftError | undefined = undefined;
   /** What the method returns when a call is ended. */
   told: RaftError | undefined = undefined;
@@ -37,6 +39,7 @@ class Bench {
     this.node = new RaftNode(1, peers);
     const { clock, node } = this;
     const send = (to: NodeId, chunks: readonly Uint8Array[]): boolean => {
+      this.onSend?.();
       if (this.isConnected) this.sent.push({ to, frame: decodeFrame(chunks) });
       return this.isConnected;
     };
@@ -338,6 +341,29 @@ test("Calls fail when the connection to whoever has them is lost", async () => {
   bench.requests.onDisconnected(2);
   expect(await bench.flush()).toEqual(["leadership_lost"]);
   expect(bench.clock.timerCount).toBeLessThanOrEqual(1);
+});
+
+test("Calls are tried again if the network reports a lost connection while it refuses them", async () => {
+  const bench = Bench.follower();
+  bench.isConnected = false;
+  bench.onSend = () => bench.requests.onDisconnected(2);
+  bench.submit();
+  expect(await bench.flush()).toEqual([]);
+  bench.isConnected = true;
+  bench.onSend = undefined;
+  bench.clock.advance(20);
+  bench.requests.settle(2, bench.lastCall.requestId, Uint8Array.of(42));
+  expect(await bench.flush()).toEqual([42]);
+});
+
+test("Calls end if the network reports a lost connection while it accepts them", async () => {
+  const bench = Bench.follower();
+  bench.onSend = () => bench.requests.onDisconnected(2);
+  bench.submit(1000);
+  bench.clock.advance(2000);
+  expect(await bench.flush()).toHaveLength(1);
+  expect(bench.sent).toHaveLength(1);
+  expect(bench.calls.count).toBe(0);
 });
 
 test("Calls settle when the replica stops, and none is taken that it refuses", async () => {

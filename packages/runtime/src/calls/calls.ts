@@ -260,15 +260,21 @@ export class Calls {
     const { method, resumePayload: payload = call.payload } = call;
     // The leader gets slightly less time, so that its answer, which is more precise, arrives in time.
     const timeoutMs = Math.ceil(leftMs - Math.min(leftMs / 8, answerMsMax));
-    const lost = `the connection to leader ${leader} was lost`;
     const { requests } = this.#rooms.peers;
+    const requestId = requests.newId();
+    // A network may report a lost connection from within `send`. That must not settle the call before
+    // its place is known, so the call enters the table only after it has been sent.
+    if (!requests.tell(leader, { method, payload, timeoutMs, term }, requestId)) {
+      this.#wait(call);
+      return;
+    }
+    const lost = `the connection to leader ${leader} was lost`;
     const asker: Asker = {
       onAnswer: (answer) => this.#onOutcome(call, answer),
       onLost: () => this.#onOutcome(call, new RaftError("leadership_lost", lost)),
     };
-    const requestId = requests.ask(leader, { method, payload, timeoutMs, term }, asker);
-    if (requestId === none) this.#wait(call);
-    else this.#move(call, { kind: "forwarded", leader, requestId });
+    requests.add(leader, { requestId, method, timeoutMs }, asker);
+    this.#move(call, { kind: "forwarded", leader, requestId });
   }
 
   /** Handles the leader's answer to `call`: it was done, it failed, or another node should do it. */

@@ -50,7 +50,10 @@ export class PeerRequests extends RequestTable<NodeId> {
     this.#loop = loop;
   }
 
-  /** Sends `call`, and lets `asker` wait. Returns the id, or `none` if the call was certainly not sent. */
+  /**
+   * Sends `call`, and lets `asker` wait. Returns the id, or `none` if the call was certainly not sent. If the
+   * network reports an answer or a lost connection from within `send`, `asker` is told before this returns.
+   */
   ask(to: NodeId, call: Omit<Call, "requestId">, asker: Asker): RequestId {
     const request = { requestId: this.newId(), ...call };
     const frame = encodeFrame("call", encodeCall(request));
@@ -60,7 +63,7 @@ export class PeerRequests extends RequestTable<NodeId> {
     return none;
   }
 
-  /** Sends a call that gets no answer. Returns false if it was certainly not sent. */
+  /** Sends a call without an entry in the table. Returns false if it was certainly not sent. */
   tell(to: NodeId, call: Omit<Call, "requestId">, requestId: RequestId = this.newId()): boolean {
     return this.#send(to, encodeFrame("call", encodeCall({ requestId, ...call })));
   }
