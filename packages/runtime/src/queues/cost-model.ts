@@ -7,7 +7,7 @@ const contrastMin = 1.5;
  * The fixed part varies between half and twice its estimate: a sync has jitter, and work that arrives during
  * one waits for it and then for its own. Only a time outside that range says something about the amount.
  */
-const fixedSpread = 2;
+export const fixedSpread = 2;
 
 /** The share of the fixed part that a slope relies on. The rest of a time is put down to the amount. */
 const trustedShare = 0.97;

@@ -76,3 +76,15 @@ test("a costly call that does not block spends most of its time on commands", ()
   }
   expect(20 * size.countMax).toBeGreaterThan(3 * 100);
 });
+
+test.each([
+  [60, 0],
+  [25, 1],
+])("a lone command that was delayed to %i ms causes %i long calls", (delayedMs, longCount) => {
+  const size = new BatchSize(50);
+  size.onCall(1, 0.3);
+  size.onCall(1, delayedMs);
+  size.onCall(2, 20);
+  const times = burst(size, 2000, (count) => 10 * count);
+  expect(times.filter((ms) => ms > 250)).toHaveLength(longCount);
+});

@@ -1,4 +1,4 @@
-import { CostModel } from "../queues/cost-model.ts";
+import { CostModel, fixedSpread } from "../queues/cost-model.ts";
 import { type ApplyCosts, burstCountOf, stallMs } from "../queues/command-window.ts";
 
 /** A call may get so many commands after one cheap command. At 30 ms each, they block for a second. */
@@ -59,7 +59,7 @@ export class BatchSize implements ApplyCosts {
     const isUsual = !hasBlocked && cost.hasLine && count <= 2 * cost.largestAmount;
     const isStall = isUsual && ms > stallMs + cost.longestMs(count);
     this.#stallCount = isStall ? this.#stallCount + 1 : 0;
-    if (!this.wasStall) cost.observe(count, ms);
+    if (!this.wasStall) this.#observe(count, ms);
     const fitting = Math.floor(hasBlocked ? this.#blockingCount() : this.#awaitedCount());
     this.#workShare = cost.isSteep ? 1 - cost.fixedMs / (cost.fixedMs + fitting * cost.unitMs) : 1;
     const isDue = this.#fullCount === fullCountMax - 1;
@@ -73,6 +73,18 @@ export class BatchSize implements ApplyCosts {
   /** No call was made for a while. The next burst may have costlier commands. */
   onIdle(): void {
     if (this.cost.fade(0)) this.#countMax = Math.min(this.#countMax, firstCountMax);
+  }
+
+  /**
+   * A call that was delayed makes a poor base: beside it, more commands seem to cost nothing. So a call that
+   * shows the delay takes its place.
+   */
+  #observe(count: number, ms: number): void {
+    const { cost } = this;
+    const { isSteep } = cost;
+    const isBase = ms < (isSteep ? cost.baseMs : cost.baseMs / fixedSpread);
+    cost.observe(count, ms, count, isBase);
+    if (isBase && isSteep) cost.redraw();
   }
 
   /** One size of call cannot separate the two costs, so until they are known, the limit is at least 2. */
