@@ -188,7 +188,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/snapshots/receiver.ts`,
-        find: "isStateless(offer.snapshotId) && this.#options.isWitness !== true",
+        find: "isStateless(offer.snapshotId) && options.isWitness !== true",
         replace: "false",
       },
     ],

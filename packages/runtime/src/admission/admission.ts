@@ -1,6 +1,5 @@
 import { type NodeId, none, RaftError, type Term } from "@quorate/core";
 import type { ForwardResult } from "@quorate/wire";
-import type { BaseOptions } from "../base/resources.ts";
 import { causeOfWaiting } from "./bottleneck-words.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { Clock } from "../api/ports.ts";
@@ -54,7 +53,6 @@ type UsedRooms = RoomsWith<"state" | "disk" | "calls" | "observer">;
  * not applied.
  */
 export class Admission<Command extends Candidate> implements QueueOwner<Command> {
-  readonly #options: BaseOptions;
   readonly #holder: Holder<Command>;
   readonly #rooms: UsedRooms;
   readonly #queue: CommandQueue<Command>;
@@ -75,7 +73,6 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   #busy: RaftError | undefined;
 
   constructor(rooms: UsedRooms, holder: Holder<Command>) {
-    this.#options = rooms.options;
     this.#holder = holder;
     this.#rooms = rooms;
     this.#queue = new CommandQueue(followerWindow, this);
@@ -144,7 +141,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     overtakes: boolean,
     pending: { readonly count: number; readonly bytes: number },
   ): RaftError | undefined {
-    const { commandBytesMax } = this.#options;
+    const { commandBytesMax } = this.#rooms.options;
     if (length > commandBytesMax) {
       return new RaftError(
         "too_large",
@@ -153,8 +150,8 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     }
     const count = pending.count - (overtakes ? this.heldCount : 0);
     const bytes = pending.bytes - (overtakes ? this.#heldBytes() : 0);
-    const isTooMany = count >= this.#options.proposalCountMax;
-    const isTooMuch = count > 0 && bytes + length > this.#options.proposalBytesMax;
+    const isTooMany = count >= this.#rooms.options.proposalCountMax;
+    const isTooMuch = count > 0 && bytes + length > this.#rooms.options.proposalBytesMax;
     if (!isTooMany && !isTooMuch) return this.refusal();
     if (this.heldCount > 0) return this.delay();
     const amount = isTooMany ? count : `${bytes} bytes of`;
@@ -257,7 +254,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Ticks have passed. `awaitsAnswer` says whether any forwarded command is still pending. */
   onTicks(awaitsAnswer: boolean): void {
-    const { clock, tickMs, electionTimeoutTicks } = this.#options;
+    const { clock, tickMs, electionTimeoutTicks } = this.#rooms.options;
     const { window } = this;
     const now = clock.now();
     this.#update(now);
@@ -335,12 +332,12 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   /** Describes the backlog that is beyond its limit in bytes, if one is. */
   #fullBacklog(): string | undefined {
     const { unpersistedBytes } = this.#rooms.disk.queue;
-    if (unpersistedBytes > this.#options.unpersistedBytesMax) {
+    if (unpersistedBytes > this.#rooms.options.unpersistedBytesMax) {
       return `${unpersistedBytes} bytes of entries are waiting for the disk`;
     }
     // A follower only forwards commands, so the backlog of its own state machine does not matter.
     const unappliedBytes = this.#rooms.state.backlog.bytes;
-    if (unappliedBytes <= this.#options.unappliedBytesMax || !this.#leads()) return undefined;
+    if (unappliedBytes <= this.#rooms.options.unappliedBytesMax || !this.#leads()) return undefined;
     return `${unappliedBytes} bytes of entries are waiting for the state machine`;
   }
 

@@ -1,5 +1,4 @@
 import { entryMemoryBytes, ignoreError, type LogIndex, none, RaftError } from "@quorate/core";
-import type { BaseOptions } from "../base/resources.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import { noMemory } from "../api/peer-texts.ts";
 import type { MemoryUse } from "../api/status.ts";
@@ -39,7 +38,6 @@ const fullLogShare = 1 / 32;
  * frees the memory of the state, so a command is refused if the state is the cause.
  */
 export class MemoryGuard {
-  readonly #options: BaseOptions;
   readonly #rooms: UsedRooms;
   readonly #snapshotter: Snapshotter;
   /** The user's functions, which give undefined if they fail. */
@@ -60,14 +58,12 @@ export class MemoryGuard {
   #wasShort = false;
 
   constructor(rooms: UsedRooms) {
-    const { options } = rooms;
-    this.#options = options;
     this.#rooms = rooms;
     this.#snapshotter = rooms.snapshots.snapshotter;
-    const { clock, stateMachine, onFunctionError } = options;
+    const { clock, stateMachine, onFunctionError, isMemoryFull } = rooms.options;
     this.#memoryBytes = guarded(clock, () => stateMachine.memoryBytes?.(), onFunctionError);
     this.#frees = guarded(clock, (command) => stateMachine.frees?.(command), onFunctionError);
-    this.#isMemoryFull = guarded(clock, options.isMemoryFull, onFunctionError);
+    this.#isMemoryFull = guarded(clock, isMemoryFull, onFunctionError);
   }
 
   /** What is in memory. */
@@ -78,7 +74,7 @@ export class MemoryGuard {
       // The state machine is broken, which stops the replica elsewhere. The status must be able to say so.
       ignoreError(error);
     }
-    const { memoryBytesMax } = this.#options;
+    const { memoryBytesMax } = this.#rooms.options;
     return {
       stateBytes: this.#stateBytes,
       logBytes: this.#logBytes,
@@ -90,7 +86,7 @@ export class MemoryGuard {
   /** Whether a follower should take no more entries until its snapshot is done. */
   get isBehind(): boolean {
     if (this.#snapshotter.progress === undefined) return false;
-    const { memoryBytesMax, logCountMax = Infinity } = this.#options;
+    const { memoryBytesMax, logCountMax = Infinity } = this.#rooms.options;
     const index = this.#rooms.store.newest?.snapshot.index ?? none;
     if (this.#logCountAfter(index) > logCountMax) return true;
     return (
@@ -124,7 +120,7 @@ export class MemoryGuard {
     this.#logBytes = this.#logBytesAfter(none);
     this.#stateBytes = this.#sizeOfState();
     this.#measureReserve();
-    this.#options.onMemoryUse?.(this.#stateBytes, this.#logBytes);
+    this.#rooms.options.onMemoryUse?.(this.#stateBytes, this.#logBytes);
   }
 
   /**
@@ -146,7 +142,7 @@ export class MemoryGuard {
     const fits = this.#fits(commandBytes);
     if ((fits && !this.#isLogLong()) || this.frees(command)) return undefined;
     this.#wasShort = true;
-    const { stateMachine, memoryBytesMax } = this.#options;
+    const { stateMachine, memoryBytesMax } = this.#rooms.options;
     if (stateMachine.mayUseReserve?.(command) === true) return this.#waitForLog(reservedLogShare);
     const earlierBytes = pendingBytes - heldBytes - command.length;
     const fitsState = !fits && (stateMachine.fitsWhenFull?.(command, earlierBytes) ?? false);
@@ -176,12 +172,12 @@ export class MemoryGuard {
 
   /** Holds a command back while the log takes more than `share` of the limit, and will become shorter. */
   #waitForLog(share: number): "wait" | undefined {
-    const isLong = this.#isLogLong() || this.#logBytes > this.#options.memoryBytesMax * share;
+    const isLong = this.#isLogLong() || this.#logBytes > this.#rooms.options.memoryBytesMax * share;
     return isLong && this.#snapshotter.shortening() !== undefined ? "wait" : undefined;
   }
 
   #refusal(pendingBytes: number): RaftError {
-    const { stateMachine, memoryBytesMax } = this.#options;
+    const { stateMachine, memoryBytesMax } = this.#rooms.options;
     const cause = this.#isExhausted
       ? "the process has next to none left"
       : `${this.#sizes()}, pending commands ${pendingBytes}, and the limit is ${memoryBytesMax}`;
@@ -198,11 +194,11 @@ export class MemoryGuard {
 
   #fits(commandBytes: number): boolean {
     const bytes = this.#stateBytes + this.#logBytes + this.#reservedBytes + commandBytes;
-    return bytes <= this.#options.memoryBytesMax && !this.#isExhausted;
+    return bytes <= this.#rooms.options.memoryBytesMax && !this.#isExhausted;
   }
 
   #isLogLong(): boolean {
-    const { logCountMax = Infinity } = this.#options;
+    const { logCountMax = Infinity } = this.#rooms.options;
     return this.#logCountAfter(none) + this.#reservedCount >= logCountMax;
   }
 
@@ -247,7 +243,7 @@ export class MemoryGuard {
   }
 
   #sizeOfState(): number {
-    const { stateMachine } = this.#options;
+    const { stateMachine } = this.#rooms.options;
     const bytes = stateMachine.memoryBytes && this.#memoryBytes();
     if (bytes !== undefined) return bytes;
     if (stateMachine.snapshots?.kind === "durable") return 0;

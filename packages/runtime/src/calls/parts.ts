@@ -3,8 +3,6 @@ import type { RoomsWith } from "../base/rooms.ts";
 import type { Admission } from "../admission/admission.ts";
 import { MemoryGuard } from "../admission/memory-guard.ts";
 import type { CoreOf } from "../api/core.ts";
-import type { BaseOptions } from "../base/resources.ts";
-import type { PeerCalls } from "./peers.ts";
 import type { Proposal } from "./proposal.ts";
 import { Proposals } from "./proposals.ts";
 import { Reads } from "./reads.ts";
@@ -31,21 +29,19 @@ export class CallParts {
   readonly reads: Reads;
   readonly admission: Admission<Proposal>;
   readonly memory: MemoryGuard;
-  readonly #peers: PeerCalls;
-  readonly #options: BaseOptions;
+  readonly #rooms: UsedRooms;
 
   constructor(rooms: UsedRooms) {
     this.memory = new MemoryGuard(rooms);
     this.proposals = new Proposals(rooms);
     this.admission = this.proposals.admission;
     this.reads = new Reads(rooms);
-    this.#peers = rooms.peers;
-    this.#options = rooms.options;
+    this.#rooms = rooms;
   }
 
   /** The number of pending calls of all kinds. */
   get count(): number {
-    return this.proposals.count + this.reads.count + this.#peers.calls.count;
+    return this.proposals.count + this.reads.count + this.#rooms.peers.calls.count;
   }
 
   get needsTicks(): boolean {
@@ -53,7 +49,7 @@ export class CallParts {
   }
 
   onTicks(lateMs: number): void {
-    const { tickMs, tickCatchUpMax } = this.#options;
+    const { tickMs, tickCatchUpMax } = this.#rooms.options;
     if (lateMs >= tickMs * tickCatchUpMax) this.reads.onPause();
     this.reads.onTicks();
     this.memory.onTicks();
@@ -63,23 +59,23 @@ export class CallParts {
   onLeaderChanged(): void {
     this.proposals.onLeaderChanged();
     this.reads.retry();
-    this.#peers.calls.retry();
+    this.#rooms.peers.calls.retry();
   }
 
   onConnected(): void {
     this.proposals.retry();
-    this.#peers.calls.retry();
+    this.#rooms.peers.calls.retry();
   }
 
   onDisconnected(peer: NodeId): void {
     this.proposals.onDisconnected(peer);
-    this.#peers.onDisconnected(peer);
+    this.#rooms.peers.onDisconnected(peer);
   }
 
   /** Settles the calls that cannot have taken effect with `untouched`, and the others with `pending`. */
   stop(untouched: RaftError, pending: RaftError): void {
     this.proposals.stop(untouched, pending);
     this.reads.stop(untouched);
-    this.#peers.stop(untouched, pending);
+    this.#rooms.peers.stop(untouched, pending);
   }
 }

@@ -8,7 +8,6 @@ import {
   type ReadState,
   type Term,
 } from "@quorate/core";
-import type { BaseOptions } from "../base/resources.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import { abortedUntouched, listen } from "../options/abort-signal.ts";
 import type { Requester } from "../state/apply-queue.ts";
@@ -111,7 +110,6 @@ export class Reads {
   /** The outcomes of reads that have settled, or were refused. */
   readonly outcomes: { answered: number; failed: number } = { answered: 0, failed: 0 };
   readonly #rooms: UsedRooms;
-  readonly #options: BaseOptions;
   readonly #cache: ReadIndexCache;
   /** How old evidence may be before another leader is possible; without leases, no age is young enough. */
   readonly #leaseMs: number;
@@ -129,7 +127,6 @@ export class Reads {
   constructor(rooms: UsedRooms) {
     const { options } = rooms;
     this.#rooms = rooms;
-    this.#options = options;
     this.#cache = new ReadIndexCache(rooms.clock, clockTrustOf(options));
     this.#leaseMs = options.leaseReads ? leaseMsOf(options) : 0;
   }
@@ -148,13 +145,13 @@ export class Reads {
   /** Accepts a read, which settles within `timeoutMs`. */
   submit(query: unknown, options: ReadOptions, timeoutMs: number): Promise<Answered<unknown>> {
     return new Promise((resolve, reject) => {
-      const demand = readDemandOf(options, this.#options.leaseReads);
+      const demand = readDemandOf(options, this.#rooms.options.leaseReads);
       if (demand instanceof RaftError) {
         this.outcomes.failed++;
         reject(demand);
         return;
       }
-      if (this.#pending.size >= this.#options.readCountMax) {
+      if (this.#pending.size >= this.#rooms.options.readCountMax) {
         this.outcomes.failed++;
         reject(new RaftError("busy", `${this.#pending.size} reads are pending`));
         return;
@@ -383,7 +380,7 @@ export class Reads {
   }
 
   #backOff(): void {
-    this.#retry ??= this.#rooms.clock.setTimer(this.#options.retryMs, () => {
+    this.#retry ??= this.#rooms.clock.setTimer(this.#rooms.options.retryMs, () => {
       this.#retry = undefined;
       this.#rooms.loop.resume(() => this.#rooms.loop.wake());
     });

@@ -1,7 +1,7 @@
-import { ignoreError, isDiskFull, none, RaftError, type Ticks } from "@quorate/core";
+import { ignoreError, isDiskFull, none, RaftError } from "@quorate/core";
 import { type Append, isPassingDiskError } from "@quorate/wal";
 import type { RoomsWith } from "../base/rooms.ts";
-import type { Clock, Timer } from "../api/ports.ts";
+import type { Timer } from "../api/ports.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 import type { DiskLack } from "../api/status.ts";
 import { Scope } from "../time/scope.ts";
@@ -42,9 +42,7 @@ const firstPauseShare = 1 / 8;
 export class DiskGuard {
   readonly #rooms: UsedRooms;
   readonly #budget: DiskBudget | undefined;
-  readonly #clock: Clock;
   readonly #retryMs: number;
-  readonly #electionTimeoutTicks: Ticks;
   readonly #pause: GrowthPause;
   #isFull: boolean;
   /** How many ticks it has been full. */
@@ -80,13 +78,10 @@ export class DiskGuard {
    * the disk does not say how much room it has.
    */
   constructor(rooms: UsedRooms, budget: DiskBudget | undefined) {
-    const { options } = rooms;
     this.#budget = budget;
     this.#rooms = rooms;
-    this.#clock = rooms.clock;
     this.#scope = new Scope(rooms.clock);
-    this.#retryMs = options.diskFullRetryMs;
-    this.#electionTimeoutTicks = options.electionTimeoutTicks;
+    this.#retryMs = rooms.options.diskFullRetryMs;
     this.#pause = new GrowthPause(rooms.clock, () => rooms.loop.resume(() => this.#keepRoom()));
     this.#isFull = !rooms.reserve.isWhole;
     rooms.reserve.onGivenUp = () => rooms.loop.resume(() => this.#enter());
@@ -107,7 +102,7 @@ export class DiskGuard {
     const { node, snapshots } = this.#rooms;
     if (!this.#isFull || node.status().voters.length < 2) return false;
     const isFeeding = snapshots.sender.sending.some(({ ackedBytes }) => ackedBytes > 0);
-    return isSilent(this.#fullTicks, this.#electionTimeoutTicks, isFeeding);
+    return isSilent(this.#fullTicks, this.#rooms.options.electionTimeoutTicks, isFeeding);
   }
 
   /**
@@ -134,7 +129,8 @@ export class DiskGuard {
   /** Starts to act, and reports a disk that is already full. */
   start(): void {
     if (!this.#isFull || this.#isStopped) return;
-    this.#clock.defer(() => this.#rooms.loop.resume(() => this.#rooms.loop.onDiskState("full")));
+    const { clock, loop } = this.#rooms;
+    clock.defer(() => loop.resume(() => loop.onDiskState("full")));
     this.#armTimer();
   }
 
@@ -206,7 +202,7 @@ export class DiskGuard {
   #isLoyal(): boolean {
     const { role, leader, electionElapsedTicks } = this.#rooms.node.status();
     const isFollowing = role === "follower" && leader !== none;
-    return isFollowing && electionElapsedTicks < this.#electionTimeoutTicks;
+    return isFollowing && electionElapsedTicks < this.#rooms.options.electionTimeoutTicks;
   }
 
   /** Asks whether the file system can hold no further file. */
@@ -224,7 +220,7 @@ export class DiskGuard {
     if (this.#isStoring()) this.#work(() => this.#relieve());
     else this.#compactOrGrow();
     const done = Promise.resolve(this.#working).then(() => true);
-    const isInTime = await new Scope(this.#clock).within(graceCount * this.#retryMs, done);
+    const isInTime = await new Scope(this.#rooms.clock).within(graceCount * this.#retryMs, done);
     if (isInTime !== true) await this.#freeSpace();
   }
 
@@ -321,7 +317,7 @@ export class DiskGuard {
       },
     );
     this.#timer?.cancel();
-    this.#timer = this.#clock.setTimer(this.#retryMs, () =>
+    this.#timer = this.#rooms.clock.setTimer(this.#retryMs, () =>
       this.#rooms.loop.resume(() => this.#tryRecovery()),
     );
   }
@@ -374,10 +370,10 @@ export class DiskGuard {
     const budget = this.#budget;
     const isRoomy = budget?.isRoomy === true;
     if (isRoomy && (this.#pause.isRunning || !reserve.isOutgrown)) return;
-    const beganMs = this.#clock.now();
+    const beganMs = this.#rooms.clock.now();
     if (isRoomy && (await reserve.growSlightly())) {
       // Even a reserve that has caught up pauses, since a busy log outgrows it again at once.
-      if (!this.#isStopped) this.#pause.start(this.#clock.now() - beganMs);
+      if (!this.#isStopped) this.#pause.start(this.#rooms.clock.now() - beganMs);
     } else if (!(await reserve.grow())) await this.#compactInTime("all");
   }
 

@@ -13,7 +13,7 @@ import { DiskMonitor } from "../disk/monitor.ts";
 import { EventLoopMonitor } from "./event-loop-monitor.ts";
 import { type Figure, Gauge, memoryMs, noFigure, spanMsMin, periodMs } from "./gauge.ts";
 import { encodeHealth, type HealthReport } from "./messages.ts";
-import { type HealthTiming, ProcessHealth } from "./process.ts";
+import { ProcessHealth } from "./process.ts";
 import { hasChanged, notableMs } from "./schedule.ts";
 
 /** How many election timeouts a write may take before the disk counts as stuck. */
@@ -34,7 +34,6 @@ type UsedRooms = RoomsWith<"network" | "state" | "peers" | "snapshots" | "calls"
 export class HealthMonitor {
   readonly process: ProcessHealth;
   readonly disk: DiskMonitor;
-  readonly #timing: HealthTiming;
   readonly #rooms: UsedRooms;
   /** Undefined on a host, where a handover of each group would only add to the lag of the event loop. */
   readonly #eventLoop: EventLoopMonitor | undefined;
@@ -50,12 +49,11 @@ export class HealthMonitor {
   #told: { readonly term: Term; readonly ms: number; readonly at: number } | undefined;
 
   constructor(rooms: UsedRooms) {
-    const { options: timing, clock } = rooms;
-    const { tickMs, electionTimeoutTicks, hostHealth: host } = timing;
+    const { options, clock } = rooms;
+    const { tickMs, electionTimeoutTicks, hostHealth: host } = options;
     const timeoutMs = electionTimeoutTicks * tickMs;
-    this.#timing = timing;
     this.#rooms = rooms;
-    this.process = host ?? new ProcessHealth(clock, timing);
+    this.process = host ?? new ProcessHealth(clock, options);
     this.disk = new DiskMonitor(stuckTimeouts * electionTimeoutTicks, clock, this.process.disk);
     // After a heartbeat that arrived in time, followers wait no longer than this for the next.
     const lateMsMax = timeoutMs - tickMs;
@@ -67,7 +65,9 @@ export class HealthMonitor {
   /** Whether the disk, the state machine or the event loop has lately stood still for an election timeout. */
   get isBlocked(): boolean {
     const ticks = Math.max(this.disk.writingTicks, this.#rooms.state.lag.waitingTicks);
-    return ticks >= this.#timing.electionTimeoutTicks || (this.#eventLoop?.lateCount ?? 0) > 1;
+    return (
+      ticks >= this.#rooms.options.electionTimeoutTicks || (this.#eventLoop?.lateCount ?? 0) > 1
+    );
   }
 
   /** The latest times of the disk, the state machine and the event loop, each followed by its `lowMs`. */
@@ -80,9 +80,8 @@ export class HealthMonitor {
   }
 
   report(): HealthReport {
-    const rooms = this.#rooms;
-    const { node, clock, state } = rooms;
-    const { tickMs, electionTimeoutTicks } = this.#timing;
+    const { options, node, clock, state, network, loop } = this.#rooms;
+    const { tickMs, electionTimeoutTicks } = options;
     const now = clock.now();
     const peers = membersOf(node.confState).filter((id) => id !== node.id);
     return {
@@ -90,13 +89,13 @@ export class HealthMonitor {
       apply: this.#applyFigure(now),
       loop: this.process.loopFigure(now),
       links: peers
-        .filter((id) => rooms.network.contacts.isConnected(id))
+        .filter((id) => network.contacts.isConnected(id))
         .flatMap((id) => this.process.reportOn(id) ?? []),
-      unconnected: peers.filter((id) => !rooms.network.contacts.isConnected(id)),
+      unconnected: peers.filter((id) => !network.contacts.isConnected(id)),
       applyWaitMs: state.lag.waitingTicks * tickMs,
       lateCount: this.#eventLoop?.lateCount ?? 0,
-      isDiskBlocked: rooms.loop.isDiskFull() || this.disk.writingTicks >= electionTimeoutTicks,
-      isLeaving: rooms.options.instance?.isLeaving?.() === true,
+      isDiskBlocked: loop.isDiskFull() || this.disk.writingTicks >= electionTimeoutTicks,
+      isLeaving: options.instance?.isLeaving?.() === true,
       isLoaded: this.isLoaded(),
     };
   }
@@ -116,13 +115,11 @@ export class HealthMonitor {
 
   /** Begins a round trip to each of `ids` to which one is due. */
   ping(ids: readonly NodeId[]): void {
-    const { node, peers } = this.#rooms;
+    const { node, network, peers } = this.#rooms;
     if (ids.length > 0) this.process.sampleLoop();
     for (const id of ids) {
       const isPeer =
-        id !== node.id &&
-        isMember(node.confState, id) &&
-        this.#rooms.network.contacts.isConnected(id);
+        id !== node.id && isMember(node.confState, id) && network.contacts.isConnected(id);
       if (isPeer && this.process.takePing(id)) peers.reports.ask(id);
     }
   }
@@ -146,7 +143,7 @@ export class HealthMonitor {
     this.#eventLoop?.onTicks(lateMs);
     if (options.hostHealth === undefined) this.process.loop.add(lateMs, clock.now());
     this.#uncheckedTicks += count;
-    if (this.#uncheckedTicks < this.#timing.electionTimeoutTicks) return;
+    if (this.#uncheckedTicks < options.electionTimeoutTicks) return;
     this.#uncheckedTicks = 0;
     const ms = Math.max(...this.latestTimes());
     if (!hasChanged(ms, this.#toldMs)) return;

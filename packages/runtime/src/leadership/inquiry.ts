@@ -7,7 +7,6 @@ import {
   type Term,
   type Ticks,
 } from "@quorate/core";
-import type { BaseOptions } from "../base/resources.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { ApplyAnswer } from "../calls/peer-reports.ts";
 import { findSlowMembers, type Voters } from "../health/compare.ts";
@@ -45,7 +44,6 @@ interface Answer {
 export class Inquiry {
   readonly term: Term;
   readonly followers: FollowerMonitor;
-  readonly #options: BaseOptions;
   readonly #rooms: UsedRooms;
   readonly #health: HealthMonitor;
   readonly #history: LeadershipHistory;
@@ -67,10 +65,9 @@ export class Inquiry {
   #wasChosen = false;
 
   constructor(rooms: UsedRooms, health: HealthMonitor, history: LeadershipHistory) {
-    const { options, node, clock } = rooms;
+    const { node, clock } = rooms;
     this.term = node.term;
     this.followers = new FollowerMonitor(node, clock, health.process);
-    this.#options = options;
     this.#rooms = rooms;
     this.#health = health;
     this.#history = history;
@@ -95,21 +92,21 @@ export class Inquiry {
 
   /** `count` ticks have passed. With `needsReports`, the voters are asked even if no survey is running. */
   onTicks(count: Ticks, needsReports: boolean): void {
-    const { node, clock } = this.#rooms;
+    const { options, node, clock } = this.#rooms;
     this.#recentIndex = this.#tickIndex;
     this.#tickIndex = node.commitIndex;
     this.followers.onTicks(count);
     this.#ticks += count;
-    const isLookDue = this.#ticks >= this.#options.electionTimeoutTicks;
+    const isLookDue = this.#ticks >= options.electionTimeoutTicks;
     if (isLookDue) this.#look();
     if (this.isSurveying && this.#health.isLoaded()) this.#health.process.onLoaded();
     if (this.isSurveying || needsReports) {
-      const isReportDue = clock.now() - this.#askedAt >= reachMsOf(this.#options) / 3;
+      const isReportDue = clock.now() - this.#askedAt >= reachMsOf(options) / 3;
       this.#ask([...node.confState.voters, ...this.#lost()], isReportDue);
     } else if (isLookDue) {
       const lost = this.#lost();
       // A handover asks at every tick and needs the answers, so they are kept while questions are recent.
-      const areAnswersInUse = clock.now() - this.#askedAt < reachMsOf(this.#options) / 3;
+      const areAnswersInUse = clock.now() - this.#askedAt < reachMsOf(options) / 3;
       if (lost.length > 0) this.#ask(lost, true);
       else if (!areAnswersInUse) this.#answers.clear();
     }
@@ -138,9 +135,10 @@ export class Inquiry {
 
   /** The follower `from` asks this leader to look at `suspect`. */
   onSuspect(from: NodeId, suspect: NodeId): void {
+    const { options, clock } = this.#rooms;
     if (suspect === from) this.#schedule.run();
-    else if (this.#options.handOverWhenSlow) {
-      this.#missed = { id: suspect, until: this.#rooms.clock.now() + 3 * reachMsOf(this.#options) };
+    else if (options.handOverWhenSlow) {
+      this.#missed = { id: suspect, until: clock.now() + 3 * reachMsOf(options) };
     }
   }
 
@@ -182,7 +180,7 @@ export class Inquiry {
     since: number = -Infinity,
   ): Situation {
     const rooms = this.#rooms;
-    const { tickMs, electionTimeoutTicks, handOverWhenSlow } = this.#options;
+    const { tickMs, electionTimeoutTicks, handOverWhenSlow } = this.#rooms.options;
     const { id, progress, confState, commitIndex, persistedIndex } = rooms.node.status();
     const { process, disk } = this.#health;
     const all = progress.map((peer) => this.#followerOf(peer, since));
@@ -214,7 +212,7 @@ export class Inquiry {
       isPriorityDue,
       handOverWhenSlow,
       electionTimeoutMs: tickMs * electionTimeoutTicks,
-      reachMs: reachMsOf(this.#options),
+      reachMs: reachMsOf(this.#rooms.options),
     };
   }
 
@@ -255,16 +253,16 @@ export class Inquiry {
 
   /** Decides whether a survey is needed. */
   #look(): void {
-    const { node, clock } = this.#rooms;
+    const { options, node, clock } = this.#rooms;
     const now = clock.now();
     const others = node.confState.voters.filter((id) => id !== node.id);
     const theirs = others.map((id) => this.#health.process.acknowledgementsOf(id).latestMs(now));
     // A host judges other hosts by their links, since one copy may be down while its host is well.
-    for (const id of this.#rooms.options.hostHealth === undefined ? others : []) {
+    for (const id of options.hostHealth === undefined ? others : []) {
       if (!this.#isReached(id)) this.#health.process.waits.onFailure(id);
     }
     const times = others.length === 0 ? [] : [...this.#health.latestTimes(), ...theirs];
-    this.#schedule.look(this.#ticks * this.#options.tickMs, times, this.#history.slow.length > 0);
+    this.#schedule.look(this.#ticks * options.tickMs, times, this.#history.slow.length > 0);
     this.#ticks = 0;
     if (this.#isOnTrial || this.#history.unprovenIn(this.term) === undefined) return;
     this.#isOnTrial = true;
@@ -290,29 +288,27 @@ export class Inquiry {
 
   /** The members that another voter might reach although this leader does not. Voters come first. */
   #lost(): readonly NodeId[] {
-    if (!this.#options.handOverWhenSlow) return [];
+    if (!this.#rooms.options.handOverWhenSlow) return [];
     const { voters, learners } = this.#rooms.node.confState;
     return [...voters, ...learners].filter((id) => this.#isSilent(id)).slice(0, lostCountMax);
   }
 
   #isReached(id: NodeId): boolean {
-    return (
-      this.#rooms.network.contacts.isConnected(id) &&
-      !this.#rooms.network.isAway(id) &&
-      !this.#isSilent(id)
-    );
+    const { network } = this.#rooms;
+    return network.contacts.isConnected(id) && !network.isAway(id) && !this.#isSilent(id);
   }
 
   #isSilent(id: NodeId): boolean {
-    const timeoutCount = isOneOfMany(this.#rooms.node.confState, id) ? idleLearnerTimeouts + 1 : 1;
-    return this.followers.silentTicks(id) > timeoutCount * this.#options.electionTimeoutTicks;
+    const { options, node } = this.#rooms;
+    const timeoutCount = isOneOfMany(node.confState, id) ? idleLearnerTimeouts + 1 : 1;
+    return this.followers.silentTicks(id) > timeoutCount * options.electionTimeoutTicks;
   }
 
   #followerOf({ id, isVoter, kind, matchIndex }: PeerStatus, since: number): Follower {
     const rooms = this.#rooms;
     const now = rooms.clock.now();
     const latest = this.hasAnswered(id, since) ? this.#answers.get(id) : undefined;
-    const isFresh = latest !== undefined && now - latest.arrivedAt <= reachMsOf(this.#options);
+    const isFresh = latest !== undefined && now - latest.arrivedAt <= reachMsOf(rooms.options);
     const answer = isFresh ? latest : undefined;
     const otherRole = isVoter ? "outgoing" : "learner";
     const role = rooms.node.confState.voters.includes(id) ? "voter" : otherRole;
@@ -322,7 +318,7 @@ export class Inquiry {
       health: answer?.health,
       role: rooms.members.isWitness(id) ? "witness" : role,
       isReached: this.#isReached(id),
-      silentMs: this.followers.silentTicks(id) * this.#options.tickMs,
+      silentMs: this.followers.silentTicks(id) * this.#rooms.options.tickMs,
       isReplicating: kind === "replicate" && rooms.network.contacts.isConnected(id),
       matchIndex,
       reportAgeMs: answer && now - answer.askedAt,

@@ -7,7 +7,6 @@ import {
   type Term,
   type Ticks,
 } from "@quorate/core";
-import type { BaseOptions } from "../base/resources.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { HandoverReason } from "../api/slowness.ts";
 import type { LeadershipEnd } from "../api/status.ts";
@@ -44,7 +43,6 @@ export class Leadership {
   readonly health: HealthMonitor;
   readonly history: LeadershipHistory;
   readonly #applyMonitor: ApplyMonitor;
-  readonly #options: BaseOptions;
   readonly #rooms: UsedRooms;
   /** The latest leader that this node has known, and for how long this node has been leading. */
   #leader: { readonly id: NodeId; readonly term: Term; readonly since: number } | undefined;
@@ -61,7 +59,6 @@ export class Leadership {
   #lastEnd: LeadershipEnd | undefined;
 
   constructor(rooms: UsedRooms) {
-    this.#options = rooms.options;
     this.#applyMonitor = new ApplyMonitor(rooms);
     this.#rooms = rooms;
     this.health = new HealthMonitor(rooms);
@@ -220,14 +217,15 @@ export class Leadership {
    * a leader with a full disk falls silent instead.
    */
   onTicks(count: Ticks, lateMs: number): void {
+    const { options, node } = this.#rooms;
     const inquiry = this.#leading();
-    this.health.onTicks(count, lateMs, this.history.isSlow(this.#rooms.node.id));
+    this.health.onTicks(count, lateMs, this.history.isSlow(node.id));
     const apply = this.#applyMonitor.onTicks(count);
     if (inquiry === undefined) return;
-    this.history.onLeading(this.#rooms.node.id, inquiry.term);
+    this.history.onLeading(node.id, inquiry.term);
     if (this.#isHandingOver) this.#handover?.onTicks(count);
     this.#leadsTicks += count;
-    const settledTicks = leadershipWaits.afterElectionTimeouts * this.#options.electionTimeoutTicks;
+    const settledTicks = leadershipWaits.afterElectionTimeouts * options.electionTimeoutTicks;
     const isPriorityDue = this.#leadsTicks > settledTicks && this.#isOutranked;
     const hasCause = isPriorityDue || apply !== undefined || this.health.isBlocked;
     inquiry.onTicks(count, hasCause);
@@ -317,7 +315,7 @@ export class Leadership {
   }
 
   get #timeoutMs(): number {
-    return this.#options.tickMs * this.#options.electionTimeoutTicks;
+    return this.#rooms.options.tickMs * this.#rooms.options.electionTimeoutTicks;
   }
 
   get #isHandingOver(): boolean {
@@ -326,13 +324,11 @@ export class Leadership {
 
   /** Whether a voter that is there has a higher priority than this node. */
   get #isOutranked(): boolean {
-    const rooms = this.#rooms;
-    const own = rooms.members.priorityOf(rooms.node.id);
-    return rooms.node.confState.voters.some(
+    const { node, members, network } = this.#rooms;
+    const own = members.priorityOf(node.id);
+    return node.confState.voters.some(
       (id) =>
-        rooms.members.priorityOf(id) > own &&
-        rooms.network.contacts.isConnected(id) &&
-        !rooms.network.isAway(id),
+        members.priorityOf(id) > own && network.contacts.isConnected(id) && !network.isAway(id),
     );
   }
 
@@ -404,7 +400,7 @@ export class Leadership {
     const handover: Handover = new Handover(reason, this.#rooms, {
       inquiry,
       history: this.history,
-      electionTimeoutTicks: this.#options.electionTimeoutTicks,
+      electionTimeoutTicks: this.#rooms.options.electionTimeoutTicks,
       onAttempt: () => {
         this.#transferTerm = handover.term;
         this.#reason = handover.reason;

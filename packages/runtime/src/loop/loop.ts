@@ -75,7 +75,6 @@ export class ReplicaLoop {
   readonly rooms: Rooms;
   /** The context of the call that opened the replica. Events run in it, whichever caller has caused them. */
   readonly context: Context;
-  readonly #options: LoopOptions;
   readonly #node: RaftNode;
   readonly #network: CountedNetwork;
   readonly #ticks: ReplicaTicks;
@@ -109,7 +108,6 @@ export class ReplicaLoop {
 
   constructor(options: LoopOptions, opened: Opened, read: Entries) {
     this.context = currentContext(options.clock);
-    this.#options = options;
     this.#node = opened.node;
     this.#network = opened.network;
     this.#roleMonitor = new RoleMonitor(opened.node);
@@ -297,7 +295,7 @@ export class ReplicaLoop {
     return new Promise((resolve, reject) => {
       const refusal = this.refusalOf(options);
       if (refusal !== undefined) throw refusal;
-      const { timeoutMs = this.#options.callTimeoutMs } = options;
+      const { timeoutMs = this.rooms.options.callTimeoutMs } = options;
       try {
         this.rooms.calls.proposals.submit(command, timeoutMs, options, resolve, reject);
       } catch (error) {
@@ -458,7 +456,7 @@ export class ReplicaLoop {
   close(): Promise<void> {
     if (this.#closing !== undefined) return this.#closing;
     if (isOver(this.#state)) return this.#close();
-    const shutdown = this.rooms.leadership.shutdown.begin(this.#options.handOverTimeoutMs);
+    const shutdown = this.rooms.leadership.shutdown.begin(this.rooms.options.handOverTimeoutMs);
     if (shutdown !== undefined) return (this.#closing = shutdown.then(() => this.#close()));
     return this.#close();
   }
@@ -510,6 +508,6 @@ export class ReplicaLoop {
       return stopRooms(this.rooms, closed, pending);
     });
     await allEnded([log.close(), store.close(), this.#network.close()]);
-    if (this.#options.unlockDisk !== undefined) await this.#options.unlockDisk();
+    if (this.rooms.options.unlockDisk !== undefined) await this.rooms.options.unlockDisk();
   }
 }

@@ -12,7 +12,6 @@ import type {
   SnapshotTaken,
 } from "../api/replica.ts";
 import type { ReplicaStatus } from "../api/status.ts";
-import type { BaseOptions } from "../base/resources.ts";
 import { flightRecordOf } from "../flight/recorded-node.ts";
 import { transferLeadership } from "../leadership/calls.ts";
 import { membersCallsOf } from "../members/calls.ts";
@@ -33,7 +32,6 @@ export class RunningReplica implements Replica<unknown, unknown> {
   readonly background: Background;
   readonly #loop: ReplicaLoop;
   readonly #rooms: Rooms;
-  readonly #options: BaseOptions;
 
   constructor(loop: ReplicaLoop) {
     const { options, node, background, members, peers } = loop.rooms;
@@ -42,7 +40,6 @@ export class RunningReplica implements Replica<unknown, unknown> {
     this.background = background;
     this.#loop = loop;
     this.#rooms = loop.rooms;
-    this.#options = options;
     setCallTimeout(this, options.callTimeoutMs);
   }
 
@@ -53,12 +50,13 @@ export class RunningReplica implements Replica<unknown, unknown> {
   read(query: unknown, options: ReadOptions = {}): Promise<Answered<unknown>> {
     const refusal = this.#loop.refusalOf(options);
     if (refusal !== undefined) return Promise.reject(refusal);
-    const { timeoutMs = this.#options.callTimeoutMs } = options;
+    const { timeoutMs = this.#rooms.options.callTimeoutMs } = options;
     return this.#rooms.calls.reads.submit(query, options, timeoutMs);
   }
 
   transferLeadership(to?: NodeId, options: CallOptions = {}): Promise<NodeId> {
-    return transferLeadership(this.#rooms.peers.calls, to, options, this.#options.callTimeoutMs);
+    const { callTimeoutMs } = this.#rooms.options;
+    return transferLeadership(this.#rooms.peers.calls, to, options, callTimeoutMs);
   }
 
   async offerLeadership(to: NodeId): Promise<void> {
@@ -76,7 +74,7 @@ export class RunningReplica implements Replica<unknown, unknown> {
   async snapshot(options: CallOptions = {}): Promise<SnapshotTaken> {
     const refusal = this.#loop.refusalOf(options);
     if (refusal !== undefined) throw refusal;
-    const scope = Scope.ofCall(this.#options.clock, options, this.#options.callTimeoutMs);
+    const scope = Scope.ofCall(this.#rooms.clock, options, this.#rooms.options.callTimeoutMs);
     try {
       const { snapshot, contentBytes } = await scope.wait(
         "a snapshot",

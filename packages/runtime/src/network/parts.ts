@@ -1,9 +1,7 @@
 import type { AppendEntriesRejection, Message, NodeId, Ticks } from "@quorate/core";
 import { BatchFramer } from "@quorate/wire";
-import type { Liveness } from "../api/liveness.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { CoreOf } from "../api/core.ts";
-import type { Network } from "../api/ports.ts";
 import { Contacts } from "./contacts.ts";
 import { HeartbeatFilter } from "./heartbeat-filter.ts";
 import { FrameSender } from "./frame-sender.ts";
@@ -17,9 +15,7 @@ type UsedRooms = RoomsWith<"members" | "witnesses" | "leadership" | "observer", 
 export class NetworkParts {
   readonly frameSender: FrameSender;
   readonly contacts: Contacts;
-  readonly #node: CoreOf<"network">;
-  readonly #network: Network;
-  readonly #liveness: Liveness | undefined;
+  readonly #rooms: UsedRooms;
   readonly #probes: ProbeFilter;
   /** Present only in a group that forms itself. */
   readonly #heartbeats: HeartbeatFilter | undefined;
@@ -30,9 +26,7 @@ export class NetworkParts {
     const framer = new BatchFramer(runs, liveness === undefined ? pieceFormOf(network) : undefined);
     this.frameSender = new FrameSender(rooms, framer);
     this.contacts = new Contacts(clock);
-    this.#node = node;
-    this.#network = network;
-    this.#liveness = liveness;
+    this.#rooms = rooms;
     this.#probes = new ProbeFilter(node, electionTimeoutTicks);
     this.#heartbeats = instance && new HeartbeatFilter(node, electionTimeoutTicks);
   }
@@ -42,20 +36,21 @@ export class NetworkParts {
    * replica does not run on a host.
    */
   isAway(id: NodeId): boolean {
-    return this.#liveness?.isAway(id) === true;
+    return this.#rooms.options.liveness?.isAway(id) === true;
   }
 
   /** Returns `messages` without needless heartbeats and repeated probes, and with long probes cut short. */
   needed(messages: readonly Message[]): readonly Message[] {
     const selected = this.#heartbeats?.select(messages) ?? messages;
-    return this.#probes.select(withShortProbes(selected, this.#node));
+    return this.#probes.select(withShortProbes(selected, this.#rooms.node));
   }
 
   /** The core has taken `rejection`. `wasProbing` says whether it was already probing that follower. */
   onRejection(rejection: AppendEntriesRejection, wasProbing: boolean): void {
+    const { options, node } = this.#rooms;
     const { from } = rejection;
     // The follower would reject all appends that still wait for it, and the probe would wait behind them.
-    if (!wasProbing && this.#node.isProbing(from)) this.#network.dropAppends?.(from);
+    if (!wasProbing && node.isProbing(from)) options.network.dropAppends?.(from);
     this.#probes.onRejection(rejection);
   }
 
@@ -72,8 +67,8 @@ export class NetworkParts {
   }
 
   onDisconnected(peer: NodeId, reason: string): void {
-    this.contacts.onDisconnected(peer, reason, this.#node.confState);
-    this.#node.reportUnreachable(peer);
+    this.contacts.onDisconnected(peer, reason, this.#rooms.node.confState);
+    this.#rooms.node.reportUnreachable(peer);
     this.#probes.forget(peer);
   }
 }

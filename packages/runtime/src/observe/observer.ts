@@ -1,5 +1,4 @@
 import { at, type Message, type NodeId, none, type Status } from "@quorate/core";
-import type { BaseOptions } from "../base/resources.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import { ElectionMonitor } from "./election-monitor.ts";
 import { messageBytes } from "../network/frame-sender.ts";
@@ -21,7 +20,6 @@ const uncommittedBytesDefault = 64 * 1024 * 1024;
 export class Observer {
   readonly bottlenecks: BottleneckMonitor;
   readonly #rooms: UsedRooms;
-  readonly #options: BaseOptions;
   readonly #elections: ElectionMonitor;
   readonly #leaderless = new Stall();
   readonly #commit = new Stall();
@@ -41,7 +39,6 @@ export class Observer {
   #late = { sinceMs: 0, worstMs: 0, beforeMs: 0 };
 
   constructor(rooms: UsedRooms) {
-    this.#options = rooms.options;
     this.#rooms = rooms;
     this.bottlenecks = new BottleneckMonitor(rooms);
     this.#elections = new ElectionMonitor(rooms.clock);
@@ -85,7 +82,7 @@ export class Observer {
 
   /** Whether this node has known no leader for longer than an election usually takes. */
   get lacksLeader(): boolean {
-    const { tickMs, electionTimeoutTicks } = this.#options;
+    const { tickMs, electionTimeoutTicks } = this.#rooms.options;
     return this.#leaderless.lastedMs(this.#rooms.clock.now()) > 3 * tickMs * electionTimeoutTicks;
   }
 
@@ -96,7 +93,7 @@ export class Observer {
     this.#noteLate(lateMs, now);
     this.#full.look(isFull ? true : undefined, now);
     if (this.#rooms.node.leader !== none) this.#elections.onLed();
-    const { tickMs, electionTimeoutTicks } = this.#options;
+    const { tickMs, electionTimeoutTicks } = this.#rooms.options;
     if (now - this.#sampledMs < (tickMs * electionTimeoutTicks) / 4) return;
     this.#sampledMs = now;
     this.#sample(this.#rooms.node.status(), now);
@@ -104,10 +101,9 @@ export class Observer {
 
   /** What has been observed so far. */
   report(status: Status): Observations {
-    const { tickMs, electionTimeoutTicks } = this.#options;
-    const { proposalCountMax, proposalBytesMax, unpersistedBytesMax, unappliedBytesMax } =
-      this.#options;
-    const { clock, members } = this.#rooms;
+    const { options, clock, members } = this.#rooms;
+    const { tickMs, electionTimeoutTicks } = options;
+    const { proposalCountMax, proposalBytesMax, unpersistedBytesMax, unappliedBytesMax } = options;
     const now = clock.now();
     // Whatever has moved since the last check is not stalled.
     this.#sample(status, now);
@@ -128,7 +124,7 @@ export class Observer {
         proposalBytesMax,
         unpersistedBytesMax,
         unappliedBytesMax,
-        uncommittedBytesMax: this.#options.raft.uncommittedBytesMax ?? uncommittedBytesDefault,
+        uncommittedBytesMax: options.raft.uncommittedBytesMax ?? uncommittedBytesDefault,
       },
       memberChange: members.change,
       origin: members.origin,
@@ -137,7 +133,7 @@ export class Observer {
   }
 
   #contactsOf({ confState, id }: Status, now: number): readonly PeerContact[] {
-    const { network } = this.#options;
+    const { network } = this.#rooms.options;
     return this.#rooms.network.contacts
       .report(confState, id, (peer) => this.#peers.get(peer)?.lastedMs(now) ?? 0)
       .map((contact): PeerContact =>
@@ -163,9 +159,9 @@ export class Observer {
       isCongested: calls.admission.isCongested,
       applyBlockedMs: state.pace.repeatedBlockMs,
       readStalledMs: this.#read.lastedMs(now),
-      writingMs: writingTicks * this.#options.tickMs,
+      writingMs: writingTicks * this.#rooms.options.tickMs,
       diskIsStuck: isStuck,
-      poolWaitMs: this.#options.poolWaitMs?.(),
+      poolWaitMs: this.#rooms.options.poolWaitMs?.(),
       diskFullMs: this.#full.lastedMs(now),
       loopLateMs: Math.max(this.#late.worstMs, this.#late.beforeMs),
     };
@@ -179,7 +175,7 @@ export class Observer {
     const isApplyDue = Math.min(commitIndex, persistedIndex) > appliedIndex;
     this.#apply.look(isApplyDue ? appliedIndex : undefined, now);
     this.#read.look(this.#rooms.calls.reads.oldest, now);
-    const { tickMs, electionTimeoutTicks } = this.#options;
+    const { tickMs, electionTimeoutTicks } = this.#rooms.options;
     for (const { id, matchIndex } of progress) {
       const stall = this.#peers.get(id) ?? new Stall();
       this.#peers.set(id, stall);

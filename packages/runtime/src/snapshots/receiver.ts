@@ -15,7 +15,6 @@ import {
   type SnapshotChunk,
   type SnapshotOffer,
 } from "@quorate/wire";
-import type { BaseOptions } from "../base/resources.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { SnapshotReceiving } from "../api/status.ts";
 import type { Restorable } from "../state/apply-queue.ts";
@@ -61,7 +60,6 @@ const keptStallCount = 4;
  * machine.
  */
 export class SnapshotReceiver {
-  readonly #options: BaseOptions;
   readonly #rooms: UsedRooms;
   #incoming: Incoming | undefined;
   /** The snapshot that the core has, but the state machine does not have yet. */
@@ -76,7 +74,6 @@ export class SnapshotReceiver {
   #isStopped = false;
 
   constructor(rooms: UsedRooms) {
-    this.#options = rooms.options;
     this.#rooms = rooms;
   }
 
@@ -94,15 +91,15 @@ export class SnapshotReceiver {
     const { streamId, term, snapshot } = offer;
     const stream = { from, streamId, term };
     const incoming = this.#incoming;
-    const { node } = this.#rooms;
+    const { options, node } = this.#rooms;
     if (term < Math.max(node.term, incoming?.stream.term ?? 0)) {
       this.#refuse(stream, deposed(term));
     } else if (snapshot.index <= node.commitIndex) {
       this.#answer(stream, 0, "installed");
-    } else if (this.#options.stateMachine.snapshots === undefined) {
+    } else if (options.stateMachine.snapshots === undefined) {
       const detail = "the state machine cannot be restored from snapshots";
       this.#refuse(stream, new RaftError("snapshot_failed", detail));
-    } else if (isStateless(offer.snapshotId) && this.#options.isWitness !== true) {
+    } else if (isStateless(offer.snapshotId) && options.isWitness !== true) {
       this.#refuse(stream, new RaftError("snapshot_failed", "the snapshot is meant for a witness"));
     } else if (this.#installing !== undefined) {
       const detail = `the snapshot at ${this.#installing.snapshot.index} is still being restored`;
@@ -136,7 +133,7 @@ export class SnapshotReceiver {
     return restorableOf(store, snapshot, this.#installing, async (error) => {
       const isWanted = (): boolean => node.appliedIndex < snapshot.index;
       const task = background.task("read-snapshot");
-      const pauseMs = task.fail(error, this.#options.snapshotRetryMs, isWanted);
+      const pauseMs = task.fail(error, this.#rooms.options.snapshotRetryMs, isWanted);
       if (!this.#isStopped) await (this.#pauses ??= new Scope(clock)).sleep(pauseMs);
       if (this.#isStopped) throw new RaftError("closed", "the replica was closed during a restore");
     });
@@ -207,7 +204,7 @@ export class SnapshotReceiver {
     const id = snapshotId.slice();
     const metadata = { snapshot, members: members.slice(), id, external: isStateless(id) };
     const download = new IncomingSnapshot(store, metadata, bytes, {
-      windowBytes: this.#options.snapshotWindowBytes,
+      windowBytes: this.#rooms.options.snapshotWindowBytes,
       onOpened: () => this.#answerMore(incoming),
       onWritten: () => {
         incoming.progressAt = clock.now();
@@ -305,14 +302,15 @@ export class SnapshotReceiver {
   #armTimer(): void {
     const incoming = this.#incoming;
     if (incoming === undefined) return;
-    const keptMs = keptStallCount * this.#options.snapshotStallMs;
+    const keptMs = keptStallCount * this.#rooms.options.snapshotStallMs;
     const leftMs = incoming.progressAt + keptMs - this.#rooms.clock.now();
     if (leftMs <= 0 && !incoming.download.isEnding) {
       this.#drop();
       return;
     }
-    this.#timer = this.#rooms.clock.setTimer(Math.max(leftMs, this.#options.snapshotStallMs), () =>
-      this.#rooms.loop.resume(() => this.#armTimer()),
+    this.#timer = this.#rooms.clock.setTimer(
+      Math.max(leftMs, this.#rooms.options.snapshotStallMs),
+      () => this.#rooms.loop.resume(() => this.#armTimer()),
     );
   }
 
@@ -324,7 +322,7 @@ export class SnapshotReceiver {
     // A write was in progress when its leader was deposed: nobody waits for the result.
     if (streamId === none) return;
     const receipt = encodeSnapshotReceipt({ streamId, received, state });
-    this.#options.network.send(from, encodeFrame("snapshot-receipt", receipt));
+    this.#rooms.options.network.send(from, encodeFrame("snapshot-receipt", receipt));
   }
 
   #refuse({ from, streamId }: Stream, error: RaftError): void {
@@ -332,7 +330,7 @@ export class SnapshotReceiver {
     const receipt = { streamId, received: 0, state: "refused", code, message } as const;
     if (streamId !== none) {
       const payload = encodeSnapshotReceipt(receipt);
-      this.#options.network.send(from, encodeFrame("snapshot-receipt", payload));
+      this.#rooms.options.network.send(from, encodeFrame("snapshot-receipt", payload));
     }
     if (error.code !== "busy" && error.code !== "not_leader") {
       const { node, background } = this.#rooms;

@@ -15,7 +15,6 @@ import {
   encodeSnapshotOffer,
   type SnapshotReceipt,
 } from "@quorate/wire";
-import type { BaseOptions } from "../base/resources.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import { failureOf } from "../api/failure.ts";
 import { Scope } from "../time/scope.ts";
@@ -62,7 +61,6 @@ export function isInstall(message: Message): message is InstallSnapshot {
  * runs, the one report answers both. Nothing is reported once the leadership is over: it is forgotten.
  */
 export class SnapshotSender {
-  readonly #options: BaseOptions;
   readonly #rooms: UsedRooms;
   readonly #throttle: SnapshotThrottle;
   readonly #streams = new LazyMap<NodeId, SnapshotStream>();
@@ -78,7 +76,6 @@ export class SnapshotSender {
 
   constructor(rooms: UsedRooms) {
     const { options } = rooms;
-    this.#options = options;
     this.#rooms = rooms;
     this.#throttle = new SnapshotThrottle(
       rooms.clock,
@@ -103,7 +100,7 @@ export class SnapshotSender {
   /** Some follower needs the log after this index, or else another snapshot; `Infinity` if none does. */
   get neededIndex(): LogIndex {
     const { node, network } = this.#rooms;
-    const electionTimeoutMs = this.#options.tickMs * this.#options.electionTimeoutTicks;
+    const electionTimeoutMs = this.#rooms.options.tickMs * this.#rooms.options.electionTimeoutTicks;
     let needed = Number.POSITIVE_INFINITY;
     // A pinned state is newer than the snapshot that the core asked for, but the core continues from
     // the latter.
@@ -112,7 +109,7 @@ export class SnapshotSender {
       if (kind === "snapshot") continue;
       const silentMs = network.contacts.silentMs(id);
       const delivered = this.#delivered.get(id);
-      const mayRestore = silentMs < restoreStallCount * this.#options.snapshotStallMs;
+      const mayRestore = silentMs < restoreStallCount * this.#rooms.options.snapshotStallMs;
       if (delivered?.term === node.term && mayRestore) {
         needed = Math.min(needed, Math.max(matchIndex, delivered.index));
       } else if (recentlyActive || silentMs < electionTimeoutMs) {
@@ -157,15 +154,18 @@ export class SnapshotSender {
       { peer, streamId, term, index: snapshot.index },
       {
         clock: this.#rooms.clock,
-        options: this.#options,
+        options: this.#rooms.options,
         throttle: this.#throttle,
         open: () => this.#open(peer, () => this.#streams.get(peer)?.purpose.streamId === streamId),
         close: (source) => this.#close(source),
-        hasQueued: (to) => (this.#options.network.queuedBytes?.(to) ?? 0) > 0,
+        hasQueued: (to) => (this.#rooms.options.network.queuedBytes?.(to) ?? 0) > 0,
         sendOffer: (to, offer) =>
-          this.#options.network.send(to, encodeFrame("snapshot-offer", encodeSnapshotOffer(offer))),
+          this.#rooms.options.network.send(
+            to,
+            encodeFrame("snapshot-offer", encodeSnapshotOffer(offer)),
+          ),
         sendChunk: (to, chunk, onSent) =>
-          this.#options.network.send(
+          this.#rooms.options.network.send(
             to,
             encodeFrame("snapshot-chunk", encodeSnapshotChunk(chunk)),
             onSent,
@@ -238,7 +238,7 @@ export class SnapshotSender {
       return;
     }
     const failure = asFailure(ending.error);
-    const pauseMs = task.fail(failure, this.#options.snapshotRetryMs, () =>
+    const pauseMs = task.fail(failure, this.#rooms.options.snapshotRetryMs, () =>
       this.#needsSnapshot(peer),
     );
     const pause = this.#rooms.clock.setTimer(pauseMs, () =>
@@ -264,7 +264,7 @@ export class SnapshotSender {
     const task = this.#rooms.background.task("release-state");
     try {
       const what = "`chunks` to end and `release` to return";
-      await task.watch(what, this.#options.snapshotStallMs, source.close());
+      await task.watch(what, this.#rooms.options.snapshotStallMs, source.close());
       task.clear();
     } catch (error) {
       task.fail(asFailure(error));
@@ -298,7 +298,7 @@ export class SnapshotSender {
     const { members, witnesses } = this.#rooms;
     if (members.isWitness(peer)) {
       if (witnesses.keeper?.maySkip(peer, newest.snapshot.index) === true) {
-        return statelessSource(newest, this.#options.random);
+        return statelessSource(newest, this.#rooms.options.random);
       }
       const reason =
         "the witness must wait until the new voters have the entries that it would skip";
@@ -315,15 +315,16 @@ export class SnapshotSender {
 
   /** Called between applies, and none begins before this ends, so the state is that at the current index. */
   async #pin(peer: NodeId, isWanted: () => boolean): Promise<SnapshotSource> {
-    const { snapshots } = this.#options.stateMachine;
+    const { snapshots } = this.#rooms.options.stateMachine;
     if (snapshots?.kind !== "durable") {
       throw new RaftError("snapshot_failed", "the stored snapshot has no content");
     }
     const snapshot = this.#rooms.node.snapshotPoint();
     const members = this.#rooms.members.encodedTable();
-    const id = newSnapshotId(this.#options.random);
+    const id = newSnapshotId(this.#rooms.options.random);
     const task = this.#rooms.background.task("send-snapshot", peer);
-    const watch: Watch = (what, step) => task.watch(what, this.#options.snapshotStallMs, step);
+    const watch: Watch = (what, step) =>
+      task.watch(what, this.#rooms.options.snapshotStallMs, step);
     const pinning = orFailed(() => snapshots.pin());
     const pinned = await watch(pinWait, pinning);
     const pause = async (): Promise<void> => {

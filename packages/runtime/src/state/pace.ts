@@ -1,5 +1,5 @@
 import type { RoomsWith } from "../base/rooms.ts";
-import type { Clock, Timer } from "../api/ports.ts";
+import type { Timer } from "../api/ports.ts";
 import { BatchSize } from "./batch-size.ts";
 
 /** A state machine that blocks may take this many times as long as the pauses between its calls. */
@@ -26,7 +26,6 @@ interface Block {
  */
 export class ApplyPace {
   readonly batchSize: BatchSize;
-  readonly #clock: Clock;
   readonly #sliceMs: number;
   readonly #rooms: RoomsWith<"leadership">;
   /** When the latest call began or ended. */
@@ -46,7 +45,6 @@ export class ApplyPace {
 
   constructor(rooms: RoomsWith<"leadership">, sliceMs: number) {
     this.batchSize = new BatchSize(sliceMs);
-    this.#clock = rooms.clock;
     this.#sliceMs = sliceMs;
     this.#rooms = rooms;
   }
@@ -68,19 +66,20 @@ export class ApplyPace {
   get repeatedBlockMs(): number {
     const [first, second] = this.#longest;
     if (first === undefined || second === undefined) return 0;
-    return this.#clock.now() - Math.max(first.endedAt, second.endedAt) < memoryMs ? second.ms : 0;
+    const agoMs = this.#rooms.clock.now() - Math.max(first.endedAt, second.endedAt);
+    return agoMs < memoryMs ? second.ms : 0;
   }
 
   /** Returns the most commands for the next call of `apply`, of the `count` that wait. */
   limit(count: number): number {
     if (count === 1) return count;
-    if (this.#clock.now() - this.#appliedAt > idleMs) this.batchSize.onIdle();
+    if (this.#rooms.clock.now() - this.#appliedAt > idleMs) this.batchSize.onIdle();
     return Math.min(count, this.batchSize.countMax);
   }
 
   /** A call of `apply`, or a series of queries, begins. */
   begin(): void {
-    const now = this.#clock.now();
+    const now = this.#rooms.clock.now();
     this.#blockedMs = Math.max(0, this.#blockedMs - workPerPause * (now - this.#markMs));
     this.#markMs = now;
     this.#hasLoopTurned = false;
@@ -88,12 +87,12 @@ export class ApplyPace {
 
   /** `apply` has returned a promise. It still blocks the loop if it awaits only work that is synchronous. */
   onPromised(): void {
-    this.#clock.defer(this.#onLoopTurned);
+    this.#rooms.clock.defer(this.#onLoopTurned);
   }
 
   /** The call of `apply` with `count` commands has ended. */
   onApplied(count: number): void {
-    const now = this.#clock.now();
+    const now = this.#rooms.clock.now();
     const ms = Math.max(0, now - this.#markMs);
     this.#markMs = now;
     this.#appliedAt = now;
@@ -107,7 +106,7 @@ export class ApplyPace {
 
   /** A query has returned. Returns whether the series may go on; if not, a pause has begun. */
   onQueried(): boolean {
-    const now = this.#clock.now();
+    const now = this.#rooms.clock.now();
     if (now - this.#markMs < this.#sliceMs) return true;
     this.#pauseAfter(now - this.#markMs, now);
     return false;
@@ -124,7 +123,7 @@ export class ApplyPace {
     this.#longest = [...recent, { ms, endedAt: now }].sort((a, b) => b.ms - a.ms).slice(0, 2);
     this.#blockedMs = 0;
     this.#pause?.cancel();
-    this.#pause = this.#clock.setTimer(this.#sliceMs / workPerPause, () => {
+    this.#pause = this.#rooms.clock.setTimer(this.#sliceMs / workPerPause, () => {
       this.#pause = undefined;
       this.#rooms.loop.wake();
     });
