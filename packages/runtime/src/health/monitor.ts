@@ -109,7 +109,7 @@ export class HealthMonitor {
     // Commands that arrive no faster than the leader's links carry them can fill those links without waiting.
     if (calls.admission.hasBytesQueued) return true;
     return membersOf(node.confState).some(
-      (id) => (options.network.queuedBytes?.(id) ?? 0) > smallFrameBytesMax,
+      (id) => options.network.queuedBytes(id) > smallFrameBytesMax,
     );
   }
 

@@ -13,17 +13,16 @@ class Bench {
 
   constructor({ earlyElections = true, leaseReads = false, formsItself = false } = {}) {
     const options = { earlyElections, leaseReads, tickMs: 100, electionTimeoutTicks: 10 };
+    const answers = (leader: NodeId, timeoutMs: number): Promise<boolean> => {
+      this.asked.push({ leader, timeoutMs });
+      return new Promise((resolve) => (this.#answer = resolve));
+    };
     const rooms = fakeRooms({
-      options: { ...options, instance: formsItself ? {} : undefined },
+      options: { ...options, network: { answers }, instance: formsItself ? {} : undefined },
       node: this.node,
       leadership: { failover: { onLeaderSilent: (leader) => this.gone.push(leader) } },
     });
-    this.monitor = new LeaderMonitor(rooms, {
-      answers: (leader, timeoutMs) => {
-        this.asked.push({ leader, timeoutMs });
-        return new Promise((resolve) => (this.#answer = resolve));
-      },
-    });
+    this.monitor = new LeaderMonitor(rooms);
   }
 
   tick(count: number): void {

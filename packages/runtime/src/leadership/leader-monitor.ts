@@ -1,10 +1,6 @@
 import { type NodeId, none, type Ticks } from "@quorate/core";
 import { leaderStride } from "../time/idle.ts";
 import type { RoomsWith } from "../base/rooms.ts";
-import type { Network } from "../api/ports.ts";
-
-/** Finds out whether the machine of a silent leader answers. */
-export type Prober = Required<Pick<Network, "answers">>;
 
 type UsedRooms = RoomsWith<"leadership">;
 
@@ -19,7 +15,6 @@ type UsedRooms = RoomsWith<"leadership">;
  */
 export class LeaderMonitor {
   readonly #rooms: UsedRooms;
-  readonly #prober: Prober;
   /** For how long a leader may be silent before this node asks. */
   readonly #timeoutTicks: Ticks;
   readonly #answerMs: number;
@@ -27,14 +22,13 @@ export class LeaderMonitor {
   #silentTicks: Ticks = 0;
   #isAsking = false;
 
-  constructor(rooms: UsedRooms, prober: Prober) {
+  constructor(rooms: UsedRooms) {
     const { options } = rooms;
     const { earlyElections, leaseReads, tickMs, electionTimeoutTicks } = options;
     const ticks = Math.ceil(0.3 * electionTimeoutTicks);
     // In a group that forms itself, a leader may take several ticks at once, so its heartbeats are further
     // apart.
     const extraTicks = options.instance === undefined ? 0 : leaderStride(options) - 1;
-    this.#prober = prober;
     this.#rooms = rooms;
     // With leases, nobody may vote for an election timeout, and by then the election timer fires anyway.
     const isUseful = earlyElections && !leaseReads;
@@ -66,7 +60,7 @@ export class LeaderMonitor {
 
   async #ask(leader: NodeId): Promise<void> {
     this.#isAsking = true;
-    const isThere = await this.#prober.answers(leader, this.#answerMs);
+    const isThere = await this.#rooms.options.network.answers(leader, this.#answerMs);
     this.#isAsking = false;
     if (leader !== this.#leader || this.#silentTicks < this.#timeoutTicks) return;
     // If it is only busy, there is no reason to ask again at once.

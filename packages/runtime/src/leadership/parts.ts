@@ -5,7 +5,7 @@ import { CommitNotifier } from "./commit-notifier.ts";
 import { FastFailover } from "./fast-failover.ts";
 import { FirstCampaign } from "./first-campaign.ts";
 import { GracefulShutdown } from "./graceful-shutdown.ts";
-import { LeaderMonitor, type Prober } from "./leader-monitor.ts";
+import { LeaderMonitor } from "./leader-monitor.ts";
 import { Leadership } from "./leadership.ts";
 
 type UsedRooms = RoomsWith<
@@ -33,13 +33,13 @@ export class LeadershipParts {
   readonly notifier: CommitNotifier | undefined;
   readonly #formsItself: boolean;
 
-  constructor(rooms: UsedRooms, prober: Prober) {
+  constructor(rooms: UsedRooms) {
     const { options, clock, node, loop } = rooms;
     const { instance, companion } = options;
     this.own = new Leadership(rooms);
     this.firstCampaign = new FirstCampaign(options, node, loop);
     this.failover = new FastFailover(rooms);
-    this.leaderMonitor = new LeaderMonitor(rooms, prober);
+    this.leaderMonitor = new LeaderMonitor(rooms);
     this.shutdown = new GracefulShutdown(rooms);
     this.notifier =
       companion?.awaitsCommits === true

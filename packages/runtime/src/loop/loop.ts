@@ -16,14 +16,12 @@ import type { Receiver } from "../api/ports.ts";
 import type { Applied, Replica } from "../api/replica.ts";
 import type { LeadershipEnd, ReplicaStatus } from "../api/status.ts";
 import type { Entries } from "../base/resources.ts";
-import type { CountedNetwork } from "../network/counted.ts";
-import { RoleMonitor } from "../observe/role-monitor.ts";
 import { checkCallOptions, checkNotAborted, type ProposalOptions } from "../options/call.ts";
 import type { Restorable } from "../state/apply-queue.ts";
 import { allEnded } from "../time/all-ended.ts";
 import { type Context, currentContext } from "../time/context.ts";
 import { Inbox } from "./inbox.ts";
-import type { LoopOptions, Opened } from "./opened.ts";
+import type { Opened, RunningOptions } from "./opened.ts";
 import { Rooms } from "./rooms.ts";
 import {
   type FinalState,
@@ -76,10 +74,8 @@ export class ReplicaLoop {
   /** The context of the call that opened the replica. Events run in it, whichever caller has caused them. */
   readonly context: Context;
   readonly #node: RaftNode;
-  readonly #network: CountedNetwork;
   readonly #ticks: ReplicaTicks;
   readonly #inbox: Inbox;
-  readonly #roleMonitor: RoleMonitor;
   #state: ReplicaState = { kind: "running" };
   /**
    * The node that has reported this node's removal, or `none`. The replica ends as `removed` once
@@ -106,11 +102,9 @@ export class ReplicaLoop {
   readonly #onLeadershipEnded = (): LeadershipEnd | undefined =>
     this.rooms.leadership.own.onEnded(this.#state.kind === "full");
 
-  constructor(options: LoopOptions, opened: Opened, read: Entries) {
+  constructor(options: RunningOptions, opened: Opened, read: Entries) {
     this.context = currentContext(options.clock);
     this.#node = opened.node;
-    this.#network = opened.network;
-    this.#roleMonitor = new RoleMonitor(opened.node);
     this.rooms = new Rooms(options, opened, read, this);
     this.#ticks = new ReplicaTicks(this.rooms);
     this.#inbox = new Inbox(this.rooms, this.#ticks.schedule);
@@ -251,15 +245,15 @@ export class ReplicaLoop {
 
   /** Reports a new leader or role, and lets work that waited for a leader continue. */
   #observe(): void {
-    const { events, background, leadership, snapshots, calls } = this.rooms;
+    const { events, roleMonitor, background, leadership, snapshots, calls } = this.rooms;
     leadership.own.observe();
     snapshots.sender.observe();
-    const role = this.#roleMonitor.roleChange(this.#onLeadershipEnded);
+    const role = roleMonitor.roleChange(this.#onLeadershipEnded);
     if (role !== undefined) events.emit(role);
     const by = this.#removedBy;
     if (by !== none && this.#node.role !== "leader") this.#end({ kind: "removed", by });
     if (isOver(this.#state)) return;
-    const leader = this.#roleMonitor.leaderChange();
+    const leader = roleMonitor.leaderChange();
     if (leader === undefined) return;
     background.onLeaderChanged();
     events.emit(leader);
@@ -417,13 +411,7 @@ export class ReplicaLoop {
 
   status(): ReplicaStatus {
     const core = this.#node.status();
-    const sources = { network: this.#network, roleMonitor: this.#roleMonitor };
-    return replicaStatusOf(
-      this.#ticks.idleGroup?.amend(core) ?? core,
-      this.#state,
-      this.rooms,
-      sources,
-    );
+    return replicaStatusOf(this.#ticks.idleGroup?.amend(core) ?? core, this.rooms);
   }
 
   /**
@@ -489,10 +477,10 @@ export class ReplicaLoop {
   /** Stops the replica, unless it has stopped. */
   #end(state: FinalState): void {
     if (isOver(this.#state)) return;
-    const { events } = this.rooms;
+    const { events, roleMonitor } = this.rooms;
     this.#state = state;
     this.#closing = this.#shutDown(pendingIn(state, this.#node.id));
-    for (const event of this.#roleMonitor.endings()) events.emit(event);
+    for (const event of roleMonitor.endings()) events.emit(event);
     if (state.kind !== "closed") events.emit(state);
   }
 
@@ -502,12 +490,12 @@ export class ReplicaLoop {
    */
   async #shutDown(pending: RaftError): Promise<void> {
     const closed = unhandedIn(this.#state);
-    const { log, store } = this.rooms;
+    const { options, log, store } = this.rooms;
     await this.context(() => {
       this.#ticks.stop();
       return stopRooms(this.rooms, closed, pending);
     });
-    await allEnded([log.close(), store.close(), this.#network.close()]);
-    if (this.rooms.options.unlockDisk !== undefined) await this.rooms.options.unlockDisk();
+    await allEnded([log.close(), store.close(), options.network.close()]);
+    if (options.unlockDisk !== undefined) await options.unlockDisk();
   }
 }

@@ -177,7 +177,7 @@ async function open(given: LoopOptions): Promise<Replica<unknown, unknown>> {
     const paced = options.liveness === undefined ? new PacedNetwork(network, options) : undefined;
     const buffers = options.buffers && (paced?.guard(options.buffers) ?? options.buffers);
     const counted = new CountedNetwork(paced ?? network);
-    const opened = { network: counted, ...(await begin(complete, wal)) };
+    const opened = await begin(complete, wal);
     checkWanted(signal);
     disk.release();
     loop = new ReplicaLoop(
@@ -251,7 +251,7 @@ function startOf<Query, Answer>({
 async function begin<Query, Answer>(
   options: LoopOptions<Query, Answer>,
   { wal: log, snapshots: store, reserve, storage, members }: OpenedWal,
-): Promise<Omit<Opened, "network">> {
+): Promise<Opened> {
   const { id, stateMachine, raft, random } = options;
   checkWanted(options.signal);
   checkKind(id, log.incarnation, options.isWitness === true);

@@ -16,6 +16,11 @@ export interface LoopOptions<Query = unknown, Answer = unknown> extends BaseOpti
   readonly unlockDisk?: (() => Promise<void>) | undefined;
 }
 
+/** The options of a replica that is open. Its network counts frames, and has every optional method. */
+export interface RunningOptions extends LoopOptions {
+  readonly network: CountedNetwork;
+}
+
 /**
  * The objects that a replica creates from its disk when it opens. They are kept as long as the
  * replica runs. The entries that were read are therefore not among them: those must leave memory
@@ -28,8 +33,6 @@ export interface Opened {
   readonly reserve: Reserve;
   /** The membership at the node's `appliedIndex`. */
   readonly membership: Membership;
-  /** The network, with its counters. */
-  readonly network: CountedNetwork;
 }
 
 /** All entries of `storage`, including those of its outline. They can be iterated any number of times. */

@@ -17,6 +17,7 @@ import { Members } from "../members/members.ts";
 import { NetworkParts } from "../network/parts.ts";
 import { Instrumentation } from "../observe/instrumentation.ts";
 import { Observer } from "../observe/observer.ts";
+import { RoleMonitor } from "../observe/role-monitor.ts";
 import { SessionSupport } from "../sessions/support.ts";
 import { SnapshotParts } from "../snapshots/parts.ts";
 import { entriesMethod } from "../start/serve-entries.ts";
@@ -27,14 +28,14 @@ import { CommandGate } from "../versions/gate.ts";
 import { registryOf } from "../versions/registry.ts";
 import { WitnessParts } from "../witness/parts.ts";
 import type { ReplicaLoop } from "./loop.ts";
-import type { LoopOptions, Opened } from "./opened.ts";
+import type { Opened, RunningOptions } from "./opened.ts";
 
 /**
  * Everything that one replica consists of. Each part keeps a reference to this object, and calls other parts
  * through it. `RoomsWith` limits what a part sees.
  */
 export class Rooms {
-  readonly options: LoopOptions;
+  readonly options: RunningOptions;
   readonly clock: Clock;
   readonly node: RaftNode;
   readonly log: Wal;
@@ -45,6 +46,7 @@ export class Rooms {
   /** The loop's own `rooms` is hidden, since it would give every part the whole core. */
   readonly loop: Omit<ReplicaLoop, "rooms">;
   readonly events: Events;
+  readonly roleMonitor: RoleMonitor;
   readonly background: BackgroundTasks;
 
   /** Present only if the options have an `observer`. */
@@ -67,7 +69,7 @@ export class Rooms {
   readonly digests: Digests;
 
   /** Builds the rooms in order. The constructor of a room finds only the fields that are set before it. */
-  constructor(options: LoopOptions, opened: Opened, read: Entries, loop: ReplicaLoop) {
+  constructor(options: RunningOptions, opened: Opened, read: Entries, loop: ReplicaLoop) {
     const { clock, observer, onFunctionError: warn } = options;
     const { node } = opened;
     this.options = options;
@@ -79,6 +81,7 @@ export class Rooms {
     this.runs = new Runs();
     this.loop = loop;
     this.events = new Events(clock, (id) => isMember(node.confState, id), warn);
+    this.roleMonitor = new RoleMonitor(node);
     this.background = new BackgroundTasks(clock);
 
     this.instrumentation = observer && new Instrumentation(observer, clock, warn);
@@ -97,7 +100,7 @@ export class Rooms {
     this.members = new Members(this, opened.membership, read);
     this.bootstrap = new Bootstrap(this);
     this.witnesses = new WitnessParts(this);
-    this.leadership = new LeadershipParts(this, opened.network);
+    this.leadership = new LeadershipParts(this);
     this.observer = new Observer(this);
     this.digests = new Digests(this);
     this.#defineMethods();

@@ -1,22 +1,18 @@
 import { none, type Status } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
-import { figuresOf, type FigureSources } from "../observe/figures.ts";
+import { figuresOf } from "../observe/figures.ts";
 import type { Rooms } from "./rooms.ts";
-import { isOver, type ReplicaState } from "./state.ts";
+import { isOver } from "./state.ts";
 
 /** Assembles the status of a replica from that of its core, which it changes, and from its rooms. */
-export function replicaStatusOf(
-  status: Status,
-  state: ReplicaState,
-  rooms: Rooms,
-  sources: FigureSources,
-): ReplicaStatus {
+export function replicaStatusOf(status: Status, rooms: Rooms): ReplicaStatus {
   const { options, disk, peers, gate, observer, digests } = rooms;
+  const { state } = rooms.loop;
   const { contacts } = rooms.network;
   const { sender, receiver } = rooms.snapshots;
   const { proposals, reads, memory } = rooms.calls;
   const leadership = rooms.leadership.own;
-  const figures = figuresOf(status, rooms, sources);
+  const figures = figuresOf(status, rooms);
   // Spreading objects of this size would take a hundred times as long.
   const whole = Object.assign(status, observer.report(status), figures, {
     clusterId: options.clusterId,

@@ -17,7 +17,7 @@ function newChanging() {
       random: new SeededRandom(1),
       tickMs: 100,
       electionTimeoutTicks: 10,
-      network: { setPeers() {}, setRemoved() {} },
+      network: { setPeers() {}, setRemoved() {}, setOrigin() {} },
     },
     node,
     log: { incarnation: new Uint8Array(16).fill(1) },

@@ -437,7 +437,7 @@ export class Members {
     if (origin === undefined) return;
     if (this.#origin !== undefined && isSameOrigin(origin, this.#origin)) return;
     this.#origin = origin;
-    options.network.setOrigin?.(origin);
+    options.network.setOrigin(origin);
   }
 
   /** Records news about members, if this node leads and there is no other change to make. */

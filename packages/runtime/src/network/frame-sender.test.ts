@@ -22,6 +22,7 @@ function newBench(
       frames.push({ to, messages: decodeBatch(decodeFrame(chunks).payload) });
       return true;
     },
+    queuedBytes: () => 0,
     setPeers: () => {},
     setRemoved: () => {},
     close: async () => {},

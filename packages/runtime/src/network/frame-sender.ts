@@ -2,7 +2,6 @@ import { at, type Message, type NodeId, none, type RaftNode, totalEntryBytes } f
 import type { BatchFramer } from "@quorate/wire";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { CoreOf } from "../api/core.ts";
-import type { Network } from "../api/ports.ts";
 import { smallFrameBytesMax } from "./overtaking.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 
@@ -38,7 +37,6 @@ type UsedRooms = RoomsWith<"members" | "witnesses" | "leadership" | "observer", 
 
 /** Collects the messages of one turn, and sends them as one frame per peer. */
 export class FrameSender {
-  readonly #network: Network;
   readonly #rooms: UsedRooms;
   readonly #framer: BatchFramer;
   /**
@@ -56,7 +54,6 @@ export class FrameSender {
 
   constructor(rooms: UsedRooms, framer: BatchFramer) {
     this.#rooms = rooms;
-    this.#network = rooms.options.network;
     this.#framer = framer;
   }
 
@@ -134,11 +131,12 @@ export class FrameSender {
 
   #send(to: NodeId, messages: readonly Message[]): boolean {
     if (messages.length === 1) return this.#sendFrame(to, messages);
+    const { network } = this.#rooms.options;
     let start = 0;
     let bytes = 0;
     const sizes = messages.map(messageBytes);
     let unsentBytes = sizes.reduce((sum, size) => sum + size, 0);
-    const mayWait = unsentBytes > smallFrameBytesMax || (this.#network.queuedBytes?.(to) ?? 0) > 0;
+    const mayWait = unsentBytes > smallFrameBytesMax || network.queuedBytes(to) > 0;
     if (mayWait && messages.some(isAppend) && !messages.every(isAppend)) {
       // Only a frame without appends may overtake waiting data, so the other messages get a frame of their
       // own.
@@ -159,7 +157,7 @@ export class FrameSender {
   }
 
   #sendFrame(to: NodeId, messages: readonly Message[]): boolean {
-    const isTaken = this.#network.send(to, this.#framer.frame(messages));
+    const isTaken = this.#rooms.options.network.send(to, this.#framer.frame(messages));
     if (isTaken) this.#messageCount += messages.length;
     return isTaken;
   }

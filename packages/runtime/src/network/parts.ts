@@ -50,7 +50,7 @@ export class NetworkParts {
     const { options, node } = this.#rooms;
     const { from } = rejection;
     // The follower would reject all appends that still wait for it, and the probe would wait behind them.
-    if (!wasProbing && node.isProbing(from)) options.network.dropAppends?.(from);
+    if (!wasProbing && node.isProbing(from)) options.network.dropAppends(from);
     this.#probes.onRejection(rejection);
   }
 

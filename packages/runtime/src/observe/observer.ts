@@ -137,7 +137,7 @@ export class Observer {
     return this.#rooms.network.contacts
       .report(confState, id, (peer) => this.#peers.get(peer)?.lastedMs(now) ?? 0)
       .map((contact): PeerContact =>
-        network.isNarrow?.(contact.id) === true ? { ...contact, isNarrow: true } : contact,
+        network.isNarrow(contact.id) ? { ...contact, isNarrow: true } : contact,
       )
       .map((contact) => {
         const unacknowledgedBytes = this.#unacknowledged.get(contact.id) ?? 0;

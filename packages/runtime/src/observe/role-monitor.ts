@@ -13,15 +13,14 @@ export function lastEventsOfLeader(term: Term): readonly ReplicaEvent[] {
 
 /** Detects changes of a node's role, and of its leader, since the last check. */
 export class RoleMonitor {
+  /** What was detected since the start: elections started and won by this node, and leaders found. */
+  readonly counts = { started: 0, won: 0, leaderChanges: 0 };
   readonly #node: CoreView;
   #term: Term;
   #leader: NodeId;
   #role: RoleKind;
   /** The latest term for which it is known whether this node was a candidate in it. */
   #countedTerm: Term;
-  #started = 0;
-  #won = 0;
-  #leaderChanges = 0;
 
   constructor(node: CoreView) {
     this.#node = node;
@@ -31,21 +30,12 @@ export class RoleMonitor {
     this.#countedTerm = node.term;
   }
 
-  /** What was detected since the start: elections started and won by this node, and leaders found. */
-  get counts(): {
-    readonly started: number;
-    readonly won: number;
-    readonly leaderChanges: number;
-  } {
-    return { started: this.#started, won: this.#won, leaderChanges: this.#leaderChanges };
-  }
-
   /** The event to report if the role has changed. `onEnded` is asked why this node no longer leads. */
   roleChange(onEnded: () => LeadershipEnd | undefined): ReplicaEvent | undefined {
     const { term, role } = this.#node;
     this.#countElection();
     if (role === this.#role) return undefined;
-    if (role === "leader") this.#won++;
+    if (role === "leader") this.counts.won++;
     const reason = this.#role === "leader" ? onEnded() : undefined;
     this.#role = role;
     return { kind: "role-changed", term, role, reason };
@@ -57,7 +47,7 @@ export class RoleMonitor {
     if (leader === this.#leader && (leader === none || term === this.#term)) return undefined;
     this.#term = term;
     this.#leader = leader;
-    if (leader !== none) this.#leaderChanges++;
+    if (leader !== none) this.counts.leaderChanges++;
     return { kind: "leader-changed", term, leader };
   }
 
@@ -73,6 +63,6 @@ export class RoleMonitor {
     const { term, id } = this.#node;
     if (term === this.#countedTerm) return;
     this.#countedTerm = term;
-    if (this.#node.status().vote === id) this.#started++;
+    if (this.#node.status().vote === id) this.counts.started++;
   }
 }

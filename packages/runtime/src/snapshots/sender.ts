@@ -158,7 +158,7 @@ export class SnapshotSender {
         throttle: this.#throttle,
         open: () => this.#open(peer, () => this.#streams.get(peer)?.purpose.streamId === streamId),
         close: (source) => this.#close(source),
-        hasQueued: (to) => (this.#rooms.options.network.queuedBytes?.(to) ?? 0) > 0,
+        hasQueued: (to) => this.#rooms.options.network.queuedBytes(to) > 0,
         sendOffer: (to, offer) =>
           this.#rooms.options.network.send(
             to,
