@@ -122,7 +122,7 @@ export const streamMutants: readonly Mutant[] = [
     patches: [
       {
         file: sender,
-        find: "        this.#report(peer, term, false);\n",
+        find: "      this.#report(peer, term, false);\n",
         replace: "",
       },
     ],

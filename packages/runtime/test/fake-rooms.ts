@@ -1,3 +1,4 @@
+import type { Timer } from "../src/api/ports.ts";
 import type { Rooms } from "../src/loop/rooms.ts";
 import { ManualClock } from "../src/testing/manual-clock.ts";
 import { BackgroundTasks } from "../src/time/background.ts";
@@ -16,7 +17,9 @@ export type Partly<T> = T extends (...given: infer Given) => infer Result
 export function fakeRooms(given: Partly<Rooms>): Rooms {
   const clock = (given.clock ?? new ManualClock()) as Rooms["clock"];
   const run = (work: () => void): void => work();
-  const loop = { wake() {}, stir() {}, resume: run, resumeAtOnce: run, ...given.loop };
+  const after = (ms: number, work: () => void): Timer =>
+    clock.setTimer(ms, () => loop.resume(work));
+  const loop = { wake() {}, stir() {}, resume: run, resumeAtOnce: run, after, ...given.loop };
   const options = { clock, ...given.options };
   return { background: new BackgroundTasks(clock), ...given, options, clock, loop } as Rooms;
 }

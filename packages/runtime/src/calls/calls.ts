@@ -292,9 +292,9 @@ export class Calls {
   /** Makes a call wait: for a leader, in which case `retry` is called, or for a moment. */
   #wait(call: Call): void {
     if (call.place.kind !== "waiting") this.#move(call, { kind: "waiting" });
-    this.#retry ??= this.#rooms.clock.setTimer(this.#rooms.options.retryMs, () => {
+    this.#retry ??= this.#rooms.loop.after(this.#rooms.options.retryMs, () => {
       this.#retry = undefined;
-      this.#rooms.loop.resume(() => this.retry());
+      this.retry();
     });
     routinely(this.#retry, retrying);
   }

@@ -442,9 +442,9 @@ export class Proposals {
   }
 
   #retrySoon(): void {
-    this.#retry ??= this.#rooms.clock.setTimer(this.#rooms.options.retryMs, () => {
+    this.#retry ??= this.#rooms.loop.after(this.#rooms.options.retryMs, () => {
       this.#retry = undefined;
-      this.#rooms.loop.resume(() => this.retry());
+      this.retry();
     });
     routinely(this.#retry, retrying);
   }

@@ -380,9 +380,9 @@ export class Reads {
   }
 
   #backOff(): void {
-    this.#retry ??= this.#rooms.clock.setTimer(this.#rooms.options.retryMs, () => {
+    this.#retry ??= this.#rooms.loop.after(this.#rooms.options.retryMs, () => {
       this.#retry = undefined;
-      this.#rooms.loop.resume(() => this.#rooms.loop.wake());
+      this.#rooms.loop.wake();
     });
     routinely(this.#retry, retrying);
   }

@@ -317,9 +317,7 @@ export class DiskGuard {
       },
     );
     this.#timer?.cancel();
-    this.#timer = this.#rooms.clock.setTimer(this.#retryMs, () =>
-      this.#rooms.loop.resume(() => this.#tryRecovery()),
-    );
+    this.#timer = this.#rooms.loop.after(this.#retryMs, () => this.#tryRecovery());
   }
 
   #tryRecovery(): void {

@@ -107,9 +107,9 @@ export class FastFailover {
   }
 
   #wait(leastMs: number, waitMs: number): Timer {
-    const { clock, options } = this.#rooms;
+    const { options, loop } = this.#rooms;
     const delayMs = leastMs + waitMs * (1 + options.random.uint32() / 2 ** 32);
-    return clock.setTimer(delayMs, () => this.#rooms.loop.resume(() => this.#onTimer()));
+    return loop.after(delayMs, () => this.#onTimer());
   }
 
   /** Campaigns, unless the disk could not store a vote. */

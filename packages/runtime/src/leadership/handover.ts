@@ -80,18 +80,16 @@ export class Handover {
 
   /** Asks the voters how they fare, waits at most `patienceMs` for them, and then lets the rule choose. */
   ask(wish: Wish, patienceMs: number): void {
-    const { clock } = this.#rooms;
+    const { clock, loop } = this.#rooms;
     this.#asking?.timer.cancel();
-    const timer = clock.setTimer(patienceMs, () =>
-      this.#rooms.loop.resume(() => {
-        asking.isOverdue = true;
-        this.review();
-      }),
-    );
+    const timer = loop.after(patienceMs, () => {
+      asking.isOverdue = true;
+      this.review();
+    });
     const asking: Asking = { wish, since: clock.now(), timer, isOverdue: false };
     this.#asking = asking;
     this.#context.inquiry.askAll(wish.reason === "placement");
-    this.#rooms.loop.wake();
+    loop.wake();
   }
 
   /**

@@ -12,7 +12,7 @@ import {
 } from "@quorate/core";
 import type { Frame } from "@quorate/wire";
 import { failureOf, machineFailureOf } from "../api/failure.ts";
-import type { Receiver } from "../api/ports.ts";
+import type { Receiver, Timer } from "../api/ports.ts";
 import type { Applied, Replica } from "../api/replica.ts";
 import type { LeadershipEnd, ReplicaStatus } from "../api/status.ts";
 import type { Entries } from "../base/resources.ts";
@@ -323,6 +323,11 @@ export class ReplicaLoop {
   readonly resume = (work: () => void): void => {
     this.context(() => this.#run(work));
   };
+
+  /** Runs `work` as one event after `ms` milliseconds. */
+  after(ms: number, work: () => void): Timer {
+    return this.rooms.clock.setTimer(ms, () => this.resume(work));
+  }
 
   /** Like `resume`, for a caller that is already in the replica's context. */
   #run(work: () => void): void {

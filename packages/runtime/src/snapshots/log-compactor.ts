@@ -176,9 +176,7 @@ export class LogCompactor {
 
   #compactAfter(ms: number): void {
     this.#againTimer?.cancel();
-    this.#againTimer = this.#rooms.clock.setTimer(ms, () =>
-      this.#rooms.loop.resume(() => this.compact()),
-    );
+    this.#againTimer = this.#rooms.loop.after(ms, () => this.compact());
     this.#againTimer.keepAlive?.(false);
   }
 

@@ -302,16 +302,13 @@ export class SnapshotReceiver {
   #armTimer(): void {
     const incoming = this.#incoming;
     if (incoming === undefined) return;
-    const keptMs = keptStallCount * this.#rooms.options.snapshotStallMs;
-    const leftMs = incoming.progressAt + keptMs - this.#rooms.clock.now();
+    const { options, clock, loop } = this.#rooms;
+    const leftMs = incoming.progressAt + keptStallCount * options.snapshotStallMs - clock.now();
     if (leftMs <= 0 && !incoming.download.isEnding) {
       this.#drop();
       return;
     }
-    this.#timer = this.#rooms.clock.setTimer(
-      Math.max(leftMs, this.#rooms.options.snapshotStallMs),
-      () => this.#rooms.loop.resume(() => this.#armTimer()),
-    );
+    this.#timer = loop.after(Math.max(leftMs, options.snapshotStallMs), () => this.#armTimer());
   }
 
   #answerMore({ stream, download }: Incoming): void {

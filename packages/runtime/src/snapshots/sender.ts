@@ -241,12 +241,10 @@ export class SnapshotSender {
     const pauseMs = task.fail(failure, this.#rooms.options.snapshotRetryMs, () =>
       this.#needsSnapshot(peer),
     );
-    const pause = this.#rooms.clock.setTimer(pauseMs, () =>
-      this.#rooms.loop.resume(() => {
-        this.#pauses.delete(peer);
-        this.#report(peer, term, false);
-      }),
-    );
+    const pause = this.#rooms.loop.after(pauseMs, () => {
+      this.#pauses.delete(peer);
+      this.#report(peer, term, false);
+    });
     this.#pauses.set(peer, pause);
     // A damaged snapshot is of no use to anybody, so a new one is taken to replace it.
     if (failure.code === "corrupt") this.#rooms.snapshots.snapshotter.need();

@@ -460,12 +460,10 @@ export class Snapshotter {
       return;
     }
     this.#retry?.cancel();
-    this.#retry = this.#rooms.clock.setTimer(this.#noteFailure(failure), () =>
-      this.#rooms.loop.resume(() => {
-        this.#retry = undefined;
-        this.onApplied();
-      }),
-    );
+    this.#retry = this.#rooms.loop.after(this.#noteFailure(failure), () => {
+      this.#retry = undefined;
+      this.onApplied();
+    });
     if (failure.code !== "closed") {
       this.#rooms.events.emit({ kind: "snapshot-failed", error: failure });
     }
