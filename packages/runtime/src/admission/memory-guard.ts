@@ -2,7 +2,7 @@ import { entryMemoryBytes, ignoreError, type LogIndex, none, RaftError } from "@
 import type { RoomsWith } from "../base/rooms.ts";
 import { noMemory } from "../api/peer-texts.ts";
 import type { MemoryUse } from "../api/status.ts";
-import type { Shortening, Snapshotter } from "../snapshots/snapshotter.ts";
+import type { Shortening } from "../snapshots/snapshotter.ts";
 import { withSubcode } from "../api/subcode.ts";
 import { guarded } from "../time/guarded.ts";
 
@@ -39,7 +39,6 @@ const fullLogShare = 1 / 32;
  */
 export class MemoryGuard {
   readonly #rooms: UsedRooms;
-  readonly #snapshotter: Snapshotter;
   /** The user's functions, which give undefined if they fail. */
   readonly #memoryBytes: () => number | undefined;
   readonly #isMemoryFull: () => boolean | undefined;
@@ -59,7 +58,6 @@ export class MemoryGuard {
 
   constructor(rooms: UsedRooms) {
     this.#rooms = rooms;
-    this.#snapshotter = rooms.snapshots.snapshotter;
     const { clock, stateMachine, onFunctionError, isMemoryFull } = rooms.options;
     this.#memoryBytes = guarded(clock, () => stateMachine.memoryBytes?.(), onFunctionError);
     this.#frees = guarded(clock, (command) => stateMachine.frees?.(command), onFunctionError);
@@ -85,7 +83,7 @@ export class MemoryGuard {
 
   /** Whether a follower should take no more entries until its snapshot is done. */
   get isBehind(): boolean {
-    if (this.#snapshotter.progress === undefined) return false;
+    if (this.#rooms.snapshots.snapshotter.progress === undefined) return false;
     const { memoryBytesMax, logCountMax = Infinity } = this.#rooms.options;
     const index = this.#rooms.store.newest?.snapshot.index ?? none;
     if (this.#logCountAfter(index) > logCountMax) return true;
@@ -102,7 +100,7 @@ export class MemoryGuard {
 
   onTicks(): void {
     // Without new commands, no snapshot would ever be due, and the log would never free its memory.
-    if (this.#wasShort) this.#snapshotter.shorten();
+    if (this.#wasShort) this.#rooms.snapshots.snapshotter.shorten();
     this.#wasShort = false;
     // The log may have been compacted.
     this.measure();
@@ -151,7 +149,7 @@ export class MemoryGuard {
     // Without `memoryBytes`, the state's size is estimated from the log, and a snapshot may show it smaller.
     const lastingBytes = stateMachine.memoryBytes === undefined ? 0 : this.#stateBytes;
     if (lastingBytes + 2 * command.length > memoryBytesMax) return this.#refusal(pendingBytes);
-    if (this.#snapshotter.shortening() !== undefined) return "wait";
+    if (this.#rooms.snapshots.snapshotter.shortening() !== undefined) return "wait";
     if (fits) return undefined;
     if (this.#isExhausted && this.#exhaustedTicks < garbageTicks) return "wait";
     // Earlier pending commands may take less memory than was counted for them, so this one waits for them.
@@ -165,7 +163,7 @@ export class MemoryGuard {
 
   /** The error for a command that cannot wait any longer. */
   delay(): RaftError {
-    const shortening = this.#snapshotter.shortening();
+    const shortening = this.#rooms.snapshots.snapshotter.shortening();
     const cause = delays[shortening ?? (this.#isExhausted ? "garbage" : "commands")];
     return memoryError(`${noMemory} yet: ${this.#sizes()}, and ${cause}`);
   }
@@ -173,7 +171,8 @@ export class MemoryGuard {
   /** Holds a command back while the log takes more than `share` of the limit, and will become shorter. */
   #waitForLog(share: number): "wait" | undefined {
     const isLong = this.#isLogLong() || this.#logBytes > this.#rooms.options.memoryBytesMax * share;
-    return isLong && this.#snapshotter.shortening() !== undefined ? "wait" : undefined;
+    const { snapshotter } = this.#rooms.snapshots;
+    return isLong && snapshotter.shortening() !== undefined ? "wait" : undefined;
   }
 
   #refusal(pendingBytes: number): RaftError {
@@ -220,7 +219,7 @@ export class MemoryGuard {
 
   /** How much memory the entries after `index` take. Evicted ones take none. */
   #logBytesAfter(index: LogIndex): number {
-    const bytes = this.#snapshotter.bytesAfter(this.#inMemoryAfter(index));
+    const bytes = this.#rooms.snapshots.compactor.bytesAfter(this.#inMemoryAfter(index));
     return bytes + this.#logCountAfter(index) * entryMemoryBytes;
   }
 
@@ -231,7 +230,7 @@ export class MemoryGuard {
   #measureReserve(): void {
     this.#reservedBytes = 0;
     this.#reservedCount = 0;
-    const { progress } = this.#snapshotter;
+    const { progress } = this.#rooms.snapshots.snapshotter;
     if (progress === undefined) return;
     const expectedBytes = Math.min(this.#stateBytes, this.#sizeOfSnapshotAndLog());
     if (progress.writtenBytes >= expectedBytes) return;
@@ -253,7 +252,7 @@ export class MemoryGuard {
   /** The size of the latest snapshot and the commands since. */
   #sizeOfSnapshotAndLog(): number {
     const { newest } = this.#rooms.store;
-    const laterBytes = this.#snapshotter.bytesAfter(newest?.snapshot.index ?? none);
+    const laterBytes = this.#rooms.snapshots.compactor.bytesAfter(newest?.snapshot.index ?? none);
     return (newest?.contentBytes ?? 0) + laterBytes;
   }
 }

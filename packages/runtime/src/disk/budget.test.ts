@@ -26,7 +26,10 @@ async function planFor({ free, state, log, reserve: reserved, written }: Sizes):
       unfinishedBytes: (written ?? 0) * mebi,
     },
     reserve,
-    snapshots: { snapshotter: { isBusy: written !== undefined, bytesAfter: () => log * mebi } },
+    snapshots: {
+      snapshotter: { isBusy: written !== undefined },
+      compactor: { bytesAfter: () => log * mebi },
+    },
   });
   const budget = new DiskBudget(rooms, async () => free * mebi);
   await budget.update();

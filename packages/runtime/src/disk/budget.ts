@@ -117,6 +117,6 @@ export class DiskBudget {
   #growthBytes(): number {
     const { options, store, snapshots } = this.#rooms;
     if (options.stateMachine.snapshots?.kind !== "memory") return 0;
-    return snapshots.snapshotter.bytesAfter(store.newest?.snapshot.index ?? none);
+    return snapshots.compactor.bytesAfter(store.newest?.snapshot.index ?? none);
   }
 }

@@ -47,8 +47,8 @@ function roomsWith(
           return isBusy?.() === true;
         },
         freeSpace: compact,
-        bytesAfter: () => growthBytes,
       },
+      compactor: { bytesAfter: () => growthBytes },
       receiver: {
         get receiving() {
           return isReceiving?.() === true ? {} : undefined;

@@ -44,7 +44,7 @@ function newRig() {
         },
       },
       state: { queue: { push: (entries) => told.push(`apply ${shown(entries)}`) } },
-      snapshots: { snapshotter: { followDisk: () => told.push("gone") } },
+      snapshots: { compactor: { followDisk: () => told.push("gone") } },
       loop: { onStorageFailed: (error) => told.push(String(error)) },
     }),
   );
@@ -154,7 +154,7 @@ test("many entries are sent and applied in pieces, each of which continues the o
       log: { read: async (index) => log.slice(index - 1) },
       network: { frameSender: { add: (messages) => sent.push(...appendsOf(messages)) } },
       state: { queue: { push: (entries) => applied.push(entries) } },
-      snapshots: { snapshotter: { followDisk: () => expect.unreachable() } },
+      snapshots: { compactor: { followDisk: () => expect.unreachable() } },
       loop: { onStorageFailed: () => expect.unreachable() },
     }),
   );

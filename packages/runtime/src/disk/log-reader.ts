@@ -203,7 +203,7 @@ export class LogReader {
       if (entries === undefined) {
         lane.waiting = [];
         // The disk no longer has entries that the core may still count on.
-        snapshots.snapshotter.followDisk();
+        snapshots.compactor.followDisk();
         loop.wake();
       } else if (role === "leader" && term === append.term) {
         network.frameSender.add([{ ...append, entries }]);

@@ -224,7 +224,7 @@ export class ReplicaLoop {
     const { leadership, network, disk, snapshots } = this.rooms;
     const addressed = leadership.own.redirect(messages);
     if (addressed.length === 0) return addressed;
-    return snapshots.sendInstalls(disk.reader.sendable(network.needed(addressed)));
+    return snapshots.sender.sendInstalls(disk.reader.sendable(network.needed(addressed)));
   }
 
   /** Sends `messages` without a pump, after the appends that the core has handed out. */

@@ -76,7 +76,7 @@ export async function stopRooms(
 
 /** The replica has begun to work, so its companions can. */
 export function startCompanions(rooms: Rooms, replica: Replica<unknown, unknown>): void {
-  const { options, node, store, network, snapshots, peers, members } = rooms;
+  const { options, network, peers, members } = rooms;
   for (const companion of peers.companions) {
     companion.start({
       replica,
@@ -87,8 +87,7 @@ export function startCompanions(rooms: Rooms, replica: Replica<unknown, unknown>
       stepDown: () => rooms.leadership.own.resign(undefined),
       connected: () => network.contacts.connected,
       isUnfit: (id) => members.checkVoter(id) instanceof RaftError,
-      prepareSnapshot: () =>
-        prepareForJoiner(snapshots.snapshotter, store.newest, node.appliedIndex),
+      prepareSnapshot: () => prepareForJoiner(rooms),
     });
   }
 }

@@ -40,7 +40,7 @@ function linksOf(status: Status, { options, snapshots }: UsedRooms): readonly Li
     .filter((id) => id !== status.id)
     .map((id) => {
       const matchIndex = status.progress.find((peer) => peer.id === id)?.matchIndex;
-      const lagBytes = matchIndex === undefined ? 0 : snapshots.snapshotter.bytesAfter(matchIndex);
+      const lagBytes = matchIndex === undefined ? 0 : snapshots.compactor.bytesAfter(matchIndex);
       return { id, queuedBytes: options.network.queuedBytes(id), lagBytes };
     });
 }

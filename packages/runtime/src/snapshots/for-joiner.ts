@@ -1,6 +1,5 @@
-import { ignoreError, type LogIndex, none } from "@quorate/core";
-import type { StoredSnapshot } from "@quorate/wal";
-import type { Snapshotter } from "./snapshotter.ts";
+import { ignoreError, none } from "@quorate/core";
+import type { RoomsWith } from "../base/rooms.ts";
 
 /** From how many entries, or bytes of them, a new process restores a snapshot sooner than it applies them. */
 const entryCountMin = 500;
@@ -8,18 +7,19 @@ const entryBytesMin = 1024 * 1024;
 /** How large they must be beside the last snapshot, so that a large state is not written for each joiner. */
 const shareMin = 1 / 4;
 
-/** Takes a snapshot after the `newest`, if a node without a log would then catch up sooner. Never rejects. */
-export async function prepareForJoiner(
-  snapshotter: Pick<Snapshotter, "bytesAfter" | "compact" | "take">,
-  newest: StoredSnapshot | undefined,
-  appliedIndex: LogIndex,
-): Promise<void> {
+/** Takes a snapshot after the newest, if a node without a log would then catch up sooner. Never rejects. */
+export async function prepareForJoiner({
+  node,
+  store,
+  snapshots,
+}: RoomsWith<"snapshots">): Promise<void> {
+  const { newest } = store;
   const index = newest?.snapshot.index ?? none;
-  const bytes = snapshotter.bytesAfter(index);
-  const isLong = appliedIndex - index >= entryCountMin || bytes >= entryBytesMin;
+  const bytes = snapshots.compactor.bytesAfter(index);
+  const isLong = node.appliedIndex - index >= entryCountMin || bytes >= entryBytesMin;
   // After a start, the log in memory may reach back to the beginning again.
-  snapshotter.compact();
+  snapshots.compactor.compact();
   if (!isLong || bytes < shareMin * (newest?.contentBytes ?? 0)) return;
   // A failure is reported elsewhere, and the log will do.
-  await snapshotter.take().catch(ignoreError);
+  await snapshots.snapshotter.take().catch(ignoreError);
 }

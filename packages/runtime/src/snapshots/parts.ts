@@ -1,10 +1,11 @@
-import type { LogIndex, Message } from "@quorate/core";
+import type { LogIndex } from "@quorate/core";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { CoreOf } from "../api/core.ts";
 import type { Entries } from "../base/resources.ts";
 import { keptWithinMemory } from "../options/memory.ts";
+import type { LogCompactor } from "./log-compactor.ts";
 import { SnapshotReceiver } from "./receiver.ts";
-import { isInstall, SnapshotSender } from "./sender.ts";
+import { SnapshotSender } from "./sender.ts";
 import { Snapshotter } from "./snapshotter.ts";
 
 type UsedRooms = RoomsWith<
@@ -15,18 +16,15 @@ type UsedRooms = RoomsWith<
 /** Takes, sends and receives snapshots, and compacts the log. */
 export class SnapshotParts {
   readonly snapshotter: Snapshotter;
+  readonly compactor: LogCompactor;
   readonly sender: SnapshotSender;
   readonly receiver: SnapshotReceiver;
 
   constructor(rooms: UsedRooms, read: Entries) {
     this.snapshotter = new Snapshotter(keptWithinMemory(rooms.options), rooms, read);
+    this.compactor = this.snapshotter.compactor;
     this.sender = new SnapshotSender(rooms);
     this.receiver = new SnapshotReceiver(rooms);
-  }
-
-  /** Starts a transfer for each `install-snapshot` among `messages`, and returns the other messages. */
-  sendInstalls(messages: readonly Message[]): readonly Message[] {
-    return messages.some(isInstall) ? this.sender.sendInstalls(messages) : messages;
   }
 
   onApplied(index: LogIndex): void {

@@ -9,12 +9,7 @@ import {
   RaftError,
   type Term,
 } from "@quorate/core";
-import {
-  encodeFrame,
-  encodeSnapshotChunk,
-  encodeSnapshotOffer,
-  type SnapshotReceipt,
-} from "@quorate/wire";
+import type { SnapshotReceipt } from "@quorate/wire";
 import type { RoomsWith } from "../base/rooms.ts";
 import { failureOf } from "../api/failure.ts";
 import { Scope } from "../time/scope.ts";
@@ -45,11 +40,6 @@ type UsedRooms = RoomsWith<
  * synchronous restore silences its process.
  */
 const restoreStallCount = 10;
-
-/** Whether `message` goes to a `SnapshotSender`, and not to the network as it is. */
-export function isInstall(message: Message): message is InstallSnapshot {
-  return message.kind === "install-snapshot";
-}
 
 /**
  * Sends snapshots to followers that need entries from before the start of the log (§7): one stream to each,
@@ -133,6 +123,7 @@ export class SnapshotSender {
 
   /** Handles each `install-snapshot` among the `messages` of a Ready, and returns the others. */
   sendInstalls(messages: readonly Message[]): readonly Message[] {
+    if (!messages.some(isInstall)) return messages;
     for (const message of messages) if (isInstall(message)) this.send(message);
     return messages.filter((message) => !isInstall(message));
   }
@@ -150,30 +141,13 @@ export class SnapshotSender {
     if (before?.purpose.term === term && before.index + 1 >= firstIndex) return;
     if (before !== undefined) this.#cancel(before);
     const streamId = ++this.#lastStreamId;
-    const stream = new SnapshotStream(
-      { peer, streamId, term, index: snapshot.index },
-      {
-        clock: this.#rooms.clock,
-        options: this.#rooms.options,
-        throttle: this.#throttle,
-        open: () => this.#open(peer, () => this.#streams.get(peer)?.purpose.streamId === streamId),
-        close: (source) => this.#close(source),
-        hasQueued: (to) => this.#rooms.options.network.queuedBytes(to) > 0,
-        sendOffer: (to, offer) =>
-          this.#rooms.options.network.send(
-            to,
-            encodeFrame("snapshot-offer", encodeSnapshotOffer(offer)),
-          ),
-        sendChunk: (to, chunk, onSent) =>
-          this.#rooms.options.network.send(
-            to,
-            encodeFrame("snapshot-chunk", encodeSnapshotChunk(chunk)),
-            onSent,
-          ),
-        onEnded: (ended, ending) => this.#onEnded(ended, ending),
-        resume: this.#rooms.loop.resume,
-      },
-    );
+    const purpose = { peer, streamId, term, index: snapshot.index };
+    const stream = new SnapshotStream(purpose, this.#rooms, {
+      throttle: this.#throttle,
+      open: () => this.#open(peer, () => this.#streams.get(peer)?.purpose.streamId === streamId),
+      close: (source) => this.#close(source),
+      onEnded: (ended, ending) => this.#onEnded(ended, ending),
+    });
     this.#streams.set(peer, stream);
   }
 
@@ -281,7 +255,7 @@ export class SnapshotSender {
       this.#leaving.delete(leaving);
       // The stream needs neither its snapshot nor the log after it any more.
       const { loop, snapshots } = this.#rooms;
-      if (!this.#isStopped) loop.resume(() => snapshots.snapshotter.compact());
+      if (!this.#isStopped) loop.resume(() => snapshots.compactor.compact());
     });
     this.#leaving.add(leaving);
   }
@@ -335,4 +309,8 @@ export class SnapshotSender {
 
 function asFailure(error: unknown): RaftError {
   return error instanceof RaftError ? error : failureOf("snapshot_failed", error);
+}
+
+function isInstall(message: Message): message is InstallSnapshot {
+  return message.kind === "install-snapshot";
 }

@@ -65,9 +65,9 @@ const unsyncedStallCount = 10;
  * is replaced by such a record, too.
  */
 export class Snapshotter {
+  readonly compactor: LogCompactor;
   readonly #options: CompleteSnapshotOptions;
   readonly #rooms: UsedRooms;
-  readonly #compactor: LogCompactor;
   /** Whether a snapshot is being taken. */
   #isBusy = false;
   #progress: SnapshotProgress | undefined;
@@ -102,7 +102,7 @@ export class Snapshotter {
     const { appliedIndex } = rooms.node;
     const [first] = log;
     const baseIndex = Math.min(appliedIndex, (first?.index ?? Infinity) - 1);
-    this.#compactor = new LogCompactor(options, rooms, baseIndex);
+    this.compactor = new LogCompactor(options, rooms, baseIndex);
     for (const entry of log) {
       if (entry.index > appliedIndex) break;
       this.onEntriesApplied([entry]);
@@ -119,7 +119,7 @@ export class Snapshotter {
 
   /** Counts applied entries. */
   onEntriesApplied(entries: readonly Entry[]): void {
-    this.#compactor.add(entries);
+    this.compactor.add(entries);
     const last = entries.findLast(({ kind }) => kind === "command");
     if (last !== undefined) this.#setLastCommand(last.term, last.index);
   }
@@ -128,7 +128,7 @@ export class Snapshotter {
   onApplied(): void {
     if (this.#isRestored) {
       this.#isRestored = false;
-      this.compact();
+      this.compactor.compact();
     }
     if (!this.#isBusy && this.#retry === undefined && this.#isDue()) this.#begin();
   }
@@ -136,7 +136,7 @@ export class Snapshotter {
   /** The state machine was restored from the latest snapshot. */
   onRestored({ term, index }: Snapshot): void {
     this.#isRestored = true;
-    this.#compactor.reset(index);
+    this.compactor.reset(index);
     this.#setLastCommand(term, index);
   }
 
@@ -176,7 +176,7 @@ export class Snapshotter {
     const hasDropped = log.keptBytes > 0 && (await log.dropKept().catch(orElse(false)));
     if (hasDropped && extent !== "all") return true;
     const keepsNeeded = extent === "some";
-    const compactor = this.#compactor;
+    const { compactor } = this;
     const frees = (end: LogIndex): boolean =>
       log.frees(compactor.droppableIndex(keepsNeeded ? compactor.unneededIndex(end) : end));
     const newestIndex = store.newest?.snapshot.index ?? none;
@@ -184,12 +184,12 @@ export class Snapshotter {
     if (!frees(index)) return hasDropped;
     if (frees(newestIndex)) {
       // This comes first: the new snapshot may need the room.
-      await this.#compactor.compactAll(keepsNeeded);
+      await compactor.compactAll(keepsNeeded);
       if (extent !== "all" || !log.frees(index)) return true;
     }
     // The failure is reported elsewhere, and the next attempt follows soon.
     await this.take().catch(ignoreError);
-    await this.#compactor.compactAll(keepsNeeded);
+    await compactor.compactAll(keepsNeeded);
     return true;
   }
 
@@ -198,7 +198,7 @@ export class Snapshotter {
    * usual, unless that would free next to nothing.
    */
   shorten(): void {
-    this.compact();
+    this.compactor.compact();
     if (!this.#isBusy && this.#retry === undefined && this.#isDue(earlyShare)) this.#begin();
   }
 
@@ -206,7 +206,7 @@ export class Snapshotter {
   shortening(): Shortening | undefined {
     if (this.#isBusy) return "snapshot";
     if (this.#isDue(earlyShare)) return this.#retry === undefined ? "snapshot" : "retry";
-    const surplus = this.#compactor.surplus();
+    const surplus = this.compactor.surplus();
     if (surplus === undefined) return undefined;
     return surplus === "needed" ? "followers" : "snapshot";
   }
@@ -219,21 +219,6 @@ export class Snapshotter {
   /** Whether a snapshot is being taken. */
   get isBusy(): boolean {
     return this.#isBusy;
-  }
-
-  /** Removes what nobody needs any more. Call this when a follower is no longer being sent one. */
-  compact(): void {
-    this.#compactor.compact();
-  }
-
-  /** Makes the core drop the evicted entries that the disk no longer has. */
-  followDisk(): void {
-    this.#compactor.followDisk();
-  }
-
-  /** The size of the applied entries after `index`, in bytes, or slightly more. */
-  bytesAfter(index: LogIndex): number {
-    return this.#compactor.bytesAfter(index);
   }
 
   /**
@@ -251,7 +236,7 @@ export class Snapshotter {
     const writing = this.#isBusy
       ? new Scope(this.#rooms.clock).within(closeWaitMs, this.#writing)
       : undefined;
-    await Promise.all([writing, this.#compactor.stop()]);
+    await Promise.all([writing, this.compactor.stop()]);
   }
 
   #setLastCommand(term: Term, index: LogIndex): void {
@@ -267,7 +252,7 @@ export class Snapshotter {
     const isWanted =
       this.#isNeeded ||
       node.appliedIndex - newestIndex >= share * snapshotEveryCount ||
-      this.#compactor.bytesAfter(newestIndex) >= share * snapshotEveryBytes;
+      this.compactor.bytesAfter(newestIndex) >= share * snapshotEveryBytes;
     if (this.#isStopped()) return false;
     if (this.#secondCopy() !== undefined) return true;
     if (!isWanted) return false;
@@ -440,7 +425,7 @@ export class Snapshotter {
       // Wake an idle group, because only a tick measures how much memory the snapshot has freed.
       loop.stir();
       events.emit({ kind: "snapshot-taken", index: snapshot.index, bytes, ms });
-      this.compact();
+      this.compactor.compact();
     }
     if (!this.#goOn()) this.onApplied();
   }

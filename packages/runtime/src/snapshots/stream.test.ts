@@ -1,7 +1,8 @@
 import { confStateOf } from "@quorate/core";
-import type { SnapshotChunk } from "@quorate/wire";
+import { decodeFrame, decodeSnapshotChunk, type SnapshotChunk } from "@quorate/wire";
 import { expect, test } from "vitest";
-import { validateSnapshotOptions } from "../options/snapshots.ts";
+import { fakeRooms } from "../../test/fake-rooms.ts";
+import type { Network } from "../api/ports.ts";
 import type { SnapshotSource } from "./source.ts";
 import { SnapshotStream } from "./stream.ts";
 import { SnapshotThrottle } from "./throttle.ts";
@@ -66,34 +67,27 @@ async function newStream(
   const told: string[] = [];
   const network = { hasRoom: true, onSent: new Array<() => void>() };
   const resume = (work: () => void): void => work();
-  const stream = new SnapshotStream(
-    { peer: 2, streamId: 5, term: 1, index: 8 },
-    {
-      clock,
-      options: validateSnapshotOptions({
-        snapshotChunkBytes: 10,
-        snapshotWindowBytes: 20,
-        snapshotStallMs: 4000,
-      }),
-      throttle: new SnapshotThrottle(clock, bytesPerSecond, resume),
-      open: async () => {
-        await opening;
-        return source;
-      },
-      close: (opened) => opened.close(),
-      sendOffer: () => {
-        told.push("offer");
-        return true;
-      },
-      sendChunk: (_, chunk, onSent) => {
-        network.onSent.push(onSent);
-        if (network.hasRoom) sent.push(chunk);
-        return network.hasRoom;
-      },
-      onEnded: (_, ending) => told.push(ending.kind),
-      resume,
+  const send: Network["send"] = (_, chunks, onSent = () => {}) => {
+    const { type, payload } = decodeFrame(chunks);
+    if (type === "snapshot-offer") return told.push("offer") > 0;
+    network.onSent.push(onSent);
+    if (network.hasRoom) sent.push(decodeSnapshotChunk(payload));
+    return network.hasRoom;
+  };
+  const limits = { snapshotChunkBytes: 10, snapshotWindowBytes: 20, snapshotStallMs: 4000 };
+  const rooms = fakeRooms({
+    clock,
+    options: { ...limits, network: { send, queuedBytes: () => 0 } },
+  });
+  const stream = new SnapshotStream({ peer: 2, streamId: 5, term: 1, index: 8 }, rooms, {
+    throttle: new SnapshotThrottle(clock, bytesPerSecond, resume),
+    open: async () => {
+      await opening;
+      return source;
     },
-  );
+    close: (opened) => opened.close(),
+    onEnded: (_, ending) => told.push(ending.kind),
+  });
   await turns();
   const more = async (received: number): Promise<void> => {
     stream.onReceipt({ streamId: 5, received, state: "more" });

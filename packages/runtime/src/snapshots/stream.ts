@@ -1,7 +1,13 @@
 import { type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core";
-import type { SnapshotChunk, SnapshotOffer, SnapshotReceipt } from "@quorate/wire";
-import type { Clock, Timer } from "../api/ports.ts";
-import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
+import {
+  encodeFrame,
+  encodeSnapshotChunk,
+  encodeSnapshotOffer,
+  type SnapshotChunk,
+  type SnapshotReceipt,
+} from "@quorate/wire";
+import type { Timer } from "../api/ports.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import { type SnapshotSource, spareExtraBytes } from "./source.ts";
 import type { SnapshotThrottle, ThrottleTicket } from "./throttle.ts";
 
@@ -10,25 +16,15 @@ export type StreamEnding =
   | { readonly kind: "installed" }
   | { readonly kind: "given-up"; readonly error: unknown };
 
-/** What a stream works with. */
-export interface SnapshotStreamDeps {
-  readonly clock: Clock;
-  readonly options: CompleteSnapshotOptions;
+/** What a stream needs of its sender. */
+interface StreamOwner {
   readonly throttle: SnapshotThrottle;
   /** Opens the snapshot to send. May take a while. */
   open(): Promise<SnapshotSource>;
   /** Closes what `open` has returned. Never rejects. */
   close(source: SnapshotSource): Promise<void>;
-  /** Returns false if the frame was certainly not sent. */
-  sendOffer(to: NodeId, offer: SnapshotOffer): boolean;
-  /** May call `onSent` once the data of `chunk` is no longer needed. */
-  sendChunk(to: NodeId, chunk: SnapshotChunk, onSent: () => void): boolean;
-  /** Whether frames for `to` still wait on this side of the link. */
-  hasQueued?(to: NodeId): boolean;
   /** The stream has ended, and does nothing more. Called once, unless the stream was cancelled. */
   onEnded(stream: SnapshotStream, ending: StreamEnding): void;
-  /** Runs `work` as a separate event. */
-  resume(work: () => void): void;
 }
 
 /** The purpose of a stream. */
@@ -75,7 +71,8 @@ export class SnapshotStream {
   readonly purpose: StreamPurpose;
   /** When it was started, by the sender's clock. */
   readonly beganAt: number;
-  readonly #deps: SnapshotStreamDeps;
+  readonly #rooms: RoomsWith<never>;
+  readonly #owner: StreamOwner;
   readonly #resendMs: number;
   #phase: Phase = "opening";
   #source: SnapshotSource | undefined;
@@ -100,20 +97,21 @@ export class SnapshotStream {
   #closing: Promise<void> | undefined;
 
   /** Starts at once. */
-  constructor(purpose: StreamPurpose, deps: SnapshotStreamDeps) {
+  constructor(purpose: StreamPurpose, rooms: RoomsWith<never>, owner: StreamOwner) {
     this.purpose = purpose;
-    this.#deps = deps;
-    this.#resendMs = Math.min(1000, deps.options.snapshotStallMs / 4);
-    this.beganAt = deps.clock.now();
+    this.#rooms = rooms;
+    this.#owner = owner;
+    this.#resendMs = Math.min(1000, rooms.options.snapshotStallMs / 4);
+    this.beganAt = rooms.clock.now();
     this.#progressAt = this.beganAt;
     this.#heardAt = this.beganAt;
     this.#armTimer();
-    this.#inFlight = deps.open().then(
+    this.#inFlight = owner.open().then(
       (source) => {
         this.#source = source;
-        deps.resume(() => this.#onOpened());
+        rooms.loop.resume(() => this.#onOpened());
       },
-      (error: unknown) => deps.resume(() => this.#giveUp(error)),
+      (error: unknown) => rooms.loop.resume(() => this.#giveUp(error)),
     );
   }
 
@@ -135,7 +133,7 @@ export class SnapshotStream {
   /** Handles what the follower reports about this stream. */
   onReceipt(receipt: SnapshotReceipt): void {
     if (this.#phase !== "offered" && this.#phase !== "streaming") return;
-    this.#heardAt = this.#deps.clock.now();
+    this.#heardAt = this.#rooms.clock.now();
     switch (receipt.state) {
       case "installed":
         this.#end({ kind: "installed" });
@@ -171,7 +169,7 @@ export class SnapshotStream {
 
   #onOpened(): void {
     if (this.#phase === "over") return;
-    this.#progressAt = this.#deps.clock.now();
+    this.#progressAt = this.#rooms.clock.now();
     this.#offer();
   }
 
@@ -184,10 +182,11 @@ export class SnapshotStream {
   }
 
   #sendOffer(source: SnapshotSource): void {
-    this.#heardAt = this.#deps.clock.now();
+    this.#heardAt = this.#rooms.clock.now();
     const { snapshot, members, id: snapshotId, bytes } = source;
     const { peer, streamId, term } = this.purpose;
-    this.#deps.sendOffer(peer, { streamId, snapshotId, term, snapshot, members, bytes });
+    const offer = encodeSnapshotOffer({ streamId, snapshotId, term, snapshot, members, bytes });
+    this.#rooms.options.network.send(peer, encodeFrame("snapshot-offer", offer));
   }
 
   #onReceived(received: number): void {
@@ -209,13 +208,14 @@ export class SnapshotStream {
     this.#passCount++;
     this.#blockedTimer?.cancel();
     this.#blockedTimer = undefined;
-    if (this.#ticket !== undefined) this.#deps.throttle.cancel(this.#ticket);
+    if (this.#ticket !== undefined) this.#owner.throttle.cancel(this.#ticket);
     this.#ticket = undefined;
   }
 
   /** Reads the next chunk, if it may be sent. One chunk at a time is read, and waits for its turn. */
   #pump(): void {
-    const { snapshotChunkBytes: chunkBytes, snapshotWindowBytes: windowBytes } = this.#deps.options;
+    const { options, loop } = this.#rooms;
+    const { snapshotChunkBytes: chunkBytes, snapshotWindowBytes: windowBytes } = options;
     const source = this.#source;
     if (source === undefined || this.#phase !== "streaming" || this.#isEndSent) return;
     const isWaiting = this.#ticket !== undefined || this.#blockedTimer !== undefined;
@@ -225,8 +225,8 @@ export class SnapshotStream {
     const pass = this.#passCount;
     const spare = this.#spares.pop() ?? new Uint8Array(chunkBytes + spareExtraBytes);
     this.#inFlight = source.read(this.#sentBytes, chunkBytes, spare).then(
-      (data) => this.#deps.resume(() => this.#onRead(source, { data, spare }, pass)),
-      (error: unknown) => this.#deps.resume(() => this.#onReadFailed(error)),
+      (data) => loop.resume(() => this.#onRead(source, { data, spare }, pass)),
+      (error: unknown) => loop.resume(() => this.#onReadFailed(error)),
     );
   }
 
@@ -236,7 +236,7 @@ export class SnapshotStream {
       this.#pump();
       return;
     }
-    const { throttle } = this.#deps;
+    const { throttle } = this.#owner;
     if (throttle.tryTake(piece.data.length)) {
       this.#send(source, piece);
       return;
@@ -256,17 +256,16 @@ export class SnapshotStream {
     const { data, spare } = piece;
     const { peer, streamId } = this.purpose;
     const offset = this.#sentBytes;
-    const last = data.length < this.#deps.options.snapshotChunkBytes;
+    const last = data.length < this.#rooms.options.snapshotChunkBytes;
     const chunk: SnapshotChunk = last
       ? { streamId, offset, data, last, checksum: source.checksum }
       : { streamId, offset, data, last };
-    if (!this.#deps.sendChunk(peer, chunk, () => this.#spares.push(spare))) {
-      this.#blockedTimer = this.#deps.clock.setTimer(blockedMs, () =>
-        this.#deps.resume(() => {
-          this.#blockedTimer = undefined;
-          this.#send(source, piece);
-        }),
-      );
+    const frame = encodeFrame("snapshot-chunk", encodeSnapshotChunk(chunk));
+    if (!this.#rooms.options.network.send(peer, frame, () => this.#spares.push(spare))) {
+      this.#blockedTimer = this.#rooms.loop.after(blockedMs, () => {
+        this.#blockedTimer = undefined;
+        this.#send(source, piece);
+      });
       return;
     }
     this.#sentBytes += data.length;
@@ -275,19 +274,17 @@ export class SnapshotStream {
   }
 
   #armTimer(): void {
-    this.#timer = this.#deps.clock.setTimer(this.#resendMs, () =>
-      this.#deps.resume(() => this.#onTimer()),
-    );
+    this.#timer = this.#rooms.loop.after(this.#resendMs, () => this.#onTimer());
   }
 
   #onTimer(): void {
     if (this.#phase === "over") return;
-    const now = this.#deps.clock.now();
+    const now = this.#rooms.clock.now();
     const isDelayed = this.#isDelayedHere;
     // Such a delay does not count against the follower.
     if (isDelayed) this.#progressAt = now;
     const stalledMs = now - this.#progressAt;
-    const { snapshotStallMs } = this.#deps.options;
+    const { network, snapshotStallMs } = this.#rooms.options;
     if (stalledMs >= snapshotStallMs) {
       const detail =
         `node ${this.purpose.peer} accepted nothing of a snapshot ` +
@@ -299,13 +296,8 @@ export class SnapshotStream {
     const isAwaiting =
       this.#phase === "offered" || this.#isEndSent || this.#sentBytes > this.#ackedBytes;
     // On a narrow link, one chunk can take longer than the follower may be silent.
-    if (
-      this.#phase === "streaming" &&
-      !isDelayed &&
-      this.#deps.hasQueued?.(this.purpose.peer) === true
-    ) {
-      return;
-    }
+    const isSending = this.#phase === "streaming" && !isDelayed;
+    if (isSending && network.queuedBytes(this.purpose.peer) > 0) return;
     const silentMs = now - this.#heardAt;
     if (isAwaiting && silentMs >= this.#resendMs) this.#offer();
     else if (isDelayed && silentMs >= snapshotStallMs) this.#remind();
@@ -333,11 +325,11 @@ export class SnapshotStream {
 
   #end(ending: StreamEnding): void {
     void this.cancel();
-    this.#deps.onEnded(this, ending);
+    this.#owner.onEnded(this, ending);
   }
 
   async #close(): Promise<void> {
     await this.#inFlight;
-    if (this.#source !== undefined) await this.#deps.close(this.#source);
+    if (this.#source !== undefined) await this.#owner.close(this.#source);
   }
 }

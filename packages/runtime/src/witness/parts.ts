@@ -66,7 +66,7 @@ function newKeeper(rooms: UsedRooms): WitnessKeeper {
     isWitness: (id) => members.isWitness(id),
     isConnected: (id) => network.contacts.isConnected(id),
     isHeard: (id) => network.contacts.silentMs(id) < tickMs * electionTimeoutTicks,
-    committedBytesAfter: (index) => snapshots.snapshotter.bytesAfter(index) + state.backlog.bytes,
+    committedBytesAfter: (index) => snapshots.compactor.bytesAfter(index) + state.backlog.bytes,
     appendedBytes: () => calls.proposals.appendedBytes,
     onAnswered: () => calls.proposals.retry(),
   });

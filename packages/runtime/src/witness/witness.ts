@@ -115,7 +115,7 @@ export class Witness {
     const index = decodeDroppable(payload);
     const freesMore = this.#droppableIndex < Math.min(index, rooms.node.snapshot?.index ?? none);
     this.#droppableIndex = Math.max(this.#droppableIndex, index);
-    if (freesMore) rooms.snapshots.snapshotter.compact();
+    if (freesMore) rooms.snapshots.compactor.compact();
     if (!this.#isMeasuring) void this.#answer(from, requestId);
   }
 
