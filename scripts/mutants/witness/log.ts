@@ -263,7 +263,7 @@ export const witnessLogMutants: readonly Mutant[] = [
       {
         file: `${runtime}/witness/keeper.ts`,
         find: "!confState.learners.includes(id));",
-        replace: "!confState.learners.includes(id) && deps.isHeard(id));",
+        replace: "!confState.learners.includes(id) && this.#isHeard(id));",
       },
     ],
     why: "What the leader appends while the witness restarts fills its disk afterwards.",

@@ -291,7 +291,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     property: "LIN",
     patches: [
       {
-        file: `${runtime}/witness/parts.ts`,
+        file: `${runtime}/witness/keeper.ts`,
         find: "return companion?.witnessRefusal;",
         replace: "return undefined;",
       },

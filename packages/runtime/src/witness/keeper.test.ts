@@ -10,6 +10,7 @@ import {
 } from "@quorate/core";
 import { type Call, decodeCall, decodeFrame } from "@quorate/wire";
 import { describe, expect, test } from "vitest";
+import { fakeRooms } from "../../test/fake-rooms.ts";
 import type { CoreView } from "../api/core.ts";
 import type { Network } from "../api/ports.ts";
 import { PeerRequests } from "../calls/peer-requests.ts";
@@ -54,19 +55,21 @@ function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {})
     Boolean(calls.set(to, decodeCall(decodeFrame(chunks).payload)));
   const random = new SeededRandom(1);
   const requests = new PeerRequests({ clock, random, network: { send } }, deadlines);
-  const keeper = new WitnessKeeper({
-    node: node as unknown as CoreView,
-    clock,
-    electionTimeoutTicks,
-    refusal: undefined,
-    requests,
-    isWitness: (id) => id >= 8,
-    isConnected: () => true,
-    isHeard: (id) => !silent.has(id),
-    committedBytesAfter: () => 0,
-    appendedBytes: () => 0,
-    onAnswered: () => {},
-  });
+  const keeper = new WitnessKeeper(
+    fakeRooms({
+      node: node as unknown as CoreView,
+      clock,
+      options: { tickMs: 100, electionTimeoutTicks },
+      peers: { requests },
+      members: { isWitness: (id) => id >= 8 },
+      network: {
+        contacts: { isConnected: () => true, silentMs: (id) => (silent.has(id) ? Infinity : 0) },
+      },
+      snapshots: { compactor: { bytesAfter: () => 0 } },
+      state: { backlog: { bytes: 0 } },
+      calls: { proposals: { appendedBytes: 0, retry() {} } },
+    }),
+  );
   node.lastIndex = 100;
   return {
     node,

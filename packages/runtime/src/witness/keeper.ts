@@ -10,11 +10,11 @@ import {
   type Term,
   type Ticks,
 } from "@quorate/core";
-import type { CoreView } from "../api/core.ts";
-import type { Clock } from "../api/ports.ts";
+import type { LibraryCompanion } from "../api/companion.ts";
 import type { WitnessTrouble } from "../api/status.ts";
+import type { BaseOptions } from "../base/resources.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import { methods } from "../calls/calls.ts";
-import type { PeerRequests } from "../calls/peer-requests.ts";
 import { decodeRoom, encodeDroppable } from "./messages.ts";
 import {
   droppableIndex,
@@ -27,25 +27,7 @@ import {
 /** What an entry takes on a disk besides its command, at most: it may have a batch to itself. */
 const entryOverheadBytes = 128;
 
-/** What the leader of a group with a witness works with. */
-export interface KeeperDeps {
-  readonly requests: PeerRequests;
-  readonly node: CoreView;
-  readonly clock: Pick<Clock, "now">;
-  readonly electionTimeoutTicks: Ticks;
-  /** Why this kind of group takes no witness; undefined if it does. */
-  readonly refusal: string | undefined;
-  readonly isWitness: (id: NodeId) => boolean;
-  readonly isConnected: (id: NodeId) => boolean;
-  /** Whether anything has arrived from `id` within an election timeout. */
-  readonly isHeard: (id: NodeId) => boolean;
-  /** The size of the committed entries after `index`, in bytes, or slightly more. */
-  committedBytesAfter(index: LogIndex): number;
-  /** The length of all commands that this replica has ever appended. */
-  appendedBytes(): number;
-  /** Commands that have waited for an answer of a witness may go on. */
-  onAnswered(): void;
-}
+type UsedRooms = RoomsWith<"network" | "state" | "snapshots" | "peers" | "calls" | "members">;
 
 /** What a member has last answered on its present connection. */
 interface Member {
@@ -61,7 +43,7 @@ interface Member {
  */
 export class WitnessKeeper {
   readonly term: Term;
-  readonly #deps: KeeperDeps;
+  readonly #rooms: UsedRooms;
   /** An entry of this term. Whatever an earlier leader has let a witness drop comes before it. */
   readonly #startIndex: LogIndex;
   readonly #members = new Map<NodeId, Member>();
@@ -77,11 +59,12 @@ export class WitnessKeeper {
   /** The witnesses without which nothing is committed, as of the last tick. */
   #needed: readonly NodeId[] = [];
   #refusedAt = -Infinity;
+  readonly #isWitness = (id: NodeId): boolean => this.#rooms.members.isWitness(id);
 
-  constructor(deps: KeeperDeps) {
-    this.#deps = deps;
-    this.term = deps.node.term;
-    this.#startIndex = deps.node.lastIndex;
+  constructor(rooms: UsedRooms) {
+    this.#rooms = rooms;
+    this.term = rooms.node.term;
+    this.#startIndex = rooms.node.lastIndex;
     this.onTicks(0);
   }
 
@@ -94,22 +77,22 @@ export class WitnessKeeper {
 
   /** What an operator should know; undefined if all is well. */
   get trouble(): WitnessTrouble | undefined {
-    const deps = this.#deps;
+    const { node, clock } = this.#rooms;
     const [id] = this.#witnesses();
     if (id === undefined) return undefined;
     const refusal = this.#refusalOf(id)?.reason;
     if (refusal !== undefined) return { id, refusal };
     if (this.#stall === undefined) return undefined;
-    const now = deps.clock.now();
+    const now = clock.now();
     const { since, index, volume } = this.#stall;
     const holdings = this.#holdings();
-    const lacking = votersWithState([deps.node.confState], holdings).filter(
+    const lacking = votersWithState([node.confState], holdings).filter(
       (voter) => holdings.matchIndexOf(voter) <= index,
     );
     const growth = {
       lacking,
       forMs: now - since,
-      entryCount: deps.node.commitIndex - index,
+      entryCount: node.commitIndex - index,
       bytesPerMs: (this.#volume - volume) / Math.max(1, now - since),
       roomBytes: this.#members.get(id)?.room?.bytes,
       refusedAgoMs: this.#refusedAt === -Infinity ? undefined : now - this.#refusedAt,
@@ -119,7 +102,7 @@ export class WitnessKeeper {
 
   onTicks(count: Ticks): void {
     this.#ticks += count;
-    const isNewPeriod = this.#ticks >= this.#deps.electionTimeoutTicks;
+    const isNewPeriod = this.#ticks >= this.#rooms.options.electionTimeoutTicks;
     if (isNewPeriod) this.#beginPeriod();
     this.#noteNeeded();
     this.#askOthers();
@@ -136,7 +119,7 @@ export class WitnessKeeper {
     for (const id of this.#needed) {
       const { volumeMax = Infinity } = this.#offerOf(id) ?? {};
       if (this.#volume + entryOverheadBytes + bytes <= volumeMax) continue;
-      this.#refusedAt = this.#deps.clock.now();
+      this.#refusedAt = this.#rooms.clock.now();
       const reason =
         `the disk of node ${id}, the witness, is nearly full of entries that another voter lacks: bring ` +
         "that voter back, replace it, or give the witness more room";
@@ -150,11 +133,11 @@ export class WitnessKeeper {
    * change waits.
    */
   checkVoters(voters: readonly NodeId[]): RaftError | undefined {
-    const { node, isWitness } = this.#deps;
+    const { node } = this.#rooms;
     const { confState, snapshot } = node;
-    const witness = voters.find((id) => isWitness(id));
+    const witness = voters.find(this.#isWitness);
     if (witness === undefined) return undefined;
-    const isFirst = !confState.voters.some((id) => isWitness(id));
+    const isFirst = !confState.voters.some(this.#isWitness);
     const unknown = (isFirst ? voters : []).find((id) => id !== node.id && !this.#members.has(id));
     if (unknown !== undefined) {
       return new RaftError("unavailable", `node ${unknown} has not said that it knows witnesses`);
@@ -171,7 +154,7 @@ export class WitnessKeeper {
 
   /** Why the witness `id` is given no entries, and no vote; undefined if the group takes it. */
   checkWitness(id: NodeId): RaftError | undefined {
-    return this.#deps.isWitness(id) ? this.#refusalOf(id) : undefined;
+    return this.#isWitness(id) ? this.#refusalOf(id) : undefined;
   }
 
   /**
@@ -187,7 +170,7 @@ export class WitnessKeeper {
 
   /** A witness is told what held a period ago, so that a new voter that follows closely has as much. */
   #beginPeriod(): void {
-    const { node, clock } = this.#deps;
+    const { node, clock } = this.#rooms;
     const { commitIndex } = node;
     this.#ticks = 0;
     [this.#dueIndex, this.#periodIndex] = [this.#periodIndex, commitIndex];
@@ -202,74 +185,80 @@ export class WitnessKeeper {
   }
 
   #noteNeeded(): void {
-    const deps = this.#deps;
-    const { id: own, confState, progress } = deps.node.status();
+    const { id: own, confState, progress } = this.#rooms.node.status();
     const keepsUp = (id: NodeId): boolean =>
       id === own ||
-      (deps.isHeard(id) &&
+      (this.#isHeard(id) &&
         progress.some(
           (peer) =>
             peer.id === id && peer.kind === "replicate" && peer.matchIndex >= this.#dueIndex,
         ));
-    const isNeeded = needsWitness(confState, keepsUp, deps);
+    const isNeeded = needsWitness(confState, keepsUp, { isWitness: this.#isWitness });
     const witnesses = isNeeded ? this.#witnesses() : [];
     this.#needed = witnesses.filter((id) => !confState.learners.includes(id));
   }
 
+  /** Whether anything has arrived from `id` within an election timeout. */
+  #isHeard(id: NodeId): boolean {
+    const { options, network } = this.#rooms;
+    return network.contacts.silentMs(id) < options.tickMs * options.electionTimeoutTicks;
+  }
+
   /** A silent witness has no offer. It would still have to take whatever is appended until it returns. */
   #offerOf(id: NodeId): Member["room"] {
-    return this.#deps.isHeard(id) ? this.#members.get(id)?.room : undefined;
+    return this.#isHeard(id) ? this.#members.get(id)?.room : undefined;
   }
 
   /** The connected members that have yet to answer on this connection. */
   #unanswered(): NodeId[] {
-    const { node, isConnected } = this.#deps;
+    const { node, network } = this.#rooms;
     return membersOf(node.confState).filter(
-      (id) => id !== node.id && isConnected(id) && !this.#members.has(id),
+      (id) => id !== node.id && network.contacts.isConnected(id) && !this.#members.has(id),
     );
   }
 
   #askOthers(): void {
-    for (const id of this.#unanswered()) if (!this.#deps.isWitness(id)) this.#ask(id);
+    for (const id of this.#unanswered()) if (!this.#isWitness(id)) this.#ask(id);
   }
 
   /** The first call admits an empty witness, so for a period it waits for the answers of the others. */
   #askWitnesses(isNewPeriod: boolean): void {
-    const { isWitness, isConnected, isHeard } = this.#deps;
+    const { contacts } = this.#rooms.network;
     const unanswered = this.#unanswered();
-    const mustWait = unanswered.some((id) => !isWitness(id) && isHeard(id));
+    const mustWait = unanswered.some((id) => !this.#isWitness(id) && this.#isHeard(id));
     for (const id of this.#witnesses()) {
       const isDue = unanswered.includes(id) ? !mustWait || this.#periodIndex > none : isNewPeriod;
-      if (isDue && isConnected(id) && this.#refusalOf(id) === undefined) this.#ask(id);
+      if (isDue && contacts.isConnected(id) && this.#refusalOf(id) === undefined) this.#ask(id);
     }
   }
 
   #ask(id: NodeId): void {
-    const { requests, electionTimeoutTicks } = this.#deps;
+    const { options, peers } = this.#rooms;
     const volume = this.#volume - this.#bytesOwedTo(id);
     const payload = encodeDroppable(this.#toldIndex);
     const call = { method: methods.askWitness, payload, timeoutMs: 1, term: this.term };
-    requests.ask(id, call, {
+    peers.requests.ask(id, call, {
       onAnswer: (answer) => this.#onAnswer(id, answer, volume),
       // An answer may take several ticks, in which the question is repeated.
-      repeatCountMax: 4 * electionTimeoutTicks,
+      repeatCountMax: 4 * options.electionTimeoutTicks,
     });
   }
 
   /** `volume` is what the member had when it was asked. Throws `malformed`. */
   #onAnswer(from: NodeId, answer: Uint8Array | RaftError, volume: number): void {
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     if (node.role !== "leader" || node.term !== this.term) return;
     const knowsWitnesses = !(answer instanceof RaftError);
     const bytes = knowsWitnesses ? decodeRoom(answer) : undefined;
     const room = bytes === undefined ? undefined : { bytes, volumeMax: volume + bytes };
     this.#members.set(from, { knowsWitnesses, room });
-    if (!this.#deps.isWitness(from)) this.#askWitnesses(false);
-    this.#deps.onAnswered();
+    if (!this.#isWitness(from)) this.#askWitnesses(false);
+    this.#rooms.calls.proposals.retry();
   }
 
   #refusalOf(id: NodeId): RaftError | undefined {
-    const { node, refusal, isWitness } = this.#deps;
+    const { options, node } = this.#rooms;
+    const refusal = groupRefusalOf(options);
     const stays = `node ${id} is a witness`;
     if (refusal !== undefined) return new RaftError("invalid_change", `${stays}, but ${refusal}`);
     // A witness that has entries is needed, whatever version another member has gone back to.
@@ -277,7 +266,7 @@ export class WitnessKeeper {
       return undefined;
     }
     const older = membersOf(node.confState).find(
-      (other) => !isWitness(other) && this.#members.get(other)?.knowsWitnesses === false,
+      (other) => !this.#isWitness(other) && this.#members.get(other)?.knowsWitnesses === false,
     );
     if (older === undefined) return undefined;
     const reason = `node ${older} runs a version of Quorate without witnesses: upgrade it first`;
@@ -285,22 +274,21 @@ export class WitnessKeeper {
   }
 
   #witnesses(): NodeId[] {
-    const { node, isWitness } = this.#deps;
-    return membersOf(node.confState).filter((id) => isWitness(id));
+    return membersOf(this.#rooms.node.confState).filter(this.#isWitness);
   }
 
   /** The applied configuration, and those that the changes later in the log lead to. */
   #configurations(): ConfState[] {
-    const { node } = this.#deps;
+    const { node } = this.#rooms;
     const from = Math.max(node.appliedIndex + 1, node.firstIndex);
     const changes = node.entries(from, node.lastIndex).filter(({ kind }) => kind === "conf-change");
     return [node.confState, ...changes.flatMap(({ data }) => decodeConfChange(data).result ?? [])];
   }
 
   #holdings(): Holdings {
-    const { id: own, persistedIndex, progress } = this.#deps.node.status();
+    const { id: own, persistedIndex, progress } = this.#rooms.node.status();
     return {
-      isWitness: this.#deps.isWitness,
+      isWitness: this.#isWitness,
       matchIndexOf: (id) =>
         id === own ? persistedIndex : (progress.find((peer) => peer.id === id)?.matchIndex ?? none),
     };
@@ -308,14 +296,24 @@ export class WitnessKeeper {
 
   /** A count of bytes that grows by what each new entry takes on a disk. */
   get #volume(): number {
-    return this.#deps.appendedBytes() + entryOverheadBytes * this.#deps.node.lastIndex;
+    const { calls, node } = this.#rooms;
+    return calls.proposals.appendedBytes + entryOverheadBytes * node.lastIndex;
   }
 
   /** What the entries that `id` has yet to acknowledge will take on its disk, at most. */
   #bytesOwedTo(id: NodeId): number {
-    const { firstIndex, last, uncommittedBytes } = this.#deps.node.status();
+    const { node, snapshots, state } = this.#rooms;
+    const { firstIndex, last, uncommittedBytes } = node.status();
     const index = Math.max(this.#holdings().matchIndexOf(id), firstIndex - 1);
     const overheadBytes = entryOverheadBytes * (last.index - index);
-    return this.#deps.committedBytesAfter(index) + uncommittedBytes + overheadBytes;
+    const committedBytes = snapshots.compactor.bytesAfter(index) + state.backlog.bytes;
+    return committedBytes + uncommittedBytes + overheadBytes;
   }
+}
+
+/** Why the group of a replica with `options` takes no witness. A host speaks to no plain replica at all. */
+function groupRefusalOf(options: BaseOptions): string | undefined {
+  const companion: LibraryCompanion<unknown, unknown> | undefined = options.companion;
+  if (options.instance === undefined) return companion?.witnessRefusal;
+  return "a group that forms itself has its backup target as an arbiter instead";
 }

@@ -1,10 +1,8 @@
 import { membersOf, type NodeId, type Ticks } from "@quorate/core";
 import type { Call } from "@quorate/wire";
 import type { RoomsWith } from "../base/rooms.ts";
-import type { LibraryCompanion } from "../api/companion.ts";
 import type { CoreOf } from "../api/core.ts";
 import type { WitnessTrouble } from "../api/status.ts";
-import type { BaseOptions } from "../base/resources.ts";
 import { WitnessKeeper } from "./keeper.ts";
 import { encodeRoom } from "./messages.ts";
 import { Witness } from "./witness.ts";
@@ -33,7 +31,7 @@ export class WitnessParts {
     if (this.#keeper?.term === node.term) return this.#keeper;
     const hasWitness =
       members.mayHaveWitness && membersOf(node.confState).some((id) => members.isWitness(id));
-    return (this.#keeper = hasWitness ? newKeeper(this.#rooms) : undefined);
+    return (this.#keeper = hasWitness ? new WitnessKeeper(this.#rooms) : undefined);
   }
 
   /** See `WitnessKeeper.trouble`. Reading the status creates no keeper, which would send questions. */
@@ -52,29 +50,4 @@ export class WitnessParts {
     if (this.own !== undefined) this.own.onCall(from, call);
     else this.#rooms.peers.requests.answer(from, call.requestId, encodeRoom(undefined));
   }
-}
-
-function newKeeper(rooms: UsedRooms): WitnessKeeper {
-  const { options, node, network, state, snapshots, peers, calls, members } = rooms;
-  const { clock, tickMs, electionTimeoutTicks } = options;
-  return new WitnessKeeper({
-    node,
-    clock,
-    electionTimeoutTicks,
-    refusal: refusalOf(options),
-    requests: peers.requests,
-    isWitness: (id) => members.isWitness(id),
-    isConnected: (id) => network.contacts.isConnected(id),
-    isHeard: (id) => network.contacts.silentMs(id) < tickMs * electionTimeoutTicks,
-    committedBytesAfter: (index) => snapshots.compactor.bytesAfter(index) + state.backlog.bytes,
-    appendedBytes: () => calls.proposals.appendedBytes,
-    onAnswered: () => calls.proposals.retry(),
-  });
-}
-
-/** Why the group of a replica with `options` takes no witness. A host speaks to no plain replica at all. */
-function refusalOf(options: BaseOptions): string | undefined {
-  const companion: LibraryCompanion<unknown, unknown> | undefined = options.companion;
-  if (options.instance === undefined) return companion?.witnessRefusal;
-  return "a group that forms itself has its backup target as an arbiter instead";
 }
