@@ -60,7 +60,7 @@ export const leadershipMutants: readonly Mutant[] = [
       {
         file: `${room}/handover.ts`,
         find: "if (isWilling(to)) return;",
-        replace: "if (rooms.network.contacts.isConnected(to)) return;",
+        replace: "if (network.contacts.isConnected(to)) return;",
       },
     ],
     why: "Writes wait for an election timeout if the successor hangs.",

@@ -79,7 +79,7 @@ export class PeerReports {
     const method = methods.askApplied;
     const timeoutMs = Math.min(forwardTimeoutMsMax, Math.ceil(repeatCountMax * this.#pauseMs()));
     const onAnswer = (answer: Uint8Array | RaftError, since: number): void => {
-      leadership.own.onRoundTrip(id, clock.now() - since);
+      leadership.own.health.process.onRoundTrip(id, clock.now() - since);
       if (!peer.isPolled && requests.countOf(id, method) === 0) this.forget(id);
       const report = answer instanceof RaftError ? undefined : decodeApplyReport(answer);
       peer.answer = { askedAt, report };

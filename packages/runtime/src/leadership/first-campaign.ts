@@ -1,38 +1,26 @@
 import { none } from "@quorate/core";
-import type { LoopWith } from "../base/rooms.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import type { CoreOf } from "../api/core.ts";
 
-/** When a node campaigns without waiting for its first election timeout. */
-export interface FirstCampaignOptions {
-  /** Whether the only voter of a group campaigns at once. */
-  readonly leadsAlone: boolean;
-  /** Whether this node campaigns at each new connection, until it has known a leader. */
-  readonly leadsFirst: boolean;
-}
+type UsedRooms = RoomsWith<never, CoreOf<"leadership">>;
 
 /** Lets a node that has just started campaign at once, if no leader is worth waiting for. */
 export class FirstCampaign {
-  readonly #node: CoreOf<"leadership">;
-  readonly #loop: LoopWith<"wake">;
+  readonly #rooms: UsedRooms;
   #mayLeadAlone: boolean;
   #state: "due" | "waits" | "over";
 
-  constructor(
-    { leadsAlone, leadsFirst }: FirstCampaignOptions,
-    node: CoreOf<"leadership">,
-    loop: LoopWith<"wake">,
-  ) {
-    this.#node = node;
-    this.#loop = loop;
-    this.#mayLeadAlone = leadsAlone;
-    this.#state = leadsFirst ? "waits" : "over";
+  constructor(rooms: UsedRooms) {
+    this.#rooms = rooms;
+    this.#mayLeadAlone = rooms.options.leadsAlone;
+    this.#state = rooms.options.leadsFirst ? "waits" : "over";
   }
 
   /** Campaigns if that is due. */
   observe(): void {
     if (this.#mayLeadAlone) this.#leadIfAlone();
     if (this.#state === "over") return;
-    const node = this.#node;
+    const { node } = this.#rooms;
     if (node.leader !== none || node.role === "candidate") this.#state = "over";
     if (this.#state !== "due") return;
     node.campaign();
@@ -40,23 +28,20 @@ export class FirstCampaign {
     if (node.role !== "follower") this.#state = "waits";
   }
 
-  /** A connection to a peer was made. */
   onConnected(): void {
+    const { options, node, loop } = this.#rooms;
+    // A group that forms itself begins with node 1 as its leader.
+    if (options.instance !== undefined && node.id === 1 && node.term === none) {
+      node.campaign();
+      loop.wake();
+    }
     if (this.#state === "over") return;
     this.#state = "due";
-    this.#loop.wake();
-  }
-
-  /** Campaigns if this is node 1 of a group that has had no election. */
-  leadIfFirst(): void {
-    const node = this.#node;
-    if (node.id !== 1 || node.term !== none) return;
-    node.campaign();
-    this.#loop.wake();
+    loop.wake();
   }
 
   #leadIfAlone(): void {
-    const node = this.#node;
+    const { node } = this.#rooms;
     const { role, voters } = node.status();
     const isAlone = role === "follower" && voters.length === 1 && voters[0] === node.id;
     if (isAlone) node.campaign();

@@ -2,7 +2,6 @@ import { assert, type NodeId, none, RaftError, type Term, type Ticks } from "@qu
 import type { RoomsWith } from "../base/rooms.ts";
 import type { Timer } from "../api/ports.ts";
 import type { HandoverReason } from "../api/slowness.ts";
-import type { LeadershipHistory } from "./history.ts";
 import type { Inquiry } from "./inquiry.ts";
 import { chooseLeader } from "./rule.ts";
 import type { Wish } from "./situation.ts";
@@ -11,18 +10,7 @@ import type { CoreOf } from "../api/core.ts";
 /** Receives the new leader, or the reason why nobody took over. Called once. */
 export type TransferReply = (result: NodeId | RaftError) => void;
 
-type UsedRooms = RoomsWith<"network", CoreOf<"leadership">>;
-
-/** What a handover knows of its leader. */
-export interface HandoverContext {
-  readonly inquiry: Inquiry;
-  readonly history: LeadershipHistory;
-  readonly electionTimeoutTicks: Ticks;
-  /** Called before a request to campaign can leave. */
-  onAttempt(): void;
-  /** Called if nobody has taken over, and the leader leads on. */
-  onGivenUp(): void;
-}
+type UsedRooms = RoomsWith<"network" | "leadership", CoreOf<"leadership">>;
 
 /** The wait for the reports from which the rule chooses a successor. */
 interface Asking {
@@ -55,18 +43,18 @@ export class Handover {
   readonly replies: Set<TransferReply> = new Set();
   reason: HandoverReason;
   readonly #rooms: UsedRooms;
-  readonly #context: HandoverContext;
+  readonly #inquiry: Inquiry;
   #asking: Asking | undefined;
   #attempt: Attempt | undefined;
   #successors: readonly NodeId[] = [];
   readonly #tried: NodeId[] = [];
   #isOver = false;
 
-  constructor(reason: HandoverReason, rooms: UsedRooms, context: HandoverContext) {
+  constructor(reason: HandoverReason, rooms: UsedRooms, inquiry: Inquiry) {
     this.term = rooms.node.term;
     this.reason = reason;
     this.#rooms = rooms;
-    this.#context = context;
+    this.#inquiry = inquiry;
   }
 
   get isOver(): boolean {
@@ -88,7 +76,7 @@ export class Handover {
     });
     const asking: Asking = { wish, since: clock.now(), timer, isOverdue: false };
     this.#asking = asking;
-    this.#context.inquiry.askAll(wish.reason === "placement");
+    this.#inquiry.askAll(wish.reason === "placement");
     loop.wake();
   }
 
@@ -109,7 +97,7 @@ export class Handover {
   onTicks(count: Ticks): void {
     if (!this.#leads) return;
     if (this.#attempt !== undefined) this.#attempt.ticks += count;
-    this.#context.inquiry.askAll(this.#asking?.wish.reason === "placement");
+    this.#inquiry.askAll(this.#asking?.wish.reason === "placement");
     this.review();
   }
 
@@ -153,7 +141,7 @@ export class Handover {
   }
 
   #choose({ wish, since, isOverdue }: Asking): void {
-    const situation = this.#context.inquiry.situation({ wish }, since);
+    const situation = this.#inquiry.situation({ wish }, since);
     const { successors = [], isFinal = false } = chooseLeader(situation) ?? {};
     const isAnswerDue = situation.followers.some(
       ({ id, role, isReached, reportAgeMs }) =>
@@ -167,58 +155,53 @@ export class Handover {
   }
 
   #reviewAttempt({ to, since, ticks }: Attempt): void {
-    const rooms = this.#rooms;
-    const { inquiry, electionTimeoutTicks } = this.#context;
+    const { options, node, network } = this.#rooms;
+    const { electionTimeoutTicks } = options;
+    const inquiry = this.#inquiry;
     const isOverdue = 3 * ticks >= electionTimeoutTicks;
-    const { progress, last } = rooms.node.status();
+    const { progress, last } = node.status();
     const isReady = (id: NodeId): boolean =>
       inquiry.hasAnswered(id, since) &&
       3 * inquiry.followers.silentTicks(id) < electionTimeoutTicks &&
       progress.some((peer) => peer.id === id && peer.matchIndex >= last.index);
     const isWilling = (id: NodeId): boolean =>
-      rooms.network.contacts.isConnected(id) &&
-      !inquiry.declines(id) &&
-      (!isOverdue || isReady(id));
+      network.contacts.isConnected(id) && !inquiry.declines(id) && (!isOverdue || isReady(id));
     if (isWilling(to)) return;
     const next = this.#successors.find(
-      (id) =>
-        !this.#tried.includes(id) && rooms.node.confState.voters.includes(id) && isWilling(id),
+      (id) => !this.#tried.includes(id) && node.confState.voters.includes(id) && isWilling(id),
     );
     if (next !== undefined) {
-      rooms.node.abandonTransfer();
+      node.abandonTransfer();
       this.#transferTo(next);
-    } else if (this.reason === "shutting-down" && !rooms.network.contacts.isConnected(to)) {
+    } else if (this.reason === "shutting-down" && !network.contacts.isConnected(to)) {
       // A leader that is closing does not wait for a lost successor. Any other does, since it may reconnect.
-      rooms.node.abandonTransfer();
+      node.abandonTransfer();
       this.end(failed(`the connection to node ${to} was lost`));
     }
   }
 
   #transferTo(wanted: NodeId): void {
-    const { node, clock } = this.#rooms;
-    const { inquiry, history } = this.#context;
+    const { node, clock, leadership } = this.#rooms;
     assert(!this.#isOver && node.term === this.term, "a handover acts only in its own term");
     const to = node.transferLeadership(wanted);
     this.#asking?.timer.cancel();
     this.#asking = undefined;
     this.#attempt = { to, since: clock.now(), ticks: 0 };
     this.#tried.push(to);
-    this.#context.onAttempt();
-    history.onAttempt({ from: node.id, to, term: this.term, reason: this.reason });
-    inquiry.askAll();
+    leadership.own.onAttempt({ from: node.id, to, term: this.term, reason: this.reason });
+    this.#inquiry.askAll();
     this.#rooms.loop.wake();
   }
 
   #giveUp(target: NodeId): void {
-    const { inquiry, history } = this.#context;
+    const inquiry = this.#inquiry;
     if (this.reason === "disk-stuck" || this.reason === "event-loop-lag") {
       this.#rooms.node.stepDown();
       this.#rooms.loop.wake();
     } else {
       inquiry.onFailed(this.#tried, this.reason === "requested");
-      history.onFailed(this.term);
+      this.#rooms.leadership.own.onGivenUp(this.term);
       inquiry.askAll();
-      this.#context.onGivenUp();
     }
     const why = inquiry.declines(target)
       ? ": it has yet to apply its log, or to restore a snapshot"

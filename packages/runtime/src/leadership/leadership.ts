@@ -8,7 +8,7 @@ import {
   type Ticks,
 } from "@quorate/core";
 import type { RoomsWith } from "../base/rooms.ts";
-import type { HandoverReason } from "../api/slowness.ts";
+import type { HandoverNews, HandoverReason } from "../api/slowness.ts";
 import type { LeadershipEnd } from "../api/status.ts";
 import type { ApplyAnswer } from "../calls/peer-reports.ts";
 import { decodeHealthQuestion, encodeHealth } from "../health/messages.ts";
@@ -24,7 +24,7 @@ import type { Wish } from "./situation.ts";
 import type { CoreOf } from "../api/core.ts";
 
 type UsedRooms = RoomsWith<
-  "network" | "state" | "peers" | "snapshots" | "calls" | "members" | "observer",
+  "network" | "state" | "peers" | "snapshots" | "calls" | "members" | "leadership" | "observer",
   CoreOf<"leadership">
 >;
 
@@ -147,7 +147,7 @@ export class Leadership {
     ) {
       throw failed("no other voter with state can take over now");
     }
-    const handover = this.#newHandover(inquiry, wish.reason);
+    const handover = new Handover(wish.reason, this.#rooms, inquiry);
     if (successors.length > 1) handover.ask(wish, askingShare * this.#timeoutMs);
     else handover.begin(successors);
     this.#keep(handover);
@@ -159,7 +159,7 @@ export class Leadership {
   offer(to: NodeId): Promise<void> {
     const inquiry = this.#leading();
     if (inquiry === undefined || this.#isHandingOver) return Promise.resolve();
-    const handover = this.#keep(this.#newHandover(inquiry, "placement"));
+    const handover = this.#keep(new Handover("placement", this.#rooms, inquiry));
     handover.ask({ reason: "placement", to }, this.#timeoutMs);
     return this.#awaitEnd(handover, 5 * this.#timeoutMs);
   }
@@ -176,7 +176,7 @@ export class Leadership {
     const successors = successorsFor(inquiry, wish);
     const running = this.#isHandingOver ? this.#handover : undefined;
     if (running?.hasBegun !== true && successors.length === 0) return undefined;
-    const handover = running ?? this.#keep(this.#newHandover(inquiry, wish.reason));
+    const handover = running ?? this.#keep(new Handover(wish.reason, this.#rooms, inquiry));
     handover.reason = wish.reason;
     if (handover.hasBegun) {
       this.#reason = wish.reason;
@@ -275,11 +275,6 @@ export class Leadership {
     return encodeHealth(this.health.report());
   }
 
-  /** `from` has answered any question, after this node has waited for `ms`. */
-  onRoundTrip(from: NodeId, ms: number): void {
-    this.health.process.onRoundTrip(from, ms);
-  }
-
   /** `from` has answered a question that was not empty. Throws `malformed`. */
   onAnswer(from: NodeId, answer: ApplyAnswer): void {
     const inquiry = this.#leading();
@@ -297,6 +292,19 @@ export class Leadership {
   onDisconnected(peer: NodeId): void {
     this.#inquiry?.onDisconnected(peer);
     this.#handover?.review();
+  }
+
+  /** A handover is about to ask a successor. Called before the request to campaign can leave. */
+  onAttempt(news: HandoverNews): void {
+    this.#transferTerm = news.term;
+    this.#reason = news.reason;
+    this.history.onAttempt(news);
+  }
+
+  /** Nobody has taken over, and this node goes on leading `term`. */
+  onGivenUp(term: Term): void {
+    this.#reason = undefined;
+    this.history.onFailed(term);
   }
 
   /**
@@ -386,7 +394,7 @@ export class Leadership {
       node.stepDown();
       return;
     }
-    this.#keep(this.#newHandover(inquiry, reason)).begin(successors);
+    this.#keep(new Handover(reason, this.#rooms, inquiry)).begin(successors);
   }
 
   #planRetirement(inquiry: Inquiry): void {
@@ -394,20 +402,6 @@ export class Leadership {
       term: inquiry.term,
       successors: successorsFor(inquiry, { reason: "removed" }),
     };
-  }
-
-  #newHandover(inquiry: Inquiry, reason: HandoverReason): Handover {
-    const handover: Handover = new Handover(reason, this.#rooms, {
-      inquiry,
-      history: this.history,
-      electionTimeoutTicks: this.#rooms.options.electionTimeoutTicks,
-      onAttempt: () => {
-        this.#transferTerm = handover.term;
-        this.#reason = handover.reason;
-      },
-      onGivenUp: () => (this.#reason = undefined),
-    });
-    return handover;
   }
 
   #keep(handover: Handover): Handover {

@@ -31,13 +31,12 @@ export class LeadershipParts {
   readonly shutdown: GracefulShutdown;
   /** Tells followers of commits at once. Present only if the companion has `awaitsCommits`. */
   readonly notifier: CommitNotifier | undefined;
-  readonly #formsItself: boolean;
 
   constructor(rooms: UsedRooms) {
     const { options, clock, node, loop } = rooms;
-    const { instance, companion } = options;
+    const { companion } = options;
     this.own = new Leadership(rooms);
-    this.firstCampaign = new FirstCampaign(options, node, loop);
+    this.firstCampaign = new FirstCampaign(rooms);
     this.failover = new FastFailover(rooms);
     this.leaderMonitor = new LeaderMonitor(rooms);
     this.shutdown = new GracefulShutdown(rooms);
@@ -45,17 +44,11 @@ export class LeadershipParts {
       companion?.awaitsCommits === true
         ? new CommitNotifier(node, clock, loop, companion.afterProposers)
         : undefined;
-    this.#formsItself = instance !== undefined;
   }
 
   onSent(messages: readonly Message[]): void {
     this.own.onSent(messages);
     this.failover.onSent(messages);
-  }
-
-  onConnected(): void {
-    if (this.#formsItself) this.firstCampaign.leadIfFirst();
-    this.firstCampaign.onConnected();
   }
 
   stop(pending: RaftError): void {

@@ -23,7 +23,7 @@ export function tellConnected(
   rooms.members.onConnected(peer, incarnation);
   events.emit({ kind: "peer-connected", peer });
   if (rooms.network.frameSender.makeUp(peer, node)) loop.wake();
-  rooms.leadership.onConnected();
+  rooms.leadership.firstCampaign.onConnected();
   rooms.snapshots.sender.onConnected(peer);
   rooms.digests.onConnected(peer);
   rooms.gate?.onConnected(peer);
