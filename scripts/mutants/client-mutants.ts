@@ -189,7 +189,7 @@ export const writeMutants: readonly Mutant[] = [
         file: proposals,
         find: "    this.#monitor?.proposed(proposal, index);\n    this.#rooms.loop.wake();\n",
         replace:
-          "    this.#settle(proposal, { index, result: new Uint8Array(0) });\n" +
+          "    this.settle(proposal, { index, result: new Uint8Array(0) });\n" +
           "    this.#rooms.loop.wake();\n",
       },
     ],
@@ -258,8 +258,8 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: proposals,
-        find: 'this.#lose(replaced, new RaftError("leadership_lost",',
-        replace: 'this.#lose(replaced, new RaftError("superseded",',
+        find: 'this.lose(replaced, new RaftError("leadership_lost",',
+        replace: 'this.lose(replaced, new RaftError("superseded",',
       },
     ],
     why: "A command that was overwritten here is called lost, though another log may still hold it.",

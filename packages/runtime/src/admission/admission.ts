@@ -41,7 +41,7 @@ interface Holder<Command> {
   /** Tries again to hand a held command over. It is deleted here unless it has to go on waiting. */
   dispatch(command: Command): void;
   /** Ends a held command, which is then deleted here. */
-  refuse(command: Command, error: RaftError): void;
+  settle(command: Command, error: RaftError): void;
 }
 
 type UsedRooms = RoomsWith<"state" | "disk" | "calls" | "observer">;
@@ -289,7 +289,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
         1 + commands.findLastIndex((one) => (this.#freeing.get(one) ?? Infinity) <= now);
       for (const command of commands.slice(0, urgentCount)) {
         this.pass(command);
-        if (command.link !== undefined) this.#holder.refuse(command, this.delay());
+        if (command.link !== undefined) this.#holder.settle(command, this.delay());
       }
       for (const command of commands) {
         if (command.link !== undefined && this.#isLate(command, now)) this.refuse(command);
@@ -299,13 +299,13 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Refuses all held commands with `error`. */
   stop(error: RaftError): void {
-    for (const command of this.held()) this.#holder.refuse(command, error);
+    for (const command of this.held()) this.#holder.settle(command, error);
   }
 
   /** Refuses a late command, unless it frees memory, or may use the rest of its time to wait for a leader. */
   refuse(command: Command): boolean {
     if (this.#rooms.node.leader === none || this.#freeing.has(command)) return false;
-    this.#holder.refuse(command, this.delay());
+    this.#holder.settle(command, this.delay());
     return true;
   }
 

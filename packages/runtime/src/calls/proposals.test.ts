@@ -27,30 +27,30 @@ function newProposals(): { proposals: Proposals; bench: Bench; admission: Admiss
   node.step({ kind: "heartbeat", from: 2, to: 1, term: 1, commitIndex: 0, readRound: 0 });
   const send = (_leader: number, command: Uint8Array): number =>
     bench.isConnected ? bench.forwarded.push(command[0] ?? 0) : none;
-  const proposals = new Proposals(
-    fakeRooms({
-      options: {
-        proposalCountMax: 10,
-        proposalBytesMax: 1e7,
-        commandBytesMax: 1e6,
-        retryMs: 20,
-        tickMs: 100,
-        electionTimeoutTicks: 10,
-        unpersistedBytesMax: 1000,
-        unappliedBytesMax: 1000,
-      },
-      node,
-      clock,
-      runs: new Runs(),
-      loop: { isDiskFull: () => false },
-      sessions: { refusalOf: () => undefined },
-      state: { backlog: { bytes: 0 }, pace: {} },
-      peers: { deadlines: new Deadlines(clock, (work) => work()), requests: { forward: send } },
-      disk: { queue: { unpersistedBytes: 0 } },
-      witnesses: {},
-      observer: { bottlenecks: { bottleneck: "network" } },
-    }),
-  );
+  const rooms = fakeRooms({
+    options: {
+      proposalCountMax: 10,
+      proposalBytesMax: 1e7,
+      commandBytesMax: 1e6,
+      retryMs: 20,
+      tickMs: 100,
+      electionTimeoutTicks: 10,
+      unpersistedBytesMax: 1000,
+      unappliedBytesMax: 1000,
+    },
+    node,
+    clock,
+    runs: new Runs(),
+    loop: { isDiskFull: () => false },
+    sessions: { refusalOf: () => undefined },
+    state: { backlog: { bytes: 0 }, pace: {} },
+    peers: { deadlines: new Deadlines(clock, (work) => work()), requests: { forward: send } },
+    disk: { queue: { unpersistedBytes: 0 } },
+    witnesses: {},
+    observer: { bottlenecks: { bottleneck: "network" } },
+  });
+  const proposals = new Proposals(rooms);
+  Object.assign(rooms, { calls: { proposals } });
   return { proposals, bench, admission: proposals.admission };
 }
 

@@ -69,11 +69,11 @@ export class Proposals {
   #retry: Timer | undefined;
   readonly #onExpired = (proposal: Proposal): void => {
     if (proposal.place === settled) return;
-    if (proposal.ownResult !== undefined) return this.#settle(proposal, proposal.ownResult);
+    if (proposal.ownResult !== undefined) return this.settle(proposal, proposal.ownResult);
     const { node } = this.#rooms;
     const bytes = this.#rooms.observer.unacknowledgedBytes;
-    if (this.admission.delete(proposal)) this.#settle(proposal, this.admission.delay());
-    else this.#settle(proposal, expiryOf(proposal, node, this.admission.refusal(), bytes));
+    if (this.admission.delete(proposal)) this.settle(proposal, this.admission.delay());
+    else this.settle(proposal, expiryOf(proposal, node, this.admission.refusal(), bytes));
   };
 
   constructor(rooms: UsedRooms) {
@@ -81,15 +81,7 @@ export class Proposals {
     this.#monitor = rooms.instrumentation?.monitor;
     this.#copies = new CommandCopies(rooms);
     this.admission = new Admission<Proposal>(rooms, this);
-    this.#waiting = new WaitingProposals({
-      node: rooms.node,
-      clock: rooms.clock,
-      proposed: this.#proposed,
-      forwarded: this.#forwarded,
-      dispatch: (proposal) => this.dispatch(proposal),
-      lose: (proposal, loss) => this.#lose(proposal, loss),
-      settle: (proposal, result) => this.#settle(proposal, result),
-    });
+    this.#waiting = new WaitingProposals(rooms, this.#proposed, this.#forwarded);
   }
 
   /** The number of pending commands. */
@@ -156,11 +148,6 @@ export class Proposals {
     this.retry();
   }
 
-  /** Ends a command that was held. */
-  refuse(proposal: Proposal, error: RaftError): void {
-    this.#settle(proposal, error);
-  }
-
   /** Successive `entries` were applied: settles the commands that were proposed at their indexes. */
   onEntriesApplied(entries: readonly Entry[], results: readonly (Uint8Array | undefined)[]): void {
     const firstIndex = at(entries, 0).index;
@@ -172,8 +159,8 @@ export class Proposals {
       const result = results[proposal.index - firstIndex];
       // The index alone proves nothing: another leader may have put its own entry there (§5.3).
       if (proposal.place.term === entry.term && result !== undefined) {
-        this.#settle(proposal, { index: entry.index, result: apartFrom(entry, result) });
-      } else this.#lose(proposal, supersededBy(entry, proposal.place.term));
+        this.settle(proposal, { index: entry.index, result: apartFrom(entry, result) });
+      } else this.lose(proposal, supersededBy(entry, proposal.place.term));
     }
     if (!this.awaitsAnswer) return;
     noteOwnResults(this.#forwarded.values(), entries, results, this.#rooms.sessions.isSameAttempt);
@@ -186,7 +173,7 @@ export class Proposals {
   onRestored(index: LogIndex): void {
     for (const proposal of this.#proposed.takeUpTo(index)) {
       const message = `a snapshot replaced index ${proposal.index}, so what was there is not known`;
-      this.#lose(proposal, new RaftError("leadership_lost", message));
+      this.lose(proposal, new RaftError("leadership_lost", message));
     }
   }
 
@@ -204,15 +191,15 @@ export class Proposals {
     if (proposal.place.leader !== peer) return;
     if (proposal.hasPlace) this.#waiting.restartSilence();
     if (result.ok) {
-      this.#settle(proposal, { index: result.index, result: result.result });
+      this.settle(proposal, { index: result.index, result: result.result });
       return;
     }
     const error = errorOfPeer(result.code, result.message, { leader: result.leader });
     if (retryable.has(result.code)) {
       proposal.lastRefusal = error;
       this.#takeBack(proposal);
-    } else if (losses.has(result.code)) this.#lose(proposal, error);
-    else this.#settle(proposal, error);
+    } else if (losses.has(result.code)) this.lose(proposal, error);
+    else this.settle(proposal, error);
   }
 
   /** The connection to `peer` was lost, and possibly the commands forwarded to it, or its answers. */
@@ -221,7 +208,7 @@ export class Proposals {
     for (const proposal of this.#forwarded.values()) {
       if (proposal.place.kind !== "forwarded" || proposal.place.leader !== peer) continue;
       const lost = `the connection to leader ${peer} was lost${sizeHint(proposal.bytes)}`;
-      this.#lose(proposal, new RaftError("leadership_lost", lost));
+      this.lose(proposal, new RaftError("leadership_lost", lost));
     }
   }
 
@@ -232,9 +219,9 @@ export class Proposals {
   stop(untouched: RaftError, pending: RaftError): void {
     this.#retry?.cancel();
     this.admission.stop(untouched);
-    for (const proposal of this.#waiting.all()) this.#settle(proposal, untouched);
-    for (const proposal of this.#proposed.takeFrom(none)) this.#settle(proposal, pending);
-    for (const one of [...this.#forwarded.values()]) this.#settle(one, one.ownResult ?? pending);
+    for (const proposal of this.#waiting.all()) this.settle(proposal, untouched);
+    for (const proposal of this.#proposed.takeFrom(none)) this.settle(proposal, pending);
+    for (const one of [...this.#forwarded.values()]) this.settle(one, one.ownResult ?? pending);
   }
 
   #accept(
@@ -269,10 +256,10 @@ export class Proposals {
   /** Lets `signal` abort `proposal`. If that is not possible, settles it and returns false. */
   #listen(proposal: Proposal, signal: AbortSignalLike): boolean {
     const unlisten = listen(signal, () =>
-      this.#rooms.loop.resume(() => this.#settle(proposal, abortOf(proposal, signal.reason))),
+      this.#rooms.loop.resume(() => this.settle(proposal, abortOf(proposal, signal.reason))),
     );
     if (unlisten instanceof RaftError) {
-      this.#settle(proposal, unlisten);
+      this.settle(proposal, unlisten);
       return false;
     }
     proposal.unlisten = unlisten;
@@ -293,10 +280,10 @@ export class Proposals {
   }
 
   /** The attempt at `proposal` has ended with `loss`. The command is repeated if it may be. */
-  #lose(proposal: Proposal, loss: RaftError): void {
+  lose(proposal: Proposal, loss: RaftError): void {
     if (proposal.place === settled) return;
-    if (proposal.ownResult !== undefined) return this.#settle(proposal, proposal.ownResult);
-    if (proposal.onRepeat === undefined) return this.#settle(proposal, loss);
+    if (proposal.ownResult !== undefined) return this.settle(proposal, proposal.ownResult);
+    if (proposal.onRepeat === undefined) return this.settle(proposal, loss);
     proposal.mayHaveApplied ||= loss.outcome === "unknown";
     tally(this.outcomes, loss);
     proposal.onRepeat(loss);
@@ -315,7 +302,7 @@ export class Proposals {
   #refuseIfOutlived(proposal: Proposal): boolean {
     const { ifTerm } = proposal;
     const refusal = ifTerm === undefined ? undefined : checkTerm(this.#rooms.node, ifTerm);
-    if (refusal !== undefined) this.#settle(proposal, refusal);
+    if (refusal !== undefined) this.settle(proposal, refusal);
     return refusal !== undefined;
   }
 
@@ -325,7 +312,7 @@ export class Proposals {
     if (proposal.leftMs(this.#rooms.clock) <= 0) return this.#onExpired(proposal);
     const refusal = this.admission.refusalOfWaiting(proposal);
     if (refusal === undefined) this.#handOver(proposal);
-    else this.#settle(proposal, refusal);
+    else this.settle(proposal, refusal);
   }
 
   /**
@@ -338,7 +325,7 @@ export class Proposals {
     if (proposal.remote && !isLeader) {
       const { leader, id } = this.#rooms.node;
       const refusal = new RaftError("not_leader", `node ${id} is not the leader`, { leader });
-      return this.#settle(proposal, refusal);
+      return this.settle(proposal, refusal);
     }
     if (this.#waiting.isBehind(proposal)) return this.#wait(proposal);
     const { gate, witnesses } = this.#rooms;
@@ -346,7 +333,7 @@ export class Proposals {
     const refusal = gate?.check(command) ?? witnesses.keeper?.checkCommand(command.length);
     // A command that some member's version may not know waits outside the order, and holds up no other.
     if (refusal === "wait") this.#wait(proposal, false);
-    else if (refusal !== undefined) this.#settle(proposal, refusal);
+    else if (refusal !== undefined) this.settle(proposal, refusal);
     else if (!isLeader) this.#forward(proposal);
     else if (this.#isPreparing()) this.#wait(proposal);
     else this.#propose(proposal);
@@ -371,7 +358,7 @@ export class Proposals {
       index = node.propose(proposal.command);
     } catch (error) {
       if (!(error instanceof RaftError)) throw error;
-      if (error.code !== "transferring" || proposal.remote) return this.#settle(proposal, error);
+      if (error.code !== "transferring" || proposal.remote) return this.settle(proposal, error);
       // The command waits for the next leader, which is this node again if the transfer fails.
       proposal.lastRefusal = error;
       return this.#wait(proposal);
@@ -398,7 +385,7 @@ export class Proposals {
     for (const replaced of lost) {
       // The entry may survive in another node's log and still be committed, so its outcome is unknown.
       const message = `index ${replaced.index} was overwritten`;
-      this.#lose(replaced, new RaftError("leadership_lost", message));
+      this.lose(replaced, new RaftError("leadership_lost", message));
     }
   }
 
@@ -437,7 +424,7 @@ export class Proposals {
       // The command's timeout starts at the end of a turn of the loop, so the loop must run.
       if (proposal.deadlineAt === Infinity) this.#rooms.loop.wake();
       this.#retrySoon();
-    } else if (verdict !== undefined) this.#settle(proposal, verdict);
+    } else if (verdict !== undefined) this.settle(proposal, verdict);
     return verdict === undefined;
   }
 
@@ -449,7 +436,8 @@ export class Proposals {
     routinely(this.#retry, retrying);
   }
 
-  #settle(proposal: Proposal, result: Applied | RaftError): void {
+  /** Ends `proposal` with `result`, unless it has ended. */
+  settle(proposal: Proposal, result: Applied | RaftError): void {
     if (proposal.place.kind === "settled") return;
     this.#leave(proposal);
     proposal.place = settled;

@@ -1,7 +1,5 @@
-import { none, type RaftError, type Term } from "@quorate/core";
-import type { CoreView } from "../api/core.ts";
-import type { Clock } from "../api/ports.ts";
-import type { Applied } from "../api/replica.ts";
+import { none, type Term } from "@quorate/core";
+import type { RoomsWith } from "../base/rooms.ts";
 import { LazySet } from "../time/lazy-collections.ts";
 import type { AppendedProposals } from "./appended.ts";
 import type { RequestId } from "./request-table.ts";
@@ -9,19 +7,6 @@ import { leaderLoss, passedError, type Proposal } from "./proposal.ts";
 
 /** How long to wait for a leader that has fallen silent, in milliseconds. */
 const silenceMsMax = 500;
-
-/** The commands that have been handed over, and what can be done with a command. */
-export interface WaitingDeps {
-  readonly node: CoreView;
-  readonly clock: Pick<Clock, "now">;
-  readonly proposed: AppendedProposals;
-  readonly forwarded: ReadonlyMap<RequestId, Proposal>;
-  /** Tries to hand over a waiting command. */
-  dispatch(proposal: Proposal): void;
-  /** Gives up the present attempt at a command. */
-  lose(proposal: Proposal, loss: RaftError): void;
-  settle(proposal: Proposal, result: Applied | RaftError): void;
-}
 
 /**
  * The commands that wait to be handed over. Those of this replica's users form one queue, in the order of
@@ -33,7 +18,10 @@ export interface WaitingDeps {
  * commands are answered, or their leader is silent.
  */
 export class WaitingProposals {
-  readonly #deps: WaitingDeps;
+  readonly #rooms: RoomsWith<"calls">;
+  /** The commands that have been handed over. */
+  readonly #proposed: AppendedProposals;
+  readonly #forwarded: ReadonlyMap<RequestId, Proposal>;
   readonly #proposals = new LazySet<Proposal>();
   /** Whether a command that waits holds up the later ones. */
   #isBlocked = false;
@@ -44,8 +32,14 @@ export class WaitingProposals {
   /** The `sequence` of the latest command of the queue that was applied. */
   #appliedSequence = 0;
 
-  constructor(deps: WaitingDeps) {
-    this.#deps = deps;
+  constructor(
+    rooms: RoomsWith<"calls">,
+    proposed: AppendedProposals,
+    forwarded: ReadonlyMap<RequestId, Proposal>,
+  ) {
+    this.#rooms = rooms;
+    this.#proposed = proposed;
+    this.#forwarded = forwarded;
   }
 
   get awaitsReturns(): boolean {
@@ -69,13 +63,13 @@ export class WaitingProposals {
 
   /** Whether `proposal` must wait for an earlier command. */
   isBehind({ hasPlace }: Proposal): boolean {
-    if (this.#deps.node.term !== this.#term) this.#onNewTerm();
+    if (this.#rooms.node.term !== this.#term) this.#onNewTerm();
     return hasPlace && (this.#awaitsReturns || (this.#isBlocked && this.#proposals.size > 0));
   }
 
   /** Starts the wait of `silenceMsMax` anew: the leader has answered, or had nothing to answer until now. */
   restartSilence(): void {
-    this.#silentSince = this.#deps.clock.now();
+    this.#silentSince = this.#rooms.clock.now();
   }
 
   /** `proposal` was refused or lost, and is about to wait again. */
@@ -90,12 +84,13 @@ export class WaitingProposals {
 
   /** Hands over the commands in their order, each unless an earlier one has to go on waiting. */
   retry(): void {
-    const deps = this.#deps;
-    if (deps.node.term !== this.#term) this.#onNewTerm();
+    const { node, calls } = this.#rooms;
+    if (node.term !== this.#term) this.#onNewTerm();
     else if (this.#awaitsReturns) this.#reviewReturns();
-    if (deps.node.leader === none || this.#proposals.size === 0) return;
+    if (node.leader === none || this.#proposals.size === 0) return;
     let aheadSequence = this.#appliedSequence;
-    for (const { hasPlace, sequence } of [...deps.proposed.pending(), ...deps.forwarded.values()]) {
+    const handedOver = [...this.#proposed.pending(), ...this.#forwarded.values()];
+    for (const { hasPlace, sequence } of handedOver) {
       if (hasPlace) aheadSequence = Math.max(aheadSequence, sequence);
     }
     this.#isBlocked = false;
@@ -105,14 +100,14 @@ export class WaitingProposals {
       // order.
       const mayFail = proposal.hasPlace && proposal.hasComeBack && !proposal.mayHaveApplied;
       if (this.isBehind(proposal)) this.#isBlocked = true;
-      else if (!mayFail || proposal.sequence > aheadSequence) deps.dispatch(proposal);
-      else deps.settle(proposal, passedError(proposal, deps.node.leader));
+      else if (!mayFail || proposal.sequence > aheadSequence) calls.proposals.dispatch(proposal);
+      else calls.proposals.settle(proposal, passedError(proposal, node.leader));
     }
   }
 
   #onNewTerm(): void {
-    this.#term = this.#deps.node.term;
-    for (const proposal of this.#deps.proposed.pending()) {
+    this.#term = this.#rooms.node.term;
+    for (const proposal of this.#proposed.pending()) {
       if (!this.#isRepeatableFromEarlierTerm(proposal)) continue;
       // The log may free the buffer of an entry that the next leader cuts off, so a repeat needs a copy.
       proposal.command = new Uint8Array(proposal.command);
@@ -124,24 +119,24 @@ export class WaitingProposals {
 
   /** Ends the wait for returns, unless an answer is still to be expected. */
   #reviewReturns(): void {
-    const deps = this.#deps;
-    for (const proposal of deps.forwarded.values()) {
+    const { node, clock, calls } = this.#rooms;
+    for (const proposal of this.#forwarded.values()) {
       const { place, ownResult } = proposal;
       // This replica has applied the command itself, so it need not wait for the former leader's answer.
       if (ownResult === undefined || place.kind !== "forwarded") continue;
-      if (place.term < this.#term) deps.settle(proposal, ownResult);
+      if (place.term < this.#term) calls.proposals.settle(proposal, ownResult);
     }
-    const inLog = deps.proposed.pending().filter((one) => this.#isRepeatableFromEarlierTerm(one));
-    const pending = [...inLog, ...deps.forwarded.values()];
-    const isSilent = deps.clock.now() - this.#silentSince >= silenceMsMax;
+    const inLog = this.#proposed.pending().filter((one) => this.#isRepeatableFromEarlierTerm(one));
+    const pending = [...inLog, ...this.#forwarded.values()];
+    const isSilent = clock.now() - this.#silentSince >= silenceMsMax;
     if (!isSilent && pending.some(({ hasPlace }) => hasPlace)) return;
     for (const proposal of pending) {
       const { place } = proposal;
       if ("term" in place && this.#isRepeatableFromEarlierTerm(proposal)) {
-        deps.lose(proposal, leaderLoss(place, deps.node.leader));
+        calls.proposals.lose(proposal, leaderLoss(place, node.leader));
       }
     }
-    deps.proposed.prune();
+    this.#proposed.prune();
     this.#awaitsReturns = false;
   }
 
