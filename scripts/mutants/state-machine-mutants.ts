@@ -132,7 +132,7 @@ export const stateMachineMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/members/restore-wait.ts",
-        find: "this.#deps.extend(until - this.#extendedUntil);",
+        find: "this.#extend(until - this.#extendedUntil);",
         replace: "",
       },
     ],

@@ -38,7 +38,6 @@ export class Bootstrap {
       this.#send(messages);
       return;
     }
-    if (messages.length === 0) return;
     this.#held.push(...messages);
     this.#write();
   }

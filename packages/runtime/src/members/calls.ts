@@ -2,12 +2,7 @@ import { isSafe, type LogIndex, type NodeId, RaftError, shownForNumber } from "@
 import type { MemberPlan } from "../api/member-plan.ts";
 import { type Calls, methods } from "../calls/calls.ts";
 import { decodeChanged, encodeChangeMembers } from "./codec.ts";
-import {
-  type MemberOrNew,
-  type MemberWish,
-  type NewMember,
-  validateWish,
-} from "../api/member-wish.ts";
+import { type MemberWish, type NewMember, validateWish } from "../api/member-wish.ts";
 import type { Members } from "./members.ts";
 import type { MembersView } from "../api/members-view.ts";
 import type { ChangeOptions, ReplicaMembers } from "../api/replica.ts";
@@ -50,10 +45,7 @@ export class MembersCalls implements ReplicaMembers {
     return this.#source.plan(wish, checkedIndex(ifIndex));
   }
 
-  add(
-    member: NewMember & { readonly as?: "voter" | "learner" | undefined },
-    options?: ChangeOptions,
-  ): Promise<MembersView> {
+  add(member: Parameters<ReplicaMembers["add"]>[0], options?: ChangeOptions): Promise<MembersView> {
     return this.change({ ...member, kind: "add" }, options);
   }
 
@@ -74,21 +66,14 @@ export class MembersCalls implements ReplicaMembers {
   }
 
   set(
-    members: {
-      readonly voters: readonly MemberOrNew[];
-      readonly learners?: readonly MemberOrNew[] | undefined;
-    },
+    members: Parameters<ReplicaMembers["set"]>[0],
     options?: ChangeOptions,
   ): Promise<MembersView> {
     return this.change({ ...members, kind: "set" }, options);
   }
 
   update(
-    member: {
-      readonly id: NodeId;
-      readonly address?: string | undefined;
-      readonly priority?: number | undefined;
-    },
+    member: Parameters<ReplicaMembers["update"]>[0],
     options?: ChangeOptions,
   ): Promise<MembersView> {
     return this.change({ ...member, kind: "update" }, options);

@@ -101,14 +101,7 @@ function afterSet(
   };
 }
 
-function afterUpdate(
-  membership: Membership,
-  wish: {
-    readonly id: NodeId;
-    readonly address?: string | undefined;
-    readonly priority?: number | undefined;
-  },
-): Goal {
+function afterUpdate(membership: Membership, wish: MemberWish & { readonly kind: "update" }): Goal {
   const { id } = wish;
   checkMember(membership, id);
   const before = memberOf(membership.table, id) ?? newMember(id, "");

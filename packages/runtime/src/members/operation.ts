@@ -306,26 +306,19 @@ export class MemberOperation implements CallBody {
     { now, matchIndexOf }: CatchUpLook,
     haveLog: boolean,
   ): boolean {
-    const { network, peers } = this.#rooms;
-    const electionTimeoutMs = this.#electionTimeoutMs;
     const { isResumed = false } = this.#asked;
     // A restore can block the learner before the acknowledgement of its snapshot has left.
     const receivedIndexOf = (id: NodeId): LogIndex =>
       Math.max(matchIndexOf(id), this.#rooms.snapshots.sender.deliveredIndex(id));
     const takesLong =
-      now - this.#beganMs >= electionTimeoutMs && ids.some((id) => receivedIndexOf(id) > none);
+      now - this.#beganMs >= this.#electionTimeoutMs &&
+      ids.some((id) => receivedIndexOf(id) > none);
     if (haveLog || takesLong || isResumed) {
       const extend = (ms: number): void => this.#extend(ms);
       const hasReceived = (id: NodeId): boolean =>
         receivedIndexOf(id) > (this.#firstLook?.matchIndexOf(id) ?? none);
-      const silenceMs = electionTimeoutMs / 2;
-      this.#restoreWait ??= new RestoreWait(ids, now, {
-        reports: peers.reports,
-        seemsRunning: (id) => network.contacts.seemsRunning(id),
-        extend,
-        silenceMs,
-        mayBeRestoring: isResumed || ids.some(hasReceived),
-      });
+      const mayBeRestoring = isResumed || ids.some(hasReceived);
+      this.#restoreWait ??= new RestoreWait(this.#rooms, ids, now, mayBeRestoring, extend);
     }
     if (haveLog) this.#restoreWait?.onCaughtUp(now);
     this.#restoreWait?.look(now);

@@ -1,21 +1,11 @@
 import { type LogIndex, type NodeId, none } from "@quorate/core";
-import type { ApplyAnswer, ApplyReport, PeerReports } from "../calls/peer-reports.ts";
+import type { RoomsWith } from "../base/rooms.ts";
+import type { ApplyAnswer, ApplyReport } from "../calls/peer-reports.ts";
 
 /** By how much the state machines of learners can extend the timeout of a change, in milliseconds. */
 const extensionMsMax = 3_600_000;
 
-/** What a `RestoreWait` works with. */
-export interface RestoreWaitDeps {
-  readonly reports: Pick<PeerReports, "poll">;
-  /** After how many milliseconds without an answer a learner counts as silent. */
-  readonly silenceMs: number;
-  /** Whether a learner may have begun a restore before it could be asked. */
-  readonly mayBeRestoring: boolean;
-  /** Whether the process of a node seems to exist, even if it answers nothing. */
-  seemsRunning(id: NodeId): boolean;
-  /** Adds time to the change's timeout: the time in which a learner has restored or applied. */
-  extend(ms: number): void;
-}
+type UsedRooms = RoomsWith<"network" | "peers">;
 
 interface Learner {
   /** What the learner knew to be committed once its log had caught up; undefined until then. */
@@ -35,7 +25,11 @@ interface Learner {
 export class RestoreWait {
   readonly beganAt: number;
   readonly #ids: readonly NodeId[];
-  readonly #deps: RestoreWaitDeps;
+  readonly #rooms: UsedRooms;
+  /** Whether a learner may have begun a restore before it could be asked. */
+  readonly #mayBeRestoring: boolean;
+  /** Adds time to the change's timeout: the time in which a learner has restored or applied. */
+  readonly #extend: (ms: number) => void;
   readonly #learners = new Map<NodeId, Learner>();
   #caughtUpAt: number | undefined;
   #awaited: readonly NodeId[];
@@ -44,10 +38,18 @@ export class RestoreWait {
   /** A learner that was taken to be at work at the last `look`, though it does not answer. */
   #silentId: NodeId | undefined;
 
-  constructor(ids: readonly NodeId[], now: number, deps: RestoreWaitDeps) {
+  constructor(
+    rooms: UsedRooms,
+    ids: readonly NodeId[],
+    now: number,
+    mayBeRestoring: boolean,
+    extend: (ms: number) => void,
+  ) {
     this.beganAt = now;
     this.#ids = ids;
-    this.#deps = deps;
+    this.#rooms = rooms;
+    this.#mayBeRestoring = mayBeRestoring;
+    this.#extend = extend;
     this.#awaited = ids;
     this.#extendedUntil = now;
   }
@@ -79,11 +81,12 @@ export class RestoreWait {
 
   /** Asks the learners, and takes note of their answers. Call this at least once per tick. */
   look(now: number): void {
-    const { reports, silenceMs } = this.#deps;
+    const { options, peers } = this.#rooms;
+    const silenceMs = (options.tickMs * options.electionTimeoutTicks) / 2;
     const since = this.#caughtUpAt ?? this.beganAt;
     this.#silentId = undefined;
     this.#awaited = this.#ids.filter((id) => {
-      const answer = reports.poll(id, since);
+      const answer = peers.reports.poll(id, since);
       if (answer !== undefined && this.#note(id, answer)) return false;
       const isSilent = now - (answer?.askedAt ?? since) >= silenceMs;
       if (isSilent && this.#mayWorkSilently(id)) this.#silentId = id;
@@ -99,14 +102,15 @@ export class RestoreWait {
    * 0.5.0 ignores the question until it has applied the entry that made this leader a member.
    */
   #mayWorkSilently(id: NodeId): boolean {
-    const wasRestoring = this.#learners.get(id)?.hadSnapshot ?? this.#deps.mayBeRestoring;
-    return (wasRestoring || this.#caughtUpAt !== undefined) && this.#deps.seemsRunning(id);
+    const wasRestoring = this.#learners.get(id)?.hadSnapshot ?? this.#mayBeRestoring;
+    const mayWork = wasRestoring || this.#caughtUpAt !== undefined;
+    return mayWork && this.#rooms.network.contacts.seemsRunning(id);
   }
 
   #extendUntil(time: number): void {
     const until = Math.min(time, this.beganAt + extensionMsMax);
     if (until <= this.#extendedUntil) return;
-    this.#deps.extend(until - this.#extendedUntil);
+    this.#extend(until - this.#extendedUntil);
     this.#extendedUntil = until;
   }
 
