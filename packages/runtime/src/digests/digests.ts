@@ -16,7 +16,6 @@ import { methods } from "../calls/calls.ts";
 import { digestEveryCountOf, nextDigestIndex } from "../options/digests.ts";
 import { DigestTaker } from "./taker.ts";
 import { differing } from "./verdict.ts";
-import { failureOf } from "../api/failure.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 
 /**
@@ -76,14 +75,9 @@ export class Digests {
   #isStopped = false;
 
   constructor(rooms: UsedRooms) {
-    const { options } = rooms;
-    this.#everyCount = digestEveryCountOf(options);
+    this.#everyCount = digestEveryCountOf(rooms.options);
     this.#rooms = rooms;
-    this.#taker = new DigestTaker(options, {
-      onTaken: (digest) => this.#onTaken(digest),
-      onFailed: (error) => this.#fail(error),
-      resume: rooms.loop.resume,
-    });
+    this.#taker = new DigestTaker(rooms, (digest) => this.#onTaken(digest));
   }
 
   /** Which members are known to agree; undefined as long as this replica has no digest. */
@@ -222,10 +216,6 @@ export class Digests {
       if (same !== undefined) return same.text === own.text;
     }
     return undefined;
-  }
-
-  #fail(error: unknown): void {
-    if (!this.#isStopped) this.#rooms.loop.fail(failureOf("state_machine_failed", error));
   }
 }
 
