@@ -2,15 +2,11 @@ import { assert, RaftError } from "@quorate/core";
 import { type Disk, DiskSnapshotStore } from "@quorate/wal";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { CallOptions, Replica, SnapshotTaken } from "../api/replica.ts";
-import {
-  type DurableSnapshots,
-  type PinnedState,
-  type StateMachine,
-  withRestore,
-} from "../api/state-machine.ts";
+import { type DurableSnapshots, type PinnedState, withRestore } from "../api/state-machine.ts";
 import { type Capture, writeSnapshot } from "../snapshots/capture.ts";
 import { orFailed } from "../snapshots/content.ts";
 import { newSnapshotId } from "../snapshots/source.ts";
+import type { CalledMachine } from "../state/apply-queue.ts";
 import { Scope } from "../time/scope.ts";
 import { StopSignal } from "../time/stop-signal.ts";
 import { allEnded } from "../time/all-ended.ts";
@@ -22,8 +18,6 @@ type UsedRooms = RoomsWith<"state" | "snapshots" | "calls" | "members">;
 interface HeldState extends Capture {
   release(): Promise<void>;
 }
-
-type Used<Query, Answer> = Pick<StateMachine<Query, Answer>, "apply" | "query" | "snapshots">;
 
 /** The query of a read that only waits for all acknowledged writes, and the answer to that query. */
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- No state machine or caller ever sees it.
@@ -48,7 +42,7 @@ export class Backups {
    * Returns `machine` as the apply queue must call it. The read of a backup does not reach `query`, and a
    * restore first ends a backup whose pinned state it could change.
    */
-  guard<Query, Answer>(machine: Used<Query, Answer>): Used<Query, Answer> {
+  guard<Query, Answer>(machine: CalledMachine<Query, Answer>): CalledMachine<Query, Answer> {
     const { snapshots } = machine;
     return {
       apply: (entries) => machine.apply(entries),

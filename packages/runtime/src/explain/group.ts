@@ -1,14 +1,14 @@
-import { membersOf, type NodeId, none, quorum, sameConfState, shown } from "@quorate/core";
+import { membersOf, type NodeId, none, sameConfState, shown } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { meetRemedy, rosterCodes } from "./forming.ts";
 import { describeGroups, keepRemedy } from "./origin.ts";
 import {
   counted,
   joinRemedy,
-  majoritiesOf,
   nodes,
   refusalRemedy,
   shortOrigin,
+  spareVoters,
   votersIn,
 } from "./words.ts";
 import { type Finding, findingKey, type FindingCode, ranked } from "../api/finding.ts";
@@ -243,8 +243,7 @@ function partitions(
   const voters = new Set(votersIn(confState));
   const present = statuses.filter((one) => voters.has(one.id) && isOneGroup(one, newest));
   const answering = new Set(idsOf(present));
-  const isShort = (has: (id: NodeId) => boolean): boolean =>
-    majoritiesOf(confState).some(({ voters: ids }) => ids.filter(has).length < quorum(ids.length));
+  const isShort = (has: (id: NodeId) => boolean): boolean => spareVoters(confState, has) < 0;
   const cutOff = present
     // Learners that have just been promoted are only now connecting to one another.
     .filter(({ forming }) => forming === undefined || forming.phase === "stranded")

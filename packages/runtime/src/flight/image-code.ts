@@ -19,7 +19,7 @@ import { decodeSnapshot, encodeSnapshot } from "@quorate/wire";
 import { readEntries, writeEntries } from "./entry-code.ts";
 import { readMessage, writeId, writeMessage } from "./message-code.ts";
 import type { OlderEntries } from "./older-entries.ts";
-import { readRole, writeRole } from "./role-code.ts";
+import { readMap, readRole, writeMap, writeRole } from "./role-code.ts";
 import { type FlightReader, malformed, readConfState, readEntryId, readerOf } from "./reader.ts";
 import { FlightWriter } from "./writer.ts";
 
@@ -83,11 +83,7 @@ function writeOptionalParts(stream: FlightWriter, parts: OptionalParts): void {
     stream.number(backoff.syncTicks);
     stream.number(backoff.endedTerms?.first ?? none);
     stream.number(backoff.endedTerms?.last ?? none);
-    stream.number(backoff.refusals.size);
-    for (const [id, term] of backoff.refusals) {
-      stream.number(id);
-      stream.number(term);
-    }
+    writeMap(stream, backoff.refusals);
   }
 }
 
@@ -114,8 +110,7 @@ function readBackoff(stream: FlightReader): NodeImage["backoff"] {
   ];
   const [first, last] = [stream.number(), stream.number()];
   const endedTerms = first === none ? undefined : { first, last };
-  const refusals = new Map(stream.list(() => [stream.number(), stream.number()] as const));
-  return { forVotesTicks, forSyncTicks, syncTicks, endedTerms, refusals };
+  return { forVotesTicks, forSyncTicks, syncTicks, endedTerms, refusals: readMap(stream) };
 }
 
 /** The numeric fields, in the order in which they are written. */

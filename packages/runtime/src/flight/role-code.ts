@@ -27,7 +27,7 @@ export function writeRole(stream: FlightWriter, role: Role): void {
   switch (role.kind) {
     case "follower":
       stream.number(role.leader);
-      writeNumbers(stream, role.reads);
+      writeMap(stream, role.reads);
       break;
     case "pre-candidate":
     case "candidate":
@@ -50,7 +50,7 @@ export function readRole(stream: FlightReader, limits: Inflights["limits"]): Rol
   const kind = stream.choice(roles);
   switch (kind) {
     case "follower":
-      return { kind, leader: stream.number(), reads: readNumbers(stream) };
+      return { kind, leader: stream.number(), reads: readMap(stream) };
     case "pre-candidate":
     case "candidate":
       return { kind, votes: new Map(stream.list(() => [stream.number(), stream.flag()] as const)) };
@@ -88,7 +88,7 @@ function writeLeader(stream: FlightWriter, leader: Leader): void {
   stream.flag(leader.retirement !== undefined);
   if (leader.retirement !== undefined) {
     stream.number(leader.retirement.index);
-    writeNumbers(stream, leader.retirement.toldRounds);
+    writeMap(stream, leader.retirement.toldRounds);
   }
 }
 
@@ -108,9 +108,7 @@ function readLeader(stream: FlightReader, limits: Inflights["limits"]): Leader {
     pendingConfIndex: stream.number(),
     transfer: stream.flag() ? { to: stream.number(), elapsedTicks: stream.number() } : undefined,
     transferBegun: stream.flag(),
-    retirement: stream.flag()
-      ? { index: stream.number(), toldRounds: readNumbers(stream) }
-      : undefined,
+    retirement: stream.flag() ? { index: stream.number(), toldRounds: readMap(stream) } : undefined,
   };
 }
 
@@ -170,7 +168,8 @@ function readProgress(stream: FlightReader, limits: Inflights["limits"]): Progre
   }
 }
 
-function writeNumbers(stream: FlightWriter, numbers: ReadonlyMap<number, number>): void {
+/** Writes a map from numbers to numbers. */
+export function writeMap(stream: FlightWriter, numbers: ReadonlyMap<number, number>): void {
   stream.number(numbers.size);
   for (const [key, value] of numbers) {
     stream.number(key);
@@ -178,6 +177,7 @@ function writeNumbers(stream: FlightWriter, numbers: ReadonlyMap<number, number>
   }
 }
 
-function readNumbers(stream: FlightReader): Map<number, number> {
+/** Reads what `writeMap` has written. */
+export function readMap(stream: FlightReader): Map<number, number> {
   return new Map(stream.list(() => [stream.number(), stream.number()] as const));
 }

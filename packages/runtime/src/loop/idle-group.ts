@@ -3,12 +3,12 @@ import {
   membersOf,
   type NodeId,
   none,
-  quorum,
   type Status,
   type Term,
   type Ticks,
 } from "@quorate/core";
 import { type IdlePoint, isSamePoint, type Liveness } from "../api/liveness.ts";
+import { spareVoters } from "../explain/words.ts";
 import type { TickSchedule } from "../time/idle.ts";
 import type { Rooms } from "./rooms.ts";
 import { tellHeard } from "./tell.ts";
@@ -154,10 +154,7 @@ export class IdleGroup implements TickSchedule {
   }
 
   #isMajority(isAmong: (voter: NodeId) => boolean): boolean {
-    const { voters, votersOutgoing } = this.#rooms.node.confState;
-    const has = (ids: readonly NodeId[]): boolean =>
-      ids.filter(isAmong).length >= quorum(ids.length);
-    return voters.length > 0 && has(voters) && (votersOutgoing.length === 0 || has(votersOutgoing));
+    return spareVoters(this.#rooms.node.confState, isAmong) >= 0;
   }
 
   /** Whether any node is connected, member or not. */

@@ -1,5 +1,6 @@
 import { type Entry, type LogIndex, none } from "@quorate/core";
 import type { Append } from "@quorate/wal";
+import type { CalledMachine } from "../state/apply-queue.ts";
 import { CommitMonitor } from "./commit-monitor.ts";
 import type { AppliedBatch, PersistedBatch, ReplicaObserver } from "../api/replica-observer.ts";
 import type { Clock } from "../api/ports.ts";
@@ -57,9 +58,7 @@ export class Instrumentation {
   }
 
   /** The functions of `stateMachine` that the apply queue uses, with measurements. */
-  machine<Query, Answer>(
-    stateMachine: StateMachine<Query, Answer>,
-  ): Pick<StateMachine<Query, Answer>, "apply" | "query" | "snapshots"> {
+  machine<Query, Answer>(stateMachine: StateMachine<Query, Answer>): CalledMachine<Query, Answer> {
     return {
       apply: (entries) => this.#apply(stateMachine, entries),
       query: (query) => stateMachine.query(query),

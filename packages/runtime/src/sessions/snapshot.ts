@@ -1,4 +1,4 @@
-import { RaftError, viewOf } from "@quorate/core";
+import { at, joinChunks, RaftError, viewOf } from "@quorate/core";
 import { ByteReader } from "@quorate/wire";
 import { onceKeyBytesMax } from "./limits.ts";
 import type { KeptResult, SessionName, SessionsView, SessionView } from "./table.ts";
@@ -176,10 +176,9 @@ export interface ReadSessions {
  * version.
  */
 export async function readSessions(chunks: AsyncIterator<Uint8Array>): Promise<ReadSessions> {
-  const pieces = new Pieces(chunks);
-  const head = await pieces.peek(headBytes);
+  const head = await readUpTo(headBytes, new Uint8Array(0), chunks);
   if (!magic.every((byte, place) => head[place] === byte)) {
-    return { view: { logTime: 0, sessions: [] }, left: await pieces.peek(0) };
+    return { view: { logTime: 0, sessions: [] }, left: head };
   }
   if (head.length < headBytes) throw malformed("it is cut short");
   const found = head[magic.length] ?? 0;
@@ -189,41 +188,26 @@ export async function readSessions(chunks: AsyncIterator<Uint8Array>): Promise<R
   }
   const tableBytes = readUint48(viewOf(head), magic.length + 1);
   const end = headBytes + tableBytes;
-  const bytes = await pieces.peek(end);
+  const bytes = await readUpTo(end, head, chunks);
   if (bytes.length < end) throw malformed("it is cut short");
   const view = readTable(bytes.subarray(headBytes, end));
   return { view, left: bytes.subarray(end) };
 }
 
-/** Collects chunks until there are enough bytes. */
-class Pieces {
-  readonly #chunks: AsyncIterator<Uint8Array>;
-  #pieces: Uint8Array[] = [];
-  #bytes = 0;
-
-  constructor(chunks: AsyncIterator<Uint8Array>) {
-    this.#chunks = chunks;
+/** Returns `start` with further `chunks` appended, until that has `bytes` or the input ends. */
+async function readUpTo(
+  bytes: number,
+  start: Uint8Array,
+  chunks: AsyncIterator<Uint8Array>,
+): Promise<Uint8Array> {
+  const pieces = start.length === 0 ? [] : [start];
+  for (let { length } = start; length < bytes;) {
+    const next = await chunks.next();
+    if (next.done === true) break;
+    pieces.push(next.value);
+    length += next.value.length;
   }
-
-  /** Everything read so far: at least `bytes` long, unless the input ends first. */
-  async peek(bytes: number): Promise<Uint8Array> {
-    while (this.#bytes < bytes) {
-      const next = await this.#chunks.next();
-      if (next.done === true) break;
-      this.#pieces.push(next.value);
-      this.#bytes += next.value.length;
-    }
-    const [first] = this.#pieces;
-    if (this.#pieces.length === 1 && first !== undefined) return first;
-    const joined = new Uint8Array(this.#bytes);
-    let offset = 0;
-    for (const piece of this.#pieces) {
-      joined.set(piece, offset);
-      offset += piece.length;
-    }
-    this.#pieces = [joined];
-    return joined;
-  }
+  return pieces.length === 1 ? at(pieces, 0) : joinChunks(pieces);
 }
 
 /** Reads a whole table. */

@@ -1,4 +1,5 @@
 import { type Entry, ignoreError, RaftError } from "@quorate/core";
+import type { CalledMachine } from "../state/apply-queue.ts";
 import { ExactlyOnce } from "./exactly-once.ts";
 import { checked, type Given, inTurn } from "../state/results.ts";
 import { decodeHeaded, hasSessionHead, isSameAttempt } from "./command.ts";
@@ -6,8 +7,6 @@ import { encodeSessionResult } from "./result.ts";
 import { sessionTraces } from "./traces.ts";
 import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
 
-/** What a replica uses of a state machine to apply, query and restore it. */
-type Used<Query, Answer> = Pick<StateMachine<Query, Answer>, "apply" | "query" | "snapshots">;
 type Applying = Pick<StateMachine<never, unknown>, "apply">;
 type Checking = Pick<StateMachine<never, unknown>, "apply" | "commandFlaw">;
 
@@ -74,7 +73,7 @@ export class SessionSupport {
    * entry is skipped. No entry is skipped for a machine that is known to support sessions, since its replica
    * would go on without a session that the others have.
    */
-  surviving<Query, Answer>(machine: Used<Query, Answer>): Used<Query, Answer> {
+  surviving<Query, Answer>(machine: CalledMachine<Query, Answer>): CalledMachine<Query, Answer> {
     if (this.#machine instanceof ExactlyOnce) return machine;
     return {
       apply: (entries) => {

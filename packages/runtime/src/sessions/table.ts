@@ -136,7 +136,7 @@ export class SessionTable {
     const session = this.#use(command);
     if (session === undefined) return expired;
     const { sequence, floor } = placeOf(command);
-    raiseFloor(session, floor, (bytes) => this.#release(session, bytes));
+    this.#raiseFloor(session, floor);
     if (sequence < session.floor) return expired;
     const kept = session.results.get(sequence);
     if (kept === undefined) return { kind: "apply" };
@@ -237,7 +237,7 @@ export class SessionTable {
     const { results } = session;
     while (results.size > sessionResultCountMax || session.bytes > sessionResultBytesMax) {
       const floor = least(results.keys()) + 1;
-      raiseFloor(session, floor, (bytes) => this.#release(session, bytes));
+      this.#raiseFloor(session, floor);
     }
     while (this.#bytes > resultBytesMax) this.#forgetOldest();
   }
@@ -253,6 +253,17 @@ export class SessionTable {
     this.onForgotten?.(name);
   }
 
+  /** Forgets the results below `floor`. */
+  #raiseFloor(session: Session, floor: number): void {
+    if (floor <= session.floor) return;
+    session.floor = floor;
+    for (const [sequence, kept] of session.results) {
+      if (sequence >= floor) continue;
+      session.results.delete(sequence);
+      this.#release(session, sizeOf(kept));
+    }
+  }
+
   #release(session: Session, bytes: number): void {
     session.bytes -= bytes;
     this.#bytes -= bytes;
@@ -260,18 +271,6 @@ export class SessionTable {
 }
 
 const expired: SessionAdmission = { kind: "answer", result: { kind: "expired" } };
-
-/** Forgets the results below `floor`, and reports what they counted. */
-function raiseFloor(session: Session, floor: number, release: (bytes: number) => void): void {
-  const { results } = session;
-  if (floor <= session.floor) return;
-  session.floor = floor;
-  for (const [sequence, kept] of results) {
-    if (sequence >= floor) continue;
-    results.delete(sequence);
-    release(sizeOf(kept));
-  }
-}
 
 function least(numbers: Iterable<number>): number {
   let smallest = Number.POSITIVE_INFINITY;

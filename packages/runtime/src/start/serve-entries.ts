@@ -3,6 +3,7 @@ import {
   type Entry,
   isHollow,
   isSafe,
+  joinChunks,
   type LogIndex,
   none,
   RaftError,
@@ -113,15 +114,7 @@ function entryAt(node: Pick<RaftNode, "entries">, index: LogIndex): Entry {
 
 /** Encodes an answer that contains `entries`. */
 export function encodeEntriesResponse(entries: readonly Entry[]): Uint8Array {
-  const pieces: Uint8Array[] = [];
-  for (const entry of entries) pieces.push(...encodeRecord([encodeEntry(entry)]));
-  const served = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0));
-  let offset = 0;
-  for (const piece of pieces) {
-    served.set(piece, offset);
-    offset += piece.length;
-  }
-  return served;
+  return joinChunks(entries.flatMap((entry) => encodeRecord([encodeEntry(entry)])));
 }
 
 /** Decodes the entries of an answer, which are views of its bytes. Throws `malformed`. */

@@ -16,6 +16,12 @@ import { checked, settle } from "./results.ts";
 import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
 import type { Context } from "../time/context.ts";
 
+/** The functions of a state machine that the queue calls, and that a wrapper must therefore pass on. */
+export type CalledMachine<Query, Answer> = Pick<
+  StateMachine<Query, Answer>,
+  "apply" | "query" | "snapshots"
+>;
+
 /** A query that waits for the state machine. */
 export interface Requester<Query, Answer> {
   readonly query: Query;
@@ -76,7 +82,7 @@ export class ApplyQueue<Query, Answer> {
   readonly #loop: Loop;
   /** Limits the size of calls, and pauses between them. Without it, a call gets all that is queued. */
   readonly #pace: ApplyPace | undefined;
-  readonly #stateMachine: Pick<StateMachine<Query, Answer>, "apply" | "query" | "snapshots">;
+  readonly #stateMachine: CalledMachine<Query, Answer>;
   #steps: Step[] = [];
   #appliedIndex: LogIndex;
   readonly #restEveryCount: number;
@@ -103,7 +109,7 @@ export class ApplyQueue<Query, Answer> {
    * exactly that index; 0 for no such limit.
    */
   constructor(
-    stateMachine: Pick<StateMachine<Query, Answer>, "apply" | "query" | "snapshots">,
+    stateMachine: CalledMachine<Query, Answer>,
     loop: Loop,
     appliedIndex: LogIndex = none,
     restEveryCount = 0,

@@ -1,10 +1,9 @@
 import { expected } from "@quorate/core";
 import type { RoomsWith } from "../base/rooms.ts";
-import type { StateMachine } from "../api/state-machine.ts";
 import { digestEveryCountOf } from "../options/digests.ts";
 import { Scope } from "../time/scope.ts";
 import { ApplyBacklog } from "./apply-backlog.ts";
-import { ApplyQueue, type ExclusiveTask } from "./apply-queue.ts";
+import { ApplyQueue, type CalledMachine, type ExclusiveTask } from "./apply-queue.ts";
 import { closeWaitMs } from "./close-wait.ts";
 import { ApplyLag } from "./lag.ts";
 import { ApplyPace } from "./pace.ts";
@@ -29,10 +28,7 @@ export class StateParts {
   readonly #rooms: UsedRooms;
 
   /** `machine` is the user's state machine inside all that guards or measures it. */
-  constructor(
-    rooms: UsedRooms,
-    machine: Pick<StateMachine<unknown, unknown>, "apply" | "query" | "snapshots">,
-  ) {
+  constructor(rooms: UsedRooms, machine: CalledMachine<unknown, unknown>) {
     const { options, node, loop } = rooms;
     const { tickMs, electionTimeoutTicks, liveness } = options;
     const ownSliceMs = Math.min(sliceMsMax, (tickMs * electionTimeoutTicks) / slicesPerTimeout);

@@ -10,6 +10,7 @@ import type { Call } from "@quorate/wire";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { FormatStatus } from "../api/status.ts";
 import { decodeSessionCommand } from "../sessions/command.ts";
+import { encodeAbilities } from "./codec.ts";
 import { type CommandRegistry, isReportedToLack } from "./registry.ts";
 import { Reporter } from "./reporter.ts";
 import { PeerVersions } from "./peer-versions.ts";
@@ -127,8 +128,8 @@ export class CommandGate {
   }
 
   /** A peer asks for the commands of this replica. */
-  onCall(from: NodeId, call: Call): void {
-    this.#versions.onCall(from, call);
+  onCall(from: NodeId, { requestId }: Call): void {
+    this.#rooms.peers.requests.answer(from, requestId, encodeAbilities(this.#registry));
   }
 
   /** Whether this replica has applied all that earlier leaders have committed. */

@@ -1,11 +1,10 @@
 import { type NodeId, none, RaftError } from "@quorate/core";
-import type { Call } from "@quorate/wire";
 import type { RoomsWith } from "../base/rooms.ts";
 import { methods } from "../calls/calls.ts";
 import type { Asker } from "../calls/request-table.ts";
 import { encodeSessionCommand } from "../sessions/command.ts";
 import { uint48Max } from "../sessions/uint48.ts";
-import { type Abilities, decodeAbilities, encodeAbilities } from "./codec.ts";
+import { type Abilities, decodeAbilities } from "./codec.ts";
 import type { CommandRegistry } from "./registry.ts";
 
 /** The method of all questions in the table, including those that travel as forwarded commands. */
@@ -96,11 +95,6 @@ export class PeerVersions {
       if (isOverdue) this.#rooms.peers.requests.removeAll(id, method);
       if (isOverdue || pauseTicksMax % ticks === 0) this.#ask(id, peer);
     }
-  }
-
-  /** Answers the question of a peer. */
-  onCall(from: NodeId, { requestId }: Call): void {
-    this.#rooms.peers.requests.answer(from, requestId, encodeAbilities(this.#registry));
   }
 
   /** Takes the answer to a question about the command `name`, or about all. Throws `malformed`. */
