@@ -32,7 +32,7 @@ export const connectionMutants: readonly Mutant[] = [
       },
       {
         file: "packages/runtime/src/network/names.ts",
-        find: "        this.#remember(name, answer);\n",
+        find: "        setLatest(this.#answers, name, answer, nameCountMax);\n",
         replace: "",
       },
     ],

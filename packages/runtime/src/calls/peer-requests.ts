@@ -11,6 +11,7 @@ import {
 } from "@quorate/wire";
 import type { Clock, Network, Random } from "../api/ports.ts";
 import type { Applied } from "../api/replica.ts";
+import { randomUint52 } from "../base/random.ts";
 import type { LoopWith } from "../base/rooms.ts";
 import type { Deadlines } from "../time/deadlines.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
@@ -43,9 +44,8 @@ export class PeerRequests extends RequestTable<NodeId> {
     deadlines: Deadlines,
     loop?: LoopWith<"maySend">,
   ) {
-    const { clock, random } = ports;
     // Ids start anywhere in [0, 2^52), so that an answer to an earlier run matches nothing.
-    super(clock, deadlines, random.uint32() * 2 ** 20 + (random.uint32() >>> 12));
+    super(ports.clock, deadlines, randomUint52(ports.random));
     this.#network = ports.network;
     this.#loop = loop;
   }

@@ -12,6 +12,7 @@ import {
 } from "@quorate/core";
 import { guardedDisk, type OpenedWal, openWal, type WalOptions, type WalStart } from "@quorate/wal";
 import { encodeMembers } from "@quorate/wire";
+import { randomUint52 } from "../base/random.ts";
 import { checkWanted } from "../options/abort-signal.ts";
 import { newNode } from "../flight/recorded-node.ts";
 import {
@@ -28,7 +29,6 @@ import type { InnerCompanion } from "../api/companion.ts";
 import type { Liveness } from "../api/liveness.ts";
 import type { DigestBudget } from "../digests/schedule.ts";
 import type { ProcessHealth } from "../health/process.ts";
-import type { Random } from "../api/ports.ts";
 import type { Replica } from "../api/replica.ts";
 import { ReplicaLoop } from "./loop.ts";
 import {
@@ -260,7 +260,7 @@ async function begin<Query, Answer>(
       ? (store.newest?.snapshot.index ?? none)
       : await restoreAtStart(stateMachine, store, new Scope(options.clock, options.signal));
   checkHolds(storage, appliedIndex);
-  const start = { ...raft, storage, appliedIndex, seed: newSeed(random) };
+  const start = { ...raft, storage, appliedIndex, seed: randomUint52(random) };
   const node = newNode(id, start, options.flightRecorderBytes);
   const membership = membershipAt(storage, members, appliedIndex);
   return { node, log, store, reserve, membership };
@@ -296,9 +296,4 @@ function membershipAt(storage: Storage, members: Uint8Array, appliedIndex: numbe
   assert(snapshot !== undefined, "a log that was opened has a snapshot to start from");
   const start = restoredMembership(snapshot.confState, members);
   return foldMembership(start, snapshot.index, entriesOf(storage), appliedIndex);
-}
-
-/** A uniform integer in `[0, 2^52)`. */
-function newSeed(random: Random): number {
-  return random.uint32() * 2 ** 20 + (random.uint32() >>> 12);
 }

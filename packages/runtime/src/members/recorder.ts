@@ -1,5 +1,6 @@
 import { membersOf, type NodeId } from "@quorate/core";
 import type { Member, MemberTable, Origin } from "@quorate/wire";
+import { setLatest } from "../base/latest.ts";
 import { applyMembersDelta, type Membership, memberOf, newMember } from "./table.ts";
 import type { Introduction } from "../api/ports.ts";
 
@@ -39,13 +40,7 @@ export class MemberRecorder {
 
   /** A node said this about itself, possibly before becoming a member. */
   onSeen(node: Introduction): void {
-    this.#news.delete(node.id);
-    this.#news.set(node.id, node);
-    if (this.#news.size <= newsCountMax) return;
-    for (const oldest of this.#news.keys()) {
-      this.#news.delete(oldest);
-      break;
-    }
+    setLatest(this.#news, node.id, node, newsCountMax);
   }
 
   /** The log that node `id` came with, if it is news. */

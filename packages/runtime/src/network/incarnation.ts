@@ -1,6 +1,7 @@
 import type { NodeId } from "@quorate/core";
 import { crc32c, incarnationBytes } from "@quorate/wire";
 import type { Random } from "../api/ports.ts";
+import { randomBytes } from "../base/random.ts";
 
 /**
  * An incarnation identifies a log: 16 bytes, drawn when it is created. If the node was one of the first
@@ -21,8 +22,7 @@ const markBytes = 8;
  * or empty for a node that joins.
  */
 export function newIncarnation(random: Random, founders: readonly NodeId[]): Uint8Array {
-  const bytes = new Uint8Array(incarnationBytes);
-  for (const offset of bytes.keys()) bytes[offset] = random.uint32() & 0xff;
+  const bytes = randomBytes(random, incarnationBytes);
   if (founders.length > 0) bytes.set(newMark(founders));
   return bytes;
 }

@@ -1,4 +1,5 @@
 import type { Clock } from "../api/ports.ts";
+import { setLatest } from "../base/latest.ts";
 
 /** How long to wait for a new answer if there is an earlier one, in milliseconds. */
 const waitMsMax = 1000;
@@ -38,18 +39,11 @@ export class Names<Answer> {
   #askAnew(name: string): Promise<Answer> {
     const asked = this.#ask(name)
       .then((answer) => {
-        this.#remember(name, answer);
+        setLatest(this.#answers, name, answer, nameCountMax);
         return answer;
       })
       .finally(() => this.#asked.delete(name));
     this.#asked.set(name, asked);
     return asked;
-  }
-
-  #remember(name: string, answer: Answer): void {
-    this.#answers.delete(name);
-    this.#answers.set(name, answer);
-    const [oldest = name] = this.#answers.keys();
-    if (this.#answers.size > nameCountMax) this.#answers.delete(oldest);
   }
 }

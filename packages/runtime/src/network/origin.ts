@@ -2,10 +2,11 @@ import { hexOf, type NodeId } from "@quorate/core";
 import { founderCountMax, type Origin, originIdBytes } from "@quorate/wire";
 import type { GroupOrigin } from "../api/observations.ts";
 import type { Random } from "../api/ports.ts";
+import { randomBytes } from "../base/random.ts";
 
 /** Draws an origin for a group that begins with these voters. */
 export function newOrigin(random: Random, founders: readonly NodeId[]): Origin {
-  const id = Uint8Array.from({ length: originIdBytes }, () => random.uint32() & 0xff);
+  const id = randomBytes(random, originIdBytes);
   const isNamed = founders.length <= founderCountMax;
   return { id, founders: isNamed ? founders.toSorted((a, b) => a - b) : [] };
 }

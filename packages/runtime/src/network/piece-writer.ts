@@ -1,5 +1,6 @@
 import { bytesOf, framePiece, type PieceForm, type PieceReceipt } from "@quorate/wire";
 import type { Clock, Random } from "../api/ports.ts";
+import { randomUint52 } from "../base/random.ts";
 import { smallFrameBytesMax } from "./overtaking.ts";
 import { SendWindow } from "./window.ts";
 
@@ -19,7 +20,6 @@ export type Borrow = () => () => void;
 
 /** A piece that may have to be sent again. */
 interface Unconfirmed {
-  readonly number: number;
   readonly frame: readonly Uint8Array[];
   readonly borrow: Borrow | undefined;
   readonly onConfirmed: (() => void) | undefined;
@@ -112,7 +112,7 @@ export class PieceWriter {
     const { clock, random } = this.#deps;
     // The first piece is empty, so it measures the round trip alone.
     if (this.#sentCount === 0 && data.length > 0 && !this.write([])) return false;
-    this.#streamId ||= 1 + random.uint32() * 2 ** 20 + (random.uint32() >>> 12);
+    this.#streamId ||= 1 + randomUint52(random);
     const number = this.#sentCount + 1;
     const frame = framePiece(this.#streamId, number, data, this.#deps.form);
     const onConfirmed = borrow?.();
@@ -120,15 +120,7 @@ export class PieceWriter {
     const atMs = clock.now();
     this.#sentCount = number;
     if (data.length > 0) this.#lastWithData = number;
-    this.#unconfirmed.push({
-      number,
-      frame,
-      borrow,
-      onConfirmed,
-      atMs,
-      isAnswered: false,
-      repeatCount: 0,
-    });
+    this.#unconfirmed.push({ frame, borrow, onConfirmed, atMs, isAnswered: false, repeatCount: 0 });
     this.#window.onSent(number, this.#wholeBytes + bytesOf(data), atMs);
     this.#wholeBytes = 0;
     this.#wholeSinceMs = atMs;

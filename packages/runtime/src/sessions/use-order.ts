@@ -1,9 +1,8 @@
 /** A value, and its neighbours in the order. */
-interface Place<Name, Value> {
-  readonly name: Name;
+interface Place<Value> {
   value: Value;
-  older: Place<Name, Value> | undefined;
-  newer: Place<Name, Value> | undefined;
+  older: Place<Value> | undefined;
+  newer: Place<Value> | undefined;
 }
 
 /**
@@ -11,9 +10,9 @@ interface Place<Name, Value> {
  * gaps: where entries keep moving from the front to the end, finding the first one takes longer and longer.
  */
 export class UseOrder<Name, Value> {
-  readonly #places = new Map<Name, Place<Name, Value>>();
-  #oldest: Place<Name, Value> | undefined;
-  #newest: Place<Name, Value> | undefined;
+  readonly #places = new Map<Name, Place<Value>>();
+  #oldest: Place<Value> | undefined;
+  #newest: Place<Value> | undefined;
 
   get size(): number {
     return this.#places.size;
@@ -31,7 +30,7 @@ export class UseOrder<Name, Value> {
   /** Sets the value of `name`, which is now the most recently used. */
   use(name: Name, value: Value): void {
     const known = this.#places.get(name);
-    const place = known ?? { name, value, older: undefined, newer: undefined };
+    const place = known ?? { value, older: undefined, newer: undefined };
     place.value = value;
     if (known === undefined) this.#places.set(name, place);
     else if (known === this.#newest) return;
@@ -61,7 +60,7 @@ export class UseOrder<Name, Value> {
     for (let place = this.#oldest; place !== undefined; place = place.newer) yield place.value;
   }
 
-  #unlink({ older, newer }: Place<Name, Value>): void {
+  #unlink({ older, newer }: Place<Value>): void {
     if (older === undefined) this.#oldest = newer;
     else older.newer = newer;
     if (newer === undefined) this.#newest = older;

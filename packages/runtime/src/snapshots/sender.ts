@@ -10,6 +10,7 @@ import {
   type Term,
 } from "@quorate/core";
 import type { SnapshotReceipt } from "@quorate/wire";
+import { randomUint52 } from "../base/random.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import { failureOf } from "../api/failure.ts";
 import { Scope } from "../time/scope.ts";
@@ -73,7 +74,7 @@ export class SnapshotSender {
       rooms.loop.resume,
     );
     // Ids start anywhere in [0, 2^52), so that a receipt for an earlier run matches nothing.
-    this.#lastStreamId = options.random.uint32() * 2 ** 20 + (options.random.uint32() >>> 12);
+    this.#lastStreamId = randomUint52(options.random);
   }
 
   /** The snapshots that are being sent. */

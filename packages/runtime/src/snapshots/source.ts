@@ -2,6 +2,7 @@ import { RaftError, type Snapshot } from "@quorate/core";
 import type { SnapshotMetadata, SnapshotReader } from "@quorate/wal";
 import { crc32c, snapshotIdBytes } from "@quorate/wire";
 import type { Random } from "../api/ports.ts";
+import { randomBytes } from "../base/random.ts";
 import { orFailed, SnapshotContent, type Watch } from "./content.ts";
 import type { PinnedState } from "../api/state-machine.ts";
 
@@ -146,7 +147,5 @@ export class PinnedSource implements SnapshotSource {
 
 /** 16 bytes that no other snapshot has. */
 export function newSnapshotId(random: Random): Uint8Array {
-  const id = new Uint8Array(snapshotIdBytes);
-  for (const offset of id.keys()) id[offset] = random.uint32() & 0xff;
-  return id;
+  return randomBytes(random, snapshotIdBytes);
 }

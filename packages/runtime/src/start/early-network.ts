@@ -1,5 +1,6 @@
 import { assert, type NodeId } from "@quorate/core";
 import type { Frame } from "@quorate/wire";
+import { setLatest } from "../base/latest.ts";
 import { newsCountMax } from "../members/recorder.ts";
 import type { Introduction, Network, Receiver } from "../api/ports.ts";
 import { WrappedNetwork } from "../network/wrapped.ts";
@@ -48,7 +49,7 @@ export class EarlyNetwork extends WrappedNetwork {
           this.#receiver.onRemoved(by);
         },
         onPeerSeen: (node) => {
-          if (!this.#isTaken) this.#remember(node);
+          if (!this.#isTaken) setLatest(this.#seen, node.id, node, newsCountMax);
           this.#receiver.onPeerSeen(node);
         },
         onForeignSeen: (node) => this.#receiver.onForeignSeen?.(node),
@@ -69,12 +70,5 @@ export class EarlyNetwork extends WrappedNetwork {
 
   send(to: NodeId, chunks: readonly Uint8Array[], onSent?: () => void): boolean {
     return this.#network.send(to, chunks, onSent);
-  }
-
-  #remember(node: Introduction): void {
-    this.#seen.delete(node.id);
-    this.#seen.set(node.id, node);
-    const [oldest = node.id] = this.#seen.keys();
-    if (this.#seen.size > newsCountMax) this.#seen.delete(oldest);
   }
 }

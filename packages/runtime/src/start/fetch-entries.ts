@@ -2,6 +2,7 @@ import { at, type Entry, type NodeId, none, RaftError } from "@quorate/core";
 import type { Damage, MissingEntries } from "@quorate/wal";
 import { decodeCallResult } from "@quorate/wire";
 import type { Mended } from "../api/repair.ts";
+import { setLatest } from "../base/latest.ts";
 import { replyTo } from "../calls/call.ts";
 import { methods } from "../calls/calls.ts";
 import { PeerRequests } from "../calls/peer-requests.ts";
@@ -158,10 +159,7 @@ export class EntryFetcher {
    * Remembers what `peer` answered. Only the latest are kept, since strangers may keep coming with new ids.
    */
   #note(peer: NodeId, text: string): void {
-    this.#answers.delete(peer);
-    this.#answers.set(peer, text);
-    const [oldest = peer] = this.#answers.keys();
-    if (this.#answers.size > answerCountMax) this.#answers.delete(oldest);
+    setLatest(this.#answers, peer, text, answerCountMax);
   }
 }
 
