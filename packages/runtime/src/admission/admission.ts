@@ -92,8 +92,8 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     return this.#queue.load;
   }
 
-  /** The commands in flight under the present leader. */
-  get window(): CommandWindow {
+  /** Returns the commands in flight under the present leader. A new leader or term begins a new window. */
+  ensureWindow(): CommandWindow {
     const { leader, term } = this.#rooms.node;
     if (leader !== this.#leader || term !== this.#term) {
       [this.#leader, this.#term, this.#open, this.#isStalled] = [leader, term, undefined, false];
@@ -107,7 +107,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   get isCongested(): boolean {
     if (this.load.state !== "calm" && this.#lack === "time") return true;
     const now = this.#rooms.clock.now();
-    const { window } = this;
+    const window = this.ensureWindow();
     return (
       window.oldestMs(now) > callerQueueMs && (this.#leads() || !window.isStalled(now, "first"))
     );
@@ -115,7 +115,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Whether many bytes are in flight, and commands take far longer than the fixed delay. */
   get hasBytesQueued(): boolean {
-    const { weight, delayMs, fixedMs } = this.window;
+    const { weight, delayMs, fixedMs } = this.ensureWindow();
     return weight >= smallBytesMax && delayMs - fixedMs > Math.max(fixedMs, queuedMsMin / 2);
   }
 
@@ -177,7 +177,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** A command was appended at `index`. */
   onAppended({ weight }: Command, index: number): void {
-    const { window } = this;
+    const window = this.ensureWindow();
     const open = this.#open;
     if (open !== undefined && open.weight * partCount < window.weight) {
       window.join(open, weight, index);
@@ -186,7 +186,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** A command was forwarded in the request with that `id`. The result is for `onAnswered`. */
   onForwarded({ weight }: Command, id: number): Flight {
-    return this.window.enter(weight, this.#rooms.clock.now(), id);
+    return this.ensureWindow().enter(weight, this.#rooms.clock.now(), id);
   }
 
   /** Holds `candidate`. If it is already held, it keeps its place. */
@@ -211,14 +211,14 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   delay(): RaftError {
     if (this.#lack === "memory") return (this.#busy ??= this.#rooms.calls.memory.delay());
     if (this.#busy !== undefined) return this.#busy;
-    const earlier = `${this.window.count} earlier commands of node ${this.#rooms.node.id}`;
+    const earlier = `${this.ensureWindow().count} earlier commands of node ${this.#rooms.node.id}`;
     const cause = causeOfWaiting(this.#rooms.observer.bottlenecks.bottleneck);
     return (this.#busy = new RaftError("busy", `${earlier} are waiting for ${cause}`));
   }
 
   /** A queue in front of the replica is overloaded. */
   onOverloadAhead(): void {
-    this.#queue.load.onOverloadAhead(this.#rooms.clock.now(), this.window);
+    this.#queue.load.onOverloadAhead(this.#rooms.clock.now(), this.ensureWindow());
   }
 
   /** Ends the open flight, because its commands share one time of entry, and the next may come later. */
@@ -229,7 +229,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   /** The state machine may have applied entries, which makes room at a leader. */
   onApplied(): void {
     if (!this.#leads()) return;
-    const { count } = this.window;
+    const { count } = this.ensureWindow();
     if (count > 0) this.#queue.serveUpTo(this.#rooms.node.appliedIndex, this.#rooms.clock.now());
     if (this.#queue.window.count < count) [this.#open, this.#isStalled] = [undefined, false];
     if (this.#lack === "time") this.release();
@@ -237,13 +237,15 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** `peer` has answered a request, which was forwarded in `flight` if it is still pending. */
   onAnswered(peer: NodeId, result: ForwardResult, flight: Flight | undefined): void {
-    if (peer !== this.#rooms.node.leader || this.window.count === 0) return;
+    if (peer !== this.#rooms.node.leader) return;
+    const window = this.ensureWindow();
+    if (window.count === 0) return;
     const now = this.#rooms.clock.now();
     // A leader applies commands in their order, so the earlier ones have been answered too, or are lost.
     if (result.ok) this.#queue.serveUpTo(result.requestId, now);
     else {
-      const refused = flight ?? this.window.flightAt(result.requestId);
-      if (refused !== undefined) this.window.drop(refused, now);
+      const refused = flight ?? window.flightAt(result.requestId);
+      if (refused !== undefined) window.drop(refused, now);
     }
   }
 
@@ -255,7 +257,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   /** Ticks have passed. `awaitsAnswer` says whether any forwarded command is still pending. */
   onTicks(awaitsAnswer: boolean): void {
     const { clock, tickMs, electionTimeoutTicks } = this.#rooms.options;
-    const { window } = this;
+    const window = this.ensureWindow();
     const now = clock.now();
     this.#update(now);
     this.#busy = undefined;
@@ -269,7 +271,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   /** Hands over as many held commands as there is room for. */
   release(): void {
     if (this.heldCount === 0 || this.#first !== undefined) return;
-    const { window } = this;
+    const window = this.ensureWindow();
     const now = this.#rooms.clock.now();
     this.#update(now);
     // Each append wakes the replica, which then releases the next part.
@@ -344,7 +346,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   #hasRoomFor(candidate: Command): boolean {
     if (candidate === this.#first && this.#fullBacklog() !== undefined) return false;
     const { clock } = this.#rooms;
-    const { window } = this;
+    const window = this.ensureWindow();
     if (this.#isStalled) return false;
     if (window.hasRoom(candidate.weight, candidate.leftMs(clock), clock)) return true;
     // Lost commands would keep a follower's window full. So after a stall, one small command is let through:

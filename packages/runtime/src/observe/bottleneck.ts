@@ -70,7 +70,7 @@ export class BottleneckMonitor {
   }
 
   get #delayMs(): number {
-    const { window } = this.#rooms.calls.admission;
+    const window = this.#rooms.calls.admission.ensureWindow();
     return Math.max(window.delayMs, window.oldestMs(this.#rooms.clock.now()));
   }
 
@@ -96,7 +96,7 @@ export class BottleneckMonitor {
       unpersistedCount,
       ofMajority((report) => report.unpersistedCount),
     );
-    const forwarded = node.role === "leader" ? 0 : admission.window.count;
+    const forwarded = node.role === "leader" ? 0 : admission.ensureWindow().count;
     const network =
       Math.max(0, lastIndex - appliedIndex - apply - disk) + Math.max(0, forwarded - proposalCount);
     const lateMs = Math.max(

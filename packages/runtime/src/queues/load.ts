@@ -33,6 +33,8 @@ export class Load {
   /** The weight that has arrived in this state, and the weight that has left by being served. */
   #inflow = 0;
   #outflow = 0;
+  /** Whether a queue in front of this one holds back an overload, so that `#inflow` shows too little. */
+  #isOverloadAhead = false;
 
   get state(): LoadState {
     return this.#state;
@@ -55,12 +57,13 @@ export class Load {
 
   /** Whether the queue will become empty if things go on as they have. */
   get isDraining(): boolean {
-    return this.#inflow <= drainingShare * this.#outflow;
+    return !this.#isOverloadAhead && this.#inflow <= drainingShare * this.#outflow;
   }
 
   /** Whether so much more arrives than is served that commands will have to be refused. */
   get isGrowing(): boolean {
-    return this.#state === "overloaded" && drainingShare * this.#inflow > this.#outflow;
+    if (this.#state !== "overloaded") return false;
+    return this.#isOverloadAhead || drainingShare * this.#inflow > this.#outflow;
   }
 
   /** Whether commands have just been seen to wait under an overload that does not drain. */
@@ -87,11 +90,10 @@ export class Load {
   /** Enters `overloaded` at once, because a queue in front of this one is overloaded and does not drain. */
   onOverloadAhead(now: number, window: Delays): void {
     this.update(true, now, window);
-    this.#servingMs = Infinity;
-    this.update(true, now, window);
+    if (this.#state !== "overloaded") this.#enter("overloaded");
     this.#beganAt = Math.min(this.#beganAt, now - burstMsMax);
     this.#waitedAt = now;
-    this.#inflow = Infinity;
+    this.#isOverloadAhead = true;
   }
 
   /** Makes every change of the state. `isWaiting` says whether commands wait for room in the window. */
@@ -132,6 +134,7 @@ export class Load {
   #enter(state: LoadState): void {
     this.#state = state;
     this.#inflow = this.#outflow = 0;
+    this.#isOverloadAhead = false;
     if (state === "calm") [this.#servingMs, this.#served] = [-Infinity, 0];
   }
 }
