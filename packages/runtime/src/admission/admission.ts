@@ -78,12 +78,10 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     this.#queue = new CommandQueue(followerWindow, this);
   }
 
-  /** How many commands are held. */
   get heldCount(): number {
     return this.#queue.waiting.count;
   }
 
-  /** The commands that are held. */
   held(): readonly Command[] {
     return this.#queue.waiting.byOrigin().flat();
   }

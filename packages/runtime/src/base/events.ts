@@ -77,7 +77,6 @@ export class Events {
     };
   }
 
-  /** How many events of `kind` there have been. */
   countOf(kind: ReplicaEvent["kind"]): number {
     return this.#counts.get(kind) ?? 0;
   }

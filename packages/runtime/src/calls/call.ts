@@ -103,7 +103,6 @@ export class Call implements Expiring {
     this.deadlineAt = deadlineAt;
   }
 
-  /** Called when the deadline of the call has passed. */
   onDeadline(): void {
     this.#onExpired(this);
   }

@@ -73,7 +73,6 @@ export class Calls {
     this.#rooms = rooms;
   }
 
-  /** The number of pending calls. */
   get count(): number {
     return this.#pending.size;
   }

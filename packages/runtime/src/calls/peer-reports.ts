@@ -89,7 +89,6 @@ export class PeerReports {
     requests.ask(id, { method, payload, timeoutMs }, { onAnswer, repeatCountMax });
   }
 
-  /** Returns the report of this node. */
   own(): ApplyReport {
     const { options, node, state, calls, observer } = this.#rooms;
     const { lag, pace } = state;

@@ -84,7 +84,6 @@ export class Proposals {
     this.#waiting = new WaitingProposals(rooms, this.#proposed, this.#forwarded);
   }
 
-  /** The number of pending commands. */
   get count(): number {
     return this.#count;
   }

@@ -52,7 +52,6 @@ export class ReadIndexCache {
     this.#trust = trust;
   }
 
-  /** The current moment. */
   moment(): Moment {
     return { now: this.#clock.now(), wall: this.#clock.wall(), era: this.#era };
   }

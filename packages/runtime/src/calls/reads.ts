@@ -131,7 +131,6 @@ export class Reads {
     this.#leaseMs = options.leaseReads ? leaseMsOf(options) : 0;
   }
 
-  /** The number of pending reads. */
   get count(): number {
     return this.#pending.size;
   }
@@ -209,7 +208,6 @@ export class Reads {
     this.#pruneOverdue();
   }
 
-  /** Notes a message that the core has taken. */
   onMessage(message: Message): void {
     if (message.kind === "read-index") this.#wasAsked = true;
     else if (message.kind === "read-index-response") this.#onResponse(message);
@@ -354,7 +352,6 @@ export class Reads {
     this.#rooms.loop.wake();
   }
 
-  /** Adds `read` to the next request. */
   #arrive(read: Read): void {
     this.#arrived.add(read);
     this.#rooms.loop.wake();

@@ -85,12 +85,10 @@ export class FlightRecorder {
     return this.#from;
   }
 
-  /** Records an input without arguments. */
   plain(code: number): void {
     this.#room()?.number(code);
   }
 
-  /** Records an input with one number. */
   numbered(code: number, value: number): void {
     const stream = this.#room();
     stream?.number(code);
@@ -137,7 +135,6 @@ export class FlightRecorder {
     this.#long(writeCompact, { snapshot, index });
   }
 
-  /** Records that a Ready is requested. */
   ready(): void {
     this.plain(codes.ready);
     this.#isOffered = true;

@@ -77,7 +77,6 @@ interface Moment {
   readonly entryCount: number;
 }
 
-/** The outcome of a step. */
 interface Outcome {
   readonly refusal?: RaftError | undefined;
   /** The Ready that it handed out, if any. */

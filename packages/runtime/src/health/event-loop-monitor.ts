@@ -18,7 +18,6 @@ export class EventLoopMonitor {
     return this.#lateAt.length;
   }
 
-  /** Ticks came late by `lateMs`. */
   onTicks(lateMs: number): void {
     const isLate = lateMs > this.#lateMsMax;
     if (!isLate && this.#lateAt.length === 0) return;

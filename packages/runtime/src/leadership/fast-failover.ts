@@ -79,7 +79,6 @@ export class FastFailover {
     return true;
   }
 
-  /** This node is sending `messages`. */
   onSent(messages: readonly Message[]): void {
     const leaderless = this.#leaderless;
     if (leaderless === undefined || !messages.some(isPromise)) return;

@@ -75,7 +75,6 @@ export class Inquiry {
     this.#recentIndex = node.commitIndex;
   }
 
-  /** Whether the voters are being compared. */
   get isSurveying(): boolean {
     return this.#schedule.isRunning;
   }

@@ -249,7 +249,6 @@ export class Leadership {
     this.#planRetirement(inquiry);
   }
 
-  /** This node is sending `messages`. */
   onSent(messages: readonly Message[]): void {
     this.#inquiry?.followers.onSent(messages);
   }
@@ -288,7 +287,6 @@ export class Leadership {
     }
   }
 
-  /** The connection to `peer` was lost. */
   onDisconnected(peer: NodeId): void {
     this.#inquiry?.onDisconnected(peer);
     this.#handover?.review();

@@ -62,7 +62,6 @@ export class Inbox {
     this.#schedule = schedule;
   }
 
-  /** Processes one frame. */
   take(from: NodeId, frame: Frame): void {
     try {
       this.#take(from, frame);

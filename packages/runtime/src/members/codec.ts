@@ -148,7 +148,6 @@ export function decodeChangeMembers(bytes: Uint8Array): ChangeMembers {
   };
 }
 
-/** The fields of a wish. */
 interface Fields {
   readonly kind: MemberWish["kind"] | undefined;
   readonly id: NodeId;

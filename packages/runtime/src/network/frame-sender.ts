@@ -71,7 +71,6 @@ export class FrameSender {
     for (let offset = 0; offset < messages.length; offset++) this.#queue(at(messages, offset));
   }
 
-  /** Sends everything. */
   flush(): void {
     const first = this.#first;
     if (first === undefined) return;

@@ -85,7 +85,6 @@ export class PieceWriter {
     return this.#unconfirmed.map(({ frame }) => frame);
   }
 
-  /** Sets `SendWindow.yields`. */
   setYields(yields: boolean): void {
     this.#window.yields = yields;
   }

@@ -62,7 +62,6 @@ export class SendWindow {
     this.#bytes = limits.bytesMin;
   }
 
-  /** The size of the window. */
   get bytes(): number {
     return this.#bytes;
   }

@@ -60,7 +60,6 @@ export class BottleneckMonitor {
     return isOwn && state === "overloaded" ? waitingMs : 0;
   }
 
-  /** Ticks came late by `lateMs`. */
   onTicks(lateMs: number): void {
     const { node } = this.#rooms;
     const { admission } = this.#rooms.calls;

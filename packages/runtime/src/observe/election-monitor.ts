@@ -2,7 +2,6 @@ import { type Message, type NodeId, none, type PreVote, type RequestVote } from 
 import type { ElectionReport, VoteRefusal } from "../api/observations.ts";
 import type { Clock } from "../api/ports.ts";
 
-/** The answer of one voter. */
 type Answer = "granted" | VoteRefusal["reason"] | undefined;
 
 interface Election {
@@ -22,7 +21,6 @@ export class ElectionMonitor {
     this.#clock = clock;
   }
 
-  /** This node is sending `message`. */
   onSent(message: Message): void {
     if (message.kind === "pre-vote" || message.kind === "request-vote") this.#onAsked(message);
   }

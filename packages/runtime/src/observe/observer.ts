@@ -64,7 +64,6 @@ export class Observer {
     if (from === this.#heardLeader) this.#leaderHeardMs = this.#rooms.clock.now();
   }
 
-  /** This node is sending `messages`. */
   onSent(messages: readonly Message[]): void {
     for (let offset = 0; offset < messages.length; offset++) {
       const message = at(messages, offset);
@@ -99,7 +98,6 @@ export class Observer {
     this.#sample(this.#rooms.node.status(), now);
   }
 
-  /** What has been observed so far. */
   report(status: Status): Observations {
     const { options, clock, members } = this.#rooms;
     const { tickMs, electionTimeoutTicks } = options;

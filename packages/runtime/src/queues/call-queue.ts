@@ -35,7 +35,6 @@ export interface CallQueueOptions {
   readonly onOverload?: () => void;
 }
 
-/** A call that waits. */
 interface Waiter extends Queued {
   readonly isEssential: boolean;
   start(): void;

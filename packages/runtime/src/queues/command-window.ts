@@ -148,7 +148,6 @@ export class CommandWindow {
     this.#options = options;
   }
 
-  /** How many commands are in flight. */
   get count(): number {
     return this.#count;
   }

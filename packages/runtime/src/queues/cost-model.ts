@@ -67,7 +67,6 @@ export class CostModel {
     return this.#largestAmount;
   }
 
-  /** The time that the base took. */
   get baseMs(): number {
     return this.#baseMs;
   }

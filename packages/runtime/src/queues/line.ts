@@ -34,7 +34,6 @@ export class Line {
     return this.#held.length === 0;
   }
 
-  /** The place of the latest call. */
   get lastPlace(): number {
     return this.#lastPlace;
   }

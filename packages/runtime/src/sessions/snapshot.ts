@@ -210,7 +210,6 @@ async function readUpTo(
   return pieces.length === 1 ? at(pieces, 0) : joinChunks(pieces);
 }
 
-/** Reads a whole table. */
 function readTable(bytes: Uint8Array): SessionsView {
   const reader = new ByteReader(bytes, { malformed });
   const logTime = reader.fixed(uint48Bytes);

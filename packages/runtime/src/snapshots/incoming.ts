@@ -21,7 +21,6 @@ export interface IncomingSnapshotDeps {
   resume(work: () => void): void;
 }
 
-/** The current phase of an incoming snapshot. */
 type Phase =
   /** The file is being created. */
   | "opening"

@@ -109,7 +109,6 @@ export class SnapshotReceiver {
     }
   }
 
-  /** Handles a piece of a snapshot. */
   onChunk(from: NodeId, chunk: SnapshotChunk): void {
     const incoming = this.#incoming;
     if (incoming?.stream.streamId !== chunk.streamId || incoming.stream.from !== from) return;

@@ -77,7 +77,6 @@ export class SnapshotSender {
     this.#lastStreamId = randomUint52(options.random);
   }
 
-  /** The snapshots that are being sent. */
   get sending(): readonly SnapshotSending[] {
     const sending = Array.from(this.#streams.values(), (stream) => ({
       peer: stream.purpose.peer,
@@ -152,7 +151,6 @@ export class SnapshotSender {
     this.#streams.set(peer, stream);
   }
 
-  /** Handles what `peer` reports about a stream. */
   onReceipt(peer: NodeId, receipt: SnapshotReceipt): void {
     const stream = this.#streams.get(peer);
     if (stream?.purpose.streamId === receipt.streamId) stream.onReceipt(receipt);

@@ -68,7 +68,6 @@ export class Snapshotter {
   readonly compactor: LogCompactor;
   readonly #options: CompleteSnapshotOptions;
   readonly #rooms: UsedRooms;
-  /** Whether a snapshot is being taken. */
   #isBusy = false;
   #progress: SnapshotProgress | undefined;
   /** When its view was taken. */
@@ -216,7 +215,6 @@ export class Snapshotter {
     return this.#progress;
   }
 
-  /** Whether a snapshot is being taken. */
   get isBusy(): boolean {
     return this.#isBusy;
   }

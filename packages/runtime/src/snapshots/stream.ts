@@ -38,7 +38,6 @@ export interface StreamPurpose {
   readonly index: LogIndex;
 }
 
-/** The current phase of a stream. */
 type Phase =
   /** The snapshot to send is not available yet. */
   | "opening"
@@ -79,7 +78,6 @@ export class SnapshotStream {
   /** How much the follower has, and how much was sent to it. Invariant while streaming: acked ≤ sent. */
   #ackedBytes = 0;
   #sentBytes = 0;
-  /** Whether the end was sent. */
   #isEndSent = false;
   /** Counts how often `#sentBytes` was reset; what was read before the last reset is discarded. */
   #passCount = 0;
@@ -130,7 +128,6 @@ export class SnapshotStream {
     return this.#source?.bytes ?? 0;
   }
 
-  /** Handles what the follower reports about this stream. */
   onReceipt(receipt: SnapshotReceipt): void {
     if (this.#phase !== "offered" && this.#phase !== "streaming") return;
     this.#heardAt = this.#rooms.clock.now();

@@ -72,7 +72,6 @@ export class Alerts<Key = string> {
     this.#clock = clock;
   }
 
-  /** How many alerts are remembered. */
   get size(): number {
     return this.#alerts.size;
   }

@@ -8,7 +8,6 @@ export class Durations {
   #stride = 1;
   #longest = 0;
 
-  /** How many durations were added. */
   get count(): number {
     return this.#count;
   }

@@ -13,7 +13,6 @@ export interface TickSchedule {
   onTicks(count: Ticks): Ticks;
   /** The core has taken `message`. */
   onMessage?(message: Message): void;
-  /** A peer has connected. */
   onConnected?(): void;
 }
 

@@ -50,7 +50,6 @@ export class Ticker {
     this.#arm();
   }
 
-  /** Stops the ticks. */
   stop(): void {
     this.#stopped = true;
     this.#timer?.cancel();

@@ -16,7 +16,6 @@ export class WaitQueue {
   #reason = "";
   #refusals: Refusals | undefined;
 
-  /** How many calls are waiting. */
   get count(): number {
     return this.#waiters.size;
   }

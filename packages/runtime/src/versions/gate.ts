@@ -127,7 +127,6 @@ export class CommandGate {
     this.#versions.onDisconnected(peer);
   }
 
-  /** A peer asks for the commands of this replica. */
   onCall(from: NodeId, { requestId }: Call): void {
     this.#rooms.peers.requests.answer(from, requestId, encodeAbilities(this.#registry));
   }

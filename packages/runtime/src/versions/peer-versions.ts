@@ -24,7 +24,6 @@ export interface PeerAnswer extends Abilities {
   readonly isPartial: boolean;
 }
 
-/** A connected peer. */
 interface Peer {
   /** For how long. Late ticks count once, so a process that was blocked has not waited meanwhile. */
   ticks: number;
