@@ -52,7 +52,7 @@ export const stateMachineMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/state/batch-size.ts",
-        find: "cost.observe(count, ms);",
+        find: "cost.observe(count, ms, count, isBase);",
         replace: "cost.observe(count, ms, count, true);",
       },
     ],
