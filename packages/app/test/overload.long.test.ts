@@ -30,7 +30,8 @@ test("a flood of puts is served in order or refused, and costs no lock", async (
   const processes = testProcesses();
   const flags = ["--max-old-space-size=1500", "--input-type=module"];
   const program = processes.node([...flags, "-e", script, processes.directory()]);
-  const counts = JSON.parse(await program.firstLine()) as Record<
+  // The store also prints a warning of the overload.
+  const counts = JSON.parse(await program.printed(/^\{.*\}$/m)) as Record<
     "applied" | "refused" | "unknown" | "misordered",
     number
   >;
