@@ -321,7 +321,8 @@ longTest("serve logs elections and leaders, and nothing for each entry", async (
   }
   node.signal("SIGTERM");
   await node.exited;
-  expect(messagesOf(node.stdout.slice(before.length))).toEqual(["stopping", "stopped"]);
+  const messages = messagesOf(node.stdout.slice(before.length));
+  expect(messages).toEqual(["stopping", "no longer the leader", "stopped"]);
 });
 
 /** What was logged, but for findings about load, and what a leader records of members after its election. */
