@@ -1,3 +1,4 @@
+import { emptyStorage } from "@quorate/core";
 import { decodeFlight, encodeFlight, FlightReplay, RecordedNode } from "@quorate/runtime";
 import { type Target, target } from "./target.ts";
 
@@ -20,20 +21,24 @@ function record(): Uint8Array {
   return node.flightRecord();
 }
 
-/** The state of a follower that is waiting for a read. */
+/** The state of a follower that may have lost entries, and is waiting for a read. */
 function following(): Uint8Array {
-  const node = new RecordedNode(1, [1, 2, 3], {}, 2048);
-  node.step({ kind: "heartbeat", from: 2, to: 1, term: 1, commitIndex: 0, readRound: 1 });
+  const storage = { ...emptyStorage, doubted: { term: 1, index: 3 } };
+  const node = new RecordedNode(1, [1, 2, 3], { storage }, 2048);
+  node.step({ kind: "heartbeat", from: 2, to: 1, term: 3, commitIndex: 0, readRound: 1 });
   node.advance(node.ready());
   node.readIndex();
   return decodeFlight(node.flightRecord()).end ?? new Uint8Array(0);
 }
 
-/** The state of a node that is not the leader yet. */
-function campaigning(): Uint8Array {
-  const node = new RecordedNode(1, [1, 2, 3], {}, 2048);
+/** The state of a node that is not the leader yet, and whose vote took `syncTicks` to be stored. */
+function campaigning(syncTicks: number): Uint8Array {
+  const node = new RecordedNode(1, [1, 2, 3], { preVote: syncTicks === 0 }, 2048);
   node.campaign();
-  node.advance(node.ready());
+  const ready = node.ready();
+  node.accept(ready);
+  for (let tick = 0; tick < syncTicks; tick++) node.tick();
+  node.persisted(ready.number);
   return decodeFlight(node.flightRecord()).end ?? new Uint8Array(0);
 }
 
@@ -51,7 +56,13 @@ function play(file: typeof flight): void {
 
 const [first = { image: new Uint8Array(0), inputs: new Uint8Array(0) }, ...more] = flight.parts;
 
-const images = [first.image, flight.end ?? first.image, following(), campaigning()];
+const images = [
+  first.image,
+  flight.end ?? first.image,
+  following(),
+  campaigning(0),
+  campaigning(30),
+];
 
 /** All functions that read a flight record, with correct checksums. Other errors in it may also be played. */
 export const flightTargets: readonly Target[] = [

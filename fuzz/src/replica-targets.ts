@@ -13,8 +13,10 @@ import {
   decodeEntriesResponse,
   decodeEntriesRequest,
   decodeApplyReport,
+  decodeDroppable,
   decodeHealthQuestion,
   decodeHealthReport,
+  decodeRoom,
   decodeNode,
   encodeApplyReport,
   encodeChangeMembers,
@@ -23,7 +25,9 @@ import {
   encodeFlight,
   encodeEntriesResponse,
   encodeEntriesRequest,
+  encodeDroppable,
   encodeHealth,
+  encodeRoom,
   encodeNode,
   encodeSessions,
   readSessions,
@@ -122,6 +126,10 @@ const decoders: Readonly<Record<DecoderOf<typeof replica>, Target>> = {
     ],
     { encode: encodeApplyReport },
   ),
+  decodeDroppable: target(decodeDroppable, [encodeDroppable(70_000)], { encode: encodeDroppable }),
+  decodeRoom: target(decodeRoom, [encodeRoom(2 ** 33), encodeRoom(undefined)], {
+    encode: encodeRoom,
+  }),
   decodeHealthQuestion: target(decodeHealthQuestion, [
     encodeHealth({ suspect: 2 }),
     encodeHealth({

@@ -169,3 +169,4 @@ export { Overtaking } from "./network/overtaking.ts";
 export { PieceReader } from "./network/piece-reader.ts";
 export { type OutgoingFrame, PieceQueue } from "./network/piece-queue.ts";
 export { SendWindow } from "./network/window.ts";
+export { decodeDroppable, decodeRoom, encodeDroppable, encodeRoom } from "./witness/messages.ts";
