@@ -22,6 +22,7 @@ const mended: readonly (readonly [string, number])[] = [
   ["a voter without round trips is no yardstick for links", 4188],
   ["the event loop of a restarted host is no yardstick", 4358],
   ["a follower with larger calls of apply does not count as faster", 4367],
+  ["a quota explains a call of apply that it has interrupted", 6192],
 ];
 
 const faults = knownFaults.filter((fault) => "days" in fault);

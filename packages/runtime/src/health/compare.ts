@@ -112,8 +112,7 @@ export function findSlowMembers(
       const bound = boundOf(isSuspect(voter.id, cause));
       const isSlow = isMuchLess(othersMs, timeOf(voter, cause, voters, bound, excuse));
       const ms = timeOf(voter, cause, voters, "highMs", "nothing");
-      const isDelayed = cause === "disk" || cause === "network";
-      const isExplained = isDelayed && ms <= commonDelayMs(voters);
+      const isExplained = cause !== "processor" && ms <= commonDelayMs(voters);
       return isSlow && !isExplained ? { id: voter.id, cause, ms, othersMs } : [];
     });
     return found.find(({ ms }) => found.every((other) => other.ms <= delayCountMax * ms)) ?? [];
@@ -172,7 +171,7 @@ function slowLinkOf(
     : undefined;
 }
 
-/** The time of a disk or a link that can be explained by the delay which all event loops have in common. */
+/** The longest time that can be explained by the delay which all event loops have in common. */
 export function commonDelayMs({ reached }: Voters): number {
   return delayCountMax * Math.min(...reached.flatMap(({ health }) => health?.loop.highMs ?? []));
 }
