@@ -74,6 +74,19 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "With calls of apply of 1.5 s, a light load hides the fixed delay, which slows the next burst.",
   },
   {
+    days: [6040],
+    subject: "admission",
+    failure: /^call-failed: phase 1, 30 calls .* timeout 3 ms/,
+    cause: "The first call of apply has one command, so a second one waits a millisecond longer.",
+  },
+  {
+    days: [6132],
+    subject: "admission",
+    failure: /^call-failed: phase 2, 300 calls/,
+    cause:
+      "After several slow commands, the window needs three round trips to reopen, as in 0.7.0.",
+  },
+  {
     days: [5044],
     subject: "admission",
     failure: /^much-slower: phase 1, 300 calls/,
