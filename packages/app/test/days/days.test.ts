@@ -23,6 +23,10 @@ const mended: readonly (readonly [string, number])[] = [
   ["the event loop of a restarted host is no yardstick", 4358],
   ["a follower with larger calls of apply does not count as faster", 4367],
   ["a quota explains a call of apply that it has interrupted", 6192],
+  ["a quota explains a link, although a restarted voter has not felt it yet", 6347],
+  ["a quota explains the round trips to a majority after a restart", 6435],
+  ["one silence does not make a link slow that a quota delays", 6546],
+  ["a follower that waits for the same slow command does not take over", 6559],
 ];
 
 const faults = knownFaults.filter((fault) => "days" in fault);

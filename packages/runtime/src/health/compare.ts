@@ -112,7 +112,8 @@ export function findSlowMembers(
       const bound = boundOf(isSuspect(voter.id, cause));
       const isSlow = isMuchLess(othersMs, timeOf(voter, cause, voters, bound, excuse));
       const ms = timeOf(voter, cause, voters, "highMs", "nothing");
-      const isExplained = cause !== "processor" && ms <= commonDelayMs(voters);
+      const judgedMs = timeOf(voter, cause, voters, bound, "nothing");
+      const isExplained = cause !== "processor" && judgedMs <= commonDelayMs(voters);
       return isSlow && !isExplained ? { id: voter.id, cause, ms, othersMs } : [];
     });
     return found.find(({ ms }) => found.every((other) => other.ms <= delayCountMax * ms)) ?? [];
@@ -166,14 +167,15 @@ function slowLinkOf(
   if (third === undefined) return undefined;
   const othersMs = Math.max(tripMs(a, third, "highMs"), tripMs(b, third, "highMs"));
   const ms = tripMs(a, b, "highMs");
-  return ms > commonDelayMs(voters)
+  return tripMs(a, b, boundOf(isSuspect)) > commonDelayMs(voters)
     ? { id: a.id, cause: "network", peer: b.id, ms, othersMs }
     : undefined;
 }
 
 /** The longest time that can be explained by the delay which all event loops have in common. */
 export function commonDelayMs({ reached }: Voters): number {
-  return delayCountMax * Math.min(...reached.flatMap(({ health }) => health?.loop.highMs ?? []));
+  const known = reached.flatMap(({ health }) => health?.loop ?? []).filter((one) => !one.isUnknown);
+  return delayCountMax * Math.min(...known.map(({ highMs }) => highMs));
 }
 
 function timeOf(

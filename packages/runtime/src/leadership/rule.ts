@@ -120,7 +120,7 @@ function withPunctualLoop(situation: Situation): Followers {
 /**
  * The successor must have applied further, so a command that hangs everywhere moves the leadership at most
  * once to each other voter. Calls that are slow everywhere end at different entries, so the leader must also
- * have waited much longer than a call of the successor takes.
+ * have waited much longer than the successor waits, and than a call of the successor takes.
  */
 function withBetterStateMachine(situation: Situation): Followers {
   const { apply, followers, voters, isBackingOff } = situation;
@@ -131,7 +131,8 @@ function withBetterStateMachine(situation: Situation): Followers {
     followers.filter((one) => {
       if (one.id !== id) return false;
       const isFarAhead = apply.isStalled && wasAhead;
-      if (isFarAhead && fasterFactor * (one.health?.apply.highMs ?? 0) <= waitMs) return true;
+      const ownMs = Math.max(one.health?.apply.highMs ?? 0, one.health?.applyWaitMs ?? 0);
+      if (isFarAhead && fasterFactor * ownMs <= waitMs) return true;
       return !isBackingOff && apply.isOverloaded && fasterFactor * entryMs < apply.entryMs;
     }),
   );
