@@ -6,7 +6,7 @@ import { describe, expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { stoppedIn } from "../../runtime/test/leader-runs.ts";
 import { Group } from "./linked-group.ts";
-import { type LinkedStore } from "./linked-stores.ts";
+import type { LinkedStore } from "./linked-stores.ts";
 
 function entriesOf(view: View | undefined): unknown {
   const keys = [...(view?.keys.walk({ from: "", to: endOfKeys }) ?? [])].flat();
