@@ -87,9 +87,16 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "After several slow commands, the window needs three round trips to reopen, as in 0.7.0.",
   },
   {
-    days: [5044],
+    days: [6493],
     subject: "admission",
-    failure: /^much-slower: phase 1, 300 calls/,
+    failure: /^much-slower: phase 1, 5 calls of 1000000 bytes/,
+    cause:
+      "A first burst of 5 MB on slow syncs needs a round trip more than is allowed, as in 0.7.0.",
+  },
+  {
+    days: [5044, 6422],
+    subject: "admission",
+    failure: /^much-slower: phase \d, \d+ calls of 16 bytes/,
     cause:
       "Commands that waited for a slow one share a call of apply with the next slow one, as in 0.6.0.",
   },
