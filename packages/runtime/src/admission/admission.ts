@@ -93,12 +93,17 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   /** Returns the commands in flight under the present leader. A new leader or term begins a new window. */
   ensureWindow(): CommandWindow {
     const { leader, term } = this.#rooms.node;
-    if (leader !== this.#leader || term !== this.#term) {
-      [this.#leader, this.#term, this.#open, this.#isStalled] = [leader, term, undefined, false];
-      const apply = this.#rooms.state.pace.batchSize;
-      this.#queue.replaceWindow(this.#leads() ? { queueMs: leaderQueueMs, apply } : followerWindow);
-    }
+    if (leader !== this.#leader || term !== this.#term) this.#beginWindow(leader, term);
     return this.#queue.window;
+  }
+
+  #beginWindow(leader: NodeId, term: Term): void {
+    this.#leader = leader;
+    this.#term = term;
+    this.#open = undefined;
+    this.#isStalled = false;
+    const apply = this.#rooms.state.pace.batchSize;
+    this.#queue.replaceWindow(this.#leads() ? { queueMs: leaderQueueMs, apply } : followerWindow);
   }
 
   /** Whether a command that has had no answer for long is more likely in a queue than lost. */
