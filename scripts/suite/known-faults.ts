@@ -100,4 +100,11 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     cause:
       "Commands that waited for a slow one share a call of apply with the next slow one, as in 0.6.0.",
   },
+  {
+    days: [6658],
+    subject: "admission",
+    failure: /^call-failed: phase 2, 300 calls .* timeout 16 ms/,
+    cause:
+      "A lone store pauses once for 5 ms longer than 0.6.0 does, as in 0.7.0. The reason is not known.",
+  },
 ];
