@@ -104,7 +104,7 @@ export function findSlowMembers(
   const known = voters.reached.filter(({ health }) => health !== undefined);
   const slow = known.flatMap((voter) => {
     const excuse = excuseOf(voter, voters, isLeaderLoaded);
-    const found = causes.flatMap((cause) => {
+    const slower = causes.flatMap((cause) => {
       const others = known.filter((other) => other !== voter && isKnown(other, cause, voters));
       const othersMs = medianOf(
         others.map((one) => timeOf(one, cause, voters, "highMs", "nothing")),
@@ -113,9 +113,13 @@ export function findSlowMembers(
       const isSlow = isMuchLess(othersMs, timeOf(voter, cause, voters, bound, excuse));
       const ms = timeOf(voter, cause, voters, "highMs", "nothing");
       const judgedMs = timeOf(voter, cause, voters, bound, "nothing");
-      const isExplained = cause !== "processor" && judgedMs <= commonDelayMs(voters);
-      return isSlow && !isExplained ? { id: voter.id, cause, ms, othersMs } : [];
+      return isSlow ? { member: { id: voter.id, cause, ms, othersMs }, judgedMs } : [];
     });
+    // A loop that is much later than the others may be blocked by the state machine, so it explains nothing.
+    const isLate = slower.some(({ member }) => member.cause === "processor");
+    const found = slower
+      .filter(({ judgedMs }) => isLate || judgedMs > commonDelayMs(voters))
+      .map(({ member }) => member);
     return found.find(({ ms }) => found.every((other) => other.ms <= delayCountMax * ms)) ?? [];
   });
   const sound = known.filter(
@@ -172,7 +176,10 @@ function slowLinkOf(
     : undefined;
 }
 
-/** The longest time that can be explained by the delay which all event loops have in common. */
+/**
+ * The longest time that can be explained by the delay which all known event loops have in common. While no
+ * loop is known, any time can be.
+ */
 export function commonDelayMs({ reached }: Voters): number {
   const known = reached.flatMap(({ health }) => health?.loop ?? []).filter((one) => !one.isUnknown);
   return delayCountMax * Math.min(...known.map(({ highMs }) => highMs));

@@ -20,6 +20,9 @@ const ms = (lowMs: number, highMs = lowMs): Figure => ({ lowMs, highMs });
 const far = (distanceMs: number): Link => ({ ...ms(distanceMs), distanceMs });
 const lossy = ms(200, 400);
 const slowDisk = { disk: ms(300) };
+const blocks = (applyMs: number) => ({ apply: ms(applyMs), loop: ms(0.9 * applyMs) });
+const blocked = { 1: blocks(100), 2: blocks(100), 3: blocks(350) };
+const young = { loop: noFigure };
 const old = { health: undefined };
 const mute = { ...old, reportAgeMs: undefined };
 const lost = { ...mute, isReached: false, silentMs: 3000 };
@@ -312,6 +315,8 @@ test.each<Row>([
     "",
   ],
   ["one slow period", { nodes: { 2: { disk: ms(2, 300) } } }, ""],
+  ["applies that block all event loops", { nodes: blocked }, "3 state-machine 350 100"],
+  ["no known event loop", { nodes: { 1: young, 2: young, 3: { ...young, ...slowDisk } } }, ""],
   ["one fast period", { nodes: { 2: { disk: ms(2, 300) } }, slow: [2] }, "2 disk 300 2"],
 ])("the slow members, given %s", (_, scene, expected) => {
   const { voters, loadedMs, slow } = situationOf(scene);

@@ -316,9 +316,9 @@ export class ReplicaLoop {
   }
 
   /**
-   * Runs `work` as one event: if it throws, the replica stops. Parts use this for work that continues after a
-   * timer or I/O, and pass it on to helpers as a function. Proposals and frames, which are the most frequent
-   * events, repeat this code inline to avoid a closure.
+   * Runs `work` as one event: if it throws, the replica stops. Parts use this for work that continues after
+   * I/O, and `after` for timers. Proposals and frames, which are the most frequent events, repeat this code
+   * inline to avoid a closure.
    */
   readonly resume = (work: () => void): void => {
     this.context(() => this.#run(work));

@@ -96,7 +96,7 @@ export class Load {
     this.#isOverloadAhead = true;
   }
 
-  /** Makes every change of the state. `isWaiting` says whether commands wait for room in the window. */
+  /** Changes the state if that is due. `isWaiting` says whether commands wait for room in the window. */
   update(isWaiting: boolean, now: number, window: Delays): void {
     if (!isWaiting && this.#unbrokenSince < Infinity) {
       this.#restsUntil = 2 * now - this.#unbrokenSince;
