@@ -1,6 +1,7 @@
 import {
   asError,
   assert,
+  at,
   confStateOf,
   type Entry,
   type Message,
@@ -90,6 +91,8 @@ export class WholeWorld<Query, Answer> {
   onCallEnded: (record: CallRecord<Query, Answer>) => void = () => {};
   readonly #hostOf: ReadonlyMap<NodeId, Host<Query, Answer>>;
   readonly #statuses = new Map<NodeId, ReplicaStatus>();
+  /** The index of the last command that each node has applied, in any of its lives. */
+  readonly #appliedIndexes = new Map<NodeId, number>();
   readonly #interceptorOf: ((life: Life) => Interceptor) | undefined;
   #broken: Error | undefined;
   #isHealed = false;
@@ -227,12 +230,12 @@ export class WholeWorld<Query, Answer> {
 
   newProgram(life: Life, clock: SkewedClock): Program<Query, Answer> {
     const { node } = life;
-    let isFirst = true;
     const host = this.host(node);
     const log = host.damage === "apart" ? this.otherLog : this.log;
     const onApplied = (entries: readonly Entry[]): void => {
-      if (isFirst && entries.length > 1) this.coverage.count("log-replayed");
-      isFirst = false;
+      const lastIndex = at(entries, entries.length - 1).index;
+      if (lastIndex <= (this.#appliedIndexes.get(node) ?? 0)) this.coverage.count("log-replayed");
+      this.#appliedIndexes.set(node, lastIndex);
       for (const { index, term } of entries) this.trace.mix(index + 4096 * term + (node << 24));
       this.trace.line(() => `${this.#clock()} n${node} applies ${entries.length}`);
     };
