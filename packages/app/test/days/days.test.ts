@@ -27,6 +27,8 @@ const mended: readonly (readonly [string, number])[] = [
   ["a quota explains the round trips to a majority after a restart", 6435],
   ["one silence does not make a link slow that a quota delays", 6546],
   ["a follower that waits for the same slow command does not take over", 6559],
+  ["a slow command in a call of apply does not hide the cost of a call", 1_828_647_452],
+  ["calls of apply grow again after lone slow commands", 1_828_647_187],
 ];
 
 const faults = knownFaults.filter((fault) => "days" in fault);

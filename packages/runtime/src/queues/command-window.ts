@@ -69,7 +69,8 @@ function queueMsOf(state: LoadState, standingMs: number, fixedMs: number): numbe
 /** The most commands that a leader lets in during a burst, if `cost` is that of its calls of `apply`. */
 export function burstCountOf(cost: CostModel): number {
   const ms = queueMsOf("burst", leaderQueueMs, cost.fixedMs);
-  return Math.max(cost.hasLine ? 1 : contrastCount, cost.amountWithin(ms, assumedCount));
+  const countMin = cost.hasLine ? 1 : Math.max(contrastCount, cost.contrastAmount);
+  return Math.max(countMin, cost.amountWithin(ms, assumedCount));
 }
 
 /** Commands that entered together. */

@@ -1,7 +1,7 @@
 import { assert } from "@quorate/core";
 
 /** Two amounts give a line only if they differ by this factor. Otherwise noise would decide its slope. */
-const contrastMin = 1.5;
+export const contrastMin = 1.5;
 
 /**
  * The fixed part varies between half and twice its estimate: a sync has jitter, and work that arrives during
@@ -65,6 +65,11 @@ export class CostModel {
   /** The largest amount that was measured lately. */
   get largestAmount(): number {
     return this.#largestAmount;
+  }
+
+  /** The least amount whose measurement draws a line; 0 until there is a base. */
+  get contrastAmount(): number {
+    return this.#baseAmount === Infinity ? 0 : Math.ceil(contrastMin * this.#baseAmount);
   }
 
   get baseMs(): number {

@@ -88,3 +88,18 @@ test.each([
   const times = burst(size, 2000, (count) => 10 * count);
   expect(times.filter((ms) => ms > 250)).toHaveLength(longCount);
 });
+
+test("one slow command in a call does not hide the cost of a call", () => {
+  const size = new BatchSize(50);
+  size.onCall(1, 250, false);
+  size.onCall(5, 1250, false);
+  size.onCall(2, 240, false);
+  expect(size.countMax).toBeGreaterThan(100);
+});
+
+test("calls grow again after lone slow commands", () => {
+  const size = new BatchSize(50);
+  for (let call = 0; call < 3; call++) size.onCall(1, 6000, false);
+  for (let call = 0; call < 3; call++) size.onCall(size.countMax, 1500, false);
+  expect(size.countMax).toBeGreaterThan(100);
+});

@@ -1,4 +1,4 @@
-import { CostModel, fixedSpread } from "../queues/cost-model.ts";
+import { contrastMin, CostModel, fixedSpread } from "../queues/cost-model.ts";
 import { type ApplyCosts, burstCountOf, stallMs } from "../queues/command-window.ts";
 
 /** A call may get so many commands after one cheap command. At 30 ms each, they block for a second. */
@@ -77,12 +77,14 @@ export class BatchSize implements ApplyCosts {
 
   /**
    * A call that was delayed makes a poor base: beside it, more commands seem to cost nothing. So a call that
-   * shows the delay takes its place.
+   * shows the delay takes its place. But a call that is much faster than the slope allows shows that the
+   * other end of the line was delayed.
    */
   #observe(count: number, ms: number): void {
     const { cost } = this;
     const { isSteep } = cost;
-    const isBase = ms < (isSteep ? cost.baseMs : cost.baseMs / fixedSpread);
+    const fitsSlope = isSteep && contrastMin * ms >= cost.unitMs * count;
+    const isBase = ms < (fitsSlope ? cost.baseMs : cost.baseMs / fixedSpread);
     cost.observe(count, ms, count, isBase);
     if (isBase && isSteep) cost.redraw();
   }
