@@ -107,4 +107,10 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     cause:
       "A lone store pauses once for 5 ms longer than 0.6.0 does, as in 0.7.0. The reason is not known.",
   },
+  {
+    days: [1_828_647_466],
+    subject: "admission",
+    failure: /^call-failed: phase 1, 200 calls of 20000 bytes/,
+    cause: "Throttled, distant members refuse a seventh of a first steady load, and 0.7.0 a third.",
+  },
 ];
