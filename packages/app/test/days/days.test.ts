@@ -29,6 +29,7 @@ const mended: readonly (readonly [string, number])[] = [
   ["a follower that waits for the same slow command does not take over", 6559],
   ["a slow command in a call of apply does not hide the cost of a call", 1_828_647_452],
   ["calls of apply grow again after lone slow commands", 1_828_647_187],
+  ["a timeout of three syncs does not hold back cheap commands", 724_258_343],
 ];
 
 const faults = knownFaults.filter((fault) => "days" in fault);

@@ -214,8 +214,7 @@ export class CommandWindow {
   hasRoom(weight: number, leftMs: number, clock: Pick<Clock, "now">): boolean {
     const count = this.#count;
     if (count === 0 || this.#isProbing) return count === 0;
-    const share = this.#state === "overloaded" ? overloadedShare : queuedShare;
-    const spareMs = share * (leftMs - this.fixedMs);
+    const spareMs = this.#spareMs(leftMs);
     // A second command keeps the group busy while the first is answered, so it only needs the time.
     const queueMs = count === 1 ? Infinity : this.#queueMs();
     if (!this.#fitsWeight(weight, Math.min(queueMs, spareMs), leftMs)) return false;
@@ -325,6 +324,16 @@ export class CommandWindow {
     else if (now >= this.#probeAt && isOver) this.#planProbe(now);
     this.#state = state;
     this.#isProbing = now >= this.#probeAt;
+  }
+
+  /**
+   * For how long a command with `leftMs` may queue. Holding it back costs up to a round trip, so unless the
+   * group is overloaded, it may always join a queue that is short beside the fixed delay.
+   */
+  #spareMs(leftMs: number): number {
+    const { fixedMs } = this;
+    if (this.#state === "overloaded") return overloadedShare * (leftMs - fixedMs);
+    return Math.max(queuedShare * (leftMs - fixedMs), (1 - queuedShare) * fixedMs);
   }
 
   /** Whether links and disks take another `weight` within `queueMs`. */
