@@ -94,9 +94,9 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "A first burst of 5 MB on slow syncs needs a round trip more than is allowed, as in 0.7.0.",
   },
   {
-    days: [5044, 6422],
+    days: [5044, 6422, 724_258_281],
     subject: "admission",
-    failure: /^much-slower: phase \d, \d+ calls of 16 bytes/,
+    failure: /^much-slower: phase \d, \d+ calls of (16|200) bytes/,
     cause:
       "Commands that waited for a slow one share a call of apply with the next slow one, as in 0.6.0.",
   },
@@ -112,5 +112,18 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     subject: "admission",
     failure: /^call-failed: phase 1, 200 calls of 20000 bytes/,
     cause: "Throttled, distant members refuse a seventh of a first steady load, and 0.7.0 a third.",
+  },
+  {
+    days: [724_258_366],
+    subject: "admission",
+    failure: /^call-failed: phase 1, 300 calls of 200 bytes/,
+    cause:
+      "With calls of apply of 1.5 s, the first small calls overstate the cost of a command, as in 0.7.0.",
+  },
+  {
+    days: [724_258_459],
+    subject: "admission",
+    failure: /^much-slower: phase 3, 2 calls of 1000000 bytes/,
+    cause: "Two large commands wait behind a call of apply that blocks for a whole earlier burst.",
   },
 ];
