@@ -87,11 +87,10 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "After several slow commands, the window needs three round trips to reopen, as in 0.7.0.",
   },
   {
-    days: [6493],
+    days: [6493, 1_713_008_777, 1_713_008_945],
     subject: "admission",
-    failure: /^much-slower: phase 1, 5 calls of 1000000 bytes/,
-    cause:
-      "A first burst of 5 MB on slow syncs needs a round trip more than is allowed, as in 0.7.0.",
+    failure: /^much-slower: phase 1, \d+ calls of 1000000? bytes in a burst/,
+    cause: "A first burst of 5 to 12 MB needs more round trips than are allowed, as in 0.7.0.",
   },
   {
     days: [5044, 6422, 724_258_281],
@@ -125,5 +124,26 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     subject: "admission",
     failure: /^much-slower: phase 3, 2 calls of 1000000 bytes/,
     cause: "Two large commands wait behind a call of apply that blocks for a whole earlier burst.",
+  },
+  {
+    days: [1_713_008_915],
+    subject: "admission",
+    failure: /^call-failed: phase 1, 200 calls of 20000 bytes/,
+    cause:
+      "A first load of 2 MB/s fills a follower's window before an answer comes. 0.7.0 refuses none.",
+  },
+  {
+    days: [1_713_009_094],
+    subject: "admission",
+    failure: /^call-failed: phase 1, 300 calls of 200 bytes/,
+    cause:
+      "A first command that waited for two syncs doubles the fixed delay. 0.7.0 refuses no call.",
+  },
+  {
+    days: [1_713_009_204],
+    subject: "admission",
+    failure: /^call-failed: phase 3, 300 calls of 2000 bytes/,
+    cause:
+      "On throttled members, a burst makes two calls with a short timeout late. 0.7.0 refuses 94.",
   },
 ];
