@@ -15,12 +15,12 @@ test("a seed gives the same run each time", async () => {
   expect((await witnessSimulation().simulate(4)).hash).toBe(hash);
 });
 
-test.for([["a new leader does not know yet who has the committed entries", 70]] as const)(
-  "%s (seed %d)",
-  async ([, seed]) => {
-    expect(await runWitnessSeed(seed)).toEqual({});
-  },
-);
+test.for([
+  ["a new leader does not know yet who has the committed entries", 70],
+  ["the end of an earlier fault leaves the disk of a witness small", 6_931_875_834],
+] as const)("%s (seed %d)", async ([, seed]) => {
+  expect(await runWitnessSeed(seed)).toEqual({});
+});
 
 test("what is proposed while the witness restarts does not fill its disk", async () => {
   const lines = [
