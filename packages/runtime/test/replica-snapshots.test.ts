@@ -316,6 +316,9 @@ test("a change that was being applied when a snapshot came gives way to what tha
   const [slow] = cluster.followers;
   const machine = machines.get(slow?.id ?? 0);
   if (slow === undefined || machine === undefined) throw new Error("there are followers");
+  // The first call of `apply` has one entry. The change must share a later call with a command.
+  await writeAll(cluster, leader, ["first"]);
+  await cluster.until(() => machine.commands.includes("first"));
   cluster.hub.isolate(slow.id);
   await cluster.run(2000);
   const update = new Watched(leader.replica.members.update({ id: leader.id, priority: 1 }));
@@ -336,7 +339,7 @@ test("a change that was being applied when a snapshot came gives way to what tha
   machine.applying = undefined;
   end();
   await cluster.until(() => slow.replica.status().appliedIndex > 40);
-  expect(await cluster.read(slow)).toEqual(["amid", ...texts(40)]);
+  expect(await cluster.read(slow)).toEqual(["first", "amid", ...texts(40)]);
   expect(slow.replica.members.list().confState).toEqual(leader.replica.members.list().confState);
   await cluster.close();
 });
