@@ -130,6 +130,8 @@ export class CostModel {
         return;
       }
     } else if (amount >= contrastMin * this.#baseAmount) {
+      // A base that took far longer than more work does was delayed, as by an earlier sync.
+      if (ms < this.#baseMs / fixedSpread) this.#baseMs = ms;
       const slope = Math.max(0, ms - this.#baseMs) / (amount - this.#baseAmount);
       this.#fixedMs = Math.max(0, this.#baseMs - slope * this.#baseAmount);
       this.#hasLine = true;
