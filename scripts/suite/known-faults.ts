@@ -126,20 +126,6 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     cause: "Two large commands wait behind a call of apply that blocks for a whole earlier burst.",
   },
   {
-    days: [1_713_008_915],
-    subject: "admission",
-    failure: /^call-failed: phase 1, 200 calls of 20000 bytes/,
-    cause:
-      "A first load of 2 MB/s fills a follower's window before an answer comes. 0.7.0 refuses none.",
-  },
-  {
-    days: [1_713_009_094],
-    subject: "admission",
-    failure: /^call-failed: phase 1, 300 calls of 200 bytes/,
-    cause:
-      "A first command that waited for two syncs doubles the fixed delay. 0.7.0 refuses no call.",
-  },
-  {
     days: [1_713_009_204],
     subject: "admission",
     failure: /^call-failed: phase 3, 300 calls of 2000 bytes/,

@@ -10,6 +10,8 @@ export interface Call {
   readonly member: NodeId;
   /** The same for all calls of one process to one group. */
   readonly caller: string;
+  /** How many calls of its load were made before it. */
+  readonly ordinal: number;
   readonly beganMs: number;
   endedMs: number;
   /** Where the write has taken effect, if it has succeeded. */
@@ -40,8 +42,9 @@ export async function makeCalls(stage: Stage, load: Load, draw: Draw): Promise<r
     id: fixed ?? draw.between(1, day.memberCount),
     shard: draw.below(day.shardCount ?? 1),
   });
+  let madeCount = 0;
   const call = async (where: Place): Promise<boolean> => {
-    const made = await makeCall(stage, where, command, load.timeoutMs);
+    const made = await makeCall(stage, where, madeCount++, command, load.timeoutMs);
     if (made !== undefined) calls.push(made);
     return made?.position !== undefined;
   };
@@ -74,6 +77,7 @@ interface Place {
 function makeCall(
   { group, calls }: Stage,
   { id, shard }: Place,
+  ordinal: number,
   command: Uint8Array,
   timeoutMs: number,
 ): Promise<Call | undefined> {
@@ -84,7 +88,7 @@ function makeCall(
     const giveUp = (): void => resolve(undefined);
     async function write(): Promise<void> {
       const caller = `${serial} ${shard}`;
-      const call: Call = { member: id, caller, beganMs: loop.now(), endedMs: Infinity };
+      const call: Call = { member: id, caller, ordinal, beganMs: loop.now(), endedMs: Infinity };
       calls.push(call);
       try {
         call.position = await member?.write(shard, command, timeoutMs);

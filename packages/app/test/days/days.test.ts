@@ -30,6 +30,8 @@ const mended: readonly (readonly [string, number])[] = [
   ["a slow command in a call of apply does not hide the cost of a call", 1_828_647_452],
   ["calls of apply grow again after lone slow commands", 1_828_647_187],
   ["a timeout of three syncs does not hold back cheap commands", 724_258_343],
+  ["a first command that waited for two syncs does not double the fixed delay", 1_713_009_094],
+  ["a load that an incident hides in the releases does not count as served", 1_713_008_915],
 ];
 
 const faults = knownFaults.filter((fault) => "days" in fault);

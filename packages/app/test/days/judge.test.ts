@@ -20,6 +20,7 @@ function callsOf(ms: number, last: Partial<Call> = {}): Call[] {
   return Array.from({ length: 10 }, (_, position) => ({
     member: 1,
     caller: "one",
+    ordinal: position,
     beganMs: 10_000,
     endedMs: 10_000 + ms,
     position,
@@ -30,7 +31,13 @@ function callsOf(ms: number, last: Partial<Call> = {}): Call[] {
 const refused = callsOf(10, { position: undefined, failure: { code: "busy", message: "" } });
 
 /** The names of the violations, on a day whose write takes 10 ms and whose load took the releases `ms`. */
-async function namesOf(load: Load, calls: Call[], ms: number, rest: Partial<Course> = {}) {
+async function namesOf(
+  load: Load,
+  calls: Call[],
+  ms: number,
+  rest: Partial<Course> = {},
+  servedCount = 10,
+) {
   const day: Day = {
     seed: 1,
     service: "replica",
@@ -46,8 +53,10 @@ async function namesOf(load: Load, calls: Call[], ms: number, rest: Partial<Cour
   const phases = [{ fromMs: 10_000, toMs: 30_000, loads: [calls] }];
   const calm = { incidents: [], unrests: [], elections: [], sightings: [] };
   const released: Tally = {
-    okCount: 10,
-    exemptCount: 0,
+    okCount: servedCount,
+    exemptCount: 10 - servedCount,
+    served: Array.from({ length: servedCount }, (_, ordinal) => ordinal),
+    failed: [],
     failures: {},
     meanMs: ms,
     longestMs: ms,
@@ -70,6 +79,10 @@ test("a failed call counts only if a release had time to spare", async () => {
 test("a call that meets an incident is exempt", async () => {
   const incidents = [{ fromMs: 10_005, toMs: 11_000 }];
   expect(await namesOf(steady, refused, 10, { incidents })).toEqual([]);
+});
+
+test("a failed call does not count if an incident left its fate open in the release", async () => {
+  expect(await namesOf(steady, refused, 10, {}, 9)).toEqual([]);
 });
 
 test("a steady load may take one write time more than a release allows, and a burst three", async () => {

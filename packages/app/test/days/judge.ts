@@ -3,7 +3,15 @@ import type { Call } from "./callers.ts";
 import { type Day, describeLoad, type Load, type Phase, idleWriteMsOf } from "./day.ts";
 import { type Course, placedWithinMs, type Span } from "./play.ts";
 import { type Yardstick, yardsticks } from "./releases.ts";
-import { describeTally, hasFailures, meets, type Tallies, type Tally, talliesOf } from "./tally.ts";
+import {
+  describeTally,
+  hasFailures,
+  hasFailuresBeside,
+  meets,
+  type Tallies,
+  type Tally,
+  talliesOf,
+} from "./tally.ts";
 
 /** Each kind of violation, with the mechanism that answers for it. */
 export const subjects = {
@@ -78,9 +86,10 @@ async function judgeLoad(trial: Trial, place: number, tally: Tally): Promise<Vio
     const isTelling =
       load.kind === "burst" || Math.min(tally.okCount, theirs.okCount) >= meanCountMin;
     const isSlow = isTelling && timeOf(load, tally) > allowedMs(day, load, timeOf(load, theirs));
-    if (!hasFailures(tally) && !isSlow) continue;
+    const hasFailed = hasFailuresBeside(tally, theirs);
+    if (!hasFailed && !isSlow) continue;
     const calls = at(at(course.phases, offset).loads, place);
-    const harm = hasFailures(tally) ? "call-failed" : "much-slower";
+    const harm = hasFailed ? "call-failed" : "much-slower";
     const detail = `${heading}; ${version}: ${describeTally(theirs)}`;
     return [{ name: isDueToHandover(day, course, calls) ? "harmed-by-handover" : harm, detail }];
   }

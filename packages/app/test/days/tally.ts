@@ -7,6 +7,9 @@ export interface Tally {
   readonly exemptCount: number;
   /** How many calls have failed, by the code of their error. */
   readonly failures: Readonly<Record<string, number>>;
+  /** The ordinals of the calls that have succeeded, and of those that have failed. */
+  readonly served: readonly number[];
+  readonly failed: readonly number[];
   /** The mean and the longest time of the calls that have succeeded. */
   readonly meanMs: number;
   readonly longestMs: number;
@@ -30,24 +33,33 @@ export function talliesOf({ phases, incidents }: Course): Tallies {
 function tallyOf(calls: readonly Call[], incidents: readonly Span[]): Tally {
   const judged = calls.filter((call) => !meets(call, incidents));
   const failures: Record<string, number> = {};
-  let [okCount, sumMs, longestMs] = [0, 0, 0];
-  for (const { failure, beganMs, endedMs } of judged) {
+  const served: number[] = [];
+  const failed: number[] = [];
+  let [sumMs, longestMs] = [0, 0];
+  for (const { ordinal, failure, beganMs, endedMs } of judged) {
+    (failure === undefined ? served : failed).push(ordinal);
     if (failure === undefined) {
-      okCount++;
       sumMs += endedMs - beganMs;
       longestMs = Math.max(longestMs, endedMs - beganMs);
     } else failures[failure.code] = (failures[failure.code] ?? 0) + 1;
   }
+  const okCount = served.length;
   const exemptCount = calls.length - judged.length;
   const first = judged.filter(({ beganMs }) => beganMs === calls[0]?.beganMs);
   const firstMs = Math.max(0, ...first.map(({ beganMs, endedMs }) => endedMs - beganMs));
   const meanMs = sumMs / Math.max(1, okCount);
-  return { okCount, exemptCount, failures, meanMs, longestMs, firstMs };
+  return { okCount, exemptCount, failures, served, failed, meanMs, longestMs, firstMs };
 }
 
 /** Whether a call has failed that is not exempt. */
 export function hasFailures({ failures }: Tally): boolean {
   return Object.keys(failures).length > 0;
+}
+
+/** Whether a call has failed that succeeded in `other`. An incident may have left its fate open there. */
+export function hasFailuresBeside({ failed }: Tally, other: Tally): boolean {
+  const served = new Set(other.served);
+  return failed.some((ordinal) => served.has(ordinal));
 }
 
 /** A tally, in words. */
