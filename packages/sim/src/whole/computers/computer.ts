@@ -78,10 +78,19 @@ export abstract class Computer {
   abstract crash(how: CrashKind, survivePerMille: number): void;
   /** Stops the process cleanly; calls `done` when nothing is left of it. */
   abstract close(done: () => void): void;
-  /** Limits the free space on the disk to `roomBytes`, or removes the limit. */
-  abstract setFull(isFull: boolean, roomBytes?: number): void;
   /** Gives a full disk this much more room, up to its real capacity. */
   abstract grow(bytes: number): void;
+  /** Does the work of `setFull` on this kind of disk. */
+  abstract limitRoom(isFull: boolean, roomBytes: number): void;
+
+  /**
+   * Limits the free space on the disk to `roomBytes`, or removes the limit. That ends an earlier fault of
+   * this kind, which would otherwise lift the new limit when its own time is over.
+   */
+  setFull(isFull: boolean, roomBytes = 0): void {
+    this.diskFullUntil = 0;
+    this.limitRoom(isFull, roomBytes);
+  }
 
   /** How many processes have started. */
   get runCount(): number {

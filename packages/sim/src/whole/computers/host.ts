@@ -168,7 +168,7 @@ export class Host<Query, Answer> extends Computer {
     this.damage = damage;
   }
 
-  setFull(isFull: boolean, roomBytes = 0): void {
+  limitRoom(isFull: boolean, roomBytes: number): void {
     this.wasFull ||= isFull;
     const usable = isFull ? this.#memory.bytes + roomBytes : this.#capacityBytes;
     this.#memory.capacityBytes = Math.min(usable, this.#capacityBytes);

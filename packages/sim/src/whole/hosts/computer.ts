@@ -201,7 +201,7 @@ export class HostComputer extends Computer {
     );
   }
 
-  setFull(isFull: boolean, roomBytes = 0): void {
+  limitRoom(isFull: boolean, roomBytes: number): void {
     this.wasFull ||= isFull;
     this.diskTroubles.setFull(isFull);
     this.directories.setRoom(isFull ? roomBytes : Number.POSITIVE_INFINITY);

@@ -56,7 +56,7 @@ export class AppComputer extends Computer {
     this.process?.stop();
   }
 
-  setFull(isFull: boolean, roomBytes = 0): void {
+  limitRoom(isFull: boolean, roomBytes: number): void {
     const memory = this.latest?.setup.folder?.memory;
     if (memory !== undefined) memory.capacityBytes = isFull ? memory.bytes + roomBytes : Infinity;
   }

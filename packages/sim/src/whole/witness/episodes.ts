@@ -203,8 +203,6 @@ export class WitnessEpisodes {
     const { length } = world.group.newest.voters;
     const followers = operator.voters(false).filter((id) => id !== world.leader?.id);
     const dead = this.#draw.some(followers, Math.floor((length - 1) / 2));
-    // A fault of an earlier episode may still be giving room back, and would lift this limit at its end.
-    world.host(witness).diskFullUntil = 0;
     world.host(witness).setFull(true, smallRoomBytes);
     await world.pass(this.#draw.between(2, 4));
     for (const id of dead) this.#keepDown(id);

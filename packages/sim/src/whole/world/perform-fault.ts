@@ -149,8 +149,8 @@ function fill(
   { forMs, roomBytes, stepBytes }: Extract<WorldEvent, { readonly kind: "full-disk" }>,
 ): void {
   const until = world.timeline.now + forMs * usPerMs;
-  host.diskFullUntil = until;
   host.setFull(true, roomBytes);
+  host.diskFullUntil = until;
   let leftCount = stepBytes === 0 ? 0 : stepCount;
   const giveBack = (): void => {
     if (host.diskFullUntil !== until) return;
