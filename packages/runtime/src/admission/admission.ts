@@ -259,13 +259,12 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Ticks have passed. `awaitsAnswer` says whether any forwarded command is still pending. */
   onTicks(awaitsAnswer: boolean): void {
-    const { clock, tickMs, electionTimeoutTicks } = this.#rooms.options;
+    const { clock, electionTimeoutMs } = this.#rooms.options;
     const window = this.ensureWindow();
     const now = clock.now();
     this.#update(now);
     this.#busy = undefined;
-    const isStalled =
-      window.isStalled(now, "first") && window.oldestMs(now) > tickMs * electionTimeoutTicks;
+    const isStalled = window.isStalled(now, "first") && window.oldestMs(now) > electionTimeoutMs;
     this.#isStalled = isStalled && this.#leads();
     // Frames may have been lost, and must not fill the window for good.
     if (isStalled && !this.#leads() && !awaitsAnswer) this.#term = none;

@@ -1,16 +1,9 @@
 import { membersOf, type NodeId, none, sameConfState, shown } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
+import { spareVoters } from "../base/majority.ts";
 import { meetRemedy, rosterCodes } from "./forming.ts";
 import { describeGroups, keepRemedy } from "./origin.ts";
-import {
-  counted,
-  joinRemedy,
-  nodes,
-  refusalRemedy,
-  shortOrigin,
-  spareVoters,
-  votersIn,
-} from "./words.ts";
+import { counted, joinRemedy, nodes, refusalRemedy, shortOrigin, votersIn } from "./words.ts";
 import { type Finding, findingKey, type FindingCode, ranked } from "../api/finding.ts";
 import type { FormingStatus } from "../api/forming.ts";
 import type { GroupOrigin } from "../api/observations.ts";

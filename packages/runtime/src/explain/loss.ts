@@ -1,8 +1,9 @@
 import { type ConfState, membersOf, type NodeId } from "@quorate/core";
 import type { FormingStatus, InstanceView } from "../api/forming.ts";
 import type { ReplicaStatus } from "../api/status.ts";
+import { spareVoters } from "../base/majority.ts";
 import { continueCommand } from "./arbiter.ts";
-import { capitalized, counted, named, type Names, spareVoters, votersIn } from "./words.ts";
+import { capitalized, counted, named, type Names, votersIn } from "./words.ts";
 
 /** The part of a status that says whose disk it is, and whether that disk can be written to. */
 interface DiskStatus extends Partial<Pick<ReplicaStatus, "id" | "state">> {

@@ -1,9 +1,10 @@
 import { type NodeId, none, punctuated } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
+import { spareVoters } from "../base/majority.ts";
 import { notApplied, notCommitted } from "./entry.ts";
 import { explainStateMachine } from "./state-machine.ts";
 import { explainThreadPool } from "./thread-pool.ts";
-import { contactOf, counted, nodes, spareVoters, span, votersIn } from "./words.ts";
+import { contactOf, counted, nodes, span, votersIn } from "./words.ts";
 import type { Finding } from "../api/finding.ts";
 import { beginsWithCode, namesOtherHistory } from "../api/peer-texts.ts";
 

@@ -1,5 +1,6 @@
 import { isJoint, membersOf, none } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
+import { spareVoters } from "../base/majority.ts";
 import { hasBadDisk } from "./loss.ts";
 import {
   contactOf,
@@ -11,7 +12,6 @@ import {
   overdueMs,
   received,
   refusalRemedy,
-  spareVoters,
   span,
   stallRemedy,
   votersIn,

@@ -3,7 +3,8 @@ import type { Finding } from "../api/finding.ts";
 import type { Bottleneck } from "../api/observations.ts";
 import type { SlowMember } from "../api/slowness.ts";
 import type { ReplicaStatus } from "../api/status.ts";
-import { capitalized, named, spareVoters, votersIn } from "./words.ts";
+import { spareVoters } from "../base/majority.ts";
+import { capitalized, named, votersIn } from "./words.ts";
 
 type Words = readonly [part: string, figure: string, check: string];
 

@@ -1,4 +1,4 @@
-import { type ConfState, membersOf, type NodeId, quorum } from "@quorate/core";
+import { type ConfState, membersOf, type NodeId } from "@quorate/core";
 import type { InstanceView } from "../api/forming.ts";
 import type { PeerContact } from "../api/observations.ts";
 import { namesRefusal } from "../api/peer-texts.ts";
@@ -123,14 +123,6 @@ export function majoritiesOf({
 /** The voters of both majorities. */
 export function votersIn({ voters, votersOutgoing }: ConfState): readonly NodeId[] {
   return membersOf({ voters, votersOutgoing, learners: [], learnersNext: [], autoLeave: false });
-}
-
-/** How many more voters may fail, if `works` says which ones work: negative if too few work already. */
-export function spareVoters(confState: ConfState, works: (id: NodeId) => boolean): number {
-  const spares = majoritiesOf(confState).map(
-    ({ voters }) => voters.filter(works).length - quorum(voters.length),
-  );
-  return Math.min(...spares);
 }
 
 /** What to do with nodes that began a group of their own beside the one that they were meant for. */

@@ -50,15 +50,14 @@ export class HealthMonitor {
 
   constructor(rooms: UsedRooms) {
     const { options, clock } = rooms;
-    const { tickMs, electionTimeoutTicks, hostHealth: host } = options;
-    const timeoutMs = electionTimeoutTicks * tickMs;
+    const { tickMs, electionTimeoutTicks, electionTimeoutMs, hostHealth: host } = options;
     this.#rooms = rooms;
     this.process = host ?? new ProcessHealth(clock, options);
     this.disk = new DiskMonitor(stuckTimeouts * electionTimeoutTicks, clock, this.process.disk);
     // After a heartbeat that arrived in time, followers wait no longer than this for the next.
-    const lateMsMax = timeoutMs - tickMs;
+    const lateMsMax = electionTimeoutMs - tickMs;
     if (host === undefined) {
-      this.#eventLoop = new EventLoopMonitor(clock, lateMsMax, lagTimeouts * timeoutMs);
+      this.#eventLoop = new EventLoopMonitor(clock, lateMsMax, lagTimeouts * electionTimeoutMs);
     }
   }
 

@@ -45,7 +45,7 @@ export class FastFailover {
     const { options } = rooms;
     this.#rooms = rooms;
     this.#isEnabled = options.earlyElections;
-    this.#timeoutMs = options.tickMs * options.electionTimeoutTicks;
+    this.#timeoutMs = options.electionTimeoutMs;
     this.#leaseMs = options.leaseReads ? this.#timeoutMs : 0;
   }
 

@@ -179,7 +179,7 @@ export class Inquiry {
     since: number = -Infinity,
   ): Situation {
     const rooms = this.#rooms;
-    const { tickMs, electionTimeoutTicks, handOverWhenSlow } = this.#rooms.options;
+    const { electionTimeoutMs, handOverWhenSlow } = this.#rooms.options;
     const { id, progress, confState, commitIndex, persistedIndex } = rooms.node.status();
     const { process, disk } = this.#health;
     const all = progress.map((peer) => this.#followerOf(peer, since));
@@ -210,7 +210,7 @@ export class Inquiry {
       isBackingOff: this.#history.isBackingOff,
       isPriorityDue,
       handOverWhenSlow,
-      electionTimeoutMs: tickMs * electionTimeoutTicks,
+      electionTimeoutMs,
       reachMs: reachMsOf(this.#rooms.options),
     };
   }

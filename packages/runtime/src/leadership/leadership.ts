@@ -321,7 +321,7 @@ export class Leadership {
   }
 
   get #timeoutMs(): number {
-    return this.#rooms.options.tickMs * this.#rooms.options.electionTimeoutTicks;
+    return this.#rooms.options.electionTimeoutMs;
   }
 
   get #isHandingOver(): boolean {

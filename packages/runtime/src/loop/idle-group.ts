@@ -8,7 +8,7 @@ import {
   type Ticks,
 } from "@quorate/core";
 import { type IdlePoint, isSamePoint, type Liveness } from "../api/liveness.ts";
-import { spareVoters } from "../explain/words.ts";
+import { spareVoters } from "../base/majority.ts";
 import type { TickSchedule } from "../time/idle.ts";
 import type { Rooms } from "./rooms.ts";
 import { tellHeard } from "./tell.ts";

@@ -210,12 +210,10 @@ export class Inbox {
    * soon steps down.
    */
   #lasts(term: Term): boolean {
-    const { clock, tickMs, electionTimeoutTicks } = this.#rooms.options;
+    const { clock, electionTimeoutMs } = this.#rooms.options;
     const now = clock.now();
     if (this.#contradiction?.term !== term) this.#contradiction = { term, sinceMs: now };
-    return (
-      now - this.#contradiction.sinceMs > contradictionTimeoutCount * tickMs * electionTimeoutTicks
-    );
+    return now - this.#contradiction.sinceMs > contradictionTimeoutCount * electionTimeoutMs;
   }
 
   #onCall(from: NodeId, call: Call): void {

@@ -98,7 +98,7 @@ export class MemberOperation implements CallBody {
     this.#rooms = rooms;
     this.#reply = reply;
     this.#extendCall = extend;
-    this.#electionTimeoutMs = rooms.options.tickMs * rooms.options.electionTimeoutTicks;
+    this.#electionTimeoutMs = rooms.options.electionTimeoutMs;
     this.#term = rooms.node.term;
     this.#beganMs = rooms.clock.now();
   }

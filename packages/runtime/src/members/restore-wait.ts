@@ -82,7 +82,7 @@ export class RestoreWait {
   /** Asks the learners, and takes note of their answers. Call this at least once per tick. */
   look(now: number): void {
     const { options, peers } = this.#rooms;
-    const silenceMs = (options.tickMs * options.electionTimeoutTicks) / 2;
+    const silenceMs = options.electionTimeoutMs / 2;
     const since = this.#caughtUpAt ?? this.beganAt;
     this.#silentId = undefined;
     this.#awaited = this.#ids.filter((id) => {

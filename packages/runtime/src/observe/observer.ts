@@ -81,8 +81,8 @@ export class Observer {
 
   /** Whether this node has known no leader for longer than an election usually takes. */
   get lacksLeader(): boolean {
-    const { tickMs, electionTimeoutTicks } = this.#rooms.options;
-    return this.#leaderless.lastedMs(this.#rooms.clock.now()) > 3 * tickMs * electionTimeoutTicks;
+    const { electionTimeoutMs } = this.#rooms.options;
+    return this.#leaderless.lastedMs(this.#rooms.clock.now()) > 3 * electionTimeoutMs;
   }
 
   /** Ticks arrived, late by `lateMs`; `isFull` says whether the disk is full. */
@@ -92,15 +92,15 @@ export class Observer {
     this.#noteLate(lateMs, now);
     this.#full.look(isFull ? true : undefined, now);
     if (this.#rooms.node.leader !== none) this.#elections.onLed();
-    const { tickMs, electionTimeoutTicks } = this.#rooms.options;
-    if (now - this.#sampledMs < (tickMs * electionTimeoutTicks) / 4) return;
+    const { electionTimeoutMs } = this.#rooms.options;
+    if (now - this.#sampledMs < electionTimeoutMs / 4) return;
     this.#sampledMs = now;
     this.#sample(this.#rooms.node.status(), now);
   }
 
   report(status: Status): Observations {
     const { options, clock, members } = this.#rooms;
-    const { tickMs, electionTimeoutTicks } = options;
+    const { electionTimeoutMs } = options;
     const { proposalCountMax, proposalBytesMax, unpersistedBytesMax, unappliedBytesMax } = options;
     const now = clock.now();
     // Whatever has moved since the last check is not stalled.
@@ -110,7 +110,7 @@ export class Observer {
     const leader = this.#heardLeader;
     return {
       runningMs: this.#rooms.network.contacts.runningMs,
-      electionTimeoutMs: tickMs * electionTimeoutTicks,
+      electionTimeoutMs,
       peers: this.#contactsOf(status, now),
       handOver: this.#handOver,
       leaderHeard: leader === none ? undefined : { leader, agoMs: now - this.#leaderHeardMs },
@@ -173,14 +173,13 @@ export class Observer {
     const isApplyDue = Math.min(commitIndex, persistedIndex) > appliedIndex;
     this.#apply.look(isApplyDue ? appliedIndex : undefined, now);
     this.#read.look(this.#rooms.calls.reads.oldest, now);
-    const { tickMs, electionTimeoutTicks } = this.#rooms.options;
+    const { electionTimeoutMs } = this.#rooms.options;
     for (const { id, matchIndex } of progress) {
       const stall = this.#peers.get(id) ?? new Stall();
       this.#peers.set(id, stall);
       stall.look(matchIndex < last.index ? matchIndex : undefined, now);
       // A follower that does not even answer heartbeats has not stalled because a message was too large.
-      const isSilent =
-        this.#rooms.network.contacts.silentMs(id) > 2 * tickMs * electionTimeoutTicks;
+      const isSilent = this.#rooms.network.contacts.silentMs(id) > 2 * electionTimeoutMs;
       if (isSilent || stall.lastedMs(now) === 0) this.#unacknowledged.delete(id);
       else if (!this.#unacknowledged.has(id)) this.#unacknowledged.set(id, 0);
     }

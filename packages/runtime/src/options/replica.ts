@@ -304,6 +304,8 @@ export interface CompleteReplicaOptions<Query, Answer>
   readonly commandBytesMax: number;
   /** How long a follower waits for its leader, in ticks: at least this long, and less than twice as long. */
   readonly electionTimeoutTicks: Ticks;
+  /** The same in milliseconds. @internal */
+  readonly electionTimeoutMs: number;
   /**
    * How many missed ticks are made up for after a pause. The number is too small to cause an
    * election timeout.
@@ -389,6 +391,7 @@ export function validateWithoutNetwork<Query, Answer>(
     raft,
     commandBytesMax,
     electionTimeoutTicks,
+    electionTimeoutMs: tickMs * electionTimeoutTicks,
     tickCatchUpMax,
     ...validateLeadershipOptions(options, raft, timing),
   };

@@ -1,8 +1,9 @@
 import { type ConfState, type NodeId, quorum } from "@quorate/core";
 import type { Finding } from "../api/finding.ts";
 import type { GroupUpdate } from "../api/group-update.ts";
+import { spareVoters } from "../base/majority.ts";
 import { hasBadDisk } from "../explain/loss.ts";
-import { capitalized, named, spareVoters } from "../explain/words.ts";
+import { capitalized, named } from "../explain/words.ts";
 import type { GroupCondition } from "./condition.ts";
 import { isUp, presentStatuses } from "./members.ts";
 

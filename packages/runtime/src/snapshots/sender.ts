@@ -90,7 +90,7 @@ export class SnapshotSender {
   /** Some follower needs the log after this index, or else another snapshot; `Infinity` if none does. */
   get neededIndex(): LogIndex {
     const { node, network } = this.#rooms;
-    const electionTimeoutMs = this.#rooms.options.tickMs * this.#rooms.options.electionTimeoutTicks;
+    const { electionTimeoutMs } = this.#rooms.options;
     let needed = Number.POSITIVE_INFINITY;
     // A pinned state is newer than the snapshot that the core asked for, but the core continues from
     // the latter.

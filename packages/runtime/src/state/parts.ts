@@ -30,8 +30,8 @@ export class StateParts {
   /** `machine` is the user's state machine inside all that guards or measures it. */
   constructor(rooms: UsedRooms, machine: CalledMachine<unknown, unknown>) {
     const { options, node, loop } = rooms;
-    const { tickMs, electionTimeoutTicks, liveness } = options;
-    const ownSliceMs = Math.min(sliceMsMax, (tickMs * electionTimeoutTicks) / slicesPerTimeout);
+    const { electionTimeoutMs, electionTimeoutTicks, liveness } = options;
+    const ownSliceMs = Math.min(sliceMsMax, electionTimeoutMs / slicesPerTimeout);
     const sliceMs = liveness === undefined ? ownSliceMs : ownSliceMs / hostDivisor;
     this.pace = new ApplyPace(rooms, sliceMs);
     this.lag = new ApplyLag(electionTimeoutTicks, node);

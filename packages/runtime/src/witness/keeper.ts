@@ -201,7 +201,7 @@ export class WitnessKeeper {
   /** Whether anything has arrived from `id` within an election timeout. */
   #isHeard(id: NodeId): boolean {
     const { options, network } = this.#rooms;
-    return network.contacts.silentMs(id) < options.tickMs * options.electionTimeoutTicks;
+    return network.contacts.silentMs(id) < options.electionTimeoutMs;
   }
 
   /** A silent witness has no offer. It would still have to take whatever is appended until it returns. */
