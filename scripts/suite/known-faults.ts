@@ -80,13 +80,6 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     cause: "The first call of apply has one command, so a second one waits a millisecond longer.",
   },
   {
-    days: [6132],
-    subject: "admission",
-    failure: /^call-failed: phase 2, 300 calls/,
-    cause:
-      "After several slow commands, the window needs three round trips to reopen, as in 0.7.0.",
-  },
-  {
     days: [6493, 1_713_008_777, 1_713_008_945],
     subject: "admission",
     failure: /^much-slower: phase 1, \d+ calls of 1000000? bytes in a burst/,
@@ -113,11 +106,11 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     cause: "Throttled, distant members refuse a seventh of a first steady load, and 0.7.0 a third.",
   },
   {
-    days: [724_258_366],
+    days: [442_427_851],
     subject: "admission",
-    failure: /^call-failed: phase 1, 300 calls of 200 bytes/,
+    failure: /^call-failed: phase 4, \d+ calls of 20000 bytes/,
     cause:
-      "With calls of apply of 1.5 s, the first small calls overstate the cost of a command, as in 0.7.0.",
+      "After a restart, a first 4 MB with a timeout of six syncs is refused in part, as in 0.7.0.",
   },
   {
     days: [724_258_459],

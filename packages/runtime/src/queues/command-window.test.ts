@@ -4,11 +4,13 @@ import { CostModel } from "./cost-model.ts";
 
 const clock = { now: () => 0 };
 
-/** A leader's window with a fixed delay of 200 ms, and ten commands in flight that take 1 ms each. */
-function windowInUse(): CommandWindow {
+type Call = readonly [count: number, ms: number];
+
+/** A leader's window with a fixed delay of 200 ms and ten commands in flight, after two calls of `apply`. */
+function windowInUse(first: Call = [1, 1], second: Call = [100, 100]): CommandWindow {
   const cost = new CostModel();
-  cost.observe(1, 1);
-  cost.observe(100, 100);
+  cost.observe(...first);
+  cost.observe(...second);
   const apply = { cost, workShare: 1, wasStall: false };
   const window = new CommandWindow({ queueMs: leaderQueueMs, apply });
   window.serve(window.enter(100, 0), 200);
@@ -25,6 +27,11 @@ test("a command with no time to spare joins a queue that is short beside the fix
   for (let count = 0; count < 40; count++) window.enter(100, 400);
   expect(window.hasRoom(100, 205, clock)).toBe(false);
   expect(window.hasRoom(100, 1000, clock)).toBe(true);
+});
+
+test("a slope that may be jitter does not keep the calls of apply small", () => {
+  expect(windowInUse([1, 90], [2, 110]).hasRoom(100, 300, clock)).toBe(true);
+  expect(windowInUse([1, 20], [2, 40]).hasRoom(100, 300, clock)).toBe(false);
 });
 
 test("under overload, a command with no time to spare joins no queue", () => {

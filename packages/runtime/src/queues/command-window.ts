@@ -220,7 +220,7 @@ export class CommandWindow {
     if (!this.#fitsWeight(weight, Math.min(queueMs, spareMs), leftMs)) return false;
     const { apply } = this.#options;
     if (apply === undefined) return true;
-    return this.#fitsApply(apply.cost, Math.min(queueMs, apply.workShare * spareMs), clock);
+    return this.#fitsApply(apply.cost, Math.min(queueMs, this.#workMs(apply, spareMs)), clock);
   }
 
   /** Adds a command of `weight`, at a later `position` than all before it. */
@@ -334,6 +334,15 @@ export class CommandWindow {
     const { fixedMs } = this;
     if (this.#state === "overloaded") return overloadedShare * (leftMs - fixedMs);
     return Math.max(queuedShare * (leftMs - fixedMs), (1 - queuedShare) * fixedMs);
+  }
+
+  /**
+   * For how long `apply` may be expected to work on the commands before one with `spareMs`. If their cost may
+   * be mere jitter, only a larger call can show that, so a short timeout must not keep the calls small.
+   */
+  #workMs({ cost, workShare }: ApplyCosts, spareMs: number): number {
+    const isInDoubt = cost.hasLine && !cost.isSteep && this.#state !== "overloaded";
+    return isInDoubt ? Math.max(spareMs, fixedFactor * this.fixedMs) : workShare * spareMs;
   }
 
   /** Whether links and disks take another `weight` within `queueMs`. */
