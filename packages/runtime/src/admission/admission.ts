@@ -214,7 +214,10 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   delay(): RaftError {
     if (this.#lack === "memory") return (this.#busy ??= this.#rooms.calls.memory.delay());
     if (this.#busy !== undefined) return this.#busy;
-    const earlier = `${this.ensureWindow().count} earlier commands of node ${this.#rooms.node.id}`;
+    // The last commands in flight may have just ended.
+    const { count } = this.ensureWindow();
+    const which = count === 0 ? "earlier" : `${count} earlier`;
+    const earlier = `${which} commands of node ${this.#rooms.node.id}`;
     const cause = causeOfWaiting(this.#rooms.observer.bottlenecks.bottleneck);
     return (this.#busy = new RaftError("busy", `${earlier} are waiting for ${cause}`));
   }
