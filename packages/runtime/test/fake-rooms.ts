@@ -20,6 +20,7 @@ export function fakeRooms(given: Partly<Rooms>): Rooms {
   const after = (ms: number, work: () => void): Timer =>
     clock.setTimer(ms, () => loop.resume(work));
   const loop = { wake() {}, stir() {}, resume: run, resumeAtOnce: run, after, ...given.loop };
-  const options = { clock, ...given.options };
+  const { tickMs = 100, electionTimeoutTicks = 10 } = given.options ?? {};
+  const options = { clock, electionTimeoutMs: tickMs * electionTimeoutTicks, ...given.options };
   return { background: new BackgroundTasks(clock), ...given, options, clock, loop } as Rooms;
 }
