@@ -40,3 +40,18 @@ test("under overload, a command with no time to spare joins no queue", () => {
   expect(window.hasRoom(100, 205, clock)).toBe(false);
   expect(window.hasRoom(100, 1000, clock)).toBe(true);
 });
+
+test("a first round trip that met a stall does not make the weight seem free", () => {
+  const window = new CommandWindow({ queueMs: leaderQueueMs });
+  let now = 0;
+  for (const [count, ms] of [
+    [10, 1100],
+    [11, 660],
+    [16, 960],
+  ] as const) {
+    const flight = window.enter(100_000, now);
+    while (flight.count < count) window.join(flight, 100_000, 0);
+    window.serve(flight, (now += ms));
+  }
+  expect(window.weightMax).toBeLessThan(4_000_000);
+});

@@ -416,6 +416,7 @@ export class CommandWindow {
     if (newest.enteredAt < this.#resumedAt) return;
     const amount = this.#served - newest.servedBefore;
     const ms = Math.max(0, now - newest.begunAt);
+    cost.boundBase(amount, ms);
     cost.observe(amount, ms, amount + this.#weight, newest === this.#lone || oldest.isProbe);
     if (oldest.isProbe && this.#state === "overloaded") {
       cost.redraw();

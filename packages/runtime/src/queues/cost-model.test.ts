@@ -35,10 +35,6 @@ test("work that has waited for an earlier sync does not count as costly", () => 
   expect(model.unitMs).toBeGreaterThan(100);
 });
 
-test("a base that took far longer than a larger amount does not stay in the fixed part", () => {
-  expect(modelOf([1, 200], [10, 95], [100, 200]).fixedMs).toBeLessThan(100);
-});
-
 test("the first part of a batch that shared one sync is no base", () => {
   const model = new CostModel();
   model.observe(10, 500, 1000);

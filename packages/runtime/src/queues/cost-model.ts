@@ -130,8 +130,6 @@ export class CostModel {
         return;
       }
     } else if (amount >= contrastMin * this.#baseAmount) {
-      // A base that took far longer than more work does was delayed, as by an earlier sync.
-      if (ms < this.#baseMs / fixedSpread) this.#baseMs = ms;
       const slope = Math.max(0, ms - this.#baseMs) / (amount - this.#baseAmount);
       this.#fixedMs = Math.max(0, this.#baseMs - slope * this.#baseAmount);
       this.#hasLine = true;
@@ -149,6 +147,14 @@ export class CostModel {
     this.#provenRate = Math.max(isSlower ? 0 : this.#provenRate, amount / ms);
     this.fade(1 / 2);
     this.#largestAmount = Math.max(this.#largestAmount, amount);
+  }
+
+  /**
+   * Corrects a base that took longer than at least as much work has now taken. Such a base was delayed, and
+   * beside it more work would seem to cost nothing.
+   */
+  boundBase(amount: number, ms: number): void {
+    if (amount >= this.#baseAmount) this.#baseMs = Math.min(this.#baseMs, ms);
   }
 
   /** Draws the line again from a new base, which was measured right after the other end. */
