@@ -48,6 +48,14 @@ const rows: readonly (readonly [string, string, string, string, string, string])
     "An idle group refuses a burst because earlier commands were slow.",
   ],
   [
+    "expiry-shows-nothing",
+    `${room}/admission.ts`,
+    "this.#queue.load.onExpired(timeoutMs);",
+    "this.#queue.load.onExpired(0 * timeoutMs);",
+    inGroups,
+    "After an outage, every command is forwarded too late.",
+  ],
+  [
     "overdue-log-grows",
     `${room}/admission.ts`,
     "if (this.#isStalled) return false;",

@@ -28,14 +28,14 @@ async function slowGroup(options: ClusterOptions = {}, callMs?: () => number): P
   return cluster;
 }
 
-/** Three replicas that are 20 ms apart, and whose state machines take no time. */
-async function distantGroup(options: ClusterOptions = {}): Promise<Cluster> {
+/** Three replicas that are twice `latencyMs` apart, and whose state machines take no time. */
+async function distantGroup(options: ClusterOptions = {}, latencyMs = 10): Promise<Cluster> {
   const stateMachine = {
     apply: (entries: readonly Entry[]) => entries.map(() => new Uint8Array()),
     query: (): string[] => [],
   };
   const cluster = new Cluster(3, { segmentBytes: 1024 * 1024, stateMachine, ...options });
-  cluster.latencyMs = 10;
+  cluster.latencyMs = latencyMs;
   for (const id of cluster.voters) await cluster.start(id);
   await cluster.untilLed();
   await cluster.run(1500);
@@ -245,4 +245,26 @@ test.each([
 ])("at %d ms for a call, a first burst of %d is applied", async (callMs, count) => {
   const cluster = await slowGroup({}, () => callMs);
   expect(await endings(cluster, burst(cluster, cluster.leader, count))).toEqual(["resolved"]);
+});
+
+test("after an outage, a follower does not go on forwarding commands that are about to expire", async () => {
+  const cluster = await distantGroup({}, 150);
+  const follower = at(cluster.followers, 0);
+  const offer = async (ms: number): Promise<Watched<Applied>[]> => {
+    const calls: Watched<Applied>[] = [];
+    for (let passedMs = 0; passedMs < ms; passedMs += 50) {
+      calls.push(...burst(cluster, follower, 6, "x".repeat(100_000), 3000));
+      await cluster.run(50);
+    }
+    return calls;
+  };
+  cluster.hub.isolate(follower.id);
+  await cluster.run(3000);
+  const calls = await offer(3500);
+  cluster.hub.rejoin(follower.id);
+  calls.push(...(await offer(5000)));
+  await endings(cluster, calls);
+  const countOf = (code: string): number => calls.filter((call) => call.code === code).length;
+  expect(countOf("resolved")).toBeGreaterThan(30);
+  expect(countOf("deadline_exceeded")).toBeLessThan(20);
 });

@@ -222,6 +222,11 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     return (this.#busy = new RaftError("busy", `${earlier} are waiting for ${cause}`));
   }
 
+  /** `command` has run out of time after it was appended or forwarded. */
+  onExpired({ timeoutMs }: Command): void {
+    this.#queue.load.onExpired(timeoutMs);
+  }
+
   /** A queue in front of the replica is overloaded. */
   onOverloadAhead(): void {
     this.#queue.load.onOverloadAhead(this.#rooms.clock.now(), this.ensureWindow());

@@ -72,6 +72,7 @@ export class Proposals {
     if (proposal.ownResult !== undefined) return this.settle(proposal, proposal.ownResult);
     const { node } = this.#rooms;
     const bytes = this.#rooms.observer.unacknowledgedBytes;
+    if (proposal.place !== waiting) this.admission.onExpired(proposal);
     if (this.admission.delete(proposal)) this.settle(proposal, this.admission.delay());
     else this.settle(proposal, expiryOf(proposal, node, this.admission.refusal(), bytes));
   };

@@ -204,3 +204,29 @@ test("a first burst outgrows the assumed weight, although each round trip takes 
   expect(calls.filter(({ error }) => error !== undefined)).toEqual([]);
   expect(Math.max(...calls.map(({ tookMs = Infinity }) => tookMs))).toBeLessThan(9000);
 });
+
+test("after an outage, calls do not go on starting when they are about to expire", async () => {
+  const time = new MemoryGroup(() => {}, { stepMs: 10 });
+  const queue = new CallQueue(time.clock);
+  const outageEndsAt = time.clock.now() + 6000;
+  const outcomes: string[] = [];
+  const call = (): void => {
+    const scope = new Scope(time.clock, undefined, 5000);
+    const start = async (): Promise<void> => {
+      const willFail = time.clock.now() < outageEndsAt || scope.leftMs < 600;
+      await new Scope(time.clock).sleep(willFail ? scope.leftMs : 600);
+      if (willFail) throw new RaftError("deadline_exceeded", "no answer");
+    };
+    void queue.run(65_536, scope, start).then(
+      () => outcomes.push("ok"),
+      (error: unknown) => outcomes.push(expected(error).code),
+    );
+  };
+  for (let passedMs = 0; passedMs < 15_000; passedMs += 20) {
+    call();
+    await time.run(20);
+  }
+  await time.run(5000);
+  expect(outcomes.slice(-300)).toEqual(Array.from({ length: 300 }, () => "ok"));
+  expect(outcomes.filter((code) => code === "deadline_exceeded").length).toBeLessThan(50);
+});

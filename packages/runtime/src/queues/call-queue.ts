@@ -23,6 +23,9 @@ const silentMs = 3000;
 /** An overload is reported as often as a replica ticks by default, in milliseconds. */
 const noteMs = 100;
 
+/** A call may fail this many milliseconds before its deadline, because timers round their delays. */
+const roundingMs = 1;
+
 /** How one queue differs from another. */
 export interface CallQueueOptions {
   /** How many calls may be in flight. By default, the limit follows the rate at which they are served. */
@@ -121,7 +124,7 @@ export class CallQueue {
         timeoutMs,
         deadlineAt: now + timeoutMs,
         isEssential,
-        start: () => resolve(this.#fly(waiter.weight, start)),
+        start: () => resolve(this.#fly(waiter.weight, start, waiter)),
         reject,
         onDeadline: () => this.#onDeadline(waiter),
         link: undefined,
@@ -190,7 +193,7 @@ export class CallQueue {
     else if (this.#remove(waiter)) waiter.start();
   }
 
-  #fly<T>(weight: number, start: () => Promise<T>): Promise<T> {
+  #fly<T>(weight: number, start: () => Promise<T>, waiter?: Waiter): Promise<T> {
     const flight = this.#queue.window.enter(weight, this.#clock.now());
     const result = start();
     result.then(
@@ -201,6 +204,9 @@ export class CallQueue {
         // too.
         const isRefusal = error instanceof RaftError && error.outcome === "not-applied";
         if (fault === "busy" && isRefusal && this.hasWaiters) this.#expiry = error;
+        if (waiter !== undefined && waiter.deadlineAt <= this.#clock.now() + roundingMs) {
+          this.#queue.load.onExpired(waiter.timeoutMs);
+        }
         this.#end(flight, fault);
       },
     );

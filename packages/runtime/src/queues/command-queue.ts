@@ -88,10 +88,11 @@ export class CommandQueue<Command extends Queued> {
     // An overloaded follower forwards commands in waves, and its leader's queue is empty between them. So
     // that queue never counts as overloaded, and only the delays in its window show the overload.
     const isWave = origin !== none && servingMs >= 0 && this.#window.hasStandingQueue;
-    if (isOverloaded || isWave) {
+    const hasExpired = this.load.hasExpired(timeoutMs);
+    if (isOverloaded || isWave || hasExpired) {
       const delayMs = this.#window.nextDelayMs(weight);
       // Some commands must be refused anyway, so it costs nothing to pass on only those with much time left.
-      if (this.load.isGrowing) return delayMs + growingFactor * marginMsOf(timeoutMs);
+      if (this.load.isGrowing || hasExpired) return delayMs + growingFactor * marginMsOf(timeoutMs);
       // Short round trips vary less than long ones, so a short delay needs as little as half the margin.
       return (
         delayMs + Math.max(marginMsOf(timeoutMs / 2), Math.min(delayMs, marginMsOf(timeoutMs)))

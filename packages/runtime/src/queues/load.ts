@@ -35,6 +35,8 @@ export class Load {
   #outflow = 0;
   /** Whether a queue in front of this one holds back an overload, so that `#inflow` shows too little. */
   #isOverloadAhead = false;
+  /** The longest timeout of a command that has expired in flight since the last one was served. */
+  #expiredMs = 0;
 
   get state(): LoadState {
     return this.#state;
@@ -71,6 +73,19 @@ export class Load {
     return this.#state === "overloaded" && this.#waitedAt === now && !this.isDraining;
   }
 
+  /**
+   * Whether a command with at least `timeoutMs` has expired in flight, and none was served since. If all
+   * commands enter too late, as after an outage, nothing else shows the overload.
+   */
+  hasExpired(timeoutMs: number): boolean {
+    return timeoutMs <= this.#expiredMs;
+  }
+
+  /** A command with `timeoutMs` has expired in flight. */
+  onExpired(timeoutMs: number): void {
+    if (this.#state !== "calm") this.#expiredMs = Math.max(this.#expiredMs, timeoutMs);
+  }
+
   onArrived(weight: number): void {
     if (this.#state !== "calm") this.#inflow += weight;
   }
@@ -84,6 +99,7 @@ export class Load {
     }
     this.#servingMs = Math.max(0, this.#servingMs);
     this.#servedAt = now;
+    this.#expiredMs = 0;
     this.#outflow += weight;
   }
 
@@ -135,6 +151,6 @@ export class Load {
     this.#state = state;
     this.#inflow = this.#outflow = 0;
     this.#isOverloadAhead = false;
-    if (state === "calm") [this.#servingMs, this.#served] = [-Infinity, 0];
+    if (state === "calm") [this.#servingMs, this.#served, this.#expiredMs] = [-Infinity, 0, 0];
   }
 }
