@@ -4,22 +4,7 @@ import { expect, test } from "vitest";
 import { condaProgram, redis } from "../../scripts/processes/installed.ts";
 import { testProcesses } from "../../scripts/processes/of-test.ts";
 import { longTest } from "../../scripts/suite/effort.ts";
-import { readReport } from "../src/report.ts";
-
-/** Runs the built benchmark with `--redis` and `args`. Without `server`, there is no Redis. */
-async function bench(args: readonly string[], server?: string) {
-  const processes = testProcesses();
-  const dir = processes.directory();
-  const json = join(dir, "report.json");
-  const main = new URL("../dist/main.js", import.meta.url);
-  const env = { REDIS_BIN: server ?? join(dir, "no-redis") };
-  const run = processes.node(
-    [main, "--own-runtime", "--redis", "--seconds", "0.1", "--dir", dir, "--json", json, ...args],
-    { env },
-  );
-  const { status } = await run.exited;
-  return { status, stdout: run.stdout, stderr: run.stderr, report: () => readReport(json) };
-}
+import { bench } from "./redis-bench.ts";
 
 test("says how to install Redis if there is none, and ends well", async () => {
   const { status, stdout, report } = await bench(["--only", "limits"]);
@@ -57,14 +42,6 @@ longTest("measures beside both kinds of a real Redis", async () => {
     ]),
   );
   expect(values.filter(({ value, failedCount }) => !(value > 0 && failedCount === 0))).toEqual([]);
-});
-
-longTest("measures HTTP servers whose instances were replaced under load", async () => {
-  const { status, report } = await bench(["--only", "deployed-light", "--alone"]);
-  expect(status).toBe(0);
-  expect(report().figures).toMatchObject(
-    ["ms", "ms", "µs", "%", "%"].map((unit) => ({ group: "requests", unit, failedCount: 0 })),
-  );
 });
 
 longTest("measures keys that expire together, although there is no Redis", async () => {

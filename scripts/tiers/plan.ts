@@ -24,8 +24,8 @@ export type Tiers = Readonly<Record<"first" | "second", readonly TierStage[]>>;
 const upgrades = /^packages\/cli\/test\/e2e\/upgrade.*\.long\./;
 const exploration = /^packages\/sim\/test\/searches\.long\./;
 const installation = /^scripts\/install\//;
-/** These tests demand rates of slow links and disks, so nothing runs beside any of them. */
-const onSlowMachines = /^scripts\/machines\/|\/slow-network[^/]*\.long\./;
+/** These tests demand rates of links, disks or the processor, so nothing runs beside any of them. */
+const demandingRates = /^scripts\/machines\/|\/(slow-network[^/]*|redis-deploys)\.long\./;
 const onNewestLts =
   /^packages\/(node\/src\/network\/|node\/test\/tcp-network\.|cli\/test\/e2e\/kill\.)/;
 
@@ -66,7 +66,7 @@ function firstTier(files: readonly string[]): readonly TierStage[] {
 }
 
 function longTests(files: readonly string[]): readonly TierStage[] {
-  const apart = [upgrades, installation, onSlowMachines];
+  const apart = [upgrades, installation, demandingRates];
   const rest = files.filter((path) => !apart.some((pattern) => pattern.test(path)));
   const real = realParts.map(([name]): TierStage => {
     const own = rest.filter((path) => realParts.find(([, part]) => part.test(path))?.[0] === name);
@@ -81,7 +81,7 @@ function longTests(files: readonly string[]): readonly TierStage[] {
     },
     ...real,
     {
-      ...stage("slow-network", "alone", 30, long(matching(files, onSlowMachines)), [
+      ...stage("slow-network", "alone", 30, long(matching(files, demandingRates)), [
         "namespaces",
         "gcc",
       ]),
