@@ -84,3 +84,14 @@ test.each([
   wait(load, 0, 3000, arrived);
   expect(load.isDraining).toBe(isDraining);
 });
+
+test("an expiry in flight counts for no longer timeout, and only until a command is served", () => {
+  const load = new Load();
+  load.onExpired(1000);
+  expect(load.hasExpired(1000)).toBe(false);
+  load.update(true, 0, window);
+  load.onExpired(1000);
+  expect([500, 1000, 5000].map((ms) => load.hasExpired(ms))).toEqual([true, true, false]);
+  load.onServed(10, 100, false);
+  expect(load.hasExpired(1000)).toBe(false);
+});
