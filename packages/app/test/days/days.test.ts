@@ -33,7 +33,7 @@ const mended: readonly (readonly [string, number])[] = [
   ["a first command that waited for two syncs does not double the fixed delay", 1_713_009_094],
   ["a load that an incident hides in the releases does not count as served", 1_713_008_915],
   ["the jitter of two small calls of apply does not hold back a first load", 442_428_084],
-  ["nor does it with calls of 1.5 s", 724_258_366],
+  ["the jitter of calls of 1.5 s does not hold back a first load", 724_258_366],
   ["the window opens in time after several slow commands", 6132],
 ];
 

@@ -53,7 +53,6 @@ async function namesOf(
   const phases = [{ fromMs: 10_000, toMs: 30_000, loads: [calls] }];
   const calm = { incidents: [], unrests: [], elections: [], sightings: [] };
   const released: Tally = {
-    okCount: servedCount,
     exemptCount: 10 - servedCount,
     served: Array.from({ length: servedCount }, (_, ordinal) => ordinal),
     failed: [],

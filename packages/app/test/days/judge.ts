@@ -84,7 +84,7 @@ async function judgeLoad(trial: Trial, place: number, tally: Tally): Promise<Vio
     if (!isServed(load, theirs) || !isWhole(phase, released)) continue;
     if (isBehindBurst(day, phase, load) && !fits(load, theirs, 1 / 4)) continue;
     const isTelling =
-      load.kind === "burst" || Math.min(tally.okCount, theirs.okCount) >= meanCountMin;
+      load.kind === "burst" || Math.min(tally.served.length, theirs.served.length) >= meanCountMin;
     const isSlow = isTelling && timeOf(load, tally) > allowedMs(day, load, timeOf(load, theirs));
     const hasFailed = hasFailuresBeside(tally, theirs);
     if (!hasFailed && !isSlow) continue;
@@ -100,7 +100,7 @@ async function judgeLoad(trial: Trial, place: number, tally: Tally): Promise<Vio
 function isServed(load: Load, tally: Tally): boolean {
   // Waiting callers all begin at once, so their first calls are a burst.
   if (load.kind === "loop" && tally.firstMs > load.timeoutMs / 4) return false;
-  return tally.okCount > 0 && fits(load, tally, load.kind === "burst" ? 1 / 4 : 3 / 4);
+  return tally.served.length > 0 && fits(load, tally, load.kind === "burst" ? 1 / 4 : 3 / 4);
 }
 
 /** The calls of a member keep their order, so those that come during a burst there are part of it. */

@@ -3,7 +3,6 @@ import type { Course, Span } from "./play.ts";
 
 /** What became of the calls of one load. Only `exemptCount` counts those that have met an incident. */
 export interface Tally {
-  readonly okCount: number;
   readonly exemptCount: number;
   /** How many calls have failed, by the code of their error. */
   readonly failures: Readonly<Record<string, number>>;
@@ -37,18 +36,20 @@ function tallyOf(calls: readonly Call[], incidents: readonly Span[]): Tally {
   const failed: number[] = [];
   let [sumMs, longestMs] = [0, 0];
   for (const { ordinal, failure, beganMs, endedMs } of judged) {
-    (failure === undefined ? served : failed).push(ordinal);
     if (failure === undefined) {
+      served.push(ordinal);
       sumMs += endedMs - beganMs;
       longestMs = Math.max(longestMs, endedMs - beganMs);
-    } else failures[failure.code] = (failures[failure.code] ?? 0) + 1;
+    } else {
+      failed.push(ordinal);
+      failures[failure.code] = (failures[failure.code] ?? 0) + 1;
+    }
   }
-  const okCount = served.length;
   const exemptCount = calls.length - judged.length;
   const first = judged.filter(({ beganMs }) => beganMs === calls[0]?.beganMs);
   const firstMs = Math.max(0, ...first.map(({ beganMs, endedMs }) => endedMs - beganMs));
-  const meanMs = sumMs / Math.max(1, okCount);
-  return { okCount, exemptCount, failures, served, failed, meanMs, longestMs, firstMs };
+  const meanMs = sumMs / Math.max(1, served.length);
+  return { exemptCount, failures, served, failed, meanMs, longestMs, firstMs };
 }
 
 /** Whether a call has failed that is not exempt. */
@@ -64,9 +65,9 @@ export function hasFailuresBeside({ failed }: Tally, other: Tally): boolean {
 
 /** A tally, in words. */
 export function describeTally(tally: Tally): string {
-  const { okCount, exemptCount, failures, meanMs, longestMs } = tally;
+  const { served, exemptCount, failures, meanMs, longestMs } = tally;
   return [
-    `${okCount} ok (mean ${meanMs.toFixed(1)} ms, longest ${longestMs.toFixed(1)} ms)`,
+    `${served.length} ok (mean ${meanMs.toFixed(1)} ms, longest ${longestMs.toFixed(1)} ms)`,
     ...Object.entries(failures).map(([code, count]) => `${count} ${code}`),
     ...(exemptCount > 0 ? [`${exemptCount} exempt`] : []),
   ].join(", ");
