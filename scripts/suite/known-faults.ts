@@ -80,7 +80,7 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     cause: "The first call of apply has one command, so a second one waits a millisecond longer.",
   },
   {
-    days: [6493, 1_713_008_777, 1_713_008_945],
+    days: [6493, 1_600_228_112, 1_713_008_777, 1_713_008_945],
     subject: "admission",
     failure: /^much-slower: phase 1, \d+ calls of 1000000? bytes in a burst/,
     cause: "A first burst of 5 to 12 MB needs more round trips than are allowed, as in 0.7.0.",
@@ -91,6 +91,13 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     failure: /^much-slower: phase \d, \d+ calls of (16|200) bytes/,
     cause:
       "Commands that waited for a slow one share a call of apply with the next slow one, as in 0.6.0.",
+  },
+  {
+    days: [1_600_227_954],
+    subject: "admission",
+    failure: /^much-slower: phase 1, 300 calls of 200 bytes/,
+    cause:
+      "If slow calls of apply follow each other, the commands of a follower can wait for two of them.",
   },
   {
     days: [6658],
