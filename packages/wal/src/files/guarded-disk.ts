@@ -14,7 +14,8 @@ export function guardedDisk(disk: Disk): Disk {
   const check = (): void => {
     if (failure !== undefined) throw failure;
   };
-  const syncDirectory = async (): Promise<void> => {
+  // The minifier of webpack 5.114.3 misses the assignment to `failure` if this is an arrow function.
+  async function syncDirectory(): Promise<void> {
     check();
     const sync = syncNames(disk).catch((error: unknown) => {
       if (error instanceof FatalDiskError) failure ??= error;
@@ -26,7 +27,7 @@ export function guardedDisk(disk: Disk): Disk {
     // Another sync may have failed before this one succeeded, and not have said so yet.
     await Promise.all(running);
     check();
-  };
+  }
   return {
     list: () => disk.list(),
     create: (name) => disk.create(name),
