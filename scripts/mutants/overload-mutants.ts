@@ -24,6 +24,14 @@ const rows: readonly (readonly [string, string, string, string, string, string])
     "A rate that was seen under the limit is taken for the capacity.",
   ],
   [
+    "earlier-work-counts",
+    `${queues}/command-window.ts`,
+    "newest.headStartMs <= fixedSpread * ms",
+    "true",
+    `${queues}/command-window.test.ts`,
+    "Answers that come together let in several times what the disks can write.",
+  ],
+  [
     "bytes-not-limited",
     `${queues}/command-window.ts`,
     "this.#weight < smallWeight",

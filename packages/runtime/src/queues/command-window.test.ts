@@ -55,3 +55,18 @@ test("a first round trip that met a stall does not make the weight seem free", (
   }
   expect(window.weightMax).toBeLessThan(4_000_000);
 });
+
+test("answers that come in two parts do not make the rate seem higher", () => {
+  const window = new CommandWindow({ queueMs: leaderQueueMs });
+  // Throughout, a round trip takes 50 ms, and a disk writes 4,000 bytes a millisecond.
+  window.serve(window.enter(4000, 0), 51);
+  const first = window.enter(2_000_000, 51);
+  const second = window.enter(2_000_000, 51);
+  window.serve(first, 1100);
+  const { weightMax } = window;
+  const late = window.enter(200_000, 1100);
+  window.serve(second, 1101);
+  window.serve(late, 1200);
+  expect(weightMax).toBeGreaterThan(1_000_000);
+  expect(window.weightMax).toBeLessThan(5_000_000);
+});

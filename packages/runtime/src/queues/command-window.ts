@@ -1,6 +1,6 @@
 import { assert, none } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
-import { CostModel } from "./cost-model.ts";
+import { CostModel, fixedSpread } from "./cost-model.ts";
 
 /**
  * - `calm`: no command waits for room in the window.
@@ -83,6 +83,8 @@ export interface Flight {
   readonly enteredAt: number;
   /** Since when the group has been working on the commands before them, which may be nearly done. */
   readonly begunAt: number;
+  /** For how long the oldest of those had been in flight by then. */
+  readonly headStartMs: number;
   /** The weight that had been served, and the latest delay, when they entered. */
   readonly servedBefore: number;
   readonly earlierMs: number;
@@ -227,13 +229,16 @@ export class CommandWindow {
   enter(weight: number, now: number, position: number = none): Flight {
     const isIdle = this.#count === 0 && this.#state === "calm";
     if (isIdle && this.#latestMs < Infinity) this.#hasQueued = false;
+    const oldestAt = this.#first?.enteredAt ?? now;
+    const begunAt = Math.max(this.#doneAt, oldestAt);
     const flight: Flight = {
       window: this,
       position,
       weight: 0,
       count: 0,
       enteredAt: now,
-      begunAt: Math.max(this.#doneAt, this.#first?.enteredAt ?? now),
+      begunAt,
+      headStartMs: begunAt - oldestAt,
       servedBefore: this.#served,
       earlierMs: this.#latestMs,
       isProbe: this.#count === 0 && this.#isProbing,
@@ -417,7 +422,11 @@ export class CommandWindow {
     const amount = this.#served - newest.servedBefore;
     const ms = Math.max(0, now - newest.begunAt);
     cost.boundBase(amount, ms);
-    cost.observe(amount, ms, amount + this.#weight, newest === this.#lone || oldest.isProbe);
+    // Answers come in batches. If the commands before these had been in flight for much longer than `ms`,
+    // most of their work was done earlier, and counting it would give a rate that the group cannot keep.
+    if (newest.headStartMs <= fixedSpread * ms) {
+      cost.observe(amount, ms, amount + this.#weight, newest === this.#lone || oldest.isProbe);
+    }
     if (oldest.isProbe && this.#state === "overloaded") {
       cost.redraw();
       this.#planProbe(now);
