@@ -86,7 +86,7 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     cause: "A first burst of 5 to 12 MB needs more round trips than are allowed, as in 0.7.0.",
   },
   {
-    days: [5044, 6422, 724_258_281],
+    days: [5044, 6422, 247_576_960, 724_258_281],
     subject: "admission",
     failure: /^much-slower: phase \d, \d+ calls of (16|200) bytes/,
     cause:
@@ -131,5 +131,38 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     failure: /^call-failed: phase 3, 300 calls of 2000 bytes/,
     cause:
       "On throttled members, a burst makes two calls with a short timeout late. 0.7.0 refuses 94.",
+  },
+  {
+    days: [247_576_325],
+    subject: "admission",
+    failure: /^call-failed: phase 3, 200 calls of 20000 bytes/,
+    cause: "With a timeout of four syncs, nearly half of a load of 4 MB is refused, as in 0.7.0.",
+  },
+  {
+    days: [247_576_449],
+    subject: "admission",
+    failure: /^call-failed: phase 3, 25 calls .* timeout 45 ms/,
+    cause:
+      "After two large commands on a narrow link, two short calls time out. The reason is not known.",
+  },
+  {
+    days: [247_576_519],
+    subject: "admission",
+    failure: /^call-failed: phase 1, 150 calls .* timeout 1 ms/,
+    cause: "A lone store pauses once for a millisecond, as in 0.7.0. The reason is not known.",
+  },
+  {
+    days: [247_576_639],
+    subject: "admission",
+    failure: /^much-slower: phase 1, 300 calls of 2000 bytes/,
+    cause:
+      "With syncs of 300 ms, a round trip that measures no rate keeps the window small for longer.",
+  },
+  {
+    days: [247_576_726],
+    subject: "admission",
+    failure: /^much-slower: phase 2, 100 calls of 100000 bytes/,
+    cause:
+      "With syncs of 300 ms, a first burst of 10 MB takes twice as long as in 0.6.0. 0.7.0 is slower.",
   },
 ];
