@@ -217,6 +217,19 @@ export const witnessLogMutants: readonly Mutant[] = [
     why: "A new witness skips what only the leader and the old witness have.",
   },
   {
+    id: "M19-new-voters-assumed",
+    ...keeper,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/rules.ts`,
+        find: "lacking.length - oldCount + Math.min(oldCount, oldCountMax)",
+        replace: "Math.min(oldCount, oldCountMax)",
+      },
+    ],
+    why: "A witness of both halves skips entries that a new voter lacks too.",
+  },
+  {
     id: "M20-never-told",
     ...simulated,
     property: "LIVE",

@@ -150,6 +150,21 @@ test("a witness is not sent a snapshot that a joint configuration, even a propos
   expect([keeper.maySkip(8, 40), keeper.maySkip(8, 41)]).toEqual([true, false]);
 });
 
+test.for([
+  { outgoing: [1, 2, 9], voters: [1, 2, 9], lagging: [2], maySkip: true },
+  { outgoing: [1, 2, 9], voters: [2, 3, 9], lagging: [2], maySkip: true },
+  { outgoing: [1, 2, 9], voters: [1, 3, 9], lagging: [3], maySkip: false },
+  { outgoing: [1, 2, 3, 4, 9], voters: [1, 2, 3, 4, 9], lagging: [2, 3], maySkip: true },
+  { outgoing: [1, 2, 3, 4, 9], voters: [1, 2, 9], lagging: [2], maySkip: false },
+])(
+  "a witness of both halves relies on what the old voters hold: $outgoing to $voters, without $lagging",
+  ({ outgoing, voters, lagging, maySkip }) => {
+    const { node, keeper } = kept(outgoing, Object.fromEntries(lagging.map((id) => [id, 0])));
+    node.confState = { ...confStateOf(voters), votersOutgoing: outgoing };
+    expect(keeper.maySkip(9, 41)).toBe(maySkip);
+  },
+);
+
 test("a new leader holds commands until it has an offer, or needs none", () => {
   const { keeper, silent, answer } = kept([1, 2, 9]);
   silent.add(2);

@@ -19,6 +19,7 @@ import { decodeRoom, encodeDroppable } from "./messages.ts";
 import {
   droppableIndex,
   type Holdings,
+  mayLackInJoint,
   needsWitness,
   votersLacking,
   votersWithState,
@@ -165,7 +166,7 @@ export class WitnessKeeper {
     const holdings = this.#holdings();
     return this.#configurations()
       .filter((each) => isJoint(each) && each.voters.includes(id))
-      .every(({ voters }) => votersLacking(voters, index, holdings).length === 0);
+      .every((joint) => mayLackInJoint(joint, id, index, holdings));
   }
 
   /** A witness is told what held a period ago, so that a new voter that follows closely has as much. */

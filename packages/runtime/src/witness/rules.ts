@@ -44,6 +44,27 @@ export function votersLacking(
   return witnessCount > 0 && lacking.length + witnessCount >= quorum(voters.length) ? lacking : [];
 }
 
+/**
+ * Whether `witness`, a new voter of `joint`, can do without the committed entry at `index`. If it is an old
+ * voter too and lacks the entry, the entry was committed without it. So each majority of the old voters has
+ * a voter with state that holds the entry, even if this leader has never heard from that voter.
+ */
+export function mayLackInJoint(
+  { voters, votersOutgoing }: ConfState,
+  witness: NodeId,
+  index: LogIndex,
+  holdings: Holdings,
+): boolean {
+  const lacking = votersLacking(voters, index, holdings);
+  if (lacking.length === 0) return true;
+  if (!votersOutgoing.includes(witness)) return false;
+  const oldCount = lacking.filter((id) => votersOutgoing.includes(id)).length;
+  // A majority of the old voters has room for this many besides the witness and one that holds the entry.
+  const oldCountMax = quorum(votersOutgoing.length) - 2;
+  const lackingCount = lacking.length - oldCount + Math.min(oldCount, oldCountMax);
+  return lackingCount + 1 < quorum(voters.length);
+}
+
 /** Whether the voters with state that `keepUp` are no majority, in some half of the configuration. */
 export function needsWitness(
   { voters, votersOutgoing }: ConfState,

@@ -18,6 +18,7 @@ test("a seed gives the same run each time", async () => {
 test.for([
   ["a new leader does not know yet who has the committed entries", 70],
   ["the end of an earlier fault leaves the disk of a witness small", 6_931_875_834],
+  ["the leader is lost while it adds learners, and the witness lags", 771_219_224_573],
 ] as const)("%s (seed %d)", async ([, seed]) => {
   expect(await runWitnessSeed(seed)).toEqual({});
 });
