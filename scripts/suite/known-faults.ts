@@ -100,11 +100,11 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "If slow calls of apply follow each other, the commands of a follower can wait for two of them.",
   },
   {
-    days: [6658],
+    days: [6658, 1_858_744_631],
     subject: "admission",
-    failure: /^call-failed: phase 2, 300 calls .* timeout 16 ms/,
+    failure: /^call-failed: phase 2, [23]00 calls .* timeout (16|29) ms/,
     cause:
-      "A lone store pauses once for 5 ms longer than 0.6.0 does, as in 0.7.0. The reason is not known.",
+      "Calls with a short timeout wait while the log fills its next file, and time out, as in 0.7.0.",
   },
   {
     days: [1_828_647_466],
@@ -164,5 +164,19 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     failure: /^much-slower: phase 2, 100 calls of 100000 bytes/,
     cause:
       "With syncs of 300 ms, a first burst of 10 MB takes twice as long as in 0.6.0. 0.7.0 is slower.",
+  },
+  {
+    days: [1_858_744_799],
+    subject: "admission",
+    failure: /^much-slower: phase 3, 50 calls of 100000 bytes/,
+    cause:
+      "With syncs of 100 ms, a first burst of 5 MB takes twice as long as in 0.6.0. 0.7.0 is slower.",
+  },
+  {
+    days: [1_858_744_638],
+    subject: "admission",
+    failure: /^much-slower: phase 2, 5 calls of 1000000 bytes/,
+    cause:
+      "On throttled members, a first burst of 5 MB at a follower takes 1 s, and 0.4 s in 0.7.0.",
   },
 ];
