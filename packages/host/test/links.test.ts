@@ -1,8 +1,9 @@
 import { RaftError } from "@quorate/core";
+import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { nodeIdOf } from "../src/api/ids.ts";
-import { Linked, tickMs, timeoutMs } from "./linked.ts";
+import { type Copy, Linked, tickMs, timeoutMs } from "./linked.ts";
 
 const bytes = Uint8Array.of(1, 2, 3);
 
@@ -166,6 +167,28 @@ test("what was sent to one run of a copy does not reach the next", async () => {
   await world.untilIdle();
   await expect(late).rejects.toMatchObject({ outcome: "unknown" });
   expect(world.copy(1, 1).journal.commands).toEqual(["first"]);
+});
+
+test("the answer to one run of a copy does not end a call of the next", async () => {
+  const world = await Linked.of(3);
+  await world.found(1, 1, { handOverTimeoutMs: 0 });
+  // Both runs draw the same ids for their calls, so only the link can tell the answers apart.
+  const restart = async (): Promise<Copy> => {
+    const { replica, disk } = world.copy(1, 2);
+    await world.done(replica.close());
+    const copy = await world.open(1, 2, { disk, random: new SeededRandom(2) });
+    await world.until(() => copy.replica.status().leader === 1);
+    return copy;
+  };
+  const { replica: old } = await restart();
+  world.delaysOf = (from, to) => [from === 1 && to === 2 ? 600 : 0];
+  old.propose("old").catch(() => {});
+  await world.run(10);
+  world.delaysOf = () => [0];
+  const { replica } = await restart();
+  // The leader ignores the new call as a repetition, so it must not succeed when the old answer arrives.
+  await expect(world.done(replica.propose("new"))).rejects.toMatchObject({ outcome: "unknown" });
+  expect(world.copy(1, 1).journal.commands).toEqual(["first", "old"]);
 });
 
 test("a request is handled once, though the network repeats it, and its error comes back", async () => {

@@ -199,12 +199,15 @@ test("held commands wait while the disk's backlog is at its limit", async () => 
   expect(await endings(cluster, burst(cluster, cluster.leader, 200, large))).toEqual(["resolved"]);
 });
 
-test("slow calls of the past do not get a burst refused", async () => {
+test.each([
+  ["lone commands", [1, 1]],
+  ["small batches", [1, 2, 2]],
+])("slow calls of the past, with %s, do not get a burst refused", async (_, counts) => {
   const cost = { ms: 20 };
   const cluster = await slowGroup({}, () => cost.ms);
   const { leader } = cluster;
   cost.ms = 4500;
-  for (const count of [1, 2, 2]) await endings(cluster, burst(cluster, leader, count, "x", 30_000));
+  for (const count of counts) await endings(cluster, burst(cluster, leader, count, "x", 30_000));
   cost.ms = 20;
   await cluster.run(10_000);
   expect(await endings(cluster, burst(cluster, cluster.leader, 100, "x", 1000))).toEqual([
