@@ -25,7 +25,8 @@ const upgrades = /^packages\/cli\/test\/e2e\/upgrade.*\.long\./;
 const exploration = /^packages\/sim\/test\/searches\.long\./;
 const installation = /^scripts\/install\//;
 /** These tests demand rates of links, disks or the processor, so nothing runs beside any of them. */
-const demandingRates = /^scripts\/machines\/|\/(slow-network[^/]*|redis-deploys)\.long\./;
+const demandingRates =
+  /^scripts\/machines\/|\/(slow-network[^/]*|redis-deploys|app\/test\/(service|callbacks\/database))\.long\./;
 const onNewestLts =
   /^packages\/(node\/src\/network\/|node\/test\/tcp-network\.|cli\/test\/e2e\/kill\.)/;
 
