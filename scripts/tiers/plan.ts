@@ -31,8 +31,9 @@ const onNewestLts =
   /^packages\/(node\/src\/network\/|node\/test\/tcp-network\.|cli\/test\/e2e\/kill\.)/;
 
 /** The long tests with real processes. A file belongs to the first stage that matches it. */
-const realParts: readonly (readonly [name: string, files: RegExp])[] = [
-  ["long-arbiter", /^packages\/app\/test\/(arbiter|callbacks\/)/],
+const realParts: readonly (readonly [name: string, files: RegExp, workers?: number])[] = [
+  // Each of these files runs five groups at once, and three such files can starve a slow processor.
+  ["long-arbiter", /^packages\/app\/test\/(arbiter|callbacks\/)/, 2],
   ["long-app", /^packages\/app\//],
   ["long-cli", /^packages\/cli\//],
   ["long-node", /^packages\/(node|etcd|server|client|dashboard\/test)\//],
@@ -69,9 +70,12 @@ function firstTier(files: readonly string[]): readonly TierStage[] {
 function longTests(files: readonly string[]): readonly TierStage[] {
   const apart = [upgrades, installation, demandingRates];
   const rest = files.filter((path) => !apart.some((pattern) => pattern.test(path)));
-  const real = realParts.map(([name]): TierStage => {
+  const real = realParts.map(([name, , workers]): TierStage => {
     const own = rest.filter((path) => realParts.find(([, part]) => part.test(path))?.[0] === name);
-    return stage(name, "waits", 30, long(own), ["namespaces", "minio", "redis"]);
+    return {
+      ...stage(name, "waits", 30, long(own), ["namespaces", "minio", "redis"]),
+      ...(workers !== undefined && { env: { VITEST_MAX_WORKERS: String(workers) } }),
+    };
   });
   const pure = within(files, foldersOf("pure")).filter((path) => !exploration.test(path));
   const sim = within(pure, ["packages/sim"]);
