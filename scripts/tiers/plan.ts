@@ -32,7 +32,7 @@ const onNewestLts =
 
 /** The long tests with real processes. A file belongs to the first stage that matches it. */
 const realParts: readonly (readonly [name: string, files: RegExp, workers?: number])[] = [
-  // Each of these files runs five groups at once, and three such files can starve a slow processor.
+  // The arbiter's files each run five tests at once, and three such files can starve a slow processor.
   ["long-arbiter", /^packages\/app\/test\/(arbiter|callbacks\/)/, 2],
   ["long-app", /^packages\/app\//],
   ["long-cli", /^packages\/cli\//],
