@@ -19,7 +19,7 @@ jobs:
       - name: Allow the user namespaces that tests need
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: npm ci
-      - run: npm run test:all
+      - run: npm run test:all -- --no-skip
       - uses: actions/upload-artifact@v4
         if: always()
         with:

@@ -14,7 +14,7 @@ export interface Release {
 
 /** The page beside the programs introduces the releases in their order. */
 function releases(): readonly Release[] {
-  const page = readFileSync(join(folder, "README.md"), "utf8");
+  const page = readFileSync(join(root, "packages/cli/test/released/README.md"), "utf8");
   const named = [...page.matchAll(/`([\da-f]{7})` is (\d+\.\d+\.\d+)/g)];
   const kept = readdirSync(folder, { withFileTypes: true }).filter((one) => one.isDirectory());
   if (named.length !== kept.length) {

@@ -17,12 +17,22 @@ const atLowPriority = [
   "sh",
 ];
 
+/** The shell writes the processor time of the command to the descriptor 3, which the command does not get. */
+const timed = ["sh", "-c", '"$@" 3>&-; status=$?; times >&3; exit $status', "sh"];
+
+/** How the command of a stage ended. */
+export interface TimedEnd extends Ended {
+  /** This includes every process whose parent has waited for its end. Undefined after a deadline. */
+  readonly processorSeconds: number | undefined;
+}
+
 /**
  * Runs the command of a stage, with its output in the file `log`. The command has a process group of its own,
  * so that a deadline or an interruption also ends the processes that the command has started.
  */
-export async function runCommand(stage: TierStage, log: string): Promise<Ended> {
+export async function runCommand(stage: TierStage, log: string): Promise<TimedEnd> {
   const [program = "", ...args] = [
+    ...timed,
     ...(stage.lane === "computes" ? atLowPriority : []),
     ...stage.command,
   ];
@@ -30,10 +40,12 @@ export async function runCommand(stage: TierStage, log: string): Promise<Ended> 
   const child = spawn(program, args, {
     cwd: root,
     detached: true,
-    stdio: ["ignore", file, file],
+    stdio: ["ignore", file, file, "pipe"],
     env: { ...process.env, ...stage.env, NO_COLOR: "1", FORCE_COLOR: undefined },
   });
   closeSync(file);
+  let times = "";
+  child.stdio[3]?.on("data", (chunk: Buffer) => (times += chunk.toString()));
   const killGroup = (): void => {
     try {
       if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
@@ -48,7 +60,7 @@ export async function runCommand(stage: TierStage, log: string): Promise<Ended> 
     const late = `missed its deadline of ${stage.deadlineMinutes} minutes`;
     timer = setTimeout(() => resolve([false, late]), stage.deadlineMinutes * 60_000);
     child.on("error", ({ message }) => resolve([false, `could not be started: ${message}`]));
-    child.on("exit", (status, signal) =>
+    child.on("close", (status, signal) =>
       resolve([status === 0, `ended with ${signal ?? `status ${String(status)}`}`]),
     );
   });
@@ -56,7 +68,14 @@ export async function runCommand(stage: TierStage, log: string): Promise<Ended> 
   killGroup();
   process.off("exit", killGroup);
   for (const signal of signals) process.off(signal, exit);
-  return { ok, how, output: readFileSync(log, "utf8") };
+  return { ok, how, output: readFileSync(log, "utf8"), processorSeconds: secondsIn(times) };
+}
+
+/** The sum of the user and system times that `times` has printed, such as `1m2.500s`. */
+function secondsIn(times: string): number | undefined {
+  const parts = [...times.matchAll(/(\d+)m([\d.]+)/g)];
+  const seconds = parts.map(([, minutes, rest]) => 60 * Number(minutes) + Number(rest));
+  return parts.length === 0 ? undefined : Math.round(seconds.reduce((sum, each) => sum + each));
 }
 
 function exit(): void {

@@ -1,14 +1,15 @@
 import { platforms } from "../platforms/stages.ts";
 import { foldersOf, isWithin, testFolders } from "../suite/projects.ts";
+import { product } from "./inputs.ts";
 import type { Tool } from "./tools.ts";
 
 /** A stage of a tier, which is one command. */
 export interface TierStage {
   readonly name: string;
   /**
-   * The `build` comes first. Then one stage that `waits` for real processes runs beside one that only
-   * `computes`, which has a lower priority, and whose result depends on no clock. Before those that compute,
-   * a few short stages run `beside` it at the usual priority. The others run `alone`.
+   * The `build` comes first. Then three lanes run side by side, each one stage at a time. A stage that
+   * `waits` uses real processes or the real clock, and so do the short stages `beside` it. A stage that only
+   * `computes` has a lower priority, and takes the time that those leave. Those that run `alone` come last.
    */
   readonly lane: "build" | "waits" | "beside" | "computes" | "alone";
   readonly command: readonly string[];
@@ -16,13 +17,29 @@ export interface TierStage {
   readonly deadlineMinutes: number;
   readonly env?: Readonly<Record<string, string>>;
   readonly needs?: readonly Tool[];
+  /**
+   * The files that the command runs, and the folders that it reads without naming their files. `Inputs` adds
+   * all to which these lead. Without this, every file of the repository is an input of the stage.
+   */
+  readonly reads?: readonly string[] | undefined;
+  /** Whether the stage takes files from git, so that the last commit is one of its inputs. */
+  readonly usesLastCommit?: true;
+  /**
+   * Whether equal inputs always give the same result, so that the stage may be skipped. That is never so if a
+   * stage draws seeds, as fast-check does, or runs Quorate in real processes.
+   */
+  readonly isDeterministic?: true;
 }
 
 /** `.ci/run` runs the first tier, and `npm run test:all` the second. */
 export type Tiers = Readonly<Record<"first" | "second", readonly TierStage[]>>;
 
+/** What a stage runs. */
+type Work = Pick<TierStage, "command" | "reads">;
+
 const upgrades = /^packages\/cli\/test\/e2e\/upgrade.*\.long\./;
 const exploration = /^packages\/sim\/test\/searches\.long\./;
+const listedSeeds = /^packages\/sim\/test\/known-faults\.long\./;
 const installation = /^scripts\/install\//;
 /** These tests demand rates of links, disks or the processor, so nothing runs beside any of them. */
 const demandingRates =
@@ -34,97 +51,109 @@ const onNewestLts =
 const realParts: readonly (readonly [name: string, files: RegExp, workers?: number])[] = [
   // The arbiter's files each run five tests at once, and three such files can starve a slow processor.
   ["long-arbiter", /^packages\/app\/test\/(arbiter|callbacks\/)/, 2],
+  ["long-days", /^packages\/app\/test\/days\//],
   ["long-app", /^packages\/app\//],
   ["long-cli", /^packages\/cli\//],
   ["long-node", /^packages\/(node|etcd|server|client|dashboard\/test)\//],
-  ["long-tools", /^(scripts|fuzz|conformance|bench)\//],
+  ["long-tools", /^(fuzz|conformance|bench)\/|\/simulate-your-app\.long\./],
+  ["long-scripts", /^scripts\//],
 ];
 
-const build = stage("build", "build", 10, script("check", "--only", "build"));
+/** At its low priority, a stage that computes may have to wait for most of the others. */
+const computingMinutes = 120;
+
+const build = stage("build", "build", 10, onAnyFile(script("check", "--only", "build")));
 
 /** The stages for a repository that has the files at `paths`. */
 export function tiersOf(paths: readonly string[]): Tiers {
   const files = within(paths, testFolders).filter((path) => path.endsWith(".test.ts"));
   return {
     first: [build, ...firstTier(files)],
-    second: [build, ...longTests(files), ...searches(files), ...platformStages(), ...campaigns()],
+    second: [
+      build,
+      ...realTests(files),
+      ...platformStages(),
+      ...campaigns(),
+      ...computations(files),
+    ],
   };
 }
 
 function firstTier(files: readonly string[]): readonly TierStage[] {
-  const checks = ["api", "lint", "format", "dead-code", "tidy", "examples", "tiers"];
-  const onLts = script("tiers/vitest", "newest-lts", ...matching(files, onNewestLts));
+  const checks = ["api", "format", "dead-code", "tidy", "examples", "tiers"];
+  const onLts = onProduct(onNewestLtsOf(tests("quick", matching(files, onNewestLts))));
   return [
     {
-      ...stage("last-upgrade", "waits", 20, long(matching(files, upgrades))),
+      ...stage("last-upgrade", "waits", 20, onProduct(long(matching(files, upgrades)))),
       env: { RELEASES: "last" },
     },
     stage("lts-tests", "beside", 15, onLts),
     stage("lts-package", "beside", 15, onPlatforms(/^node-26$/)),
-    stage("package", "beside", 15, long(matching(files, installation))),
-    stage("checks", "computes", 20, script("check", "--only", ...checks)),
-    stage("test", "alone", 30, ["npm", "test"]),
+    {
+      ...stage("package", "beside", 15, onAnyFile(long(matching(files, installation)))),
+      usesLastCommit: true,
+    },
+    stage("lint", "computes", 30, onAnyFile(script("check", "--only", "lint"))),
+    stage("checks", "computes", 30, onAnyFile(script("check", "--only", ...checks))),
+    stage("test", "alone", 30, { command: ["npm", "test"] }),
   ];
 }
 
-function longTests(files: readonly string[]): readonly TierStage[] {
+function realTests(files: readonly string[]): readonly TierStage[] {
   const apart = [upgrades, installation, demandingRates];
   const rest = files.filter((path) => !apart.some((pattern) => pattern.test(path)));
-  const real = realParts.map(([name, , workers]): TierStage => {
-    const own = rest.filter((path) => realParts.find(([, part]) => part.test(path))?.[0] === name);
+  const parts = realParts.map(([name, , workers]): TierStage => {
+    const own = long(rest.filter((path) => realPartOf(path) === name));
+    // The tests of the scripts search the manual, the source and the other tests.
+    const work = name === "long-scripts" ? onAnyFile(own) : onProduct(own);
     return {
-      ...stage(name, "waits", 30, long(own), ["namespaces", "minio", "redis"]),
+      ...stage(name, "waits", 30, work, ["namespaces", "minio", "redis"]),
       ...(workers !== undefined && { env: { VITEST_MAX_WORKERS: String(workers) } }),
     };
   });
-  const pure = within(files, foldersOf("pure")).filter((path) => !exploration.test(path));
-  const sim = within(pure, ["packages/sim"]);
+  const demanding = onProduct(long(matching(files, demandingRates)));
   return [
     {
-      ...stage("older-upgrades", "waits", 30, long(matching(files, upgrades))),
+      ...stage("older-upgrades", "waits", 30, onProduct(long(matching(files, upgrades)))),
       env: { RELEASES: "older" },
     },
-    ...real,
+    ...parts,
     {
-      ...stage("slow-network", "alone", 30, long(matching(files, demandingRates)), [
-        "namespaces",
-        "gcc",
-      ]),
+      ...stage("slow-network", "alone", 30, demanding, ["namespaces", "gcc"]),
       env: { VITEST_MAX_WORKERS: "1" },
     },
-    stage("long-sim", "computes", 90, long(sim)),
-    stage("long-pure", "computes", 90, long(pure.filter((path) => !sim.includes(path)))),
   ];
 }
 
-function searches(files: readonly string[]): readonly TierStage[] {
-  // This fills Go's cache, so that the comparison does not compile while it has the machine to itself.
-  const etcd = ["go", "-C", "bench/peers/etcd-3.6", "build", "-o", "/dev/null", "./..."];
-  return [
-    stage("models", "computes", 40, script("model"), ["spin", "gcc"]),
-    stage("exploration", "computes", 60, long(matching(files, exploration))),
-    stage("mixed", "computes", 20, ["node", "conformance/dist/mixed/main.js"], ["go"]),
-    stage("etcd-build", "computes", 30, etcd, ["go"]),
-    stage("site", "computes", 20, script("docs")),
-  ];
+function realPartOf(path: string): string | undefined {
+  return realParts.find(([, part]) => part.test(path))?.[0];
 }
 
 function platformStages(): readonly TierStage[] {
   const runtimes = /^(node-2[024]|deno|bun|browser|thread-in-.*)$/;
   const tools = /^(nest|jest-29|bundlers|bundled-threads|vitest-and-tsx|pm2)$/;
-  const validate = ["python3", "scripts/platforms/validate-files.py"];
+  const validator = "scripts/platforms/validate-files.py";
+  const validate = { command: ["python3", validator], reads: [validator, "docs/platforms"] };
   return [
-    stage("platform-files", "waits", 10, validate, ["schemas", "docker", "compose", "systemd"]),
-    stage("runtimes", "alone", 30, onPlatforms(runtimes)),
-    stage("next", "alone", 30, onPlatforms(/^next-/)),
-    stage("frameworks", "alone", 30, onPlatforms(tools)),
-    stage("systems", "alone", 20, onPlatforms(/^(git|windows|macos-branches)$/), ["wine"]),
+    {
+      ...stage("platform-files", "waits", 10, validate, [
+        "schemas",
+        "docker",
+        "compose",
+        "systemd",
+      ]),
+      isDeterministic: true,
+    },
+    stage("runtimes", "waits", 30, onPlatforms(runtimes)),
+    stage("next", "waits", 30, onPlatforms(/^next-/)),
+    stage("frameworks", "waits", 30, onPlatforms(tools)),
+    stage("systems", "waits", 20, onPlatforms(/^(windows|macos-branches)$/), ["wine"]),
+    { ...stage("git", "waits", 20, onPlatforms(/^git/)), usesLastCommit: true },
   ];
 }
 
+/** The clock ends each of these, or a run in them that hangs, so none of them has the low priority. */
 function campaigns(): readonly TierStage[] {
-  // Shrinking the scenario of a failed seed can take longer than the stage may.
-  const swarm = ["node", "bin/quorate.js", "sim", "--minutes=1", "--jobs=2", "--no-shrink"];
   const services = [
     "registers",
     "store",
@@ -136,15 +165,40 @@ function campaigns(): readonly TierStage[] {
     "slowness",
     "witness",
   ];
+  const fuzz = {
+    command: ["npm", "run", "fuzz", "--", "--minutes", "1"],
+    reads: ["scripts/fuzz.ts"],
+  };
+  const mutants = reading(script("mutants", "--after-test"), "scripts/mutants");
   return [
-    stage("etcd-compare", "alone", 20, ["node", "conformance/dist/etcd-compare/main.js"], ["go"]),
-    stage("swarm-core", "alone", 15, swarm),
+    stage("etcd-compare", "waits", 30, conformance("etcd-compare"), ["go"]),
+    stage("fuzz", "waits", 15, onProduct(fuzz)),
+    stage("swarm-core", "waits", 15, swarm()),
     ...services.map((name) =>
-      stage(`swarm-${name}`, "alone", 15, [...swarm, "--level=whole", `--service=${name}`]),
+      stage(`swarm-${name}`, "waits", 15, swarm("--level=whole", `--service=${name}`)),
     ),
-    stage("days", "alone", 20, script("days", "--new=300", "--jobs=2")),
-    stage("fuzz", "alone", 15, ["npm", "run", "fuzz", "--", "--minutes", "1"]),
-    stage("mutants", "alone", 90, script("mutants", "--after-test")),
+    stage("mutants", "waits", 90, onProduct(mutants)),
+  ];
+}
+
+/** The stages that use one core come first, so that the last ones to end use both. */
+function computations(files: readonly string[]): readonly TierStage[] {
+  const pure = within(files, foldersOf("pure")).filter(
+    (path) => !exploration.test(path) && !listedSeeds.test(path) && realPartOf(path) === undefined,
+  );
+  const sim = within(pure, ["packages/sim"]);
+  const days = reading(script("days", "--new=300", "--jobs=2"), "packages/app/test/days/main.ts");
+  const computes = (name: string, work: Work, needs?: readonly Tool[]): TierStage =>
+    stage(name, "computes", computingMinutes, work, needs);
+  return [
+    { ...computes("models", script("model"), ["spin", "gcc"]), isDeterministic: true },
+    { ...computes("exploration", long(matching(files, exploration))), isDeterministic: true },
+    computes("mixed", conformance("mixed"), ["go"]),
+    computes("site", onAnyFile(script("docs"))),
+    computes("listed-seeds", long(matching(files, listedSeeds))),
+    computes("long-sim", long(sim)),
+    computes("long-pure", long(pure.filter((path) => !sim.includes(path)))),
+    computes("days", onProduct(days)),
   ];
 }
 
@@ -152,23 +206,57 @@ function stage(
   name: string,
   lane: TierStage["lane"],
   deadlineMinutes: number,
-  command: readonly string[],
+  work: Work,
   needs: readonly Tool[] = [],
 ): TierStage {
-  return { name, lane, deadlineMinutes, command, needs };
+  // That file has the versions of the tools.
+  const all = needs.length === 0 ? work : reading(work, "scripts/tiers/tools.ts");
+  return { name, lane, deadlineMinutes, needs, ...all };
 }
 
-function script(name: string, ...args: string[]): readonly string[] {
-  return ["node", `scripts/dist/${name}.js`, ...args];
+function script(name: string, ...args: string[]): Work {
+  return { command: ["node", `scripts/dist/${name}.js`, ...args], reads: [`scripts/${name}.ts`] };
 }
 
-function long(files: readonly string[]): readonly string[] {
-  return script("tiers/vitest", "long", ...files);
+function reading({ command, reads }: Work, ...more: string[]): Work {
+  return { command, reads: reads && [...reads, ...more] };
 }
 
-function onPlatforms(pattern: RegExp): readonly string[] {
+function onProduct(work: Work): Work {
+  return reading(work, ...product);
+}
+
+function onAnyFile({ command }: Work): Work {
+  return { command };
+}
+
+function tests(mode: "quick" | "long", files: readonly string[]): Work {
+  return reading(script("tiers/vitest", mode, ...files), "vitest.config.ts", ...files);
+}
+
+function long(files: readonly string[]): Work {
+  return tests("long", files);
+}
+
+function onNewestLtsOf({ command: [, ...args], reads = [] }: Work): Work {
+  return reading(script("tiers/newest-lts", ...args), ...reads);
+}
+
+function onPlatforms(pattern: RegExp): Work {
   const names = platforms.map(({ name }) => name);
-  return script("platforms", "--only", ...matching(names, pattern));
+  const work = script("platforms", "--only", ...matching(names, pattern));
+  return onProduct(reading(work, "scripts/platforms"));
+}
+
+function conformance(name: string): Work {
+  const command = ["node", `conformance/dist/${name}/main.js`];
+  return onProduct({ command, reads: [`conformance/src/${name}/main.ts`] });
+}
+
+function swarm(...args: string[]): Work {
+  // Shrinking the scenario of a failed seed can take longer than the stage may.
+  const command = ["node", "bin/quorate.js", "sim", "--minutes=1", "--jobs=2", "--no-shrink"];
+  return { command: [...command, ...args], reads: product };
 }
 
 function matching(names: readonly string[], pattern: RegExp): readonly string[] {

@@ -1,13 +1,17 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { at, listOf, parseJson, textAt } from "../json.ts";
-import { summary, type Tally } from "../stage.ts";
+import type { Tally } from "../stage.ts";
 
 /** The last run of a stage. It has passed if it has no failures. */
 export interface Result extends Tally {
   readonly name: string;
   readonly commit: string;
+  /** That of the stage's inputs; undefined if they are unknown, or have changed during the run. */
+  readonly fingerprint: string | undefined;
   readonly seconds: number;
+  /** The processor time of the stage's processes; undefined if the stage has not ended by itself. */
+  readonly processorSeconds: number | undefined;
 }
 
 /** The folder in which a tier keeps the log and the last result of each stage. */
@@ -26,6 +30,11 @@ export class Results {
     return join(this.#folder, `${name}.log`);
   }
 
+  /** The path of the file with the times of a stage's tests. */
+  timesOf(name: string): string {
+    return join(this.#folder, `${name}.tsv`);
+  }
+
   /** The result of a stage, unless it has not run to its end. */
   get(name: string): Result | undefined {
     return this.#read().find((result) => result.name === name);
@@ -39,23 +48,19 @@ export class Results {
     renameSync(`${this.#path}.new`, this.#path);
   }
 
-  /** A row of the table of stages. */
-  lineOf(name: string): string {
-    const result = this.get(name);
-    if (result === undefined) return `     ${name.padEnd(20)} has not run`;
-    const verdict = result.failures.length === 0 ? "ok  " : "FAIL";
-    const seconds = String(result.seconds).padStart(5);
-    return `${verdict} ${name.padEnd(20)} ${seconds} s  ${result.commit}  ${summary(result)}`;
-  }
-
   #read(): Result[] {
     if (!existsSync(this.#path)) return [];
-    return listOf(parseJson(readFileSync(this.#path, "utf8"))).map((each) => ({
-      name: textAt(each, "name") ?? "",
-      commit: textAt(each, "commit") ?? "",
-      seconds: Number(at(each, "seconds")),
-      passed: Number(at(each, "passed")),
-      failures: listOf(at(each, "failures")).map(String),
-    }));
+    return listOf(parseJson(readFileSync(this.#path, "utf8"))).map((each) => {
+      const processorSeconds = at(each, "processorSeconds");
+      return {
+        name: textAt(each, "name") ?? "",
+        commit: textAt(each, "commit") ?? "",
+        fingerprint: textAt(each, "fingerprint"),
+        seconds: Number(at(each, "seconds")),
+        processorSeconds: typeof processorSeconds === "number" ? processorSeconds : undefined,
+        passed: Number(at(each, "passed")),
+        failures: listOf(at(each, "failures")).map(String),
+      };
+    });
   }
 }

@@ -1,32 +1,43 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type Ended, run } from "../child.ts";
-import { runStages, type Tally, totalOf, type Verdict } from "../stage.ts";
-import { runCommand } from "./command.ts";
+import { runStages, type Stage, type Tally, totalOf, type Verdict } from "../stage.ts";
+import { runCommand, type TimedEnd } from "./command.ts";
+import { type Ledger, skipReason } from "./ledger.ts";
 import type { TierStage } from "./plan.ts";
-import type { Results } from "./results.ts";
 import { provide } from "./tools.ts";
 
 /** How to run a tier. */
 export interface TierOptions {
-  /** Whether to keep the results of the stages that have passed, at whichever commit. */
+  /** Whether to keep the passes of the stages whose inputs have not changed. */
   readonly resumes: boolean;
+  /** Whether to skip the stages whose passes the repository records. */
+  readonly skips: boolean;
+  /** Whether the stages record the time of each of their tests. */
+  readonly timesTests: boolean;
   readonly print: (line: string) => void;
 }
 
 const progressIntervalMs = 30_000;
 const shownLineCount = 200;
 
-/** Runs `stages`, and goes on after any failure but that of the build. Kept results count in the tally. */
+/**
+ * Runs `stages`, and goes on after any failure but that of the build. Kept passes count in the tally, and
+ * skipped stages do not.
+ */
 export async function runTier(
   stages: readonly TierStage[],
-  results: Results,
-  { resumes, print }: TierOptions,
+  ledger: Ledger,
+  { resumes, skips, timesTests, print }: TierOptions,
 ): Promise<Tally> {
-  const due = stages.filter(
-    ({ name, lane }) => !resumes || lane === "build" || results.get(name)?.failures.length !== 0,
+  const { results } = ledger;
+  const open = stages.filter(
+    (stage) => !resumes || stage.lane === "build" || !ledger.hasPassed(stage),
   );
+  const skipped = open.filter((stage) => skips && ledger.maySkip(stage));
+  const due = open.filter((stage) => !skipped.includes(stage));
   // After an interruption, the result of an earlier run must not pass for one of this run.
-  for (const { name } of due) results.set(name);
+  for (const { name } of open) results.set(name);
+  for (const { name } of skipped) print(`skip ${name}: ${skipReason}`);
   const described = await run("git", ["describe", "--always", "--dirty", "--exclude=*"]);
   const commit = described.ok ? described.output.trim() : "unknown";
   let begunCount = 0;
@@ -37,35 +48,45 @@ export async function runTier(
     const before = performance.now();
     const seconds = (): number => Math.round((performance.now() - before) / 1000);
     print(`${label} begins`);
-    const ended = await attempt(stage, results.logOf(name), (line) =>
+    rmSync(results.timesOf(name), { force: true });
+    const env = { ...stage.env, ...(timesTests && { TIMES: results.timesOf(name) }) };
+    const ended = await attempt({ ...stage, env }, results.logOf(name), (line) =>
       print(`${label}, ${seconds()} s: ${line}`),
     );
     const tests = tallyIn(name, ended);
-    results.set(name, { commit, seconds: seconds(), ...tests });
+    const { processorSeconds } = ended;
+    ledger.record(stage, { commit, seconds: seconds(), processorSeconds, ...tests });
     const ok = tests.failures.length === 0;
     return { ok, tests, details: ok ? "" : lastLines(ended.output, shownLineCount) };
   }
 
-  function runLane(wanted: TierStage["lane"]): Promise<Tally> {
-    const own = due.filter(({ lane }) => lane === wanted);
-    return runStages(
-      own.map((stage) => ({ name: stage.name, run: () => runOne(stage) })),
-      print,
-    );
-  }
+  const lane = (wanted: TierStage["lane"]): Stage[] =>
+    due
+      .filter((stage) => stage.lane === wanted)
+      .map((stage) => ({ name: stage.name, run: () => runOne(stage) }));
 
-  const built = await runLane("build");
+  const built = await runStages(lane("build"), print);
   if (built.failures.length > 0) return built;
-  await Promise.all([runLane("waits"), runLane("beside").then(() => runLane("computes"))]);
-  await runLane("alone");
-  return totalOf(stages.map(({ name }) => results.get(name) ?? { passed: 0, failures: [name] }));
+  const withProcesses = [runStages(lane("waits"), print), runStages(lane("beside"), print)];
+  // Some stages that compute use only one core, so two of them run at a time once nothing else does.
+  const computing = lane("computes").values();
+  await Promise.all([
+    runStages(computing, print),
+    Promise.all(withProcesses).then(() => runStages(computing, print)),
+  ]);
+  await runStages(lane("alone"), print);
+  return totalOf(
+    stages
+      .filter((stage) => !skipped.includes(stage))
+      .map(({ name }) => results.get(name) ?? { passed: 0, failures: [name] }),
+  );
 }
 
 async function attempt(
   stage: TierStage,
   log: string,
   show: (line: string) => void,
-): Promise<Ended> {
+): Promise<TimedEnd> {
   writeFileSync(log, "installing what it needs\n");
   const timer = setInterval(
     () => show(lastLines(readFileSync(log, "utf8"), 1)),
@@ -76,7 +97,12 @@ async function attempt(
     return await runCommand({ ...stage, env }, log);
   } catch (error) {
     writeFileSync(log, String(error));
-    return { ok: false, how: "could not begin", output: String(error) };
+    return {
+      ok: false,
+      how: "could not begin",
+      output: String(error),
+      processorSeconds: undefined,
+    };
   } finally {
     clearInterval(timer);
   }

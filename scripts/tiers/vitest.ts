@@ -1,27 +1,17 @@
-import { fileURLToPath } from "node:url";
-import { run } from "../child.ts";
-import { newestLts } from "../platforms/runtimes.ts";
 import { Progress } from "../progress.ts";
 import { summary, totalOf } from "../stage.ts";
 import { runVitest } from "../vitest-run.ts";
 
 // A stage runs test files through this program. With `long`, it runs only what `npm test` lacks or runs at a
-// smaller size. With `quick` it runs what `npm test` does, and with `newest-lts` it does so in that Node.js.
+// smaller size. With `quick` it runs what `npm test` does.
 const [mode, ...files] = process.argv.slice(2);
 if (files.length === 0) throw new RangeError("the stage has no test files");
-if (mode === "newest-lts") {
-  const args = [fileURLToPath(import.meta.url), "quick", ...files];
-  process.exitCode = (await run(await newestLts.program(), args, { show: true })).ok ? 0 : 1;
-} else {
-  const progress = new Progress(`test files in Node.js ${process.version}`, files.length);
-  const {
-    ok,
-    details,
-    tests = totalOf([]),
-  } = await runVitest(files, progress, mode === "long" ? mode : undefined);
-  progress.end();
-  console.log(
-    [details, ...tests.failures.map((name) => `FAIL ${name}`), summary(tests)].join("\n"),
-  );
-  process.exitCode = ok ? 0 : 1;
-}
+const progress = new Progress(`test files in Node.js ${process.version}`, files.length);
+const {
+  ok,
+  details,
+  tests = totalOf([]),
+} = await runVitest(files, progress, mode === "long" ? mode : undefined);
+progress.end();
+console.log([details, ...tests.failures.map((name) => `FAIL ${name}`), summary(tests)].join("\n"));
+process.exitCode = ok ? 0 : 1;
