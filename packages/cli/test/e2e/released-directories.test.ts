@@ -3,7 +3,7 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { freePorts, newSecret } from "@quorate/node";
-import { type MemberStore, openStore, replicated, startHost } from "quorate";
+import { type MemberStore, openStore, replicated, startHost, startReplica } from "quorate";
 import { expect, onTestFinished, test } from "vitest";
 import { longTest, sampled } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
@@ -201,5 +201,30 @@ test.for(sampled(releasesWith("hosts"), 1))(
       "4 room",
       "6 gone",
     ]);
+  },
+);
+
+test.for(releasesWith("witness"))(
+  "a witness of %s gives a member the write that it has missed, while the other member is down",
+  async (release) => {
+    const directory = await copyOfReleased(release, "witness");
+    const [one = "", two = "", four = ""] = await freeAddresses(3);
+    const cluster = { 1: one, 2: two, 4: four };
+    const placeOf = (id: number) => ({ ...quiet, id, cluster, dataDir: join(directory, `${id}`) });
+    const startMember = async (id: number) => {
+      const replica = await startReplica({ ...placeOf(id), stateMachine: tally });
+      onTestFinished(() => replica.close());
+      return replica;
+    };
+    const witness = await startReplica({ ...placeOf(4), witness: true });
+    onTestFinished(() => witness.close());
+    const behind = await startMember(2);
+    expect(await tally.on(behind, budget).all()).toEqual({ first: 1, second: 1, missed: 1 });
+    const { members } = await behind.members.list(budget);
+    expect(members.filter(({ isWitness }) => isWitness).map(({ id }) => id)).toEqual([4]);
+
+    await tally.on(behind, budget).add("new");
+    const other = tally.on(await startMember(1), budget);
+    expect(await other.all()).toEqual({ first: 1, second: 1, missed: 1, new: 1 });
   },
 );
