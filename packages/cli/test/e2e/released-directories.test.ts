@@ -220,7 +220,7 @@ test.for(releasesWith("witness"))(
     onTestFinished(() => witness.close());
     const behind = await startMember(2);
     expect(await tally.on(behind, budget).all()).toEqual({ first: 1, second: 1, missed: 1 });
-    const { members } = await behind.members.list(budget);
+    const { members } = behind.members.list();
     expect(members.filter(({ isWitness }) => isWitness).map(({ id }) => id)).toEqual([4]);
 
     await tally.on(behind, budget).add("new");
