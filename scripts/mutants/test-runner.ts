@@ -7,6 +7,7 @@ import { root } from "../tree.ts";
 import type { Patch } from "./mutant.ts";
 import { readSource, sourcePathOf } from "./packages.ts";
 import { patchedFiles } from "./patch.ts";
+import { literalPattern } from "./test-titles.ts";
 
 /** The result of running tests until the first failure. */
 export interface TestReport {
@@ -103,8 +104,8 @@ async function runFile(
   name: string | undefined,
 ): Promise<TestReport> {
   const project = vitest.getRootProject();
-  const literal = name?.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&");
-  const filter = literal === undefined ? {} : { testNamePattern: new RegExp(`^${literal}$`) };
+  const filter =
+    name === undefined ? {} : { testNamePattern: new RegExp(`^${literalPattern(name)}$`) };
   const specification = project.createSpecification(moduleIdOf(file), filter);
   // If the process dies early, the results of an earlier run must not stand in for those of this one.
   vitest.state.clearFiles(project, [specification.moduleId]);
