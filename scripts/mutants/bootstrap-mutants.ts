@@ -76,20 +76,6 @@ export const bootstrapMutants: readonly Mutant[] = [
     why: "A node stops since a group that it was never in has removed its id, and its data is out of reach.",
   },
   {
-    ...shown,
-    id: "D17-no-time-passes-for-who-waits",
-    property: "LIVE",
-    patches: [
-      {
-        file: "packages/runtime/src/loop/ticks.ts",
-        find: "leadership.own.isFrozen ? 0 : unheld;",
-        replace:
-          "leadership.own.isFrozen || this.#rooms.members.founded !== undefined ? 0 : unheld;",
-      },
-    ],
-    why: "A founder that waits for its group owes a lease for ever, and the rest cannot elect anybody.",
-  },
-  {
     id: "D17-other-history-merged",
     property: "LM",
     level: "unit",

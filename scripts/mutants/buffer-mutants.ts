@@ -61,20 +61,6 @@ export const bufferMutants: readonly Mutant[] = [
     why: "A command that waits for a leader is freed together with its neighbours.",
   },
   {
-    id: "D18-freed-proposal-measured",
-    property: "AVAIL",
-    level: "unit",
-    tests: ofReplicas,
-    patches: [
-      {
-        file: "packages/runtime/src/calls/proposals.ts",
-        find: "-= proposal.bytes",
-        replace: "-= proposal.command.length",
-      },
-    ],
-    why: "A proposal that was cut from the log and freed counts towards the limit for ever.",
-  },
-  {
     id: "D18-freed-in-outbox",
     property: "SMS",
     level: "unit",

@@ -2,7 +2,6 @@ import type { Mutant } from "./mutant.ts";
 
 const election = "packages/core/src/election.ts";
 const dispatch = "packages/core/src/dispatch.ts";
-const backoff = "packages/core/src/backoff.ts";
 const simulated = { level: "core", explored: false } as const;
 
 /** Bugs that prevent a group from electing a leader, or depose one needlessly. */
@@ -165,51 +164,5 @@ export const campaignMutants: readonly Mutant[] = [
       },
     ],
     why: "Votes are counted only when an answer comes, and a group of one gets none.",
-  },
-  {
-    id: "E25-time-runs-while-the-disk-writes",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/core/src/election.test.ts"],
-    patches: [{ file: election, find: "  if (hasYetToVote(state)) return;\n", replace: "" }],
-    why: "A node begins one campaign after another while the first still waits for its disk.",
-  },
-  {
-    id: "E25-own-slow-syncs-ignored",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/core/src/backoff.test.ts"],
-    patches: [{ file: backoff, find: "backoff.syncTicks + 1", replace: "0" }],
-    why: "A node loses several terms before late votes show what its own disk could have told it.",
-  },
-  {
-    id: "E25-late-votes-ignored",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/core/test/slow-disks.test.ts"],
-    patches: [
-      {
-        file: dispatch,
-        find: "    noteVote(state, message);\n",
-        replace: "",
-      },
-    ],
-    why: "A candidate with a fast disk never waits long enough for a voter with a slow one.",
-  },
-  {
-    id: "E25-backoff-outlasts-the-election",
-    property: "AVAIL",
-    level: "unit",
-    tests: ["packages/core/src/backoff.test.ts"],
-    patches: [{ file: backoff, find: "hasCommittedInTerm(state))", replace: "false)" }],
-    why: "After one slow election, every later one is slow, even on disks that are fast again.",
-  },
-  {
-    id: "E25-backoff-ends-before-a-commit",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/core/src/backoff.test.ts"],
-    patches: [{ file: backoff, find: "hasCommittedInTerm(state))", replace: "true)" }],
-    why: "Each leader is deposed by a node that began its campaign with the short timeout.",
   },
 ];

@@ -4,12 +4,23 @@ import { expect, test } from "vitest";
 import { root } from "../tree.ts";
 import { catalogue } from "./catalogue.ts";
 import { rowsOf } from "./mutant.ts";
+import { outcomeOf } from "./outcome.ts";
 import { readSource, sourcePaths } from "./packages.ts";
 import { patchedFiles } from "./patch.ts";
-import { subjects } from "./rows.ts";
+import { parseRecord, recordPath } from "./record.ts";
+import { type NamedTest, subjects } from "./rows.ts";
+import { TestTitles } from "./test-titles.ts";
 import { transpile } from "./transpile.ts";
 
 const rows = subjects.flatMap((subject) => subject.rows);
+
+const titlesByFile = new Map<string, TestTitles>();
+
+function isDefined({ file, name }: NamedTest): boolean {
+  const titles = titlesByFile.get(file) ?? new TestTitles(readSource(file));
+  titlesByFile.set(file, titles);
+  return titles.canSpell(name);
+}
 
 test("every mutant has an id of its own, which begins with its first row", () => {
   const ids = catalogue.map(({ id }) => id);
@@ -37,9 +48,23 @@ test("the tests that are to catch a mutant are there", () => {
   }
 });
 
-test("every row has a mutant or a reason why not, and not both", () => {
+test("the test that the record has for a mutant is still defined in a file that the mutant names", () => {
+  const outcomes = parseRecord(readSource(recordPath));
+  const missing = catalogue.flatMap((mutant) => {
+    const { witness: name } = outcomeOf(mutant, outcomes);
+    if (mutant.level !== "unit" || name === "") return [];
+    return mutant.tests.some((file) => isDefined({ file, name })) ? [] : `${mutant.id}: ${name}`;
+  });
+  expect(missing, "keep these tests, or name others and run `npm run mutants`").toEqual([]);
+});
+
+test("the test that a row has in place of a mutant is still defined", () => {
+  expect(rows.filter((row) => row.test !== undefined && !isDefined(row.test))).toEqual([]);
+});
+
+test("every row has a mutant or a test, and not both", () => {
   const expressed = new Set(catalogue.flatMap(rowsOf));
-  for (const { id, absence } of rows) expect(expressed.has(id), id).toBe(absence === undefined);
+  for (const row of rows) expect(expressed.has(row.id), row.id).toBe(row.test === undefined);
   const known = new Set<string>(rows.map(({ id }) => id));
   expect([...expressed].filter((id) => !known.has(id))).toEqual([]);
 });

@@ -4,11 +4,9 @@ import { campaignMutants } from "./campaign-mutants.ts";
 import { changeMutants } from "./change-mutants.ts";
 import { readMutants, writeMutants } from "./client-mutants.ts";
 import { compactionMutants } from "./compaction-mutants.ts";
-import { connectionMutants } from "./connection-mutants.ts";
 import { digestMutants } from "./digest-mutants.ts";
 import { evictionMutants } from "./eviction-mutants.ts";
 import { heldMutants } from "./held-mutants.ts";
-import { failoverMutants } from "./failover-mutants.ts";
 import { followerReadMutants } from "./follower-read-mutants.ts";
 import { arbiterMutants } from "./forming/arbiter.ts";
 import { backupMutants } from "./forming/backups.ts";
@@ -19,10 +17,8 @@ import { lossMutants } from "./forming/loss.ts";
 import { rudenessMutants } from "./forming/rudeness.ts";
 import { successionMutants } from "./forming/succession.ts";
 import { voterMutants } from "./forming/voters.ts";
-import { fullDiskMutants } from "./full-disk-mutants.ts";
 import { hostMutants } from "./hosts/hosts.ts";
 import { identityMutants } from "./identity-mutants.ts";
-import { leadershipMutants } from "./leadership-mutants.ts";
 import { leaseMutants } from "./lease-mutants.ts";
 import { memberMutants } from "./member-mutants.ts";
 import type { Mutant } from "./mutant.ts";
@@ -30,7 +26,7 @@ import { progressMutants } from "./progress-mutants.ts";
 import { recyclingMutants } from "./recycling-mutants.ts";
 import { doubtMutants } from "./doubt-mutants.ts";
 import { repairMutants } from "./repair-mutants.ts";
-import { spotMutants, stuckMutants } from "./replica-mutants.ts";
+import { spotMutants } from "./replica-mutants.ts";
 import { commitMutants } from "./replication-mutants.ts";
 import { retirementMutants } from "./retirement-mutants.ts";
 import { sessionMutants } from "./session-mutants.ts";
@@ -38,7 +34,6 @@ import { slowLinkMutants } from "./slow-link-mutants.ts";
 import { snapshotMutants } from "./snapshot-mutants.ts";
 import { orderMutants } from "./order-mutants.ts";
 import { overloadMutants } from "./overload-mutants.ts";
-import { stateMachineMutants } from "./state-machine-mutants.ts";
 import { logMutants, restartMutants } from "./storage-mutants.ts";
 import { accessMutants } from "./store/access.ts";
 import { counterMutants } from "./store/counters.ts";
@@ -64,10 +59,8 @@ import { witnessRoleMutants } from "./witness/role.ts";
 export const catalogue: readonly Mutant[] = [
   ...voteMutants,
   ...campaignMutants,
-  ...failoverMutants,
   ...commitMutants,
   ...progressMutants,
-  ...connectionMutants,
   ...heldMutants,
   ...restartMutants,
   ...logMutants,
@@ -96,11 +89,7 @@ export const catalogue: readonly Mutant[] = [
   ...identityMutants,
   ...bootstrapMutants,
   ...digestMutants,
-  ...stuckMutants,
-  ...stateMachineMutants,
-  ...leadershipMutants,
   ...overloadMutants,
-  ...fullDiskMutants,
   ...spotMutants,
   ...transactionMutants,
   ...watchMutants,

@@ -7,10 +7,9 @@ const ofReader = {
   level: "unit",
   tests: ["packages/runtime/src/disk/log-reader.test.ts"],
 } as const;
-const ofReplicas = { level: "unit", tests: ["packages/runtime/test/evicted-log.test.ts"] } as const;
 const ofLog = { level: "unit", tests: ["packages/wal/src/log/read.test.ts"] } as const;
 
-/** Bugs in how entries leave memory, and are read from the disk again. */
+/** Bugs in how entries leave memory, are read from the disk again, and make way on a full disk. */
 export const evictionMutants: readonly Mutant[] = [
   {
     id: "D13-replaced-entry-read",
@@ -112,12 +111,17 @@ export const evictionMutants: readonly Mutant[] = [
     why: "A full disk gives up entries that the state machine has yet to read from it.",
   },
   {
-    id: "D16-core-counts-on-removed-entries",
-    property: "LIVE",
-    ...ofReplicas,
+    id: "D16-dies-where-overwriting-needs-room",
+    property: "CRASH",
+    level: "unit",
+    tests: ["packages/runtime/test/full-disk.test.ts", "packages/runtime/test/full-disks.test.ts"],
     patches: [
-      { file: compactor, find: "    if (index < node.firstIndex) return;", replace: "    return;" },
+      {
+        file: "packages/wal/src/log/wal.ts",
+        find: "      if (!isDiskFull(error) || untilRoom === undefined) {\n",
+        replace: "      if (isDiskFull(error) || untilRoom === undefined) {\n",
+      },
     ],
-    why: "A leader tries for ever to send entries that its full disk has given up, and no snapshot.",
+    why: "On a copy-on-write file system, a full disk refuses writes to files that are already allocated.",
   },
 ];

@@ -117,13 +117,6 @@ export const followerReadMutants: readonly Mutant[] = [
     why: "A delayed request confirms reads that began after it was sent.",
   },
   {
-    id: "L3-request-counts-as-active",
-    property: "AVAIL",
-    ...scenario,
-    patches: [onRequest("peer.recentlyActive = true;")],
-    why: "Requests keep a leader in office that no follower hears.",
-  },
-  {
     id: "L3-read-joins-sent-request",
     property: "LIN",
     level: "whole",
@@ -139,13 +132,6 @@ export const followerReadMutants: readonly Mutant[] = [
       },
     ],
     why: "A follower's read joins a request that has left, and misses what was committed since its answer.",
-  },
-  {
-    id: "L10-no-append-after-answer",
-    property: "AVAIL",
-    ...scenario,
-    patches: [{ file: reads, find: "peer.progress.matchIndex < index", replace: "false" }],
-    why: "A read whose answer has overtaken the append of its entry waits for the next heartbeat.",
   },
   {
     id: "R4-answer-commits-bare-index",

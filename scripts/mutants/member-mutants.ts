@@ -185,33 +185,6 @@ export const memberMutants: readonly Mutant[] = [
     why: "A member that does not answer keeps those after it from getting anything.",
   },
   {
-    id: "R24-smaller-majority-not-counted",
-    property: "LIVE",
-    ...traced,
-    patches: [
-      {
-        file: "packages/core/src/ready-tracker.ts",
-        find: "      advanceCommit(state, state.role);\n      releaseReads(state, state.role);\n",
-        replace: "      releaseReads(state, state.role);\n",
-      },
-    ],
-    why: "What a smaller majority has already is not committed when the larger one ends.",
-  },
-  {
-    id: "L10-smaller-majority-confirms-nothing",
-    otherRows: ["R24"],
-    property: "LIVE",
-    ...traced,
-    patches: [
-      {
-        file: "packages/core/src/ready-tracker.ts",
-        find: "      releaseReads(state, state.role);\n",
-        replace: "",
-      },
-    ],
-    why: "Reads that a smaller majority has confirmed already wait when the larger one ends.",
-  },
-  {
     id: "R25-changes-not-in-the-allowance",
     property: "CRASH",
     level: "core",
@@ -224,20 +197,6 @@ export const memberMutants: readonly Mutant[] = [
       },
     ],
     why: "A change leaves the allowance for uncommitted entries when it commits, and was never in it.",
-  },
-  {
-    id: "L10-read-alone-asks-learners",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/core/src/membership.test.ts"],
-    patches: [
-      {
-        file: "packages/core/src/reads.ts",
-        find: "isQuorumAlone(state) && index",
-        replace: "leader.peers.size === 0 && index",
-      },
-    ],
-    why: "The only voter asks its learners before it answers a read.",
   },
   {
     id: "E20-newer-term-in-refusals-ignored",
@@ -254,17 +213,13 @@ export const memberMutants: readonly Mutant[] = [
     why: "Who has the longer log is refused for its older term, and never takes up the newer one.",
   },
   {
-    id: "M10-learner-loyal-for-ever",
-    otherRows: ["M17"],
-    property: "LIVE",
-    ...traced,
+    id: "M18-promoted-before-restore",
+    property: "AVAIL",
+    level: "unit",
+    tests: ["packages/runtime/test/restoring-learner.test.ts"],
     patches: [
-      {
-        file: election,
-        find: "  if (!mayCampaign(state)) becomeFollower(state, state.term, none);\n  campaign(",
-        replace: "  campaign(",
-      },
+      { file: "packages/runtime/src/members/operation.ts", find: " || !haveRestored", replace: "" },
     ],
-    why: "Who may not campaign stays loyal to a leader that is gone, though its vote may be needed.",
+    why: "A restore that fails costs the group its majority.",
   },
 ];

@@ -50,9 +50,12 @@ export interface TestedMutant extends Described {
   readonly tests: readonly string[];
 }
 
-/** Whether a mutant breaks a promise to users, and so must be caught. Only slow or stuck groups do not. */
-export function isSafetyMutant({ property }: Mutant): boolean {
-  return property !== "LIVE" && property !== "AVAIL";
+/**
+ * Whether a mutant need not be caught. That holds only if it makes a group slow or stuck and is left to the
+ * simulator, which demands progress only of a healed cluster, within a generous time.
+ */
+export function maySurvive({ property, level }: Mutant): boolean {
+  return level !== "unit" && (property === "LIVE" || property === "AVAIL");
 }
 
 /** The rows that a mutant represents, beginning with the one in its id. */

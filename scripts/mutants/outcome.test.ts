@@ -22,6 +22,10 @@ test("a bug that can harm a user must be caught; another may survive, but must r
   expect(isAlarming(mutant("LIVE"), { ...survived, status: "broken" })).toBe(true);
 });
 
+test("a bug that a named test is to catch must be caught, whatever it harms", () => {
+  expect(isAlarming({ ...mutant("AVAIL"), level: "unit", tests: [] }, survived)).toBe(true);
+});
+
 test("lineOf gives the status, and what caught the mutant", () => {
   expect(lineOf(mutant("ES"), caught)).toMatch(/^caught +E1-early +ES +core +seed 3: I7$/);
   expect(lineOf(mutant("ES"), survived)).toMatch(/^SURVIVED .* core +no seed fails$/);

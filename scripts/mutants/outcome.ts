@@ -1,4 +1,4 @@
-import { isSafetyMutant, type Mutant } from "./mutant.ts";
+import { maySurvive, type Mutant } from "./mutant.ts";
 
 /**
  * What can become of a mutant.
@@ -31,7 +31,7 @@ export function outcomeOf({ id }: Mutant, outcomes: Outcomes): Outcome {
 
 /** Whether an outcome makes the command fail. */
 export function isAlarming(mutant: Mutant, { status }: Outcome): boolean {
-  return status === "broken" || (status === "survived" && isSafetyMutant(mutant));
+  return status === "broken" || (status === "survived" && !maySurvive(mutant));
 }
 
 /** One line of the table for the terminal. */

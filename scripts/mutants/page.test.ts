@@ -45,8 +45,8 @@ test("the record keeps a reason of several lines on one", () => {
 
 test("pageOf counts what was caught, and names what survived, was not run, or has no mutant", () => {
   const rows = [
-    { id: "E1", bug: "a vote leaves early", absence: undefined },
-    { id: "E2", bug: "a term is old", absence: "There are none." },
+    { id: "E1", bug: "a vote leaves early" },
+    { id: "E2", bug: "a term is old", test: { file: "term.test.ts", name: "terms grow" } },
   ] as const;
   const page = pageOf([{ name: "elections", rows }], mutants, outcomes);
   expect(page).toContain("4 mutants: 1 caught, 2 survived, 1 unproven.");
@@ -55,7 +55,7 @@ test("pageOf counts what was caught, and names what survived, was not run, or ha
   expect(page).toMatch(/`E1-rare`: A vote leaves early\.\s+.* from 1 of 5 starts/);
   expect(page).toMatch(/`E1-hidden`: .*\s+Outcome: survived \(no seed fails\)/);
   expect(page).toContain("- elections: `E1-new`");
-  expect(page).toContain("- E2 (a term is old) has no mutant. There are none.");
+  expect(page).toContain("- E2: a term is old ([test](../../term.test.ts))");
 });
 
 const read = (path: string): string => readFileSync(join(root, path), "utf8");

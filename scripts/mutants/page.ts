@@ -1,8 +1,8 @@
 import { defaultSeedCountMax, starts } from "./campaign.ts";
-import { isSafetyMutant, type Mutant, rowsOf } from "./mutant.ts";
+import { maySurvive, type Mutant, rowsOf } from "./mutant.ts";
 import { type Outcome, type Outcomes, outcomeOf, summaryOf } from "./outcome.ts";
 import { recordPath } from "./record.ts";
-import type { Subject } from "./rows.ts";
+import type { Row, Subject } from "./rows.ts";
 
 /** The path of the page. */
 export const pagePath = "docs/internals/mutants.md";
@@ -12,14 +12,8 @@ interface Entry extends Outcome {
   readonly mutant: Mutant;
 }
 
-/** The page in the documentation that sums up which deliberate bugs are caught, and by what. */
-export function pageOf(
-  subjects: readonly Subject[],
-  mutants: readonly Mutant[],
-  outcomes: Outcomes,
-): string {
-  const entries = mutants.map((mutant) => ({ mutant, ...outcomeOf(mutant, outcomes) }));
-  return `# Mutants
+/** The part of the page that does not depend on the outcomes. */
+const guide = `# Mutants
 
 <!-- Written by \`npm run mutants -- --write\`, from scripts/mutants/page.ts. -->
 
@@ -44,9 +38,10 @@ that catch other mutants. Mutants of access control have the level \`users\`, an
 seeds that have users. Those of the level \`witness\` get the seeds of
 [groups with a witness](simulator.md#witnesses).
 
-The command fails if a mutant that breaks safety survives. One that only harms liveness or availability may
-survive, since the simulator demands progress only of a healed cluster, within a generous time. The command
-also fails if a mutant is *broken*: it does not run, or the unmodified code fails the same seed or test.
+The command fails if a mutant survives. The exception is a mutant for the simulator that only harms
+liveness or availability, since the simulator demands progress only of a healed cluster, within a generous
+time. The command also fails if a mutant is *broken*: it does not run, or the unmodified code fails the same
+seed or test.
 
 | option | effect |
 |---|---|
@@ -54,7 +49,16 @@ also fails if a mutant is *broken*: it does not run, or the unmodified code fail
 | \`--seeds N\` | gives up a search after N seeds |
 | \`--after-test\` | trusts that the recorded tests pass without a mutant, as after \`npm run test:all\` |
 | \`--statistics\` | searches once from each of the seeds ${starts.join(", ")}, which takes hours |
-| \`--json\` | prints the outcomes as JSON |
+| \`--json\` | prints the outcomes as JSON |`;
+
+/** The page in the documentation that sums up which deliberate bugs are caught, and by what. */
+export function pageOf(
+  subjects: readonly Subject[],
+  mutants: readonly Mutant[],
+  outcomes: Outcomes,
+): string {
+  const entries = mutants.map((mutant) => ({ mutant, ...outcomeOf(mutant, outcomes) }));
+  return `${guide}
 
 ## Results
 
@@ -69,6 +73,12 @@ ${catcherTable(entries)}
 
 Three conditions of a follower's read are [precautions](reads.md#which-conditions-are-precautions).
 Their mutants are caught by scenarios that compare messages, and not by a stale read.
+
+## Pitfalls without a mutant
+
+These bugs harm only speed or availability, and a test guards against each.
+
+${listOf(subjects.flatMap(({ rows }) => rows.flatMap(testedRowLines)))}
 
 ## Survivors
 
@@ -116,27 +126,29 @@ function survivorLine({ mutant, status, detail }: Entry): string {
   return [
     `\`${mutant.id}\`: ${mutant.why}`,
     `Outcome: ${status} (${detail.replaceAll(/\s+/g, " ")}).`,
-    isSafetyMutant(mutant) ? "It breaks safety, so the command fails." : [],
+    maySurvive(mutant) ? [] : "It must be caught, so the command fails.",
   ]
     .flat()
     .join("\n  ");
 }
 
-/** How many mutants of `subject` are unproven, and which of its pitfalls have no mutant. */
+function testedRowLines({ id, bug, test }: Row): readonly string[] {
+  return test === undefined ? [] : [`${id}: ${bug} ([test](../../${test.file}))`];
+}
+
+/** Which mutants of `subject` are unproven, or how many if they are more than a few. */
 function unprovenLines(subject: Subject, entries: readonly Entry[]): readonly string[] {
   const ids = entriesOf(subject, entries)
     .filter(isUnproven)
     .map(({ mutant }) => `\`${mutant.id}\``);
   const which = ids.length > 3 ? `${ids.length} mutants` : ids.join(", ");
-  const absences = subject.rows.flatMap(({ id, bug, absence }) =>
-    absence === undefined ? [] : `${id} (${bug}) has no mutant. ${absence}`,
-  );
-  return ids.length === 0 ? absences : [`${subject.name}: ${which}`, ...absences];
+  return ids.length === 0 ? [] : [`${subject.name}: ${which}`];
 }
 
 /** The entries whose first row belongs to `subject`. */
 function entriesOf({ rows }: Subject, entries: readonly Entry[]): readonly Entry[] {
-  return entries.filter(({ mutant }) => rows.some(({ id }) => id === rowsOf(mutant)[0]));
+  const ids = new Set<string | undefined>(rows.map(({ id }) => id));
+  return entries.filter(({ mutant }) => ids.has(rowsOf(mutant)[0]));
 }
 
 function isCaught({ status }: Entry): boolean {

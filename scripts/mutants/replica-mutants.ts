@@ -1,69 +1,8 @@
 import type { Mutant } from "./mutant.ts";
 
-const leadership = "packages/runtime/src/leadership/leadership.ts";
 const diskQueue = "packages/runtime/src/disk/queue.ts";
 const requestTable = "packages/runtime/src/calls/request-table.ts";
 const whole = { level: "whole", explored: false } as const;
-
-/** Bugs in how a replica reacts when its disk or event loop gets too slow. */
-export const stuckMutants: readonly Mutant[] = [
-  {
-    id: "D14-stuck-leader-leads-on",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/runtime/test/leadership-monitors.test.ts"],
-    patches: [
-      {
-        file: "packages/runtime/src/leadership/rule.ts",
-        find: "if (!situation.isDiskStuck) return [];",
-        replace: "if (situation.commitIndex >= 0) return [];",
-      },
-    ],
-    why: "A leader whose disk hangs leads on, as long as the others go on without it.",
-  },
-  {
-    id: "D14-stuck-leader-only-asks",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/runtime/test/leadership-monitors.test.ts"],
-    patches: [
-      {
-        file: "packages/runtime/src/leadership/handover.ts",
-        find: 'this.reason === "disk-stuck" || ',
-        replace: "",
-      },
-    ],
-    why: "A leader whose disk hangs asks another to take over, and leads on if that is not heard.",
-  },
-  {
-    id: "D14-each-tick-begins-a-write",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/runtime/src/disk/monitor.test.ts"],
-    patches: [
-      {
-        file: "packages/runtime/src/disk/monitor.ts",
-        find: "    this.#writingTicks += count;\n",
-        replace: "    this.#writingTicks = count;\n",
-      },
-    ],
-    why: "How long a write takes is not summed up, and no disk ever counts as stuck.",
-  },
-  {
-    id: "D14-stuck-follower-campaigns",
-    property: "AVAIL",
-    level: "unit",
-    tests: ["packages/runtime/test/leadership-monitors.test.ts"],
-    patches: [
-      {
-        file: leadership,
-        find: '.isStuck && this.#rooms.node.role !== "leader";',
-        replace: '.isStuck && this.#rooms.node.role === "pre-candidate";',
-      },
-    ],
-    why: "A node whose disk hangs goes on to campaign, and cannot win.",
-  },
-];
 
 /** Bugs in how the parts of a replica work together, in various places. */
 export const spotMutants: readonly Mutant[] = [
@@ -155,19 +94,5 @@ export const spotMutants: readonly Mutant[] = [
     tests: ["packages/runtime/src/calls/peer-requests.test.ts"],
     patches: [{ file: requestTable, find: "this.#lastId = lastId;", replace: "this.#lastId = 0;" }],
     why: "Every run uses the same ids, so a late answer to an earlier run settles another command.",
-  },
-  {
-    id: "L7-refused-while-handing-over",
-    property: "AVAIL",
-    level: "unit",
-    tests: ["packages/runtime/test/handover.test.ts"],
-    patches: [
-      {
-        file: "packages/runtime/src/calls/proposals.ts",
-        find: 'error.code !== "transferring" || proposal.remote',
-        replace: 'error.code !== "transferring" || !proposal.remote',
-      },
-    ],
-    why: "A leader refuses its own callers while it hands over, instead of letting them wait.",
   },
 ];

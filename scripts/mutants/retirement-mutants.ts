@@ -121,21 +121,6 @@ export const retirementMutants: readonly Mutant[] = [
     why: "Whoever hears from a leader still minds candidates: one that was removed deposes each leader.",
   },
   {
-    id: "M13-removed-node-not-told",
-    otherRows: ["M17"],
-    property: "AVAIL",
-    level: "unit",
-    tests: ["packages/core/src/membership.test.ts"],
-    patches: [
-      {
-        file: "packages/core/src/ready-tracker.ts",
-        find: '    if (state.role.kind === "leader") announceChange(state, state.role, watched);\n',
-        replace: "",
-      },
-    ],
-    why: "Who was removed is not told that this is committed, until it campaigns.",
-  },
-  {
     id: "M14-removed-leader-counts-itself",
     property: "SMS",
     ...simulated,
@@ -178,21 +163,6 @@ export const retirementMutants: readonly Mutant[] = [
       },
     ],
     why: "Who was removed is sent away by the next change, though its leader may not have known.",
-  },
-  {
-    id: "M12-never-let-go",
-    otherRows: ["M13"],
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/runtime/src/members/recorder.test.ts"],
-    patches: [
-      {
-        file: "packages/runtime/src/members/recorder.ts",
-        find: "this.#news.size > 0 || leaving.length > 0 || origin === undefined;\n",
-        replace: "this.#news.size > 0 || origin === undefined;\n",
-      },
-    ],
-    why: "Nobody tells a node that it was removed, if the leader that did it was lost.",
   },
   {
     id: "M12-stale-refusal-unheard",

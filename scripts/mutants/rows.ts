@@ -5,12 +5,18 @@ export interface Row {
   readonly id: RowId;
   /** A short description of the bug. */
   readonly bug: string;
-  /** If there is no mutant for it, the reason. */
-  readonly absence: string | undefined;
+  /** The test that guards against a bug without a mutant, which may harm only speed or availability. */
+  readonly test?: NamedTest;
 }
 
-function row(id: RowId, bug: string, absence?: string): Row {
-  return { id, bug, absence };
+/** A test, by the path of its file from the root of the repository, and by its full name. */
+export interface NamedTest {
+  readonly file: string;
+  readonly name: string;
+}
+
+function row(id: RowId, bug: string, test?: NamedTest): Row {
+  return { id, bug, ...(test !== undefined && { test }) };
 }
 
 const elections: readonly Row[] = [
@@ -38,7 +44,10 @@ const elections: readonly Row[] = [
   row("E22", "the old leader's own pre-vote is refused"),
   row("E23", "a leader without a majority does not step down"),
   row("E24", "a group of one does not elect itself"),
-  row("E25", "a candidate's time is up before slow disks have stored the votes"),
+  row("E25", "a candidate's time is up before slow disks have stored the votes", {
+    file: "packages/core/src/election.test.ts",
+    name: "a candidate's time to win begins when its vote is durable, however slow the disk is",
+  }),
   row("E26", "a rumor that the leader is gone does harm"),
   row("E27", "an overload, or a slow or hanging member, stops a group"),
 ];
@@ -67,10 +76,19 @@ const replication: readonly Row[] = [
   row("R21", "an append before the compacted range stops the node"),
   row("R22", "a leader lets its own log be overwritten"),
   row("R23", "an entry is committed without a quorum of voters"),
-  row("R24", "a smaller quorum does not commit what waits"),
+  row("R24", "a smaller quorum does not commit what waits", {
+    file: "packages/core/test/scenarios.test.ts",
+    name: "scenario change-quorum-shrinks.txt",
+  }),
   row("R25", "the count of uncommitted bytes leaks"),
-  row("R26", "a connection is kept although nothing arrives"),
-  row("R27", "a peer whose name is slow to look up is never reached"),
+  row("R26", "a connection is kept although nothing arrives", {
+    file: "packages/sim/src/whole/ports/frame-network.test.ts",
+    name: "where large packets get lost, nothing arrives until a connection carries small ones",
+  }),
+  row("R27", "a peer whose name is slow to look up is never reached", {
+    file: "packages/sim/src/whole/ports/frame-network.test.ts",
+    name: "a name that takes longer than an attempt to connect is found by the next",
+  }),
 ];
 
 const storage: readonly Row[] = [
@@ -87,7 +105,10 @@ const storage: readonly Row[] = [
   row("D11", "snapshot, log and hard state are written in the wrong order"),
   row("D12", "the durable index is not rolled back with the log"),
   row("D13", "entries kept in memory differ from those stored"),
-  row("D14", "a node whose disk hangs leads on, or campaigns"),
+  row("D14", "a node whose disk hangs leads on, or campaigns", {
+    file: "packages/runtime/test/leadership-monitors.test.ts",
+    name: "a leader whose disk is stuck hands over, and keeps still until the disk goes on",
+  }),
   row("D15", "a state that is not the group's is served, or one that is stops its node"),
   row("D16", "a disk that is full of log stays full, or takes more than it has room for"),
   row("D17", "groups that began apart become one, and one loses its log"),
@@ -148,7 +169,10 @@ const clients: readonly Row[] = [
   row("L13", "a command that later commits is called lost"),
   row("L14", "another command at the same index answers the client"),
   row("L15", "a command is logged that a member lacks"),
-  row("L16", "a command is refused that every working member has"),
+  row("L16", "a command is refused that every working member has", {
+    file: "packages/typed/test/versions.test.ts",
+    name: "a member that goes back after the first use says what it lacks, and stops nobody else",
+  }),
   row("L17", "a command passes an earlier one of the same caller"),
   row("L18", "a command of a deposed leader takes effect in a later term"),
 ];
@@ -216,7 +240,10 @@ const forming: readonly Row[] = [
   row("F3", "a group without a leader is replaced"),
   row("F4", "a group that is cut off is replaced"),
   row("F5", "bad answers of discovery lead to a second group"),
-  row("F6", "a founding neither completes nor starts over"),
+  row("F6", "a founding neither completes nor starts over", {
+    file: "packages/sim/test/platform/founding.test.ts",
+    name: "6: a group forms if founders die once the proposer has begun, and are replaced",
+  }),
   row("F7", "dead voters raise the majority"),
   row("F8", "silence demotes too many voters"),
   row("F9", "an old instance goes before the new one has caught up"),
@@ -231,7 +258,10 @@ const forming: readonly Row[] = [
   row("F18", "a new origin repeats old fences"),
   row("F19", "a stale machine leads"),
   row("F20", "a change of leader breaks a swap"),
-  row("F21", "a blocked event loop is taken for a death"),
+  row("F21", "a blocked event loop is taken for a death", {
+    file: "packages/sim/test/platform/voters.test.ts",
+    name: "21: a leader that was paused itself does not take the others for gone",
+  }),
   row("F22", "one zone holds a majority"),
   row("F23", "a stranger, or an older version, is taken for a fellow"),
   row("F24", "a rollout by kills outruns the swaps"),
@@ -247,12 +277,18 @@ const forming: readonly Row[] = [
   row("F34", "writes end with the last instance, although there is a backup target"),
   row("F35", "a faulty backup target is trusted"),
   row("F36", "a majority acknowledges beside the voter that has taken its claim"),
-  row("F37", "a dead machine stops a healthy majority"),
+  row("F37", "a dead machine stops a healthy majority", {
+    file: "packages/sim/test/platform/arbiter.test.ts",
+    name: "37: a majority serves beside a listed dead machine while discovery fails, with a target",
+  }),
   row("F38", "an old log wins over a newer backup"),
   row("F39", "the first instance to return replaces intact directories"),
   row("F40", "a group that was cut off and replaced goes on, or loses its state"),
   row("F41", "a claim lapses because the target has failed"),
-  row("F42", "a recovery that the target allows never comes"),
+  row("F42", "a recovery that the target allows never comes", {
+    file: "packages/sim/test/platform/arbiter.test.ts",
+    name: "42: the survivor of two dead machines that stay listed serves within lossWaitMs and 15 s",
+  }),
   row("F43", "directories from the past pass for current ones"),
   row("F44", "voters keep or use their rights after the target has failed"),
   row("F45", "a group serves although its claim is released"),
@@ -264,8 +300,14 @@ const forming: readonly Row[] = [
 
 const hosts: readonly Row[] = [
   row("H1", "a frame reaches the wrong group"),
-  row("H2", "a live host vouches for a copy that is dead"),
-  row("H3", "an idle group waits for a host that is dead"),
+  row("H2", "a live host vouches for a copy that is dead", {
+    file: "packages/sim/src/whole/hosts/scenarios.test.ts",
+    name: "an idle group whose leader loses its directory on a live host elects, and is made whole",
+  }),
+  row("H3", "an idle group waits for a host that is dead", {
+    file: "packages/sim/src/whole/hosts/scenarios.test.ts",
+    name: "an idle group whose leader's host stands still elects within four timeouts",
+  }),
   row("H4", "a frame of an earlier run is taken for a new one"),
   row("H5", "a copy begins anew after its directory was lost"),
   row("H6", "a call that goes to another host takes effect twice"),

@@ -139,21 +139,6 @@ export const snapshotMutants: readonly Mutant[] = [
     why: "A snapshot counts as applied when it is handed out, before the state machine has it.",
   },
   {
-    id: "S5-room-for-replaced-entries",
-    otherRows: ["R25"],
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/core/src/ready-tracker.test.ts"],
-    patches: [
-      {
-        file: transfer,
-        find: "  state.applyingBytes = 0;\n",
-        replace: "",
-      },
-    ],
-    why: "What was being applied when a snapshot came stays in the allowance for ever.",
-  },
-  {
     id: "S5-newer-snapshot-forgotten",
     property: "CRASH",
     level: "unit",

@@ -129,30 +129,6 @@ export const streamMutants: readonly Mutant[] = [
     why: "The core is not told of a snapshot that was given up, and waits for its end.",
   },
   {
-    id: "S8-log-cut-under-a-restore",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/runtime/test/large-state.test.ts"],
-    patches: [
-      { file: sender, find: "      this.#delivered.set(peer, stream.purpose);\n", replace: "" },
-    ],
-    why: "The log after a snapshot is forgotten while a silent follower restores, which then needs another.",
-  },
-  {
-    id: "S8-log-cut-under-a-stream",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/runtime/test/snapshot-transfer.test.ts"],
-    patches: [
-      {
-        file: sender,
-        find: "for (const { purpose } of this.#streams.values()) needed = Math.min(needed, purpose.index);\n",
-        replace: "",
-      },
-    ],
-    why: "The log after a snapshot is forgotten while that is sent, and the follower needs another.",
-  },
-  {
     id: "S9-pinned-amid-applies",
     property: "SMS",
     level: "unit",
@@ -196,19 +172,5 @@ export const streamMutants: readonly Mutant[] = [
       },
     ],
     why: "The log is forgotten for a state that the state machine has not made durable.",
-  },
-  {
-    id: "S8-damaged-snapshot-sent-again",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/runtime/test/replica-snapshots.test.ts"],
-    patches: [
-      {
-        file: sender,
-        find: '    if (failure.code === "corrupt") this.#rooms.snapshots.snapshotter.need();\n',
-        replace: "",
-      },
-    ],
-    why: "A leader whose snapshot is damaged takes no other, and tries to send it for ever.",
   },
 ];

@@ -116,19 +116,6 @@ export const transferMutants: readonly Mutant[] = [
     why: "Who is asked to take over asks around first, among those who are loyal to the present leader.",
   },
   {
-    id: "L9-transfer-not-named",
-    property: "AVAIL",
-    ...traced,
-    patches: [
-      {
-        file: election,
-        find: "  if (mayCampaign(state)) campaignForReal(state, true);\n",
-        replace: "  if (mayCampaign(state)) campaignForReal(state, false);\n",
-      },
-    ],
-    why: "The request for votes does not say that the leader wants it, and those who are loyal drop it.",
-  },
-  {
     id: "L9-transfer-not-heeded",
     property: "AVAIL",
     ...simulated,
@@ -140,34 +127,6 @@ export const transferMutants: readonly Mutant[] = [
       },
     ],
     why: "Those who are loyal to the present leader drop the request of the one that it wants.",
-  },
-  {
-    id: "L9-transfer-before-the-end",
-    otherRows: ["L7"],
-    property: "AVAIL",
-    ...traced,
-    patches: [
-      {
-        file: transfer,
-        find: "  if (progress === undefined || progress.matchIndex < state.log.lastIndex) return;\n",
-        replace: "  if (progress === undefined) return;\n",
-      },
-    ],
-    why: "A node is asked to take over that lacks the end of the log, and cannot win.",
-  },
-  {
-    id: "M9-handed-over-to-who-is-removed",
-    otherRows: ["L8"],
-    property: "AVAIL",
-    ...traced,
-    patches: [
-      {
-        file: "packages/core/src/membership.ts",
-        find: "  if (!isVoter(state.voters, role.transfer.to)) role.transfer = undefined;\n",
-        replace: "",
-      },
-    ],
-    why: "A leader goes on handing over to a node that is no voter any more.",
   },
   {
     id: "L8-failed-transfer-called-done",

@@ -1,7 +1,6 @@
 import type { Mutant, TestedMutant } from "./mutant.ts";
 
 const gate = "packages/runtime/src/versions/gate.ts";
-const registry = "packages/runtime/src/versions/registry.ts";
 const versions = "packages/runtime/src/versions/peer-versions.ts";
 const upgrader = "packages/runtime/src/versions/upgrader.ts";
 const state = "packages/typed/src/machine/state.ts";
@@ -66,14 +65,5 @@ export const versionMutants: readonly Mutant[] = [
     ...switched,
     patches: [{ file: state, find: "= saved;\n    this.#format = format;", replace: "= saved;" }],
     why: "A member that starts from a snapshot makes its digests in the earlier format, and differs.",
-  },
-  {
-    id: "L16-stopped-member-blocks",
-    property: "AVAIL",
-    ...told,
-    patches: [
-      { file: registry, find: "(uses.get(name) ?? none) <= report.index", replace: "true" },
-    ],
-    why: "A member that has stopped at a command keeps the others from using it.",
   },
 ];

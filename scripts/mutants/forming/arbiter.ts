@@ -73,16 +73,6 @@ export const arbiterMutants: readonly Mutant[] = [
     why: "The wait for one claim counts for another, whose lease still holds.",
   },
   {
-    id: "F37-lease-ignored",
-    property: "AVAIL",
-    ...simulated,
-    patches: [
-      patch("rules/permit", "Math.max(leaseUntil, confirmedUntil)", "confirmedUntil"),
-      patch("rules/lease", "Math.max(facts.writtenRound, ", "Math.max("),
-    ],
-    why: "A majority that renews its claim stops for a dead voter.",
-  },
-  {
     id: "F38-log-beats-backup",
     property: "DUR",
     ...simulated,
@@ -133,22 +123,6 @@ export const arbiterMutants: readonly Mutant[] = [
     why: "A claim lapses although its group had no way to renew it.",
   },
   {
-    id: "F42-nobody-promises",
-    property: "LIVE",
-    ...simulated,
-    patches: [patch("rules/loss", "isEntitled && isDue", "false")],
-    why: "A named voter waits for dead machines to leave discovery.",
-  },
-  {
-    id: "F42-watch-not-passed-on",
-    property: "LIVE",
-    ...simulated,
-    patches: [
-      patch("backup/watcher", "this.beginning === undefined || forMs <=", "true || forMs <="),
-    ],
-    why: "Voters in a crash loop each watch the claim from the start, so it never lapses for them.",
-  },
-  {
     id: "F43-past-not-restored",
     property: "LIN",
     ...simulated,
@@ -168,13 +142,6 @@ export const arbiterMutants: readonly Mutant[] = [
     ...simulated,
     patches: [patch("backup/rights", "...keptIn(backups, numbers),", "")],
     why: "The backups with the writes that were given up are removed.",
-  },
-  {
-    id: "F44-rights-never-waived",
-    property: "AVAIL",
-    ...simulated,
-    patches: [patch("rules/lease", "facts.waived.get(id) ?? none", "none")],
-    why: "During a long outage of the target, the loss of any voter stops the group.",
   },
   {
     id: "F44-waived-right-used",

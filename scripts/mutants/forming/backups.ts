@@ -90,16 +90,6 @@ export const backupMutants: readonly Mutant[] = [
     "A deposed leader saves its older state as the newest backup.",
   ),
   mutant(
-    "F34-dead-founder-holds",
-    inMemory,
-    patch(
-      "backup/watcher",
-      "(hasWorked ?",
-      "(hasWorked && !(survey.claim?.writtenAt > clock.wall()) ?",
-    ),
-    "The claim of a founder whose clock was ahead blocks the next founding.",
-  ),
-  mutant(
     "F34-replaced-group-saves",
     { level: "unit", tests: ["packages/forming/src/backup/rights.test.ts"] },
     patch("backup/rights", "owner === undefined || owner === origin", "true"),

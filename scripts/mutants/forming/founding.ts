@@ -69,34 +69,6 @@ export const foundingMutants: readonly Mutant[] = [
     why: "A failure of discovery is taken for an empty answer.",
   },
   {
-    id: "F6-empty-log-kept",
-    property: "LIVE",
-    ...catchers,
-    patches: [patch("rules/member", "isDeserted(own.member, view) ?", "false ?")],
-    why: "A founder whose fellows have died forbids every other founding.",
-  },
-  {
-    id: "F6-founder-never-withdraws",
-    property: "LIVE",
-    ...catchers,
-    patches: [patch("rules/seeker", "if (!isProposing) return", "if (false) return")],
-    why: "Founders wait for a dead proposer.",
-  },
-  {
-    id: "F6-busy-founder-refuses",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/forming/test/order.test.ts"],
-    patches: [
-      patch(
-        "reconciler",
-        "while (this.#work !== undefined && !this.#isAttempting) await this.idle();",
-        "",
-      ),
-    ],
-    why: "Founders that are withdrawing refuse each new proposal, so that no group is founded.",
-  },
-  {
     id: "F23-founds-beside-stranger",
     property: "ES",
     ...catchers,

@@ -20,13 +20,6 @@ export const rudenessMutants: readonly Mutant[] = [
     why: "The rollout kills the next voter before the last one has been replaced.",
   },
   {
-    id: "F25-never-continues",
-    property: "LIVE",
-    ...catchers,
-    patches: [patch("rules/loss", "claim?.lease?.isTested === true", "false")],
-    why: "Survivors wait for ever for instances that have no disks to return with.",
-  },
-  {
     id: "F25-continues-too-soon",
     property: "DUR",
     ...catchers,
@@ -61,19 +54,6 @@ export const rudenessMutants: readonly Mutant[] = [
     ...catchers,
     patches: [patch("rules/voters", "spare.ageMs >= times.seasoned", "true")],
     why: "A version that crashes takes down the one instance that works.",
-  },
-  {
-    id: "F28-restart-never-opens",
-    property: "LIVE",
-    ...catchers,
-    patches: [
-      patch(
-        "rules/returner",
-        "if (same !== undefined) {",
-        "if (same === undefined) return asking();\n  if (same !== undefined) {",
-      ),
-    ],
-    why: "Instances that have all crashed wait for a leader, which none of them can become.",
   },
   {
     id: "F29-last-instances-go",

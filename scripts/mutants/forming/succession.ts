@@ -24,13 +24,6 @@ export const successionMutants: readonly Mutant[] = [
     why: "A group replaces a stranger whose target it was given by mistake.",
   },
   {
-    id: "F46-replaced-for-good",
-    property: "AVAIL",
-    ...inMemory,
-    patches: [patch("lease/succession", "gate.reinstate();", "")],
-    why: "A member that a copy has misled never serves again.",
-  },
-  {
     id: "F46-strangers-merge",
     property: "DUR",
     ...inMemory,
@@ -96,30 +89,6 @@ export const successionMutants: readonly Mutant[] = [
     why: "A claim lapses at once, because one of its number has lapsed in the former target.",
   },
   {
-    id: "F48-leaver-goes-while-needed",
-    property: "AVAIL",
-    ...withTwoTargets,
-    patches: [
-      patch("rules/voters", "if (needed.includes(leaver.id)) return false;", ""),
-      patch("autopilot", "!this.#deps.lease.record.needed.includes(id)", "true"),
-    ],
-    why: "A leaver ends before its waiver, which the group then waits for.",
-  },
-  {
-    id: "F48-learner-not-asked",
-    property: "AVAIL",
-    ...withTwoTargets,
-    patches: [patch("lease/sharing", " || this.#beginsMove(one)", "")],
-    why: "The old voters keep their right until it is too late to waive it.",
-  },
-  {
-    id: "F48-unreadable-target-trusted",
-    property: "AVAIL",
-    ...withTwoTargets,
-    patches: [patch("rules/lease", "unable.length > 0", "false")],
-    why: "A leader stays named, although no other voter could write a claim without it.",
-  },
-  {
     id: "F48-former-target-is-newer",
     property: "AVAIL",
     ...scenarios("mistakes"),
@@ -138,13 +107,6 @@ export const successionMutants: readonly Mutant[] = [
       ),
     ],
     why: "An instance without its mount founds an empty group with those that have the backup.",
-  },
-  {
-    id: "F49-defers-to-empty-target",
-    property: "AVAIL",
-    ...withTwoTargets,
-    patches: [patch("rules/loss", ' && backup !== ""', "")],
-    why: "All wait for an instance that has no backup to restore.",
   },
   {
     id: "F49-any-backup-restored",

@@ -33,32 +33,11 @@ export const voterMutants: readonly Mutant[] = [
     why: "Slow deaths leave fewer than three voters.",
   },
   {
-    id: "F8-demoted-at-once",
-    otherRows: ["F21"],
-    property: "AVAIL",
-    ...catchers,
-    patches: [patch("rules/voters", "voter.silentMs < times.dead", "voter.isResponsive")],
-    why: "A second of silence demotes a voter.",
-  },
-  {
     id: "F11-never-five",
     property: "AVAIL",
     ...catchers,
     patches: [patch("rules/voters", "counted.length >= 5 ? 5 : 3", "3")],
     why: "Of five instances three vote, so two deaths can stop the group.",
-  },
-  {
-    id: "F11-surge-takes-five",
-    property: "AVAIL",
-    ...catchers,
-    patches: [
-      patch(
-        "rules/voters",
-        "voterCount >= 5 ? available : available.filter(isLasting)",
-        "available",
-      ),
-    ],
-    why: "The surge of every deploy changes the number of voters.",
   },
   {
     id: "F15-unproven-promoted",
@@ -95,13 +74,6 @@ export const voterMutants: readonly Mutant[] = [
       patch("autopilot", "isTimeoutFixed: true,\n    });", "isTimeoutFixed: true })]);"),
     ],
     why: "A leaver goes before its change is over, and the next leader needs its vote.",
-  },
-  {
-    id: "F21-paused-leader-judges",
-    property: "AVAIL",
-    ...catchers,
-    patches: [patch("health", "watched.watchedSince = now;", ";")],
-    why: "A leader takes its own pause for the silence of others.",
   },
   {
     id: "F22-voters-not-spread",

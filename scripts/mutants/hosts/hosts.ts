@@ -38,26 +38,6 @@ export const hostMutants: readonly Mutant[] = [
     why: "A command that a follower passes on to its leader is appended to the log of another group.",
   },
   {
-    id: "H2-live-host-vouches",
-    property: "LIVE",
-    ...scenarios,
-    patches: [
-      patch(
-        "links/copy-network",
-        "return this.isAway(peer) ? undefined :",
-        "return this.isAway(peer) ? (this.#deps.isAlive(hostOf(peer)) ? this.#point : undefined) :",
-      ),
-    ],
-    why: "The followers of an idle group wait for ever for a leader that is gone, since its host answers.",
-  },
-  {
-    id: "H3-silence-unnoticed",
-    property: "LIVE",
-    ...scenarios,
-    patches: [patch("links/link", "this.#silentTicks += count;", "")],
-    why: "The followers of an idle group hold their ticks for a leader whose host stands still.",
-  },
-  {
     id: "H4-frame-of-an-earlier-run",
     property: "LIN",
     level: "unit",

@@ -100,29 +100,6 @@ export const deployMutants: readonly Mutant[] = [
     why: "Every heartbeat counts for the expression, so one instance in a crash loop outvotes the others.",
   },
   {
-    id: "K35-old-votes-overrule-again",
-    property: "AVAIL",
-    level: "unit",
-    tests: ["packages/coordinate/test/job-votes.test.ts"],
-    patches: [
-      { file: `${jobs}/participant.ts`, find: "plan.overrules === true", replace: "false" },
-    ],
-    why: "A process with outdated votes and the majority move a job back and forth without a pause.",
-  },
-  {
-    id: "K35-proof-ignored",
-    property: "AVAIL",
-    ...deployed,
-    patches: [
-      {
-        file: `${locks}/reaper.ts`,
-        find: "return this.#connection.platform.processes?.self;",
-        replace: "return undefined;",
-      },
-    ],
-    why: "Keys name no process, so a lock waits for the lease of a holder that is known to be gone.",
-  },
-  {
     id: "K36-living-leader-taken-for-gone",
     property: "LIN",
     ...deployed,
@@ -164,28 +141,6 @@ export const deployMutants: readonly Mutant[] = [
     why: "Idle members leave while another drains: its run is cut short, and repeated.",
   },
   {
-    id: "K38-renewal-abandoned-early",
-    property: "AVAIL",
-    ...deployed,
-    patches: [
-      {
-        file: "packages/coordinate/src/front/lease.ts",
-        find: "Math.ceil(this.ttlMs * certainShare), answerMsMax",
-        replace: "Math.ceil(this.ttlMs * renewalShare), answerMsMax",
-      },
-    ],
-    why: "A renewal is given up after a quarter of the lease, which is lost although each one succeeds.",
-  },
-  {
-    id: "K38-short-lead",
-    property: "AVAIL",
-    ...deployed,
-    patches: [
-      { file: `${locks}/leaders.ts`, find: "ttlMs = 5000, signal", replace: "ttlMs = 800, signal" },
-    ],
-    why: "A task that blocks the event loop for a second loses the lead each time.",
-  },
-  {
     id: "K38-stuck-behind-late-slots",
     property: "LIVE",
     ...deployed,
@@ -199,26 +154,6 @@ export const deployMutants: readonly Mutant[] = [
     why: "By the time that missed slots are recorded, the next is missed too: none ever starts.",
   },
   {
-    id: "K39-no-majority-in-silence",
-    property: "AVAIL",
-    ...deployed,
-    patches: [
-      {
-        file: `${locks}/warnings.ts`,
-        find: 'this.#warnOnce("unplaced", message, failure);',
-        replace: "",
-      },
-    ],
-    why: "A candidate that reaches no majority waits without a word.",
-  },
-  {
-    id: "K39-lead-lost-in-silence",
-    property: "AVAIL",
-    ...deployed,
-    patches: [{ file: `${locks}/warnings.ts`, find: "this.#warn(message);", replace: "" }],
-    why: "A task that always loses its lease is restarted for ever without a word.",
-  },
-  {
     id: "K39-slots-missed-in-silence",
     property: "AVAIL",
     ...deployed,
@@ -230,22 +165,6 @@ export const deployMutants: readonly Mutant[] = [
       },
     ],
     why: "Slots are missed without a word.",
-  },
-  {
-    id: "K39-job-fails-in-silence",
-    property: "AVAIL",
-    ...deployed,
-    patches: [
-      { file: `${jobs}/run.ts`, find: 'report({ kind: "failed", error, slot });', replace: "" },
-    ],
-    why: "The work of a job throws, and nobody hears of it.",
-  },
-  {
-    id: "K39-told-again-and-again",
-    property: "AVAIL",
-    ...deployed,
-    patches: [{ file: `${jobs}/reports.ts`, find: "(wasOver ? 1 : 10) * minuteMs", replace: "0" }],
-    why: "Each call that fails for want of a majority is reported.",
   },
   {
     id: "K31-request-kept",

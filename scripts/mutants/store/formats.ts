@@ -158,11 +158,4 @@ export const formatMutants: readonly Mutant[] = [
     ],
     why: "A leader that has heard a no never asks again.",
   },
-  {
-    id: "K27-new-group-waits-for-all",
-    property: "LIVE",
-    ...guarded,
-    patches: [{ file: snapshotter, find: "isBlank || incarnation", replace: "incarnation" }],
-    why: "A new group does not work until all its members run.",
-  },
 ];

@@ -26,31 +26,11 @@ export const threadMutants: readonly Mutant[] = [
     why: "An instance that exits keeps its vote, so the second exit of three stops the group.",
   },
   {
-    id: "K45-leader-exits-without-handover",
-    property: "AVAIL",
-    ...threaded,
-    patches: [{ file: `${remote}/server.ts`, find: "status.voters.length < 2", replace: "true" }],
-    why: "A fixed member that exits leaves the others to notice that they have no leader.",
-  },
-  {
     id: "K45-claim-kept-at-exit",
     property: "LIVE",
     ...threaded,
     patches: [{ file: `${jobs}/scheduler.ts`, find: "participant.retractions()", replace: "[]" }],
     why: "A slot that was claimed and not begun at an exit is lost.",
-  },
-  {
-    id: "K45-leases-kept-at-exit",
-    property: "AVAIL",
-    ...threaded,
-    patches: [
-      {
-        file: leasePool,
-        find: "if (!lost.aborted) this.#revokeAtExit(pooled, lost);",
-        replace: "",
-      },
-    ],
-    why: "The locks of a process that has exited stay taken until its lease expires.",
   },
   {
     id: "K46-leases-revoked-early",
@@ -98,31 +78,5 @@ export const threadMutants: readonly Mutant[] = [
       { file: `${remote}/connection.ts`, find: "this.#stopping.abort(undefined);", replace: "" },
     ],
     why: "An application counts on its leases after it has released the directory that vouches for them.",
-  },
-  {
-    id: "K47-exit-waits-for-stalled-member",
-    property: "LIVE",
-    ...threaded,
-    patches: [
-      {
-        file: `${remote}/connection.ts`,
-        find: "> 1000 * silentSeconds",
-        replace: "> Infinity",
-      },
-    ],
-    why: "An exit goes on asking a member that does not answer, for as long as a stage may take.",
-  },
-  {
-    id: "K47-silence-not-noticed",
-    property: "LIVE",
-    ...threaded,
-    patches: [
-      {
-        file: "packages/coordinate/src/link/watchdog.ts",
-        find: "++this.#silentCount > silentSeconds",
-        replace: "false",
-      },
-    ],
-    why: "Calls to a member whose thread has stalled wait for ever, and nobody is told.",
   },
 ];

@@ -56,19 +56,6 @@ export const witnessLogMutants: readonly Mutant[] = [
     why: "The witness drops what the voter of a change lacks, which the new leader has not heard of.",
   },
   {
-    id: "M19-told-without-delay",
-    ...keeper,
-    property: "AVAIL",
-    patches: [
-      {
-        file: `${runtime}/witness/keeper.ts`,
-        find: "Math.min(this.#nextIndex, index)",
-        replace: "index",
-      },
-    ],
-    why: "A new voter that follows closely never has all that the witness may drop.",
-  },
-  {
     id: "M19-compacts-like-a-member",
     ...simulated,
     property: "DUR",
@@ -191,19 +178,6 @@ export const witnessLogMutants: readonly Mutant[] = [
     why: "A new voter lacks what an earlier leader has let the witness drop.",
   },
   {
-    id: "M19-change-waits-for-all",
-    ...keeper,
-    property: "AVAIL",
-    patches: [
-      {
-        file: `${runtime}/witness/rules.ts`,
-        find: " && lacking.length + witnessCount >= quorum(voters.length)",
-        replace: "",
-      },
-    ],
-    why: "A group of five cannot change while one voter is down.",
-  },
-  {
     id: "M19-skips-in-joint",
     ...group,
     property: "DUR",
@@ -254,70 +228,5 @@ export const witnessLogMutants: readonly Mutant[] = [
       },
     ],
     why: "Commands fill the disk of the witness, and the dead voter can never be removed.",
-  },
-  {
-    id: "M20-offer-not-awaited",
-    ...keeper,
-    property: "LIVE",
-    patches: [
-      {
-        file: `${runtime}/witness/keeper.ts`,
-        find: "return this.#needed.some((id) => this.#offerOf(id) === undefined);",
-        replace: "return false;",
-      },
-    ],
-    why: "Each new leader fills the disk of the witness further.",
-  },
-  {
-    id: "M20-silent-witness-forgotten",
-    ...keeper,
-    property: "LIVE",
-    patches: [
-      {
-        file: `${runtime}/witness/keeper.ts`,
-        find: "!confState.learners.includes(id));",
-        replace: "!confState.learners.includes(id) && this.#isHeard(id));",
-      },
-    ],
-    why: "What the leader appends while the witness restarts fills its disk afterwards.",
-  },
-  {
-    id: "M20-stuck-voter-counted",
-    ...group,
-    property: "LIVE",
-    patches: [
-      {
-        file: `${runtime}/witness/keeper.ts`,
-        find: " && peer.matchIndex >= this.#dueIndex",
-        replace: "",
-      },
-    ],
-    why: "Commands fill the disk of the witness beside a voter whose disk is stuck.",
-  },
-  {
-    id: "M20-needless-refusal",
-    ...group,
-    property: "AVAIL",
-    patches: [
-      {
-        file: `${runtime}/witness/keeper.ts`,
-        find: "isNeeded ? this.#witnesses() : []",
-        replace: "this.#witnesses()",
-      },
-    ],
-    why: "A full witness stops commands that the other voters could commit.",
-  },
-  {
-    id: "M20-no-room-made",
-    ...group,
-    property: "LIVE",
-    patches: [
-      {
-        file: `${runtime}/witness/witness.ts`,
-        find: 'await rooms.snapshots.snapshotter.freeSpace("all");',
-        replace: "",
-      },
-    ],
-    why: "Commands are refused for ever, also after the dead voter is removed.",
   },
 ];

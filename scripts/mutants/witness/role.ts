@@ -4,45 +4,6 @@ import { group, keeper, leading, runtime, simulated } from "./catchers.ts";
 /** Bugs in when a witness leads and in who takes one, and in the option `ifTerm`. */
 export const witnessRoleMutants: readonly Mutant[] = [
   {
-    id: "M21-campaigns-at-once",
-    ...leading,
-    property: "AVAIL",
-    patches: [
-      {
-        file: `${runtime}/witness/witness.ts`,
-        find: "!(hasWaited || this.#hasRefused)",
-        replace: "false",
-      },
-    ],
-    why: "The witness wins elections that a voter with state could win.",
-  },
-  {
-    id: "M21-refusal-starts-no-campaign",
-    ...leading,
-    property: "AVAIL",
-    patches: [
-      {
-        file: `${runtime}/witness/witness.ts`,
-        find: "(hasWaited || this.#hasRefused)",
-        replace: "hasWaited",
-      },
-    ],
-    why: "A group waits two election timeouts for the only node that can win.",
-  },
-  {
-    id: "M21-waits-for-a-refusal",
-    ...leading,
-    property: "LIVE",
-    patches: [
-      {
-        file: `${runtime}/witness/witness.ts`,
-        find: "(hasWaited || this.#hasRefused)",
-        replace: "this.#hasRefused",
-      },
-    ],
-    why: "A group has no leader if its voters with state do not campaign.",
-  },
-  {
     id: "M21-empty-one-campaigns",
     ...leading,
     property: "AVAIL",
@@ -93,67 +54,6 @@ export const witnessRoleMutants: readonly Mutant[] = [
       },
     ],
     why: "Commands wait, although a voter with state could take over.",
-  },
-  {
-    id: "M21-never-steps-down",
-    ...leading,
-    property: "LIVE",
-    patches: [
-      {
-        file: `${runtime}/witness/witness.ts`,
-        find: "const fruitlessTimeouts = 10;",
-        replace: "const fruitlessTimeouts = Infinity;",
-      },
-    ],
-    why: "A witness that can bring no voter up to date leads for ever.",
-  },
-  {
-    id: "M21-chosen-by-name",
-    ...leading,
-    property: "AVAIL",
-    patches: [
-      {
-        file: `${runtime}/leadership/leadership.ts`,
-        find: "to !== none && this.#rooms.members.isWitness(to)",
-        replace: "false",
-      },
-    ],
-    why: "Commands wait for a transfer that cannot succeed.",
-  },
-  {
-    id: "M21-chosen-by-the-core",
-    ...leading,
-    property: "AVAIL",
-    patches: [
-      {
-        file: `${runtime}/leadership/rule.ts`,
-        find: 'const hasWitness = situation.followers.some(({ role }) => role === "witness");',
-        replace: "const hasWitness = false;",
-      },
-    ],
-    why: "The choice of a successor is left to the core, which does not know witnesses.",
-  },
-  {
-    id: "M21-compared",
-    ...leading,
-    property: "AVAIL",
-    patches: [
-      {
-        file: `${runtime}/leadership/inquiry.ts`,
-        find: 'rooms.members.isWitness(id) ? "witness" : role',
-        replace: "role",
-      },
-    ],
-    why: "The rule for leaders takes the witness for a voter like any other.",
-  },
-  {
-    id: "M21-takes-over",
-    ...leading,
-    property: "AVAIL",
-    patches: [
-      { file: `${runtime}/witness/witness.ts`, find: 'kind === "timeout-now" || ', replace: "" },
-    ],
-    why: "A leader of an earlier release hands over to the witness.",
   },
   {
     id: "M22-sends-its-snapshot",
@@ -297,20 +197,6 @@ export const witnessRoleMutants: readonly Mutant[] = [
       },
     ],
     why: "A store counts a witness that knows nothing of its leases.",
-  },
-  {
-    id: "M22-typed-state-asks-it",
-    level: "unit",
-    tests: ["packages/typed/test/witness.test.ts"],
-    property: "LIVE",
-    patches: [
-      {
-        file: `${runtime}/members/members.ts`,
-        find: ".filter((id) => !this.isWitness(id))",
-        replace: "",
-      },
-    ],
-    why: "Typed state never switches to a newer format, because the witness does not report one.",
   },
   {
     id: "L18-term-not-checked",
