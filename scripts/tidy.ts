@@ -16,7 +16,7 @@ import {
 } from "./tidy/purity.ts";
 import { messagesClean, quotesLimited } from "./tidy/quotes.ts";
 import { roomOrder, roomsExist, roomsShown } from "./tidy/rooms.ts";
-import { fileSize, functionSize, lineSize } from "./tidy/size.ts";
+import { fileSize, functionSize } from "./tidy/size.ts";
 import {
   type FileRule,
   type Finding,
@@ -30,7 +30,6 @@ import { houseWords, noMachinePaths, nothingUndone, suppressionsExplained } from
 const fileRules: readonly FileRule[] = [
   fileSize,
   functionSize,
-  lineSize,
   documented,
   plainForms,
   coreNeverWaits,

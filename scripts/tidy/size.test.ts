@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { fileSize, functionSize, lineSize } from "./size.ts";
+import { fileSize, functionSize } from "./size.ts";
 
 const path = "packages/core/src/x.ts";
 const lines = (count: number): string => "const a = 1;\n".repeat(count);
@@ -10,13 +10,6 @@ test("fileSize refuses a file of 401 lines, and not one of 400", () => {
   ]);
   expect(fileSize({ path, text: lines(400) })).toEqual([]);
   expect(fileSize({ path: "README.md", text: lines(401) })).toEqual([]);
-});
-
-test("lineSize refuses a line of 111 columns, and neither one of 110 nor an address", () => {
-  const line = (columns: number): string => `\n${"x".repeat(columns)}\n`;
-  expect(lineSize({ path, text: line(111) })).toMatchObject([{ line: 2, rule: "line-size" }]);
-  expect(lineSize({ path, text: line(110) })).toEqual([]);
-  expect(lineSize({ path, text: `// https://${"x".repeat(120)}` })).toEqual([]);
 });
 
 test("functionSize refuses a function of 71 lines, and not one of 70", () => {

@@ -8,8 +8,6 @@ import { type Finding, isTypeScript, lineAt, parse, type SourceText, walk } from
 export const fileLinesMax = 400;
 /** The maximum length of a function, in lines of code, including the first and the last. */
 export const functionLinesMax = 70;
-/** The maximum length of a line, in columns. */
-export const lineColumnsMax = 110;
 
 /** A file has one job. Its length is only a hint: split it by subject, or not at all. */
 export function fileSize(file: SourceText): readonly Finding[] {
@@ -18,17 +16,6 @@ export function fileSize(file: SourceText): readonly Finding[] {
   if (count === undefined) return [];
   const message = `${count} lines of code: does the file have more than one job?`;
   return [{ path: file.path, line: 1, rule: "file-size", message, isWarning: true }];
-}
-
-/** Two files fit side by side: lines have at most `lineColumnsMax` columns, unless they contain a URL. */
-export function lineSize(file: SourceText): readonly Finding[] {
-  if (!isTypeScript(file)) return [];
-  return file.text.split("\n").flatMap((text, index) => {
-    const columns = text.length;
-    if (columns <= lineColumnsMax || text.includes("://")) return [];
-    const message = `${columns} columns, at most ${lineColumnsMax}`;
-    return [{ path: file.path, line: index + 1, rule: "line-size", message }];
-  });
 }
 
 /** A function has at most `functionLinesMax` lines of code. Groups of tests do not count. */
