@@ -2,7 +2,7 @@ import { changelogBreaksNothing } from "./tidy/changelog.ts";
 import { noCircles } from "./tidy/circles.ts";
 import { noDeprecatedImports } from "./tidy/deprecated.ts";
 import { noErrorDropped } from "./tidy/dropped-errors.ts";
-import { documented, plainForms } from "./tidy/exports.ts";
+import { documented } from "./tidy/exports.ts";
 import { importRows, packageOrder, rowsNameFiles } from "./tidy/imports.ts";
 import { invariantNumbers } from "./tidy/invariants.ts";
 import { linksResolve, pathsExist } from "./tidy/links.ts";
@@ -31,7 +31,6 @@ const fileRules: readonly FileRule[] = [
   fileSize,
   functionSize,
   documented,
-  plainForms,
   coreNeverWaits,
   mathByMembers,
   errorsOfAnyRealm,

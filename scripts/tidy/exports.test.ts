@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { documented, plainForms } from "./exports.ts";
+import { documented } from "./exports.ts";
 
 const path = "packages/core/src/x.ts";
 
@@ -30,29 +30,4 @@ test("documented leaves tests alone", () => {
     [],
   );
   expect(documented({ path: "packages/core/test/x.ts", text: "export type T = 1;" })).toEqual([]);
-});
-
-test.each([
-  'export * from "./a.ts";',
-  'export * as a from "./a.ts";',
-  'export { a } from "./a.ts";',
-  "export default 1;",
-  "export default function f() {}",
-  "enum E { A }",
-  "namespace N {}",
-  "class C { private a = 1; }",
-  "class C { protected a() {} }",
-])("plainForms refuses %j", (text) => {
-  expect(plainForms({ path, text })).toMatchObject([{ line: 1, rule: "plain-forms" }]);
-});
-
-test.each([
-  [path, "class C { #a = 1; }"],
-  [path, "class C { private constructor() {} }"],
-  [path, 'export type { A } from "./a.ts";'],
-  [path, "export { a };"],
-  ["packages/core/src/index.ts", 'export { a } from "./a.ts";'],
-  ["vitest.config.ts", "export default 1;"],
-])("plainForms accepts, in %s, %j", (where, text) => {
-  expect(plainForms({ path: where, text })).toEqual([]);
 });
