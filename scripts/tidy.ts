@@ -15,7 +15,7 @@ import {
   mathByMembers,
 } from "./tidy/purity.ts";
 import { messagesClean, quotesLimited } from "./tidy/quotes.ts";
-import { roomOrder, roomsExist, roomsShown } from "./tidy/rooms.ts";
+import { roomOrder, roomsExist } from "./tidy/rooms.ts";
 import { fileSize, functionSize } from "./tidy/size.ts";
 import {
   type FileRule,
@@ -57,7 +57,6 @@ const treeRules: readonly TreeRule[] = [
   (files) => pathsExist(files),
   (files) => rowsNameFiles(files),
   (files) => roomsExist(files),
-  (files) => roomsShown(files),
   noCircles,
   noneOnlyTested,
   noDeprecatedImports,

@@ -1,189 +1,376 @@
-/** The rooms of each package, by the name of its folder. */
-export type FloorPlan = Readonly<Record<string, readonly string[]>>;
+/** The rooms of each package, by the name of its folder. Each room comes with its purpose. */
+export type FloorPlan = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
 /**
  * The rooms of each package that has outgrown one folder, from the ground up. A room is a folder below
  * `src/` without the folders inside it, a single file directly in `src/`, or `./` for all such files. It
- * imports only from rooms above it. docs/ARCHITECTURE.md says what each one is for.
+ * imports only from rooms above it. The name of a room and its text form a sentence.
  */
 export const floorPlan: FloorPlan = {
-  wal: ["files/", "segments/", "snapshots/", "log/", "repair/", "testing/"],
-  runtime: [
-    "api/",
-    "options/",
-    "time/",
-    "queues/",
-    "flight/",
-    "base/",
-    "network/",
-    "state/",
-    "snapshots/",
-    "disk/",
-    "admission/",
-    "calls/",
-    "sessions/",
-    "versions/",
-    "members/",
-    "witness/",
-    "health/",
-    "leadership/",
-    "observe/",
-    "digests/",
-    "explain/",
-    "overview/",
-    "start/",
-    "loop/",
-    "testing/",
-  ],
-  typed: ["values/", "drafts/", "machine/"],
-  host: ["api/", "links/", "routing/", "catalog/", "placement/", "observe/", "copies/", "open/"],
-  forming: ["rules/", "backup/", "lease/", "./"],
-  store: [
-    "model/",
-    "tree/",
-    "admin/",
-    "state/",
-    "format/",
-    "machine/",
-    "counters/",
-    "watches/",
-    "group/",
-    "leases/",
-    "member/",
-  ],
-  coordinate: [
-    "front/",
-    "limits/",
-    "mirror/",
-    "locks/",
-    "jobs/",
-    "facade/",
-    "assembly/",
-    "link/",
-    "remote/",
-  ],
-  sim: [
-    "engine/",
-    "checking/",
-    "checkers/",
-    "behaviour/",
-    "plan/",
-    "stage/",
-    "world/",
-    "scenarios/",
-    "traces/",
-    "tla/",
-    "explore/",
-    "history/",
-    "whole/plan/",
-    "whole/ports/",
-    "whole/apps/",
-    "whole/checkers/",
-    "whole/decisions/",
-    "whole/computers/",
-    "whole/world/",
-    "whole/faults/",
-    "whole/checks/",
-    "whole/store/model/",
-    "whole/store/checkers/",
-    "whole/store/clients/",
-    "whole/store/",
-    "whole/scripted/",
-    "whole/platform/ports/",
-    "whole/platform/thread/",
-    "whole/platform/checkers/",
-    "whole/platform/",
-    "whole/platform/episodes/",
-    "whole/hosts/",
-    "whole/state-machines/",
-    "whole/overload/",
-    "whole/slowness/",
-    "whole/witness/",
-    "whole/",
-  ],
-  node: [
-    "system/",
-    "addresses/",
-    "tls/",
-    "network/",
-    "disk/",
-    "tracing/",
-    "replica/",
-    "recovery/",
-    "thread/",
-    "backup/",
-    "forming/",
-    "platform/",
-    "logins/",
-    "host/",
-  ],
-  client: ["api/", "api/store/", "calls/", "store/"],
-  etcd: [
-    "proto/",
-    "api/",
-    "cluster/",
-    "auth/",
-    "kv/",
-    "watch/",
-    "lease/",
-    "concurrency/",
-    "bolt/",
-    "backup/",
-    "maintenance/",
-    "calls/",
-    "http2/",
-    "grpc/",
-    "gateway/",
-    "listeners/",
-    "server.ts",
-    "testing/",
-  ],
-  server: [
-    "version.ts",
-    "packed-page.ts",
-    "store/",
-    "overview/",
-    "hosts/",
-    "jobs/",
-    "page/",
-    "http/admission/",
-    "http/",
-    "mount/",
-    "metrics/",
-  ],
-  app: ["start/", "scripts/", "thread/", "./", "limiters/", "test-group/"],
-  cli: [
-    "shell/",
-    "logging/",
-    "group/",
-    "keys/",
-    "oversight/",
-    "locks/",
-    "storage/",
-    "dashboard/",
-    "flight/",
-    "serve/",
-    "etcd/",
-    "local/",
-    "campaigns/",
-    "sim/",
-    "command-line.ts",
-    "run-process.ts",
-  ],
-  dashboard: [
-    "scene/",
-    "runs/",
-    "stories/",
-    "records/",
-    "sandbox/",
-    "parts/",
-    "player/",
-    "live/calls/",
-    "live/keys/",
-    "live/coordination/",
-    "live/",
-    "shell/",
-  ],
+  wal: {
+    "files/":
+      "holds the `Disk` port, and what all files share: names, " +
+      "headers, creation under a temporary name, and the reserve.",
+    "segments/":
+      "encodes, writes and reads the files of the log and the batches in them, and uses such a file again.",
+    "snapshots/": "holds the files of snapshots, and `SnapshotStore`.",
+    "log/":
+      "holds `Wal`, which opens a log, recovers it after a crash, appends to it, reads it and inspects it.",
+    "repair/": "finds damage, and rewrites a segment without it.",
+    "testing/": "holds a disk in memory, and the suite that every `Disk` must pass.",
+  },
+  runtime: {
+    "api/":
+      "declares what callers see and give: `Replica`, `StateMachine`, the ports, status, events and findings.",
+    "options/": "holds the defaults and the checks of options.",
+    "time/":
+      "holds timeouts, ticks, alerts and asynchronous contexts, " +
+      "and slows an idle group down (`docs/internals/forming.md`).",
+    "queues/":
+      "holds the queue for writes, with its window and its model of cost. Replicas, " +
+      "sessions, threads, hosts and clients share it (`docs/internals/overload.md`).",
+    "flight/": "holds the flight recorder around the core (`docs/guides/operate.md`).",
+    "base/":
+      "holds what every later room is built on: the events, random ids, majorities, maps that " +
+      "keep only their latest entries, and the type through which a part sees the others.",
+    "network/":
+      "sends frames, paces them on a narrow link, and decides who is let in, " +
+      "for real and simulated networks alike (`docs/internals/links.md`).",
+    "state/":
+      "has the only access to the state machine, deals with a slow one, and frees the " +
+      "buffers of commands (`docs/internals/state-machines.md`, `docs/internals/log.md`).",
+    "snapshots/":
+      "takes, sends and receives snapshots, and compacts the log (`docs/internals/snapshots.md`).",
+    "disk/":
+      "writes entries in batches, reads old ones, keeps the budget of a " +
+      "small disk, and deals with a full one (`docs/internals/log.md`).",
+    "admission/":
+      "decides whether a command enters the log, waits or is refused (`docs/internals/overload.md`).",
+    "calls/":
+      "keeps pending proposals and reads, and forwards them to the leader (`docs/internals/reads.md`).",
+    "sessions/": "lets a repeated command take effect once (`docs/internals/sessions.md`).",
+    "versions/":
+      "keeps a command or a format out of the log while a member lacks it (`docs/internals/upgrades.md`).",
+    "members/":
+      "knows the members according to the log, and changes them (`docs/internals/membership.md`).",
+    "witness/":
+      "holds the voter without state, and what its leader does for it (`docs/internals/witness.md`).",
+    "health/":
+      "measures the disk, the state machine, the event loop and the links of a voter. It " +
+      "decides which voter is slow, and how long a former leader waits for its return.",
+    "leadership/":
+      "holds the rule that chooses the leader, handovers and fast failover " +
+      "(`docs/internals/leadership.md`, `docs/internals/elections.md`).",
+    "observe/": "collects facts, counters and timings for status, metrics and traces.",
+    "digests/": "compares this replica's state with those of the others.",
+    "explain/": "turns statuses into findings, which say what is wrong and what to do.",
+    "overview/":
+      "derives a group's health and the cost of its next loss " +
+      "from its statuses, for the dashboard and `quorate status`.",
+    "start/": "opens the log, and repairs it with the help of other members.",
+    "loop/":
+      "holds `openReplica`, the assembly of the rooms, and the loop with its ticks and incoming frames.",
+    "testing/": "holds ports for tests, and the suites that every port must pass.",
+  },
+  typed: {
+    "values/": "defines plain data, and copies, compares and encodes it.",
+    "drafts/":
+      "holds `Transaction`, whose proxies keep a command's changes aside until the command has returned.",
+    "machine/":
+      "holds the state machine of a definition, the calls to it, " +
+      "and the formats of its commands, results and snapshots.",
+  },
+  host: {
+    "api/":
+      "declares what callers see and give, such as `Host`, `Shards`, " +
+      "status and the ports, and what the parts know of one another.",
+    "links/":
+      "holds the one link to each other host, with its sessions, " +
+      "fair queues and requests, and the network of each copy.",
+    "routing/":
+      "presents a group as a `Replica` on any host, through the copy here " +
+      "or by a search for one elsewhere. It also has the hash of shards.",
+    "catalog/":
+      "records which groups exist and where their copies are to be. It holds that " +
+      "state, its changes and bytes, and a host's member of the catalog's group.",
+    "placement/":
+      "holds the rules that spread copies and leaders, as pure functions. " +
+      "It also carries out a move, and hands back a leadership.",
+    "observe/":
+      "sums up all copies in status, findings and reports, and tells each cause once. It works only when it is asked.",
+    "copies/":
+      "holds the copies on one host, with their directories, state " +
+      "machines and memory, and makes them follow the catalog.",
+    "open/": "holds `openHost`, the calls of a `Host`, and the one timer that looks at what waits.",
+  },
+  forming: {
+    "rules/": "decides who founds, joins, votes, acknowledges or continues, in pure functions.",
+    "backup/":
+      "holds the port of a backup target and its files. It decides who may write " +
+      "there, saves backups, and watches a claim (`docs/internals/backups.md`).",
+    "lease/":
+      "holds a member's part in the lease: the leader's record and claims, a voter's right " +
+      "to take over, and the gate that every answer passes (`docs/internals/arbiter.md`).",
+    "./": "holds `Instance`, which carries the rules out with one replica after another.",
+  },
+  store: {
+    "model/":
+      "defines keys, revisions, operations and their limits, and `RawStore`, which members and clients both offer.",
+    "tree/":
+      "holds an ordered tree and a queue whose copies cost nothing, and does long work in slices.",
+    "admin/":
+      "holds users, roles, alarms and notes with their changes, and decides what a user may do.",
+    "state/":
+      "keeps the versions of keys with their history, the memory of their values " +
+      "and their implicit leases, and runs ranges and transactions on them.",
+    "format/":
+      "holds the table of steps with their rights and their demand for memory, and " +
+      "encodes commands, results, snapshots and the questions between members.",
+    "machine/": "holds `StoreMachine`, which applies entries to the state.",
+    "counters/":
+      "holds the table in shared memory from which an application " +
+      "reads counts without waiting (`docs/internals/tolerance.md`).",
+    "watches/": "knows who watches which keys, and what each watcher has yet to read.",
+    "group/":
+      "asks the other members, waits, and runs background work. It knows " +
+      "what is under way here, and stays while others need a majority.",
+    "leases/": "renews and expires leases, and keeps the group's clock, by which keys expire.",
+    "member/":
+      "holds `StoreMember`, which offers all this as a `RawStore`. It also " +
+      "switches to a newer format, raises revisions after a restore, gives " +
+      "updates their turns, and prunes expired keys (`docs/internals/store.md`).",
+  },
+  coordinate: {
+    "front/":
+      "holds the calls of a `Store` over any `RawStore`: codecs, `update`, lists and watches to iterate, and " +
+      "leases that renew themselves. The next rooms share its pool of leases and its follower of a range.",
+    "limits/":
+      "holds counters, and rate limits that are exact or have a tolerance (`docs/internals/tolerance.md`).",
+    "mirror/":
+      "holds `store.mirror`, a local copy of some keys, with the watch and the checks that keep it current.",
+    "locks/":
+      "builds locks, leaders and presence as queues of keys on shared " +
+      "leases, and lists them in pages (`docs/guides/locks.md`).",
+    "jobs/":
+      "holds `schedule`, with its votes on the time and its claims " +
+      "of slots and runs, and the status and the controls of jobs.",
+    "facade/": "holds `Store`, which offers all these calls as one object.",
+    "assembly/":
+      "puts a member of the store, its replica and the `Store` over them together from ports.",
+    "link/":
+      "holds `Link`, which carries calls in both directions between " +
+      "two threads, in one batch for each turn of the event loop.",
+    "remote/":
+      "runs a member on a thread of its own. It holds the protocol on a link, the member's side, and " +
+      "the objects that stand for the member on the application's side (`docs/internals/thread.md`).",
+  },
+  // The rooms from `plan/` to `explore/` run the core alone, and those in `whole/` run whole replicas.
+  sim: {
+    "engine/":
+      "holds what both levels run on: draws from a seed, the queue of " +
+      "events, the hash of a run, and the search for a smaller run.",
+    "checking/": "defines what a checker is, and how the steps of nodes reach it.",
+    "checkers/":
+      "holds the checkers of the invariants, one in each file (`docs/internals/invariants.md`).",
+    "behaviour/":
+      "checks other rules: whom a node answers, when it campaigns, and when it stops leading.",
+    "plan/": "holds what a seed decides before a run, and what a range of runs must cover.",
+    "stage/":
+      "holds nodes with their hosts and disks, and the steps that they take. Nothing here is left to chance.",
+    "world/": "chooses the steps, through the network, clients, faults and an operator.",
+    "scenarios/": "parses, plays and shrinks runs that are written as text.",
+    "traces/": "writes a run as JSON lines.",
+    "tla/": "writes a run as a trace for TLC.",
+    "explore/": "searches the states of small groups exhaustively.",
+    "history/": "holds the checker of linearizability, with its models and formats.",
+    "whole/plan/": "holds plans and coverage, and derives the options of a replica from a plan.",
+    "whole/ports/": "simulates time, clocks, disks and the network.",
+    "whole/apps/": "defines what a simulated service is, and holds the built-in key-value store.",
+    "whole/checkers/": "checks frames, applied commands, configurations and the outcomes of calls.",
+    "whole/decisions/": "describes how a run differs from a calm one, as values and as text.",
+    "whole/computers/": "simulates a machine, and the processes that run on it.",
+    "whole/world/": "brings hosts, callers and operators together, and carries out decisions.",
+    "whole/faults/": "draws the decisions.",
+    "whole/checks/":
+      "examines a world from outside: its liveness, its explanations, and what its disks hold.",
+    "whole/store/model/":
+      "holds a naive store, and the ledger of what that store makes of the log.",
+    "whole/store/checkers/": "checks reads, writes, watches, leases and the format.",
+    "whole/store/clients/":
+      "holds a `RawStore` whose calls are checked, and the workloads that use it.",
+    "whole/store/":
+      "runs a member of the store in each process, and says what a healed store must achieve.",
+    "whole/scripted/":
+      "passes time, shrinks runs, and handles scenarios as text, for all worlds that run through episodes.",
+    "whole/platform/ports/":
+      "simulates addresses over the network, a name server that is late, and machines.",
+    "whole/platform/thread/":
+      "simulates the two event loops of a process, the link between them, and the stages of an exit.",
+    "whole/platform/checkers/":
+      "checks origins, voters, jobs, locks, leaders, leases and warnings.",
+    "whole/platform/":
+      "holds `Platform`, which runs the processes of an application, whether its group is fixed or forms itself.",
+    "whole/platform/episodes/":
+      "holds what the platform does to those processes, and a run from start to end.",
+    "whole/hosts/":
+      "simulates a cluster of hosts with many groups. It holds the cluster's " +
+      "programs, its operator, what it must achieve, and its counts.",
+    "whole/state-machines/":
+      "runs slow, hanging and failing state machines on replicas " +
+      "and on hosts, and says what a group must achieve meanwhile.",
+    "whole/overload/":
+      "runs groups with a bottleneck, under more and less load than the bottleneck carries.",
+    "whole/slowness/":
+      "runs groups in which one member or link is slow, and checks who leads them.",
+    "whole/witness/": "runs groups with a witness, which lose disks and change their members.",
+    "whole/": "takes a run from its start to its verdict, and shrinks it.",
+  },
+  node: {
+    "system/":
+      "holds the clock, randomness, memory, errors of the operating " +
+      "system and watched files, and knows which processes have ended.",
+    "addresses/":
+      "parses addresses, looks up names, finds out whether anything listens, and guards against DNS rebinding.",
+    "tls/": "holds certificates and keys, and knows which nodes they stand for.",
+    "network/":
+      "holds the `Network` port over TCP, which dials, accepts, shakes hands and queues frames.",
+    "disk/":
+      "holds the `Disk` port over files, and decides which thread makes its calls. " +
+      "It also has the lock of a data directory, and the sockets of members in it.",
+    "tracing/": "makes spans for OpenTelemetry.",
+    "replica/":
+      "joins the runtime with these adapters, in a member with a " +
+      "fixed id and in `openSession`, and warns about a replica.",
+    "recovery/": "inspects, recovers and restores data directories in which no replica runs.",
+    "thread/":
+      "holds a worker thread with a `Link` to it, the threads for its " +
+      "files, and the last steps of a process that exits or gets a signal.",
+    "backup/": "offers a directory and S3 as targets for backups (`docs/internals/backups.md`).",
+    "forming/":
+      "holds an instance of a group that forms itself, with discovery " +
+      "and its port, and `startReplica` for both kinds of members.",
+    "platform/":
+      "joins the store, jobs and typed state with these adapters, in `storeOver` " +
+      "and `replicated`, and computes the times of cron expressions.",
+    "logins/":
+      "holds `Logins`, which checks the passwords and tokens of " +
+      "the store's users for every server in front of the store.",
+    "host/":
+      "holds `startHost`, a host of many groups with these adapters, and the directories of its logs.",
+  },
+  client: {
+    "api/":
+      "declares what clients and servers agree on: paths, headers, limits, answers and errors.",
+    "api/store/": "encodes ranges, transactions and the events of watches as queries and JSON.",
+    "calls/":
+      "holds the client, with its choice of endpoints, its retries and hedges, its batches and its sessions.",
+    "store/":
+      "holds `connectStore`, a `RawStore` over that client, with its lists and its watches on a few streams.",
+  },
+  // Services know nothing of the transport, so gRPC and JSON share them.
+  etcd: {
+    "proto/":
+      "holds the messages and services that `npm run etcd:generate` makes from `packages/etcd/proto`.",
+    "api/":
+      "declares what services are made from and what they offer. It " +
+      "also has the errors of etcd, and bytes and ids in both forms.",
+    "cluster/": "holds the ids of the group and its members, and the service `Cluster`.",
+    "auth/": "finds out who makes a call, and holds JSON Web Tokens and the service `Auth`.",
+    "kv/": "holds the service `KV`.",
+    "watch/": "holds the service `Watch`.",
+    "lease/": "holds the service `Lease`.",
+    "concurrency/": "holds the services `Lock` and `Election`.",
+    "bolt/": "reads and writes files in the format of bbolt.",
+    "backup/": "turns the store into etcd's snapshot and back, and computes its hashes.",
+    "maintenance/": "holds the quota, automatic compaction, and the service `Maintenance`.",
+    "calls/":
+      "holds what gRPC and JSON share: the table of methods, the life of a call, who is refused, and long answers.",
+    "http2/":
+      "holds the server's side of HTTP/2: frames, compressed headers, flow control, and limits on floods.",
+    "grpc/": "serves calls over HTTP/2.",
+    "gateway/": "serves calls as JSON, and the pages about health.",
+    "listeners/": "handles TLS, tells the protocols apart, and limits connections.",
+    "server.ts": "holds `createEtcdServer`, which puts all these together.",
+    "testing/": "gives fuzzers what a listener reads, without sockets.",
+  },
+  server: {
+    "version.ts": "names the version.",
+    "packed-page.ts": "holds the files of the dashboard, as one text.",
+    "store/": "holds `KvStore` and the bytes of its plain commands, over `@quorate/store`.",
+    "overview/":
+      "holds `GroupOverview`, which keeps each member's recent load " +
+      "and events, and gathers all members' reports for viewers.",
+    "hosts/": "gathers the reports of all hosts for viewers, and those about one group.",
+    "jobs/":
+      "answers with lists of jobs and locks, carries out actions on jobs, and surveys jobs for findings and metrics.",
+    "page/": "holds the files of the dashboard, and their compression.",
+    "http/admission/":
+      "decides who gets in, through listeners, tokens, logins, and limits on connections and rates.",
+    "http/":
+      "holds the HTTP server, which turns a request into a call of the replica, and the result into an answer.",
+    "mount/":
+      "holds `createDashboard`, the page in an application's server. It decides " +
+      "who may ask, and passes requests on through the store or the host.",
+    "metrics/": "collects the metrics of a node or a host.",
+  },
+  app: {
+    "start/":
+      "holds the options of `openStore`, and runs the member that they describe on the current thread.",
+    "scripts/":
+      "serves scripts inside an instance. It holds a member's socket, decides who " +
+      "counts as a script, and has the script's client (`docs/guides/scripts.md`).",
+    "thread/":
+      "runs the member on a thread of its own. It holds that thread's program, and the " +
+      "options, observers and viewers that cross to it (`docs/internals/thread.md`).",
+    "./":
+      "holds `schedule`, `defaultStore` and `openStore`, what all copies of the library in " +
+      "a process share, and the entries of `quorate` that have no package of their own.",
+    "limiters/":
+      "holds stores for the rate limiters of frameworks: an adapter for each, the windows that they share, and " +
+      "the breaker that spares requests the wait for a group that is out of reach (`docs/guides/counters.md`).",
+    "test-group/":
+      "holds `testGroup`: processes and their faults (`instances.ts`), when time moves " +
+      "(`driver.ts`) and how far (`skip.ts`), and what the user's code waits for (`callers.ts`).",
+  },
+  cli: {
+    "shell/": "holds what commands share: options, help, output and exit statuses.",
+    "logging/": "writes the log lines of a running node.",
+    "group/": "holds the commands `status`, `member`, `transfer` and `forget-leader`.",
+    "keys/": "holds the commands `put`, `get`, `delete`, `list`, `watch`, `txn` and `compact`.",
+    "oversight/": "holds the commands `jobs`, `locks`, `leaders`, `presence` and `leases`.",
+    "locks/":
+      "holds the commands `lock` and `lead`, and the process that ends the program which they run.",
+    "storage/": "holds the commands `log`, `snapshot` and `recover`.",
+    "dashboard/": "holds the command `dashboard`, and serves the page for `--open`.",
+    "flight/": "holds the commands `flight-record` and `replay`.",
+    "serve/": "runs a node with its listeners, and holds the command `serve`.",
+    "etcd/": "holds the command `etcd`, which starts such a node from the flags of etcd.",
+    "local/": "holds the command `local`.",
+    "campaigns/":
+      "runs campaigns of simulations on worker threads, and writes their reports and files.",
+    "sim/": "holds the commands `sim` and `check`.",
+    "command-line.ts": "chooses which command to load.",
+    "run-process.ts": "handles the streams and the exit of the process.",
+  },
+  // The rooms from `runs/` to `sandbox/` run in a worker.
+  dashboard: {
+    "scene/": "holds `Scene`, a group at one moment, and what follows from it.",
+    "runs/":
+      "holds `Run`, which has a scene after each step, and names the rule of Raft behind a step.",
+    "stories/": "holds scenarios of the simulator, with comments that tell them.",
+    "records/":
+      "holds the runs that cannot be changed: flight records, and simulations of whole replicas.",
+    "sandbox/":
+      "holds the runs of the core that can be changed at any step, and the autopilot that carries them on.",
+    "parts/": "holds the map and the logs, which draw any scene.",
+    "player/": "holds the timeline, and all else around a run.",
+    "live/calls/": "holds the requests and streams to the serving node, and the token.",
+    "live/keys/": "browses the store by folders, and edits it.",
+    "live/coordination/": "shows jobs with their runs, and locks, leaders, presence and leases.",
+    "live/":
+      "turns a node's updates into the overview, scenes, charts and a verdict, and offers operations on the group.",
+    "shell/": "handles addresses, files and navigation.",
+  },
 };
 
 /** The files directly in `src/` that other packages import. They may import from every room. */

@@ -77,6 +77,12 @@ test("pathsExist refuses a missing path, and passes over keys, patterns, links a
   ]);
 });
 
+test("pathsExist reads the floor plan, and no other code", () => {
+  const text = '"log/": "holds the log (`docs/gone.md`)."';
+  const files = ["floor-plan", "rooms"].map((name) => ({ path: `scripts/tidy/${name}.ts`, text }));
+  expect(pathsExist(files, () => false)).toMatchObject([{ path: "scripts/tidy/floor-plan.ts" }]);
+});
+
 test("in the package, only the README may link to what is not shipped, but not to a picture", () => {
   const text = '[a](a.md#b)\n![c](c.svg)\n<img src="d.png">\n![e](shipped.png)';
   const linesFound = (path: string): readonly unknown[] =>

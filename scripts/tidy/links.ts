@@ -53,12 +53,12 @@ export function linksIn(text: string): readonly { line: number; target: string }
   );
 }
 
-/** Every file or folder exists that a page names by its path from the root of the repository. */
+/** Every file or folder exists that a page or the floor plan names by its path from the repository's root. */
 export function pathsExist(
   files: readonly SourceText[],
   exists: (path: string) => boolean = isInRepository,
 ): readonly Finding[] {
-  const pages = files.filter(({ path }) => path.endsWith(".md"));
+  const pages = files.filter(({ path }) => /\.md$|^scripts\/tidy\/floor-plan\.ts$/.test(path));
   return pages.flatMap(({ path, text }) =>
     pathsIn(text)
       .filter(({ target }) => !exists(target))

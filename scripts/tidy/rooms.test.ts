@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { roomOrder, roomsExist, roomsShown } from "./rooms.ts";
+import { roomOrder, roomsExist } from "./rooms.ts";
 import type { Finding, SourceText } from "./source.ts";
 
-const plan = { wal: ["version.ts", "files/", "log/inner/", "log/"] };
+const plan = { wal: { "version.ts": "", "files/": "", "log/inner/": "", "log/": "" } };
 
 function source(path: string, text = ""): SourceText {
   return { path: `packages/${path}`, text };
@@ -61,16 +61,4 @@ test("roomsExist counts neither tests, nor inner rooms, nor other packages", () 
     source("sim/src/log/a.ts"),
   ];
   expect(said(roomsExist(files, plan))).toEqual(["1 there is no code in packages/wal/src/log/"]);
-});
-
-test("roomsShown wants every room in order, under the heading of its package", () => {
-  const linesFor = (name: string, rooms: readonly string[]): number[] => {
-    const rows = rooms.map((room) => `| \`${room}\` | a part |\n| | \`Another\` |`);
-    const text = ["", `### \`packages/${name}\``, ...rows, "## Next", "| `more/` | |"].join("\n");
-    return roomsShown([{ path: "docs/ARCHITECTURE.md", text }], plan).map(({ line }) => line);
-  };
-  expect(linesFor("wal", plan.wal)).toEqual([]);
-  expect(linesFor("wal", plan.wal.slice(1))).toEqual([2]);
-  expect(linesFor("wal", plan.wal.toReversed())).toEqual([2]);
-  expect(linesFor("sim", plan.wal)).toEqual([1]);
 });

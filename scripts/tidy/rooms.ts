@@ -4,13 +4,17 @@ import { orderedImportsOf } from "./imports.ts";
 import { type Finding, isShipped, type SourceText } from "./source.ts";
 
 const planFile = "scripts/tidy/floor-plan.ts";
-const pageFile = "docs/ARCHITECTURE.md";
+
+function roomsOf(name: string, plan: FloorPlan): readonly string[] {
+  return Object.keys(plan[name] ?? {});
+}
 
 /** The package of a source file, and its room as the floor plan would name it. */
 function placeOf(path: string, plan: FloorPlan): { readonly name: string; readonly room: string } {
   const [, name = "", , ...below] = path.split("/");
   const file = below.join("/");
-  const isInFolder = below.length > 1 || (plan[name]?.includes("./") && !entryFiles.includes(file));
+  const isInFolder =
+    below.length > 1 || (roomsOf(name, plan).includes("./") && !entryFiles.includes(file));
   return { name, room: isInFolder ? `${posix.dirname(file)}/` : file };
 }
 
@@ -22,7 +26,7 @@ export function roomOrder(file: SourceText, plan: FloorPlan = floorPlan): readon
   if (!isShipped(file)) return [];
   const { path } = file;
   const { name, room } = placeOf(path, plan);
-  const rooms = plan[name] ?? [];
+  const rooms = roomsOf(name, plan);
   if (entryFiles.includes(room) || (rooms.length === 0 && !room.endsWith("/"))) return [];
   const rule = "room-order";
   if (!rooms.includes(room)) {
@@ -43,36 +47,12 @@ export function roomsExist(
 ): readonly Finding[] {
   if (!files.some(({ path }) => path === planFile)) return [];
   const places = files.filter(isShipped).map(({ path }) => placeOf(path, plan));
-  return Object.entries(plan).flatMap(([name, rooms]) =>
-    rooms
+  return Object.keys(plan).flatMap((name) =>
+    roomsOf(name, plan)
       .filter((room) => !places.some((place) => place.name === name && place.room === room))
       .map((room) => {
         const message = `there is no code in packages/${name}/src/${room}`;
         return { path: planFile, line: 1, rule: "rooms-exist", message };
       }),
   );
-}
-
-/** The architecture page lists the rooms of each package in order, under a heading that names its folder. */
-export function roomsShown(
-  files: readonly SourceText[],
-  plan: FloorPlan = floorPlan,
-): readonly Finding[] {
-  const lines = files.find(({ path }) => path === pageFile)?.text.split("\n");
-  if (lines === undefined) return [];
-  return Object.entries(plan).flatMap(([name, rooms]) => {
-    const folder = `\`packages/${name}\``;
-    const heading = lines.findIndex((line) => line.startsWith("#") && line.includes(folder));
-    const shown = heading < 0 ? [] : firstColumnOf(lines.slice(heading + 1));
-    if (shown.join(" ") === rooms.join(" ")) return [];
-    const message = `the table under a heading with ${folder} must list ${rooms.join(" ")}`;
-    return [{ path: pageFile, line: Math.max(heading + 1, 1), rule: "rooms-shown", message }];
-  });
-}
-
-/** The names in the first column of tables, up to the next heading. */
-function firstColumnOf(lines: readonly string[]): readonly string[] {
-  const end = lines.findIndex((line) => line.startsWith("#"));
-  const section = end < 0 ? lines : lines.slice(0, end);
-  return section.flatMap((line) => /^\| `([^`]+)` \|/.exec(line)?.[1] ?? []);
 }
