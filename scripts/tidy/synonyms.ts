@@ -4,7 +4,7 @@ export interface Synonym {
   readonly name: RegExp;
   readonly instead: string;
   /**
-   * The folder in which the rule applies, because the word has one meaning there; undefined for everywhere.
+   * The folder in which the rule applies, because the word has one meaning there; undefined for all shipped code.
    */
   readonly folder?: string;
   /** `value` stands for variables, parameters and fields, but not functions and types. */
@@ -47,9 +47,8 @@ export const synonyms: readonly Synonym[] = [
   {
     name: /^Host$/,
     instead: "…Deps for dependencies (a host runs many groups)",
-    // The first two are released. The others also run a node, in a simulation and in the core's tests.
-    except:
-      /^packages\/(host\/src\/api|sim\/src\/stage|sim\/src\/whole\/computers|core\/test)\/host\.ts:/,
+    // The first two are released. The others also run a node, in a simulation.
+    except: /^packages\/(host\/src\/api|sim\/src\/stage|sim\/src\/whole\/computers)\/host\.ts:/,
   },
   {
     name: /^(Window|Backlog|Round)s?$/,

@@ -39,6 +39,13 @@ test("houseWords knows where a word is the right one", () => {
   expect(houseWords({ path: "packages/wire/src/frame.ts", text })).toEqual([]);
 });
 
+test.each(["packages/core/src/x.test.ts", "scripts/x.ts"])(
+  "houseWords leaves %s alone",
+  (other) => {
+    expect(houseWords({ path: other, text: "const currentTerm = 1;" })).toEqual([]);
+  },
+);
+
 test.each(["host/src/api", "sim/src/stage"])("houseWords accepts the Host of %s", (folder) => {
   const text = "export interface Host {}";
   expect(houseWords({ path: `packages/${folder}/host.ts`, text })).toEqual([]);

@@ -1,15 +1,24 @@
 import ts from "typescript";
-import { type Finding, isTypeScript, lineAt, parse, type SourceText, walk } from "./source.ts";
+import {
+  type Finding,
+  isShipped,
+  isTypeScript,
+  lineAt,
+  parse,
+  type SourceText,
+  walk,
+} from "./source.ts";
 import { emptyFileName, type Synonym, synonyms } from "./synonyms.ts";
 
 /**
- * Identifiers use the project's word for a thing. Only declarations are checked, not names from elsewhere.
+ * Identifiers in shipped code use the project's word for a thing. Only declarations are checked, not names
+ * from elsewhere.
  */
 export function houseWords(
   file: SourceText,
   words: readonly Synonym[] = synonyms,
 ): readonly Finding[] {
-  if (!isTypeScript(file)) return [];
+  if (!isShipped(file)) return [];
   const tree = parse(file);
   const findings: Finding[] = [];
   if (emptyFileName.test(file.path)) {
