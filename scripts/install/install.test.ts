@@ -13,10 +13,12 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { longTest } from "../suite/effort.ts";
 import { bundle } from "../bundle/bundler.ts";
 import { specifierOf, stemOf, subpaths } from "../bundle/subpaths.ts";
-import { outputOf } from "../child.ts";
+import { outputOf, runScript } from "../child.ts";
+import { at, parseJson, textsOf } from "../json.ts";
 import { manualPages } from "../manual/blocks.ts";
 import { testProcesses } from "../processes/of-test.ts";
 import { shippedLinksResolve } from "../tidy/links.ts";
+import { root } from "../tree.ts";
 import { newProject, pack } from "./project.ts";
 import { programOf, sizeLimits } from "./sizes.ts";
 
@@ -38,6 +40,30 @@ function loadedWith(folder: string, name: string): readonly string[] {
   }
   return texts;
 }
+
+describe("the command that installs from a clone", () => {
+  test.for(["docs/start/tutorial.md", "docs/guides/install.md"])(
+    "is the same in %s as in the README, whose line a platform runs",
+    (page) => {
+      const commandIn = (path: string): string | undefined =>
+        /^(npm .*?install\S*) \.\.\//m.exec(readFileSync(join(root, path), "utf8"))?.[1];
+      expect(commandIn(page)).toMatch(/install\.js$/);
+      expect(commandIn(page)).toBe(commandIn("README.md"));
+    },
+  );
+
+  test.for([
+    { args: [], message: "usage: " },
+    { args: ["--help"], message: "usage: " },
+    { args: ["my", "app"], message: "usage: " },
+    { args: [root], message: "and not that of Quorate" },
+  ])("refuses wrong arguments (%#) with: $message", async ({ args, message }) => {
+    const installer = join(root, "scripts/dist/install.js");
+    const { how, output } = await runScript(installer, args, { folder: scratch });
+    expect(output).toContain(message);
+    expect(how).toBe("exited with status 2");
+  });
+});
 
 describe("a project that installs the tarball of quorate", () => {
   const folder = join(scratch, "new");
@@ -68,6 +94,13 @@ describe("a project that installs the tarball of quorate", () => {
     const names = readdirSync(join(folder, "node_modules"));
     expect(names.filter((name) => !name.startsWith("."))).toEqual(["quorate"]);
     expect(statSync(tarball).size).toBeLessThan(5_000_000);
+  });
+
+  test("gets no script that npm would run at installation, or warn of", () => {
+    const manifest = parseJson(readFileSync(join(installed, "package.json"), "utf8"));
+    const names = [...textsOf(at(manifest, "scripts")).keys()];
+    expect(names).toContain("test");
+    expect(names.filter((name) => /^((pre|post)?install|prepare)$/.test(name))).toEqual([]);
   });
 
   test("gets every page of the manual, so that the path at the end of a warning exists", () => {

@@ -1,11 +1,12 @@
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { build } from "rolldown";
 import { run } from "../child.ts";
+import { npms } from "../install/npm.ts";
 import { newProject, pack } from "../install/project.ts";
 import { sizeLimits } from "../install/sizes.ts";
+import { installByGitUrl, tryNpm, tryUnbuiltClone } from "../install/ways.ts";
 import { Progress } from "../progress.ts";
 import {
   counted,
@@ -49,12 +50,9 @@ export const platforms: readonly Stage[] = [
   tool("next-16-dev", (folder) => tryNextDev(folder, {})),
   ...newestRuntimes.map(inRuntime),
   stage("browser", fromTarball, tryBrowser),
-  // The last commit, which npm builds by itself.
-  stage(
-    "git",
-    (folder) => newProject(folder, [`git+${pathToFileURL(root).href}`]),
-    (folder) => tryRuntime({ ...ownRuntime, name: "git" }, folder),
-  ),
+  stage("git", installByGitUrl, (folder) => tryRuntime({ ...ownRuntime, name: "git" }, folder)),
+  installation("clone", tryUnbuiltClone),
+  ...npms.map((npm) => installation(`npm-${npm.major}`, (folder) => tryNpm(npm, folder))),
   ...olderRuntimes.map(inRuntime),
   tool("next-15-dev", (folder) => tryNextDev(folder, { version: next15 })),
   tool("next-15-build", (folder) => tryNextBuild(folder, { version: next15 })),
@@ -112,6 +110,11 @@ function inRuntime(runtime: Runtime): Stage {
 /** A stage that passes unless `tryIn` rejects. */
 function tool(name: string, tryIn: (folder: string) => Promise<void>): Stage {
   return stage(name, fromTarball, (folder) => tryIn(folder).then(() => verdictOn([])));
+}
+
+/** A stage that passes unless `install` rejects. */
+function installation(name: string, install: (folder: string) => Promise<void>): Stage {
+  return stage(name, install, () => Promise.resolve(verdictOn([])));
 }
 
 /** A stage with a project of its own, which `install` makes. */

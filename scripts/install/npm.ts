@@ -1,0 +1,51 @@
+import { symlinkSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { outputOf } from "../child.ts";
+import { newestLts, ownRuntime, type Runtime } from "../platforms/runtimes.ts";
+import { installed } from "../processes/installed.ts";
+import { root } from "../tree.ts";
+
+/** A version of npm, and a Node.js that it supports. */
+export interface Npm {
+  readonly major: number;
+  readonly version: string;
+  readonly runtime: Runtime;
+}
+
+/** It fetches no git URL, and runs no dependency's install script, unless a project allows that. */
+export const newestNpm: Npm = { major: 12, version: "12.2.3", runtime: newestLts };
+
+/** A release of each major version for which the manual's commands are written. */
+export const npms: readonly Npm[] = [
+  { major: 10, version: "10.9.11", runtime: ownRuntime },
+  { major: 11, version: "11.19.1", runtime: ownRuntime },
+  newestNpm,
+];
+
+/**
+ * Runs `commands` in `folder`, in the shell of a user who has this npm. Resolves with their output. Rejects
+ * if one of them fails, or if npm warns of anything but the settings of this machine.
+ */
+export async function typeCommands(npm: Npm, folder: string, commands: string): Promise<string> {
+  // `npm run` has put this repository's tools on the path, and a user has none of them.
+  const others = (process.env["PATH"] ?? "").split(delimiter).filter((at) => !at.startsWith(root));
+  const PATH = [await programsOf(npm), ...others].join(delimiter);
+  const env = { PATH, npm_config_loglevel: "notice", npm_config_prefer_offline: "true" };
+  const output = await outputOf("sh", ["-ec", commands], { folder, env });
+  // npm gives the last of these warnings for every git URL in a lock file.
+  const unrelated = /Unknown (user|global|env) config|skipping integrity check for git/;
+  const warnings = output.match(/^npm warn .*/gm)?.filter((line) => !unrelated.test(line)) ?? [];
+  if (warnings.length > 0) throw new Error(`${commands}\n${warnings.join("\n")}`);
+  return output;
+}
+
+/** Resolves with a folder that has `node`, `npm` and `npx`. */
+async function programsOf({ version, runtime }: Npm): Promise<string> {
+  const modules = await installed(`npm-${version}`, async (folder) => {
+    const flags = ["--prefer-offline", "--ignore-scripts", "--no-audit", "--no-fund"];
+    await outputOf("npm", ["install", "--prefix", folder, ...flags, `npm@${version}`]);
+    symlinkSync(await runtime.program(), join(folder, "node_modules/.bin/node"));
+    return join(folder, "node_modules");
+  });
+  return join(modules, ".bin");
+}
