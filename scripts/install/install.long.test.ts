@@ -5,7 +5,7 @@ import { publint } from "publint";
 import ts from "typescript";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { exportsIn, readReleases } from "../api/releases.ts";
-import { aliasOf, specifierOf, subpaths } from "../bundle/subpaths.ts";
+import { aliasOf, specifierOf, stemOf, subpaths } from "../bundle/subpaths.ts";
 import { outputOf, runScript, runTool } from "../child.ts";
 import { addPackages } from "../platforms/tools/packages.ts";
 import { root } from "../tree.ts";
@@ -54,6 +54,44 @@ describe("a project that installs the tarball of quorate", () => {
   test("gets a manifest that tools find no fault with", async () => {
     const { messages } = await publint({ pkgDir: installed, pack: false, level: "warning" });
     expect(messages).toEqual([]);
+  });
+
+  test("gets the very same values by import and by require, which needs no ES module", async () => {
+    const program = `
+      const assert = require("node:assert/strict");
+      const { exports } = require("quorate/package.json");
+      const names = Object.keys(exports).slice(0, -1).map((path) => path.replace(".", "quorate"));
+      const required = names.map((name) => ({ ...require(name) }));
+      Promise.all(names.map((name) => import(name))).then((all) => {
+        assert.deepEqual(all.map((each) => ({ ...each })), required);
+        console.log(all.length);
+      });`;
+    const flag = "--no-experimental-require-module";
+    expect(await node(folder, flag, "--eval", program)).toBe(`${subpaths.length}\n`);
+  });
+
+  test("has each entry also as ES modules, whose errors are those of the other form", async () => {
+    const stems = subpaths.map((each) => [specifierOf(each), stemOf(each)]);
+    const program = `
+      import assert from "node:assert/strict";
+      import { createRequire } from "node:module";
+      const require = createRequire(process.cwd() + "/");
+      const errors = new Set();
+      for (const [specifier, stem] of ${JSON.stringify(stems)}) {
+        const one = require(specifier);
+        const other = await import("./node_modules/quorate/dist/" + stem + ".js");
+        assert.deepEqual(Object.keys(other), Object.keys(one).sort());
+        for (const [name, value] of Object.entries(one)) {
+          if (!(value?.prototype instanceof Error)) continue;
+          assert.notEqual(other[name], value);
+          assert.equal(other[name].name, name);
+          assert(Object.create(value.prototype) instanceof other[name], name);
+          assert(Object.create(other[name].prototype) instanceof value, name);
+          errors.add(name);
+        }
+      }
+      console.log(errors.has("RaftError"), errors.has("SimFailure"));`;
+    expect(await node(folder, "--input-type=module", "--eval", program)).toBe("true true\n");
   });
 
   test("compiles and runs typed state and a store without annotations", async () => {

@@ -10,9 +10,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { longTest } from "../suite/effort.ts";
 import { bundle } from "../bundle/bundler.ts";
-import { specifierOf, stemOf, subpaths } from "../bundle/subpaths.ts";
 import { outputOf, runScript } from "../child.ts";
 import { at, parseJson, textsOf } from "../json.ts";
 import { manualPages } from "../manual/blocks.ts";
@@ -128,50 +126,6 @@ describe("a project that installs the tarball of quorate", () => {
     expect(notices).toContain("Permission is hereby granted");
     expect(notices).toContain("Buf Technologies");
   });
-
-  longTest(
-    "gets the very same values by import and by require, which needs no ES module",
-    async () => {
-      const program = `
-      const assert = require("node:assert/strict");
-      const { exports } = require("quorate/package.json");
-      const names = Object.keys(exports).slice(0, -1).map((path) => path.replace(".", "quorate"));
-      const required = names.map((name) => ({ ...require(name) }));
-      Promise.all(names.map((name) => import(name))).then((all) => {
-        assert.deepEqual(all.map((each) => ({ ...each })), required);
-        console.log(all.length);
-      });`;
-      const flag = "--no-experimental-require-module";
-      expect(await node(folder, flag, "--eval", program)).toBe(`${subpaths.length}\n`);
-    },
-  );
-
-  longTest(
-    "has each entry also as ES modules, whose errors are those of the other form",
-    async () => {
-      const stems = subpaths.map((each) => [specifierOf(each), stemOf(each)]);
-      const program = `
-      import assert from "node:assert/strict";
-      import { createRequire } from "node:module";
-      const require = createRequire(process.cwd() + "/");
-      const errors = new Set();
-      for (const [specifier, stem] of ${JSON.stringify(stems)}) {
-        const one = require(specifier);
-        const other = await import("./node_modules/quorate/dist/" + stem + ".js");
-        assert.deepEqual(Object.keys(other), Object.keys(one).sort());
-        for (const [name, value] of Object.entries(one)) {
-          if (!(value?.prototype instanceof Error)) continue;
-          assert.notEqual(other[name], value);
-          assert.equal(other[name].name, name);
-          assert(Object.create(value.prototype) instanceof other[name], name);
-          assert(Object.create(other[name].prototype) instanceof value, name);
-          errors.add(name);
-        }
-      }
-      console.log(errors.has("RaftError"), errors.has("SimFailure"));`;
-      expect(await node(folder, "--input-type=module", "--eval", program)).toBe("true true\n");
-    },
-  );
 
   test("can replace a function of what it has required, as mocks do", async () => {
     const program = 'const all = require("quorate"); all.schedule = () => 1; all.schedule()';
