@@ -1,18 +1,18 @@
 import { spawnSync } from "node:child_process";
 import { hash } from "node:crypto";
-import { mkdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { build } from "rolldown";
 import { v8Flags } from "./suite/v8-flags.ts";
 import { root } from "./tree.ts";
 
-// `npm run days`: bundles the check of ordinary days with the source that it judges, and runs it.
+// `npm run days`: bundles the check of ordinary and bad days with the source that it judges, and runs it.
 
 const folder = join(root, "packages/app/test/days");
 
-/** These files decide what a release makes of a given day, so its results are kept until one changes. */
-const harness = ["callers", "drive", "group", "links", "member", "play", "tally", "time"];
+/** All other files can change what a release makes of a given day, so its results are kept until one does. */
+const apartFromHarness = /^(check|draw|judge|main|named|violation)\b|\.test\.ts$/;
 
 const { values } = parseArgs({ options: { tree: { type: "string" } }, strict: false });
 const tree = typeof values.tree === "string" ? resolve(values.tree) : root;
@@ -40,7 +40,8 @@ await build({
   output: { file, codeSplitting: false },
 });
 
-const texts = harness.map((name) => readFileSync(join(folder, `${name}.ts`), "utf8"));
+const harness = readdirSync(folder).filter((name) => !apartFromHarness.test(name));
+const texts = harness.toSorted().map((name) => readFileSync(join(folder, name), "utf8"));
 const cache = join(root, "node_modules/.cache/days", hash("sha1", texts.join()));
 mkdirSync(cache, { recursive: true });
 const { status } = spawnSync(process.execPath, [...v8Flags, file, ...process.argv.slice(2)], {

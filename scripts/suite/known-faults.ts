@@ -25,12 +25,12 @@ export interface FailingSeeds extends Fault {
   readonly seeds: readonly number[];
 }
 
-/** Ordinary days on which one cause does harm. */
+/** Ordinary or bad days on which one cause does harm. */
 export interface FailingDays extends Fault {
   /** Seeds or names, as `npm run days` takes them. */
   readonly days: readonly (number | string)[];
-  /** The violations of the other subject are no part of this fault. */
-  readonly subject: "admission" | "leadership";
+  /** If this is given, the violations of other subjects are no part of this fault. */
+  readonly subject?: "admission" | "leadership" | "reads" | "recovery" | "findings";
 }
 
 /** A long test that fails. */
@@ -186,5 +186,23 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     failure: /^much-slower: phase 2, 5 calls of 1000000 bytes/,
     cause:
       "On throttled members, a first burst of 5 MB at a follower takes 1 s, and 0.4 s in 0.7.0.",
+  },
+  {
+    days: ["leader-with-a-bad-sector"],
+    failure: /^[a-z-]+: phase \d, .* the leader has a bad sector/,
+    cause:
+      "A leader that cannot read a sector of its log tries again for ever. A follower that needs those " +
+      "entries stays behind, and is reported as stalled. In 0.7.0 that leader stops, and another feeds it.",
+  },
+  {
+    days: ["equal-disks-that-stall"],
+    failure: /^member-called-slow: .* has a slow disk/,
+    cause: "Of equal disks that all stall at random, the one that has just stalled is called slow.",
+  },
+  {
+    days: ["overload-with-short-timeouts"],
+    failure: /^fault-unreported: .* the load is above the capacity/,
+    cause:
+      "Calls with short timeouts are refused before a queue can stand, so their overload is never reported.",
   },
 ];

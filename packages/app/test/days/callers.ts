@@ -2,19 +2,21 @@ import type { NodeId } from "@quorate/core";
 import type { Draw } from "../../../sim/src/engine/draw.ts";
 import type { Day, Load } from "./day.ts";
 import type { Group } from "./group.ts";
-import { slowMark } from "./member.ts";
-import type { VirtualTime } from "./time.ts";
+import { type Member, slowMark } from "./member.ts";
+import { randomGapMs, type VirtualTime } from "./time.ts";
 
 /** A call, and what became of it. */
 export interface Call {
   readonly member: NodeId;
+  readonly group: number;
+  readonly isRead: boolean;
   /** The same for all calls of one process to one group. */
   readonly caller: string;
   /** How many calls of its load were made before it. */
   readonly ordinal: number;
   readonly beganMs: number;
   endedMs: number;
-  /** Where the write has taken effect, if it has succeeded. */
+  /** Where the write has taken effect, or how far the read has seen, if the call has succeeded. */
   position?: number | undefined;
   /** The code of the error and its message, if the call has failed. */
   failure?: { readonly code: string; readonly message: string };
@@ -37,14 +39,23 @@ export async function makeCalls(stage: Stage, load: Load, draw: Draw): Promise<r
   const { day, time, group } = stage;
   const fixed = load.at === "all" ? undefined : group.idOf(load.at);
   const command = new Uint8Array(load.bytes).fill(load.isSlow === true ? slowMark : 97);
+  const ask: Ask = (member, shard) =>
+    load.isRead === true
+      ? member.read(shard, load.timeoutMs)
+      : member.write(shard, command, load.timeoutMs);
   const calls: Call[] = [];
   const place = (): Place => ({
-    id: fixed ?? draw.between(1, day.memberCount),
-    shard: draw.below(day.shardCount ?? 1),
+    id: fixed ?? draw.between(1, group.callableCount),
+    shard: load.shard ?? draw.below(day.shardCount ?? 1),
   });
   let madeCount = 0;
   const call = async (where: Place): Promise<boolean> => {
-    const made = await makeCall(stage, where, madeCount++, command, load.timeoutMs);
+    const made = await makeCall(
+      stage,
+      where,
+      { ordinal: madeCount++, isRead: load.isRead === true },
+      ask,
+    );
     if (made !== undefined) calls.push(made);
     return made?.position !== undefined;
   };
@@ -60,8 +71,7 @@ export async function makeCalls(stage: Stage, load: Load, draw: Draw): Promise<r
     while (pending.length < load.count) {
       pending.push(call(place()));
       if (load.kind === "burst") continue;
-      const uniform = draw.between(1, 1_000_000) / 1_000_000;
-      await time.sleep((-1000 * Math.log(uniform)) / load.perSecond);
+      await time.sleep(randomGapMs(1000, draw) / load.perSecond);
     }
   }
   await Promise.all(pending);
@@ -73,34 +83,47 @@ interface Place {
   readonly shard: number;
 }
 
-/** Resolves with nothing if the member is down, or goes down before the call has ended. */
+type Ask = (member: Member, shard: number) => Promise<number>;
+
+/**
+ * Resolves with nothing if the day keeps the member down, or takes it down before the call has ended. A call
+ * at a member that has stopped by itself fails.
+ */
 function makeCall(
-  { group, calls }: Stage,
+  { time, group, calls }: Stage,
   { id, shard }: Place,
-  ordinal: number,
-  command: Uint8Array,
-  timeoutMs: number,
+  kind: Pick<Call, "ordinal" | "isRead">,
+  ask: Ask,
 ): Promise<Call | undefined> {
   const member = group.running.get(id);
-  if (member === undefined) return Promise.resolve(undefined);
-  const { loop, onEnd, serial } = member;
+  const begin = (beganMs: number): Call => {
+    const caller = `${member?.serial} ${shard}`;
+    return { member: id, group: shard, caller, beganMs, endedMs: Infinity, ...kind };
+  };
+  const unanswered = (beganMs: number): Call | undefined => {
+    const failure = group.stopped.get(id);
+    return failure && { ...begin(beganMs), endedMs: time.now(), failure };
+  };
+  if (member === undefined) return Promise.resolve(unanswered(time.now()));
+  const { loop, onEnd } = member;
   return new Promise((resolve, reject) => {
-    const giveUp = (): void => resolve(undefined);
-    async function write(): Promise<void> {
-      const caller = `${serial} ${shard}`;
-      const call: Call = { member: id, caller, ordinal, beganMs: loop.now(), endedMs: Infinity };
+    const askedMs = time.now();
+    const giveUp = (): void => resolve(unanswered(askedMs));
+    async function run(running: Member): Promise<void> {
+      const call = begin(loop.now());
       calls.push(call);
       try {
-        call.position = await member?.write(shard, command, timeoutMs);
+        call.position = await ask(running, shard);
       } catch (error) {
         call.failure = failureOf(error);
       }
       call.endedMs = loop.now();
       onEnd.delete(giveUp);
-      resolve(call);
+      const isClosing = group.running.get(id) !== running;
+      resolve(isClosing && call.failure !== undefined ? unanswered(askedMs) : call);
     }
     onEnd.add(giveUp);
-    loop.dispatch(() => void write().catch(reject));
+    loop.dispatch(() => void run(member).catch(reject));
   });
 }
 

@@ -1,12 +1,16 @@
 import { at } from "@quorate/core";
 import * as present from "./build.ts";
-import { type Day, describeGroup, describeIncident, describeLoad } from "./day.ts";
+import { type Day, describeFault, describeGroup, describeIncident, describeLoad } from "./day.ts";
+import { drawBadDay } from "./draw-bad.ts";
+import { drawOrdinaryDay } from "./draw-ordinary.ts";
 import { drawDay } from "./draw.ts";
-import { type Compare, judge, seconds, type Subject, subjects, type Violation } from "./judge.ts";
-import { admissionDays, leadershipDays } from "./named.ts";
+import { judge } from "./judge.ts";
+import { admissionDays, badDays, leadershipDays } from "./named.ts";
 import { type Course, play } from "./play.ts";
-import { type Build, releasedBuild, type Yardstick, yardsticks } from "./releases.ts";
-import { describeTally, meets, type Tallies, talliesOf } from "./tally.ts";
+import { type Build, releasedBuild, yardsticksOf } from "./releases.ts";
+import { describeRecovery, type Summary, summaryOf } from "./summary.ts";
+import { describeTally, exemptionsOf, meets } from "./tally.ts";
+import { type Compare, seconds, type Subject, subjects, type Violation } from "./violation.ts";
 
 /** How a day is checked. */
 export interface CheckOptions {
@@ -27,29 +31,37 @@ export interface Verdict {
 }
 
 /** The days that have a name. */
-export const namedDays: Readonly<Record<string, Day>> = { ...admissionDays, ...leadershipDays };
+export const namedDays: Readonly<Record<string, Day>> = {
+  ...admissionDays,
+  ...leadershipDays,
+  ...badDays,
+};
 
-/** The day of a seed, or the day with a name. */
+const drawers = { ordinary: drawOrdinaryDay, bad: drawBadDay } as const;
+
+/** The day of a kind and a seed, such as `bad:7`, the day of a bare seed, or the day with a name. */
 export function dayOf(key: number | string): Day {
-  const day = typeof key === "number" ? drawDay(key) : namedDays[key];
+  if (typeof key === "number") return drawDay(key);
+  const [kind, seed] = key.split(":");
+  const day = kind === "ordinary" || kind === "bad" ? drawers[kind](Number(seed)) : namedDays[key];
   if (day === undefined) throw new Error(`no day is called ${key}`);
   return day;
 }
 
 /** What a release makes of `day`. */
-export async function playReleased(version: Yardstick, day: Day): Promise<Tallies> {
-  return talliesOf(await play(await releasedBuild(version), day));
+export async function playReleased(version: string, day: Day): Promise<Summary> {
+  return summaryOf(day, await play(await releasedBuild(version), day));
 }
 
 /** Plays and judges `day`. Rejects if a member fails, or if the day does not end. */
 export async function checkDay(day: Day, options: CheckOptions = {}): Promise<Verdict> {
   const { only, build = present } = options;
-  const known = new Map<Yardstick, Tallies>();
+  const known = new Map<string, Summary>();
   const compare: Compare = async (version) => {
-    const tallies =
+    const summary =
       known.get(version) ?? (await (options.playReleased ?? playReleased)(version, day));
-    known.set(version, tallies);
-    return tallies;
+    known.set(version, summary);
+    return summary;
   };
   const course = await play(build, day);
   const all = await judge(day, course, compare);
@@ -67,21 +79,28 @@ const listedCountMax = 5;
 
 /** The whole day in words, with the results of the releases beside each load. */
 export async function describeVerdict({ day, course, compare }: Verdict): Promise<string[]> {
-  const columns: [string, Tallies][] = [["judged", talliesOf(course)]];
-  for (const version of yardsticks) columns.push([version, await compare(version)]);
+  const columns: [string, Summary][] = [["judged", summaryOf(day, course)]];
+  for (const version of yardsticksOf(day)) columns.push([version, await compare(version)]);
   const lines = [describeGroup(day)];
-  for (const [offset, { idleMs, loads, incident }] of day.phases.entries()) {
+  for (const [offset, { idleMs, loads, incident, fault }] of day.phases.entries()) {
     const played = at(course.phases, offset);
     const span = `${seconds(played.fromMs)} to ${seconds(played.toMs)}`;
     lines.push(`phase ${offset + 1}, after ${idleMs} ms without calls, from ${span}`);
     if (incident !== undefined) lines.push(`  ${describeIncident(incident)}`);
+    if (fault !== undefined) {
+      lines.push(`  ${describeFault(fault)}`);
+      for (const [name, { recovery }] of columns) {
+        if (recovery === undefined) continue;
+        lines.push(`    ${name.padEnd(7)}${describeRecovery(recovery)}`);
+      }
+    }
     for (const [place, load] of loads.entries()) {
       lines.push(`  ${describeLoad(load)}`);
-      for (const [name, tallies] of columns) {
+      for (const [name, { tallies }] of columns) {
         lines.push(`    ${name.padEnd(7)}${describeTally(at(at(tallies, offset), place))}`);
       }
       const failed = at(played.loads, place).filter(
-        (call) => call.failure !== undefined && !meets(call, course.incidents),
+        (call) => call.failure !== undefined && !meets(call, exemptionsOf(day, load, course)),
       );
       for (const { beganMs, endedMs, member, failure } of failed.slice(0, listedCountMax)) {
         const when = `${seconds(beganMs)} to ${seconds(endedMs)}`;
@@ -89,11 +108,18 @@ export async function describeVerdict({ day, course, compare }: Verdict): Promis
       }
     }
   }
-  for (const { atMs, group, leader } of course.elections) {
-    lines.push(`at ${seconds(atMs)}, member ${leader} leads group ${group}`);
-  }
-  for (const { atMs, code, message } of course.sightings.filter((one) => one.seconds === 1)) {
-    lines.push(`at ${seconds(atMs)}, ${code}: ${message}`);
-  }
-  return lines;
+  return [...lines, ...describeEvents(course)];
+}
+
+function describeEvents({ elections, stops, sightings }: Course): string[] {
+  const events = [
+    ...elections.map((one) => ({ ...one, text: `member ${one.leader} leads group ${one.group}` })),
+    ...stops.map((one) => ({ ...one, text: `member ${one.member} stops: ${one.message}` })),
+    ...sightings
+      .filter((one) => one.seconds === 1)
+      .map((one) => ({ ...one, text: `${one.code}: ${one.message}` })),
+  ];
+  return events
+    .toSorted((a, b) => a.atMs - b.atMs)
+    .map(({ atMs, text }) => `at ${seconds(atMs)}, ${text}`);
 }

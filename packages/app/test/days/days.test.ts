@@ -1,10 +1,11 @@
 // @module-tag long
+import { hash } from "node:crypto";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { demandFault } from "../../../../scripts/suite/expected-failures.ts";
 import { knownFaults } from "../../../../scripts/suite/known-faults.ts";
 import { checkDay, dayOf, describeViolations, namedDays } from "./check.ts";
-import { subjects } from "./judge.ts";
+import { drawDay } from "./draw.ts";
 import { admissionDays } from "./named.ts";
 
 /** Small days of replicas, sessions and stores. They are so fast that no release has to be loaded. */
@@ -39,18 +40,17 @@ const mended: readonly (readonly [string, number])[] = [
 
 const faults = knownFaults.filter((fault) => "days" in fault);
 
-/** The subjects whose violations on a day are a known fault. */
-function excusedOn(key: number | string): readonly string[] {
-  return faults.filter(({ days }) => days.includes(key)).map(({ subject }) => subject);
-}
-
 const names = sized(Object.keys(admissionDays), Object.keys(namedDays));
-const keys = [...seeds, ...names].filter((key) => !excusedOn(key).includes("admission"));
+const keys = [...seeds, ...names].filter((key) => !faults.some(({ days }) => days.includes(key)));
 
 test.for(keys)("day %s shows no harm", async (key) => {
   const { violations } = await checkDay(dayOf(key));
-  const unknown = violations.filter(({ name }) => !excusedOn(key).includes(subjects[name]));
-  expect(describeViolations(unknown)).toEqual([]);
+  expect(describeViolations(violations)).toEqual([]);
+});
+
+test("the seeds in lists go on drawing the same days", () => {
+  const days = Array.from({ length: 300 }, (_, seed) => drawDay(seed));
+  expect(hash("sha1", JSON.stringify(days))).toBe("8b4f445ca7480ebe5f4d4421c8832d302ce7fe46");
 });
 
 test.for(sized([], mended))("%s (day %d)", async ([, key]) => {

@@ -8,9 +8,13 @@ import {
   idleWriteMsOf,
 } from "./day.ts";
 
-type Setting = Omit<Day, "phases">;
+/** The group of a day, and its equipment. */
+export type Setting = Omit<Day, "phases">;
 
-/** The day of `seed`. Its loads are meant to fit, but only the releases can say whether they do. */
+/**
+ * The day of `seed`, which has only writes. Its loads are meant to fit, but only the releases can say whether
+ * they do. Lists keep such seeds, so whatever is new must be drawn elsewhere.
+ */
 export function drawDay(seed: number): Day {
   const draw = new Draw(seed, 0);
   const setting = drawSetting(seed, draw);
@@ -21,7 +25,8 @@ export function drawDay(seed: number): Day {
   return { ...setting, ...(isDurable && { isDurable }), phases };
 }
 
-function drawSetting(seed: number, draw: Draw): Setting {
+/** Draws a group whose members are all alike. */
+export function drawSetting(seed: number, draw: Draw): Setting {
   const service = draw.chance(50)
     ? "hosts"
     : draw.pick(["replica", "replica", "replica", "sessions", "store"] as const);
@@ -59,7 +64,7 @@ function drawEquipment(draw: Draw): Equipment {
 }
 
 /** One phase, or a few that belong together. */
-function drawPhases(setting: Setting, draw: Draw): Phase[] {
+export function drawPhases(setting: Setting, draw: Draw): Phase[] {
   const idleMs = draw.pick([0, 0, 0, 300, 2000, 2000, 10_000, 20_000]);
   const phaseOf = (...loads: Load[]): Phase => ({ idleMs, loads });
   const steady = (): Load => drawSteady(setting, draw);
@@ -86,7 +91,7 @@ function drawPhases(setting: Setting, draw: Draw): Phase[] {
 }
 
 /** What one more command of `bytes` costs at the narrowest place of the group. */
-function costMsOf(setting: Setting, bytes: number): number {
+export function costMsOf(setting: Setting, bytes: number): number {
   const framedBytes = bytes + 100;
   return Math.max(
     setting.service === "store" ? 0 : setting.commandMs,
@@ -97,17 +102,18 @@ function costMsOf(setting: Setting, bytes: number): number {
 }
 
 /** How long a single small write can take at a follower of the idle group. */
-function waitMsOf(setting: Setting): number {
+export function waitMsOf(setting: Setting): number {
   const forwardingMs = setting.memberCount === 1 ? 0 : setting.roundTripMs;
   return idleWriteMsOf(setting) + forwardingMs + 100 - (setting.quotaMs ?? 100);
 }
 
-function drawPlace(draw: Draw): Load["at"] {
+/** Draws where the calls of a load are made. */
+export function drawPlace(draw: Draw): Load["at"] {
   return draw.pick(["leader", "leader", "follower", "follower", "all"]);
 }
 
 /** The default timeout or a long one, unless the group is so slow that it needs the long one. */
-function drawTimeout(setting: Setting, draw: Draw): number {
+export function drawTimeout(setting: Setting, draw: Draw): number {
   return idleWriteMsOf(setting) > 1000 ? 30_000 : draw.pick([5000, 5000, 5000, 30_000]);
 }
 
@@ -144,7 +150,7 @@ function drawLoop(setting: Setting, draw: Draw): Load {
 }
 
 /** A burst of up to 12 MB, whose work takes up to a quarter of its timeout. */
-function drawBurst(setting: Setting, draw: Draw): Load {
+export function drawBurst(setting: Setting, draw: Draw): Load {
   const bytes = draw.pick([16, 16, 200, 2000, 20_000, 100_000, 100_000, 1_000_000]);
   const timeoutMs = drawTimeout(setting, draw);
   // A state machine that blocks for longer than this is not well.

@@ -2,38 +2,37 @@ import { RaftError } from "@quorate/core";
 import type { Disks } from "@quorate/host";
 import type { Disk, DiskFile } from "@quorate/runtime";
 import type { Draw } from "../../../sim/src/engine/draw.ts";
-import type { Equipment } from "./day.ts";
+import type { Medium } from "./medium.ts";
+import { SparseFile } from "./sparse-file.ts";
 import { type EventLoop, jittered } from "./time.ts";
 
-/** The files of a member, by directory and name. They outlast its processes. */
-export type Directories = Map<string, Map<string, SparseFile>>;
+/** A synced write of this size has commands in its middle, and not only the records around them. */
+const largeBytes = 10_000;
 
 /** The disk as one process sees it. Bytes pass it one after the other, and syncs overlap. */
 export class Drive implements Disks {
-  readonly #directories: Directories;
+  readonly #medium: Medium;
   readonly #loop: EventLoop;
-  readonly #equipment: Equipment;
   readonly #draw: Draw;
   #freeAtMs = 0;
 
-  constructor(directories: Directories, loop: EventLoop, equipment: Equipment, draw: Draw) {
-    this.#directories = directories;
+  constructor(medium: Medium, loop: EventLoop, draw: Draw) {
+    this.#medium = medium;
     this.#loop = loop;
-    this.#equipment = equipment;
     this.#draw = draw;
   }
 
   async list(): Promise<readonly string[]> {
-    return [...this.#directories.keys()];
+    return [...this.#medium.directories.keys()];
   }
 
   async remove(directory: string): Promise<void> {
-    this.#directories.delete(directory);
+    this.#medium.directories.delete(directory);
   }
 
   async open(directory: string): Promise<Disk> {
-    const files = this.#directories.get(directory) ?? new Map<string, SparseFile>();
-    this.#directories.set(directory, files);
+    const files = this.#medium.directories.get(directory) ?? new Map<string, SparseFile>();
+    this.#medium.directories.set(directory, files);
     function find(name: string): SparseFile {
       const file = files.get(name);
       if (file === undefined) throw new RaftError("storage_failed", `${name} does not exist`);
@@ -41,8 +40,7 @@ export class Drive implements Disks {
     }
     return {
       opensTwice: true,
-      // Only on a disk with plenty of room does a log leave its next file sparse.
-      freeBytes: async () => 100e9,
+      freeBytes: async () => this.#medium.freeBytes(),
       list: async () => [...files.keys()],
       create: async (name) => {
         files.set(name, new SparseFile());
@@ -59,19 +57,22 @@ export class Drive implements Disks {
   }
 
   #handle(file: SparseFile): DiskFile {
+    const medium = this.#medium;
     const write = async (offset: number, chunks: readonly Uint8Array[], syncs: boolean) => {
       const bytes = Buffer.concat(chunks);
       await this.#spend(bytes.length, syncs);
-      file.put(offset, bytes.length, bytes);
+      medium.write(file, offset, bytes.length, bytes);
+      if (!syncs || bytes.length < largeBytes) return;
+      medium.lastSector = { file, offset: offset + Math.floor(bytes.length / 2) };
     };
     return {
       size: async () => file.size,
-      read: async (offset, length) => file.read(offset, length),
+      read: async (offset, length) => medium.read(file, offset, length),
       write: (offset, chunks) => write(offset, chunks, false),
       writeSynced: (offset, chunks) => write(offset, chunks, true),
       fillSynced: async (offset, length, fill) => {
         await this.#spend(length, true);
-        file.put(offset, length, new Uint8Array(fill));
+        medium.write(file, offset, length, new Uint8Array(fill));
       },
       sync: () => this.#spend(0, true),
       truncate: async (size) => file.truncate(size),
@@ -80,42 +81,11 @@ export class Drive implements Disks {
   }
 
   #spend(bytes: number, syncs: boolean): Promise<void> {
-    const { diskMBPerSecond, syncMs } = this.#equipment;
+    const { speed, stalledUntilMs } = this.#medium;
     const nowMs = this.#loop.now();
-    this.#freeAtMs = Math.max(nowMs, this.#freeAtMs) + bytes / (1000 * diskMBPerSecond);
-    return this.#loop.sleep(this.#freeAtMs - nowMs + (syncs ? jittered(syncMs, this.#draw) : 0));
-  }
-}
-
-/**
- * A file as the list of its writes. Days write a lot, read little and have no power failure, and on a
- * `MemoryDisk` they would spend a fifth of their time on copies and sectors.
- */
-class SparseFile {
-  size = 0;
-  /** The bytes of a write repeat if they are fewer than its length. */
-  #writes: { readonly start: number; readonly end: number; readonly bytes: Uint8Array }[] = [];
-
-  put(start: number, length: number, bytes: Uint8Array): void {
-    this.#writes.push({ start, end: start + length, bytes });
-    this.size = Math.max(this.size, start + length);
-  }
-
-  truncate(size: number): void {
-    this.#writes = this.#writes.map((write) => ({ ...write, end: Math.min(write.end, size) }));
-    this.size = size;
-  }
-
-  read(offset: number, length: number): Uint8Array {
-    const result = new Uint8Array(Math.max(0, Math.min(length, this.size - offset)));
-    for (const { start, end, bytes } of this.#writes) {
-      const [from, to] = [Math.max(start, offset), Math.min(end, offset + result.length)];
-      if (from >= to) continue;
-      const skipped = (from - start) % bytes.length;
-      const first = bytes.subarray(skipped, skipped + to - from);
-      result.set(first, from - offset);
-      Buffer.from(result.buffer).fill(bytes, from - offset + first.length, to - offset);
-    }
-    return result;
+    const beginsAtMs = Math.max(nowMs, this.#freeAtMs, stalledUntilMs);
+    this.#freeAtMs = beginsAtMs + bytes / (1000 * speed.diskMBPerSecond);
+    const syncMs = syncs ? jittered(speed.syncMs, this.#draw) : 0;
+    return this.#loop.sleep(this.#freeAtMs - nowMs + syncMs);
   }
 }

@@ -1,8 +1,9 @@
-import { at, type NodeId } from "@quorate/core";
+import { asError, at, type NodeId } from "@quorate/core";
 import { Draw } from "../../../sim/src/engine/draw.ts";
-import type { Day, Incident } from "./day.ts";
-import { type Directories, Drive } from "./drive.ts";
+import type { Day, Incident, Role } from "./day.ts";
+import { Drive } from "./drive.ts";
 import { Links } from "./links.ts";
+import { Medium } from "./medium.ts";
 import { type Member, openMember, patient, type Process } from "./member.ts";
 import type { Build } from "./releases.ts";
 import { EventLoop, type VirtualTime } from "./time.ts";
@@ -22,25 +23,43 @@ export interface Election {
   readonly leader: NodeId;
 }
 
+/** A member has stopped by itself, or could not start. */
+export interface Stop {
+  readonly atMs: number;
+  readonly member: NodeId;
+  readonly message: string;
+}
+
+/** How long a platform waits before it starts a member again that has stopped by itself. */
+const revivalMs = 3000;
+
 /** The members of a day, on one version of Quorate. */
 export class Group {
   readonly running = new Map<NodeId, Running>();
   readonly elections: Election[] = [];
+  readonly links: Links;
+  /** The members whose fault is a reason to stop. If any other member stops, the day is broken. */
+  readonly mayStop = new Set<NodeId>();
+  readonly stops: Stop[] = [];
+  /** The members that have stopped by themselves and do not run yet, with what their callers get. */
+  readonly stopped = new Map<NodeId, { readonly code: string; readonly message: string }>();
+  /** The members from 1 to this number take calls. */
+  readonly callableCount: number;
   readonly #build: Build;
   readonly #day: Day;
   readonly #time: VirtualTime;
-  readonly #links: Links;
   /** What each member keeps from one process to the next. */
-  readonly #kept: readonly { directories: Directories; database: Process["database"] }[];
+  readonly #kept: readonly { medium: Medium; database: Process["database"] }[];
   #startCount = 0;
 
   constructor(build: Build, day: Day, time: VirtualTime) {
     this.#build = build;
     this.#day = day;
     this.#time = time;
-    this.#links = new Links(time, day);
+    this.links = new Links(time, day);
+    this.callableCount = day.memberCount - (day.hasWitness === true ? 1 : 0);
     this.#kept = Array.from({ length: day.memberCount }, () => ({
-      directories: new Map(),
+      medium: new Medium(day),
       database: { index: 0 },
     }));
   }
@@ -50,6 +69,7 @@ export class Group {
     const { memberCount, priorities = [] } = this.#day;
     const starts = Array.from({ length: memberCount }, async (_, offset) => {
       const member = await this.#start(offset + 1);
+      if (offset >= this.callableCount) return member;
       const first = member.groups.map((__, group) =>
         member.write(group, new Uint8Array(1), patient.timeoutMs),
       );
@@ -62,10 +82,18 @@ export class Group {
     }
   }
 
-  /** The member that leads the first group, or the member after it. */
-  idOf(role: "leader" | "follower"): NodeId {
-    const leader = this.#leaders()[0] ?? 1;
-    return role === "leader" ? leader : this.#after(leader);
+  /** The member that leads the first group, or one of the two after it. */
+  idOf(role: Role): NodeId {
+    const { callableCount } = this;
+    if (role === "third" && this.#day.hasWitness === true) return this.#day.memberCount;
+    const [leader = 1] = this.#leaders();
+    const first = leader > callableCount ? 1 : leader;
+    return ((first - 1 + ["leader", "follower", "third"].indexOf(role)) % callableCount) + 1;
+  }
+
+  /** The disk of a member. */
+  mediumOf(id: NodeId): Medium {
+    return at(this.#kept, id - 1).medium;
   }
 
   /** Whether each group has a leader, the preferred member leads, and hosts have about equal shares. */
@@ -90,21 +118,55 @@ export class Group {
   async suffer({ kind, at: role, forMs }: Incident): Promise<void> {
     const id = this.idOf(role);
     if (kind === "close" || kind === "kill") return this.#restart(id, kind, forMs);
-    if (kind === "silence") this.#links.silence(id, this.#after(id), forMs);
-    else this.#links.hub.cut(id, this.#after(id));
+    if (kind === "silence") this.links.silence(id, this.#after(id), forMs);
+    else this.links.hub.cut(id, this.#after(id));
     await this.#time.sleep(forMs);
-    this.#links.hub.join(id, this.#after(id));
+    this.links.hub.join(id, this.#after(id));
   }
 
-  async #restart(id: NodeId, kind: "close" | "kill", downMs: number): Promise<void> {
-    const member = this.running.get(id);
-    if (member === undefined) throw new Error(`member ${id} does not run`);
-    const indexes = member.groups.map((group) => group.status().appliedIndex);
+  /** Ends the process of a member. */
+  async end(id: NodeId, kind: "close" | "kill"): Promise<void> {
+    const member = this.#memberOf(id);
     this.running.delete(id);
     if (kind === "close") await member.close();
     member.loop.kill();
-    this.#links.hub.kill(id);
+    this.links.hub.kill(id);
     for (const end of member.onEnd) end();
+  }
+
+  /** Starts a member in the background, and again and again if its fault keeps it from starting. */
+  revive(id: NodeId): void {
+    this.#start(id).then(
+      () => this.stopped.delete(id),
+      (error: unknown) => this.#onStopped(id, asError(error)),
+    );
+  }
+
+  #onStopped(id: NodeId, cause: Error): void {
+    const { message } = cause;
+    if (!this.mayStop.has(id)) {
+      return this.#time.defer(() => {
+        throw new Error(`member ${id} has failed: ${message}`, { cause });
+      });
+    }
+    this.stops.push({ atMs: this.#time.now(), member: id, message });
+    this.stopped.set(id, { code: "stopped", message });
+    this.#time.defer(() => {
+      if (this.running.has(id)) void this.end(id, "kill");
+      else this.links.hub.kill(id);
+      this.#time.setTimer(revivalMs, () => this.revive(id));
+    });
+  }
+
+  #memberOf(id: NodeId): Running {
+    const member = this.running.get(id);
+    if (member === undefined) throw new Error(`member ${id} does not run`);
+    return member;
+  }
+
+  async #restart(id: NodeId, kind: "close" | "kill", downMs: number): Promise<void> {
+    const indexes = this.#memberOf(id).groups.map((group) => group.status().appliedIndex);
+    await this.end(id, kind);
     await this.#time.sleep(downMs);
     const { groups } = await this.#start(id);
     const isBehind = (): boolean =>
@@ -117,13 +179,14 @@ export class Group {
     const draw = new Draw(this.#day.seed, 1000 + serial);
     const loop = new EventLoop(this.#time, draw, this.#day.quotaMs);
     await loop.sleep(draw.below(100));
-    const { directories, database } = at(this.#kept, id - 1);
-    const drive = new Drive(directories, loop, this.#day, draw);
-    const process = { id, loop, drive, database, draw, links: this.#links };
+    const { medium, database } = at(this.#kept, id - 1);
+    const drive = new Drive(medium, loop, draw);
+    const process = { id, loop, drive, database, draw, links: this.links };
     const member = await openMember(this.#build, this.#day, process);
     for (const [group, replica] of member.groups.entries()) {
       replica.subscribe((event) => {
-        if (event.kind === "failed") this.#time.defer(() => fail(event.error));
+        // Several copies on a host can fail before its process has ended.
+        if (event.kind === "failed" && !this.stopped.has(id)) this.#onStopped(id, event.error);
         if (event.kind !== "role-changed" || event.role !== "leader") return;
         this.elections.push({ atMs: this.#time.now(), group, leader: id });
       });
@@ -144,8 +207,4 @@ export class Group {
   #after(id: NodeId): NodeId {
     return (id % this.#day.memberCount) + 1;
   }
-}
-
-function fail(cause: Error): never {
-  throw new Error(`a member has failed: ${cause.message}`, { cause });
 }

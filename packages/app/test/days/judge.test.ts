@@ -19,6 +19,8 @@ const burst: Load = { ...steady, kind: "burst" };
 function callsOf(ms: number, last: Partial<Call> = {}): Call[] {
   return Array.from({ length: 10 }, (_, position) => ({
     member: 1,
+    group: 0,
+    isRead: false,
     caller: "one",
     ordinal: position,
     beganMs: 10_000,
@@ -37,6 +39,7 @@ async function namesOf(
   ms: number,
   rest: Partial<Course> = {},
   servedCount = 10,
+  equipment: Partial<Day> = {},
 ) {
   const day: Day = {
     seed: 1,
@@ -49,9 +52,10 @@ async function namesOf(
     callMs: 0,
     commandMs: 0,
     phases: [{ idleMs: 0, loads: [load] }],
+    ...equipment,
   };
   const phases = [{ fromMs: 10_000, toMs: 30_000, loads: [calls] }];
-  const calm = { incidents: [], unrests: [], elections: [], sightings: [] };
+  const calm = { incidents: [], stalls: [], stops: [], unrests: [], elections: [], sightings: [] };
   const released: Tally = {
     exemptCount: 10 - servedCount,
     served: Array.from({ length: servedCount }, (_, ordinal) => ordinal),
@@ -60,10 +64,12 @@ async function namesOf(
     meanMs: ms,
     longestMs: ms,
     firstMs: ms,
+    outageMs: ms,
+    hasMetStall: false,
   };
-  const violations = await judge(day, { phases, calls, ...calm, ...rest }, async () => [
-    [released],
-  ]);
+  const violations = await judge(day, { phases, calls, ...calm, ...rest }, async () => ({
+    tallies: [[released]],
+  }));
   return violations.map(({ name }) => name);
 }
 
@@ -96,6 +102,25 @@ test("only the calls of one caller have an order", async () => {
   expect(await namesOf(steady, callsOf(10, { position: 0, caller: "other" }), 10)).toEqual([]);
 });
 
+test("a stall excuses slow calls, and failed ones only if it takes much of their timeout", async () => {
+  const stalls = [{ fromMs: 10_005, toMs: 11_000 }];
+  const namesWith = (calls: Call[], forMs: number) =>
+    namesOf(steady, calls, 10, { stalls }, 10, { stalls: { everyMs: 10_000, forMs } });
+  expect(await namesWith(callsOf(500), 250)).toEqual([]);
+  expect(await namesWith(refused, 250)).toEqual(["call-failed"]);
+  expect(await namesWith(refused, 251)).toEqual([]);
+});
+
+test("a read must see every call to its group that has ended before it began", async () => {
+  const read = { isRead: true, beganMs: 10_011, endedMs: 10_020, position: 7 };
+  const namesWith = (change: Partial<Call>) =>
+    namesOf(steady, callsOf(10, { ...read, ...change }), 10);
+  expect(await namesWith({})).toEqual(["stale-read"]);
+  expect(await namesWith({ position: 8 })).toEqual([]);
+  expect(await namesWith({ beganMs: 10_010 })).toEqual([]);
+  expect(await namesWith({ group: 1 })).toEqual([]);
+});
+
 test("a warning of overload counts only if a release served the load", async () => {
   const sightings = [
     { atMs: 20_000, member: 1, code: "overloaded", message: "", seconds: 10 },
@@ -111,7 +136,9 @@ test("leadership answers for a call that fails at a handover", async () => {
 });
 
 test("leadership that does not come to rest is one violation, however often it moves", async () => {
-  const unrests = [{ fromMs: 0, toMs: 5000, end: "restless", shares: [0, 1, 0] }] as const;
+  const unrests = [
+    { fromMs: 0, toMs: 5000, end: "restless", hasFault: false, shares: [0, 1, 0] },
+  ] as const;
   const elections = [3000, 6000].map((atMs) => ({ atMs, group: 0, leader: 2 }));
   expect(await namesOf(steady, callsOf(10), 10, { unrests, elections })).toEqual(["restless"]);
 });

@@ -1,62 +1,38 @@
 import { at } from "@quorate/core";
 import type { Call } from "./callers.ts";
 import { type Day, describeLoad, type Load, type Phase, idleWriteMsOf } from "./day.ts";
-import { type Course, placedWithinMs, type Span } from "./play.ts";
-import { type Yardstick, yardsticks } from "./releases.ts";
+import { judgeFault } from "./judge-fault.ts";
+import { type Course, placedWithinMs } from "./play.ts";
+import { yardsticksOf } from "./releases.ts";
+import { isExplained, overloadWarnedAfterSeconds } from "./reports.ts";
 import {
   describeTally,
+  exemptionsOf,
+  failedBeside,
   hasFailures,
-  hasFailuresBeside,
+  isIn,
   meets,
-  type Tallies,
   type Tally,
   talliesOf,
 } from "./tally.ts";
-
-/** Each kind of violation, with the mechanism that answers for it. */
-export const subjects = {
-  "call-failed": "admission",
-  "much-slower": "admission",
-  "out-of-order": "admission",
-  "overload-warned": "admission",
-  "harmed-by-handover": "leadership",
-  "member-called-slow": "leadership",
-  "leader-replaced": "leadership",
-  "not-placed": "leadership",
-  restless: "leadership",
-} as const;
-
-/** A mechanism that can do harm. */
-export type Subject = (typeof subjects)[keyof typeof subjects];
-
-/** Harm that a day has shown. */
-export interface Violation {
-  readonly name: keyof typeof subjects;
-  readonly detail: string;
-}
-
-/** Gives the tallies of a release for the same day. It is called only if the verdict depends on them. */
-export type Compare = (version: Yardstick) => Promise<Tallies>;
-
-/** A process warns of overload once it has had the finding for this many seconds in a row. */
-const overloadWarnedAfterSeconds = 10;
+import { chanceFactor, type Compare, seconds, type Violation } from "./violation.ts";
 
 /** The mean time of fewer calls than this is too much a matter of chance. */
 const meanCountMin = 10;
 
 /** The harm that `course` shows. */
 export async function judge(day: Day, course: Course, compare: Compare): Promise<Violation[]> {
-  const violations = [...judgeOrder(course), ...judgeLeadership(course)];
-  const tallies = talliesOf(course);
+  const violations = [...judgeOrder(course), ...judgeReads(course), ...judgeLeadership(course)];
+  const tallies = talliesOf(day, course);
   for (const [offset, phase] of day.phases.entries()) {
-    const released = async (version: Yardstick) => at(await compare(version), offset);
+    const released = async (version: string) => at((await compare(version)).tallies, offset);
     const trial = { day, course, phase, offset, released };
     for (const [place, tally] of at(tallies, offset).entries()) {
       violations.push(...(await judgeLoad(trial, place, tally)));
     }
     violations.push(...(await judgeOverload(trial)));
   }
-  return violations;
+  return [...violations, ...(await judgeFault(day, course, compare))];
 }
 
 /** One phase that is being judged. */
@@ -65,7 +41,7 @@ interface Trial {
   readonly course: Course;
   readonly phase: Phase;
   readonly offset: number;
-  readonly released: (version: Yardstick) => Promise<readonly Tally[]>;
+  readonly released: (version: string) => Promise<readonly Tally[]>;
 }
 
 async function judgeLoad(trial: Trial, place: number, tally: Tally): Promise<Violation[]> {
@@ -75,9 +51,10 @@ async function judgeLoad(trial: Trial, place: number, tally: Tally): Promise<Vio
   if (hasFailures(tally) && load.mustSucceed === true) {
     return [{ name: "call-failed", detail: heading }];
   }
-  const mayBeSlow = timeOf(load, tally) > allowedMs(day, load, leastMsOf(day, load));
-  if (!hasFailures(tally) && !mayBeSlow) return [];
-  for (const version of yardsticks) {
+  const isSlowerThan = (ms: number): boolean =>
+    !tally.hasMetStall && timeOf(load, tally) > allowedMs(trial, load, ms);
+  if (!hasFailures(tally) && !isSlowerThan(leastMsOf(day, load))) return [];
+  for (const version of yardsticksOf(day)) {
     const released = await trial.released(version);
     const theirs = at(released, place);
     // A release that has failed one load may have served another only for that reason.
@@ -85,19 +62,21 @@ async function judgeLoad(trial: Trial, place: number, tally: Tally): Promise<Vio
     if (isBehindBurst(day, phase, load) && !fits(load, theirs, 1 / 4)) continue;
     const isTelling =
       load.kind === "burst" || Math.min(tally.served.length, theirs.served.length) >= meanCountMin;
-    const isSlow = isTelling && timeOf(load, tally) > allowedMs(day, load, timeOf(load, theirs));
-    const hasFailed = hasFailuresBeside(tally, theirs);
+    const isSlow = isTelling && !theirs.hasMetStall && isSlowerThan(timeOf(load, theirs));
+    const hasFailed = failedBeside(tally, theirs) > 0;
     if (!hasFailed && !isSlow) continue;
     const calls = at(at(course.phases, offset).loads, place);
     const harm = hasFailed ? "call-failed" : "much-slower";
     const detail = `${heading}; ${version}: ${describeTally(theirs)}`;
-    return [{ name: isDueToHandover(day, course, calls) ? "harmed-by-handover" : harm, detail }];
+    return [{ name: isDueToHandover(trial, load, calls) ? "harmed-by-handover" : harm, detail }];
   }
   return [];
 }
 
 /** Whether a release has served `load` with so much time to spare that no call of it may fail. */
 function isServed(load: Load, tally: Tally): boolean {
+  // The calls that a stall has exempted may have been the slowest ones.
+  if (load.kind !== "steady" && tally.exemptCount > 0) return false;
   // Waiting callers all begin at once, so their first calls are a burst.
   if (load.kind === "loop" && tally.firstMs > load.timeoutMs / 4) return false;
   return tally.served.length > 0 && fits(load, tally, load.kind === "burst" ? 1 / 4 : 3 / 4);
@@ -127,6 +106,7 @@ function timeOf(load: Load, tally: Tally): number {
 
 /** No release can serve `load` faster than this, so a load that is nearly as fast needs no comparison. */
 function leastMsOf(day: Day, load: Load): number {
+  if (load.isRead === true) return day.memberCount === 1 ? 0 : day.roundTripMs;
   const count = load.kind === "burst" && day.shardCount === undefined ? load.count : 1;
   const applyMs = day.service === "store" ? 0 : (count - 1) * day.commandMs;
   const linkMs = day.memberCount === 1 ? 0 : (count * load.bytes) / (125 * day.linkMbitPerSecond);
@@ -138,27 +118,31 @@ function leastMsOf(day: Day, load: Load): number {
  * How long a load may take that took a release `releasedMs`. A first burst cannot enter whole, so it may take
  * three more write times. Other calls may just miss a batch that they caught in the release.
  */
-function allowedMs(day: Day, load: Load, releasedMs: number): number {
+function allowedMs({ day, phase }: Trial, load: Load, releasedMs: number): number {
   const throttledMs = 100 - (day.quotaMs ?? 100);
-  // A forwarded call waits for one more process to run.
-  const forwardMs = load.at === "leader" ? 0 : day.roundTripMs + throttledMs;
+  // A forwarded call waits for one more process to run. After a fault, any member may lead.
+  const forwardMs =
+    load.at === "leader" && phase.fault === undefined ? 0 : day.roundTripMs + throttledMs;
   const writeMs = forwardMs + idleWriteMsOf(day) + throttledMs;
-  return 1.5 * releasedMs + (load.kind === "burst" ? 3 : 1) * writeMs + 20;
+  return chanceFactor * releasedMs + (load.kind === "burst" ? 3 : 1) * writeMs + 20;
 }
 
 /** Whether a change of the leader explains all failures among `calls`, or else their delay. */
-function isDueToHandover(day: Day, { elections, incidents }: Course, calls: readonly Call[]) {
+function isDueToHandover({ day, course }: Trial, load: Load, calls: readonly Call[]): boolean {
+  const { elections, incidents } = course;
   const marginMs = 2000 + 4 * idleWriteMsOf(day);
   const handovers = elections
     .filter(({ atMs }) => !isIn(atMs, incidents) && atMs >= (calls[0]?.beganMs ?? 0))
     .map(({ atMs }) => ({ fromMs: atMs - marginMs, toMs: atMs + marginMs }));
-  const judged = calls.filter((call) => !meets(call, incidents));
+  const exemptions = exemptionsOf(day, load, course);
+  const judged = calls.filter((call) => !meets(call, exemptions));
   const failed = judged.filter(({ failure }) => failure !== undefined);
   if (failed.length > 0) return failed.every((call) => meets(call, handovers));
   return judged.some((call) => meets(call, handovers));
 }
 
-async function judgeOverload({ course, phase, offset, released }: Trial): Promise<Violation[]> {
+async function judgeOverload(trial: Trial): Promise<Violation[]> {
+  const { day, course, phase, offset, released } = trial;
   const { fromMs } = at(course.phases, offset);
   const span = { fromMs, toMs: course.phases[offset + 1]?.fromMs ?? Infinity };
   const warning = course.sightings.find(
@@ -170,7 +154,8 @@ async function judgeOverload({ course, phase, offset, released }: Trial): Promis
   );
   // Waiting callers can use all of the capacity, and the warning is then true.
   if (warning === undefined || phase.loads.some(({ kind }) => kind === "loop")) return [];
-  for (const version of yardsticks) {
+  if (phase.fault?.kind === "overload") return [];
+  for (const version of yardsticksOf(day)) {
     const tallies = await released(version);
     const isOrdinary = phase.loads.every(
       (load, place) => load.isHasty === true || isServed(load, at(tallies, place)),
@@ -184,7 +169,7 @@ async function judgeOverload({ course, phase, offset, released }: Trial): Promis
 function judgeOrder({ calls, incidents }: Course): Violation[] {
   const latest = new Map<string, Call>();
   for (const call of calls) {
-    if (call.position === undefined || meets(call, incidents)) continue;
+    if (call.isRead || call.position === undefined || meets(call, incidents)) continue;
     const earlier = latest.get(call.caller);
     latest.set(call.caller, call);
     if (earlier?.position === undefined || earlier.position < call.position) continue;
@@ -196,15 +181,35 @@ function judgeOrder({ calls, incidents }: Course): Violation[] {
   return [];
 }
 
-function judgeLeadership({ sightings, unrests, elections }: Course): Violation[] {
+/** A read must see as far as every call to its group that had succeeded before the read began. */
+function judgeReads({ calls }: Course): Violation[] {
+  const ended = calls.toSorted((a, b) => a.endedMs - b.endedMs);
+  const reads = calls.filter(({ isRead }) => isRead).toSorted((a, b) => a.beganMs - b.beganMs);
+  const known = new Map<number, number>();
+  let count = 0;
+  for (const { beganMs, member, group, position: seen } of reads) {
+    for (; at(ended, count).endedMs < beganMs; count++) {
+      const { group: its, position = 0 } = at(ended, count);
+      known.set(its, Math.max(position, known.get(its) ?? 0));
+    }
+    const least = known.get(group) ?? 0;
+    if (seen === undefined || seen >= least) continue;
+    const detail = `the read of ${seconds(beganMs)} at member ${member} saw ${seen}, after a call saw ${least}`;
+    return [{ name: "stale-read", detail }];
+  }
+  return [];
+}
+
+function judgeLeadership({ sightings, unrests, elections, ordeal }: Course): Violation[] {
   const violations: Violation[] = [];
-  const slow = sightings.find(({ code }) => code === "member_slow");
+  const slow = sightings.find((one) => one.code === "member_slow" && !isExplained(one, ordeal));
   if (slow !== undefined) {
     const detail = `at ${seconds(slow.atMs)}: ${slow.message}`;
     violations.push({ name: "member-called-slow", detail });
   }
   const unsettled = unrests.find(({ end }) => end !== "rested");
-  if (unsettled !== undefined && unsettled.end !== "rested") {
+  // After a fault, leadership may have good reasons to wait, so `judgeFault` asks the releases.
+  if (unsettled !== undefined && unsettled.end !== "rested" && !unsettled.hasFault) {
     const detail =
       `${seconds(placedWithinMs)} after the ${unsettled.fromMs === 0 ? "start" : "incident"}, ` +
       `at ${seconds(unsettled.toMs)}, the members lead ${unsettled.shares.join(", ")} groups`;
@@ -222,13 +227,4 @@ function judgeLeadership({ sightings, unrests, elections }: Course): Violation[]
     violations.push({ name: "leader-replaced", detail });
   }
   return violations;
-}
-
-function isIn(atMs: number, spans: readonly Span[]): boolean {
-  return spans.some(({ fromMs, toMs }) => fromMs <= atMs && atMs <= toMs);
-}
-
-/** A time of the day, in words. */
-export function seconds(ms: number): string {
-  return `${(ms / 1000).toFixed(3)} s`;
 }

@@ -11,6 +11,7 @@ interface Wire {
   /** When the last event of this wire arrives. No later event overtakes it. */
   arrivesAtMs: number;
   silentUntilMs: number;
+  mbitPerSecond: number;
   /** TCP's congestion window, what has been sent in this round trip, and when that ends. */
   windowBytes: number;
   sentBytes: number;
@@ -45,6 +46,12 @@ export class Links {
     this.#wire(other, one).silentUntilMs = this.#time.now() + ms;
   }
 
+  /** Sets the rate between two members, in both directions. */
+  setRate(one: NodeId, other: NodeId, mbitPerSecond: number): void {
+    this.#wire(one, other).mbitPerSecond = mbitPerSecond;
+    this.#wire(other, one).mbitPerSecond = mbitPerSecond;
+  }
+
   /** The network of the process that runs member `id` on `loop`. */
   network(id: NodeId, loop: EventLoop): Network {
     const near = this.hub.network(id);
@@ -69,7 +76,7 @@ export class Links {
 
   /** Returns when `bytes` have left `wire`. A window that is used up doubles, as in slow start. */
   #transmit(wire: Wire, beginsAtMs: number, bytes: number): number {
-    const { roundTripMs, linkMbitPerSecond } = this.#equipment;
+    const { roundTripMs } = this.#equipment;
     let atMs = beginsAtMs;
     // Linux halves a window in each timeout of retransmission in which it was hardly used (RFC 2861).
     const unusedCount = Math.floor((atMs - wire.usedAtMs) / (retransmissionMs + roundTripMs));
@@ -90,7 +97,7 @@ export class Links {
       wire.sentBytes += partBytes;
       leftBytes -= partBytes;
       if (2 * wire.sentBytes >= wire.windowBytes) wire.usedAtMs = atMs;
-      atMs += partBytes / (125 * linkMbitPerSecond);
+      atMs += partBytes / (125 * wire.mbitPerSecond);
     }
     return atMs;
   }
@@ -133,6 +140,7 @@ export class Links {
       freeAtMs: 0,
       arrivesAtMs: 0,
       silentUntilMs: 0,
+      mbitPerSecond: this.#equipment.linkMbitPerSecond,
       windowBytes: firstWindowBytes,
       sentBytes: 0,
       roundEndsAtMs: 0,

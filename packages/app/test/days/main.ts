@@ -15,21 +15,27 @@ import {
   playReleased,
 } from "./check.ts";
 import type { Day } from "./day.ts";
-import { releasedBuild, type Yardstick, yardsticks } from "./releases.ts";
-import type { Tallies } from "./tally.ts";
+import { releasedBuild, yardsticks } from "./releases.ts";
+import type { Summary } from "./summary.ts";
+import { subjects } from "./violation.ts";
 
-const usage = `Usage: npm run days -- [DAYS…] [--new N] [--only admission|leadership] [--jobs N]
+const subjectNames = [...new Set(Object.values(subjects))];
+
+const usage = `Usage: npm run days -- [DAYS…] [--new N] [--kind KIND] [--only SUBJECT] [--jobs N]
                         [--tree PATH] [--release VERSION]
 
-Plays ordinary days in virtual time, and reports the harm that Quorate does on them.
+Plays ordinary and bad days in virtual time, and reports the harm that Quorate does on them.
 
-  DAYS               seeds such as 7 or 1-1000, names of days, or "named" for all that have a name.
-                     A single day is described in full
-  --new N            N days from a random seed on
-  --only SUBJECT     counts only the violations of admission, or of leadership
+  DAYS               kinds with seeds, such as ordinary:7 or bad:1-100, names of days, or "named"
+                     for all that have a name. A seed alone is an ordinary day without reads
+                     and stalls. A single day is described in full
+  --new N            N days from a random seed on, ordinary and bad ones in turn
+  --kind KIND        makes all new days ordinary, or bad
+  --only SUBJECT     counts only the violations of one subject:
+                     ${subjectNames.join(", ")}
   --jobs N           how many threads play (1)
   --tree PATH        judges the source of another checkout, which needs its node_modules
-  --release VERSION  judges ${yardsticks.join(" or ")} in place of the source
+  --release VERSION  judges one of ${yardsticks.join(", ")} in place of the source
 
 Named days: ${Object.keys(namedDays).join(", ")}`;
 
@@ -37,8 +43,10 @@ type Key = number | string;
 
 /** What a thread is to do. */
 interface Task extends Pick<CheckOptions, "only"> {
-  readonly release: Yardstick | undefined;
+  readonly release: string | undefined;
   readonly keys: readonly Key[];
+  /** How many of the keys the threads have taken. They share this number. */
+  readonly takenCount: Int32Array;
   readonly isDescribed: boolean;
 }
 
@@ -50,15 +58,15 @@ interface Report {
 }
 
 /** Keeps the results of releases in the folder that scripts/days.ts has chosen for this harness. */
-async function playCached(version: Yardstick, day: Day): Promise<Tallies> {
+async function playCached(version: string, day: Day): Promise<Summary> {
   const name = `${version}-${hash("sha1", JSON.stringify(day))}.json`;
   const path = join(process.env["DAYS_CACHE"] ?? "", name);
   if (existsSync(path)) return JSON.parse(readFileSync(path, "utf8"));
-  const tallies = await playReleased(version, day);
+  const summary = await playReleased(version, day);
   const draft = `${path}.${process.pid}.${threadId}`;
-  writeFileSync(draft, JSON.stringify(tallies));
+  writeFileSync(draft, JSON.stringify(summary));
   renameSync(draft, path);
-  return tallies;
+  return summary;
 }
 
 async function reportOn(key: Key, { only, release, isDescribed }: Task): Promise<Report> {
@@ -73,7 +81,8 @@ async function reportOn(key: Key, { only, release, isDescribed }: Task): Promise
 }
 
 async function work(task: Task): Promise<void> {
-  for (const key of task.keys) {
+  const take = (): Key | undefined => task.keys[Atomics.add(task.takenCount, 0, 1)];
+  for (let key = take(); key !== undefined; key = take()) {
     // oxlint-disable-next-line unicorn/require-post-message-target-origin -- This is no window.
     parentPort?.postMessage(await reportOn(key, task));
     // A day takes no turn of the event loop, and weak references hold their targets until the next one.
@@ -84,10 +93,18 @@ async function work(task: Task): Promise<void> {
 function keysOf(word: string): Key[] {
   if (word === "named") return Object.keys(namedDays);
   if (Object.hasOwn(namedDays, word)) return [word];
-  const [, first, last = first] = /^(\d{1,15})(?:-(\d{1,15}))?$/.exec(word) ?? [];
+  const range = /^(ordinary:|bad:)?(\d{1,15})(?:-(\d{1,15}))?$/;
+  const [, kind, first, last = first] = range.exec(word) ?? [];
   const length = Number(last) - Number(first) + 1;
   if (!(length > 0)) throw new TypeError(`${word} is no seed, range or name of a day`);
-  return Array.from({ length }, (_, offset) => Number(first) + offset);
+  const seeds = Array.from({ length }, (_, offset) => Number(first) + offset);
+  return kind === undefined ? seeds : seeds.map((seed) => `${kind}${seed}`);
+}
+
+function newKeys(count: number, kind: string | undefined): Key[] {
+  const first = Math.floor(Math.random() * 2 ** 31);
+  const kindAt = (offset: number): string => kind ?? (offset % 2 === 0 ? "ordinary" : "bad");
+  return Array.from({ length: count }, (_, offset) => `${kindAt(offset)}:${first + offset}`);
 }
 
 function oneOf<Word extends string>(words: readonly Word[], given?: string): Word | undefined {
@@ -106,18 +123,18 @@ function parseCommandLine(): Task & { readonly jobCount: number } {
   const text = { type: "string" } as const;
   const { values, positionals } = parseArgs({
     allowPositionals: true,
-    options: { new: text, only: text, jobs: text, tree: text, release: text },
+    options: { new: text, kind: text, only: text, jobs: text, tree: text, release: text },
   });
   const keys = positionals.flatMap(keysOf);
-  if (values.new !== undefined) {
-    const first = Math.floor(Math.random() * 2 ** 31);
-    keys.push(...keysOf(`${first}-${first + countOf(values.new) - 1}`));
-  }
+  const kind = oneOf(["ordinary", "bad"], values.kind);
+  if (values.new !== undefined) keys.push(...newKeys(countOf(values.new), kind));
+  else if (kind !== undefined) throw new TypeError("--kind needs --new");
   if (keys.length === 0) throw new TypeError("say which days to play");
   return {
     keys,
+    takenCount: new Int32Array(new SharedArrayBuffer(4)),
     isDescribed: keys.length === 1,
-    only: oneOf(["admission", "leadership"], values.only),
+    only: oneOf(subjectNames, values.only),
     release: oneOf(yardsticks, values.release),
     jobCount: Math.min(keys.length, countOf(values.jobs ?? "1")),
   };
@@ -135,9 +152,8 @@ async function campaign({ jobCount, ...task }: ReturnType<typeof parseCommandLin
     }
     progress.advance();
   }
-  const threads = Array.from({ length: jobCount }, (_, job) => {
-    const keys = task.keys.filter((__, offset) => offset % jobCount === job);
-    const thread = new Worker(new URL(import.meta.url), { workerData: { ...task, keys } });
+  const threads = Array.from({ length: jobCount }, () => {
+    const thread = new Worker(new URL(import.meta.url), { workerData: task });
     thread.on("message", onReport);
     return new Promise((resolve, reject) => thread.on("exit", resolve).on("error", reject));
   });

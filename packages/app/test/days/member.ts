@@ -25,6 +25,8 @@ export interface Member {
   readonly groups: readonly Replica<never, unknown>[];
   /** Writes to one of the groups. Resolves with the index or the revision of the write. */
   write(group: number, command: Uint8Array, timeoutMs: number): Promise<number>;
+  /** Makes a linearizable read of one of the groups. Resolves with the index or the revision that it saw. */
+  read(group: number, timeoutMs: number): Promise<number>;
   findings(): readonly Finding[];
   close(): Promise<void>;
 }
@@ -42,7 +44,13 @@ const unrecorded = { flightRecorderBytes: 0 };
 export function openMember(build: Build, day: Day, process: Process): Promise<Member> {
   if (day.service === "hosts") return openHost(build, day, process);
   if (day.service === "store") return openStore(build, day, process);
-  return openReplica(build, day, process);
+  const isWitness = day.hasWitness === true && process.id === day.memberCount;
+  return isWitness ? openWitness(build, day, process) : openReplica(build, day, process);
+}
+
+async function openWitness(build: Build, day: Day, process: Process): Promise<Member> {
+  const replica = await build.openReplica({ ...(await replicaPorts(day, process)), witness: true });
+  return memberOf(build, replica, replica);
 }
 
 async function openReplica(build: Build, day: Day, process: Process): Promise<Member> {
@@ -53,9 +61,18 @@ async function openReplica(build: Build, day: Day, process: Process): Promise<Me
   const proposer = hasSessions
     ? await build.openSession(replica, { clock: process.loop, ...patient })
     : replica;
+  return memberOf(build, replica, proposer);
+}
+
+function memberOf(
+  build: Build,
+  replica: Replica<undefined, unknown>,
+  proposer: Pick<Replica<undefined, unknown>, "propose">,
+): Member {
   return {
     groups: [replica],
     write: async (_, command, timeoutMs) => (await proposer.propose(command, { timeoutMs })).index,
+    read: async (_, timeoutMs) => (await replica.read(undefined, { timeoutMs })).index,
     findings: () => build.explain(replica.status()),
     close: () => replica.close(),
   };
@@ -85,6 +102,11 @@ async function openStore(build: Build, day: Day, process: Process): Promise<Memb
       const key = `key-${count++ % 50}`;
       return (await store.as("bytes").put(key, command, { timeoutMs })).revision;
     },
+    async read(_, timeoutMs) {
+      const listing = store.list("absent/", { timeoutMs });
+      await listing.toArray();
+      return listing.revision;
+    },
     findings: () => build.explain(running.replica.status()),
     close: () => store.close(),
   };
@@ -107,6 +129,7 @@ async function openHost(build: Build, day: Day, process: Process): Promise<Membe
     groups: all,
     write: async (group, command, timeoutMs) =>
       (await at(all, group).propose(command, { timeoutMs })).index,
+    read: async (group, timeoutMs) => (await at(all, group).read(undefined, { timeoutMs })).index,
     findings: () => host.explain(),
     close: () => host.close(),
   };

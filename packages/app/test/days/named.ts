@@ -147,4 +147,36 @@ export const leadershipDays: Readonly<Record<string, Day>> = {
     callMs: 1500,
     phases: [{ idleMs: 0, loads: [{ ...steady(5, 120), at: "all" }] }],
   },
+  "equal-disks-that-stall": {
+    ...three,
+    stalls: { everyMs: 20_000, forMs: 1000 },
+    phases: [{ idleMs: 0, loads: [steady(5, 300)] }],
+  },
+};
+
+const lasting = { at: "leader", afterMs: 1000, forMs: 25_000 } as const;
+
+/** Days with a fault that 0.8.0 gets over worse than 0.7.0 does. */
+export const badDays: Readonly<Record<string, Day>> = {
+  "leader-with-a-bad-sector": {
+    ...three,
+    phases: [
+      {
+        idleMs: 0,
+        loads: [{ ...steady(8, 12), bytes: 100_000 }],
+        fault: { ...lasting, kind: "bad-sector", absent: "follower", absentMs: 10_000 },
+      },
+    ],
+  },
+  "overload-with-short-timeouts": {
+    ...alone,
+    commandMs: 20,
+    phases: [
+      {
+        idleMs: 0,
+        loads: [{ ...steady(100, 25), timeoutMs: 200, afterMs: lasting.afterMs }],
+        fault: { ...lasting, kind: "overload" },
+      },
+    ],
+  },
 };

@@ -2,10 +2,11 @@ import type { NodeId } from "@quorate/core";
 import type { Finding } from "@quorate/runtime";
 import { Draw } from "../../../sim/src/engine/draw.ts";
 import { type Call, makeCalls, type Stage } from "./callers.ts";
-import { type Day, type Phase, idleWriteMsOf } from "./day.ts";
-import { type Election, Group } from "./group.ts";
+import { type Day, graceMsOf, idleWriteMsOf, type Phase } from "./day.ts";
+import { inflict, type Ordeal } from "./faults.ts";
+import { type Election, Group, type Stop } from "./group.ts";
 import type { Build } from "./releases.ts";
-import { VirtualTime } from "./time.ts";
+import { randomGapMs, VirtualTime } from "./time.ts";
 
 /** A stretch of a day. */
 export interface Span {
@@ -13,15 +14,16 @@ export interface Span {
   readonly toMs: number;
 }
 
-/** A stretch in which leadership may move: from the start or an incident, until it has come to rest. */
+/** A stretch in which leadership may move: from the start, an incident or a fault, until it has come to rest. */
 export interface Unrest extends Span {
   readonly end: "rested" | "not-placed" | "restless";
+  readonly hasFault: boolean;
   /** How many groups each member led at its end. */
   readonly shares: readonly number[];
 }
 
 /** A finding that a member has had for a number of seconds in a row. */
-export interface Sighting extends Pick<Finding, "code" | "message"> {
+export interface Sighting extends Pick<Finding, "code" | "message" | "peers"> {
   readonly atMs: number;
   readonly member: NodeId;
   readonly seconds: number;
@@ -32,8 +34,13 @@ export interface Course {
   /** The phases, each with the calls of each of its loads. */
   readonly phases: readonly (Span & { readonly loads: readonly (readonly Call[])[] })[];
   readonly calls: readonly Call[];
-  /** Each incident, with the time that the group may take to get over it. */
+  /** Each incident, and the start and the end of a fault, with the time that the group may take to get over it. */
   readonly incidents: readonly Span[];
+  /** Each stall of a disk, with the time that the group may take to work off what has waited. */
+  readonly stalls: readonly Span[];
+  /** What became of the fault of a bad day. */
+  readonly ordeal?: Ordeal | undefined;
+  readonly stops: readonly Stop[];
   readonly unrests: readonly Unrest[];
   readonly elections: readonly Election[];
   readonly sightings: readonly Sighting[];
@@ -57,6 +64,8 @@ class Player {
   readonly #incidents: Span[] = [];
   readonly #unrests: Unrest[] = [];
   readonly #sightings: Sighting[] = [];
+  readonly #stalls: Span[] = [];
+  #ordeal: Ordeal | undefined;
   #loadCount = 0;
 
   constructor(stage: Stage) {
@@ -68,15 +77,25 @@ class Player {
     await group.start();
     this.#watch(new Map());
     await this.#untilRest(0);
+    for (const id of group.running.keys()) void this.#keepStalling(id);
     const phases = [];
     for (const phase of day.phases) phases.push(await this.#playPhase(phase));
     // A finding or a handover can follow the load that has caused it.
     await time.sleep(3000);
-    const [incidents, unrests, sightings] = [this.#incidents, this.#unrests, this.#sightings];
-    return { phases, calls, incidents, unrests, elections: group.elections, sightings };
+    return {
+      phases,
+      calls,
+      incidents: this.#incidents,
+      stalls: this.#stalls,
+      ordeal: this.#ordeal,
+      stops: group.stops,
+      unrests: this.#unrests,
+      elections: group.elections,
+      sightings: this.#sightings,
+    };
   }
 
-  async #playPhase({ idleMs, loads, incident }: Phase): Promise<Course["phases"][number]> {
+  async #playPhase({ idleMs, loads, incident, fault }: Phase): Promise<Course["phases"][number]> {
     const { day, time, group } = this.#stage;
     await time.sleep(idleMs);
     const fromMs = time.now();
@@ -86,15 +105,38 @@ class Player {
     if (incident !== undefined) {
       await time.sleep(incident.afterMs);
       await group.suffer(incident);
-      // An election can take two timeouts of up to 2 s, and then the calls that have waited need their turn.
-      await time.sleep(4000 + 4 * idleWriteMsOf(day));
+      await time.sleep(graceMsOf(day));
       this.#incidents.push({ fromMs: fromMs + incident.afterMs, toMs: time.now() });
       await this.#untilRest(fromMs + incident.afterMs);
+    }
+    if (fault !== undefined) {
+      this.#ordeal = await inflict(this.#stage, fault);
+      const { sinceMs, fromMs: beganMs, toMs: endedMs } = this.#ordeal;
+      this.#incidents.push(
+        { fromMs: sinceMs, toMs: beganMs + graceMsOf(day) },
+        { fromMs: endedMs, toMs: endedMs + graceMsOf(day) },
+      );
+      // What the fault has set in motion can move leadership for as long as its loads last.
+      await calls;
+      await this.#untilRest(fromMs + fault.afterMs, true);
     }
     return { fromMs, loads: await calls, toMs: time.now() };
   }
 
-  async #untilRest(fromMs: number): Promise<void> {
+  async #keepStalling(id: NodeId): Promise<void> {
+    const { day, time, group } = this.#stage;
+    if (day.stalls === undefined) return;
+    const { everyMs, forMs } = day.stalls;
+    const draw = new Draw(day.seed, 2000 + id);
+    for (;;) {
+      await time.sleep(forMs + randomGapMs(everyMs - forMs, draw));
+      const fromMs = time.now();
+      group.mediumOf(id).stalledUntilMs = fromMs + forMs;
+      this.#stalls.push({ fromMs, toMs: fromMs + 2 * forMs + 4 * idleWriteMsOf(day) });
+    }
+  }
+
+  async #untilRest(fromMs: number, hasFault = false): Promise<void> {
     const { day, time, group } = this.#stage;
     const deadlineMs = time.now() + placedWithinMs + restMs;
     const hasPlace = day.priorities !== undefined || day.service === "hosts";
@@ -104,7 +146,7 @@ class Player {
     while (!hasRested() && time.now() < deadlineMs) await time.sleep(1000);
     const failure = isQuiet() ? "not-placed" : "restless";
     const end = hasRested() ? "rested" : failure;
-    this.#unrests.push({ fromMs, toMs: time.now(), end, shares: group.shares() });
+    this.#unrests.push({ fromMs, toMs: time.now(), end, hasFault, shares: group.shares() });
   }
 
   /** Looks at the findings once a second, as the warnings of a real process do. */
@@ -112,12 +154,12 @@ class Player {
     const { time, group } = this.#stage;
     const counts = new Map<string, number>();
     for (const [member, running] of group.running) {
-      for (const { code, message } of running.findings()) {
-        if (code !== "overloaded" && code !== "member_slow") continue;
-        const key = `${member} ${code}`;
+      for (const { code, severity, message, peers = [] } of running.findings()) {
+        if (severity === "info" && code !== "member_slow") continue;
+        const key = `${member} ${code} ${peers.join()}`;
         const seconds = (before.get(key) ?? 0) + 1;
         counts.set(key, seconds);
-        this.#sightings.push({ atMs: time.now(), member, code, message, seconds });
+        this.#sightings.push({ atMs: time.now(), member, code, message, peers, seconds });
       }
     }
     time.setTimer(1000, () => this.#watch(counts));

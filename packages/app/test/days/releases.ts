@@ -3,15 +3,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { releaseOf, unpackRelease } from "../../../../scripts/processes/released.ts";
 import type * as present from "./build.ts";
+import { type Day, faultOf } from "./day.ts";
 
 /** What a day needs of a version of Quorate. */
 export type Build = typeof present;
 
-/** The last release before admission, and the first with it. */
-export const yardsticks = ["0.6.0", "0.7.0"] as const;
+/** The last release before admission, the first with it, and the last of all. */
+export const yardsticks: readonly string[] = ["0.6.0", "0.7.0", releaseOf("last").version];
 
-/** A release with which the present version is compared. */
-export type Yardstick = (typeof yardsticks)[number];
+/** The releases with which `day` is compared. No release before 0.8.0 has witnesses. */
+export function yardsticksOf(day: Day): readonly string[] {
+  if (day.hasWitness === true) return yardsticks.slice(2);
+  return faultOf(day) === undefined ? yardsticks : yardsticks.slice(1);
+}
 
 /**
  * A packed release exports what `quorate` does. There, only replicas can be opened on ports, so this text
@@ -25,16 +29,16 @@ export const onPorts = {
   openSession: openSession$2, decodeData, encodeData,
 };`;
 
-const loaded = new Map<Yardstick, Promise<Build>>();
+const loaded = new Map<string, Promise<Build>>();
 
 /** Loads the packed program of a release, once. */
-export function releasedBuild(version: Yardstick): Promise<Build> {
+export function releasedBuild(version: string): Promise<Build> {
   const build = loaded.get(version) ?? load(version);
   loaded.set(version, build);
   return build;
 }
 
-async function load(version: Yardstick): Promise<Build> {
+async function load(version: string): Promise<Build> {
   const folder = mkdtempSync(join(tmpdir(), "quorate-days-"));
   try {
     // Vitest would transpile these megabytes in any other folder.

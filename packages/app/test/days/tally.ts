@@ -1,7 +1,9 @@
+import { at } from "@quorate/core";
 import type { Call } from "./callers.ts";
+import type { Day, Load } from "./day.ts";
 import type { Course, Span } from "./play.ts";
 
-/** What became of the calls of one load. Only `exemptCount` counts those that have met an incident. */
+/** What became of the calls of one load. Only `exemptCount` and `outageMs` count those that are exempt. */
 export interface Tally {
   readonly exemptCount: number;
   /** How many calls have failed, by the code of their error. */
@@ -14,6 +16,10 @@ export interface Tally {
   readonly longestMs: number;
   /** The longest time of the calls that began together with the first. */
   readonly firstMs: number;
+  /** The longest time from the start of a call until it, or any later call, has succeeded. */
+  readonly outageMs: number;
+  /** Whether a call has met the stall of a disk. The times are then a matter of chance. */
+  readonly hasMetStall: boolean;
 }
 
 /** The tallies of a day, by phase and load. */
@@ -24,13 +30,29 @@ export function meets({ beganMs, endedMs }: Call, spans: readonly Span[]): boole
   return spans.some(({ fromMs, toMs }) => beganMs < toMs && endedMs >= fromMs);
 }
 
-/** Counts the calls of each load. */
-export function talliesOf({ phases, incidents }: Course): Tallies {
-  return phases.map(({ loads }) => loads.map((calls) => tallyOf(calls, incidents)));
+/** Whether `atMs` lies in one of `spans`. */
+export function isIn(atMs: number, spans: readonly Span[]): boolean {
+  return spans.some(({ fromMs, toMs }) => fromMs <= atMs && atMs <= toMs);
 }
 
-function tallyOf(calls: readonly Call[], incidents: readonly Span[]): Tally {
-  const judged = calls.filter((call) => !meets(call, incidents));
+/** The stretches that exempt the calls of `load`. A stall does so if it takes much of their timeout. */
+export function exemptionsOf(day: Day, load: Load, { incidents, stalls }: Course): readonly Span[] {
+  const isTight = 4 * (day.stalls?.forMs ?? 0) > load.timeoutMs;
+  return isTight ? [...incidents, ...stalls] : incidents;
+}
+
+/** Counts the calls of each load. */
+export function talliesOf(day: Day, course: Course): Tallies {
+  return day.phases.map(({ loads }, offset) =>
+    loads.map((load, place) => {
+      const calls = at(at(course.phases, offset).loads, place);
+      return tallyOf(calls, exemptionsOf(day, load, course), course.stalls);
+    }),
+  );
+}
+
+function tallyOf(calls: readonly Call[], exempt: readonly Span[], stalls: readonly Span[]): Tally {
+  const judged = calls.filter((call) => !meets(call, exempt));
   const failures: Record<string, number> = {};
   const served: number[] = [];
   const failed: number[] = [];
@@ -49,7 +71,20 @@ function tallyOf(calls: readonly Call[], incidents: readonly Span[]): Tally {
   const first = judged.filter(({ beganMs }) => beganMs === calls[0]?.beganMs);
   const firstMs = Math.max(0, ...first.map(({ beganMs, endedMs }) => endedMs - beganMs));
   const meanMs = sumMs / Math.max(1, served.length);
-  return { exemptCount, failures, served, failed, meanMs, longestMs, firstMs };
+  const times = { meanMs, longestMs, firstMs, outageMs: outageMsOf(calls) };
+  const hasMetStall = calls.some((call) => meets(call, stalls));
+  return { exemptCount, failures, served, failed, ...times, hasMetStall };
+}
+
+function outageMsOf(calls: readonly Call[]): number {
+  // If the last calls have failed, the outage has lasted at least until their end.
+  let servedMs = calls.reduce((latestMs, { endedMs }) => Math.max(latestMs, endedMs), 0);
+  let outageMs = 0;
+  for (const { failure, beganMs, endedMs } of calls.toSorted((a, b) => b.beganMs - a.beganMs)) {
+    if (failure === undefined) servedMs = Math.min(servedMs, endedMs);
+    outageMs = Math.max(outageMs, servedMs - beganMs);
+  }
+  return outageMs;
 }
 
 /** Whether a call has failed that is not exempt. */
@@ -57,10 +92,10 @@ export function hasFailures({ failures }: Tally): boolean {
   return Object.keys(failures).length > 0;
 }
 
-/** Whether a call has failed that succeeded in `other`. An incident may have left its fate open there. */
-export function hasFailuresBeside({ failed }: Tally, other: Tally): boolean {
+/** How many calls have failed that succeeded in `other`. An incident may have left their fate open there. */
+export function failedBeside({ failed }: Tally, other: Tally): number {
   const served = new Set(other.served);
-  return failed.some((ordinal) => served.has(ordinal));
+  return failed.filter((ordinal) => served.has(ordinal)).length;
 }
 
 /** A tally, in words. */

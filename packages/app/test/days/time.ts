@@ -145,3 +145,8 @@ export class EventLoop implements Clock {
 export function jittered(ms: number, draw: Draw): number {
   return (ms * draw.between(900, 1100)) / 1000;
 }
+
+/** The time between two events that happen at random moments, `meanMs` apart on average. */
+export function randomGapMs(meanMs: number, draw: Draw): number {
+  return -meanMs * Math.log(draw.between(1, 1_000_000) / 1_000_000);
+}
