@@ -197,13 +197,15 @@ longTest(
 
 longTest("a second stage that computes begins once the stages that wait have ended", async () => {
   const repository = await Repository.create();
-  const [waited, second] = [repository.pathOf("waited.log"), repository.pathOf("second.log")];
-  const { failures } = await repository.run([
-    shell("first", `until test -e "${second}"; do sleep 0.01; done`, { lane: "computes" }),
-    shell("second", `touch "${second}"; test -e "${waited}"`, { lane: "computes" }),
-    shell("waits", `sleep 0.1; touch "${waited}"`, { lane: "waits" }),
-  ]);
-  expect(failures).toEqual([]);
+  const sign = repository.pathOf("second.log");
+  const lines: string[] = [];
+  const stages = [
+    shell("first", `until test -e "${sign}"; do sleep 0.01; done`, { lane: "computes" }),
+    shell("second", `touch "${sign}"`, { lane: "computes" }),
+    shell("waits", "true", { lane: "waits" }),
+  ];
+  await repository.run(stages, { print: (line) => void lines.push(line) });
+  expect(lines.join("\n")).toMatch(/^ok +waits .* second begins$.*^ok +first /ms);
 });
 
 test("a stage that computes has a lower priority, also as an autogroup of Linux", async () => {
