@@ -12,8 +12,8 @@ export interface Release {
   readonly version: string;
 }
 
-/** The page beside the programs introduces the releases in their order. */
-function releases(): readonly Release[] {
+/** All releases, oldest first, as the page beside the programs introduces them. */
+export function releases(): readonly Release[] {
   const page = readFileSync(join(root, "packages/cli/test/released/README.md"), "utf8");
   const named = [...page.matchAll(/`([\da-f]{7})` is (\d+\.\d+\.\d+)/g)];
   const kept = readdirSync(folder, { withFileTypes: true }).filter((one) => one.isDirectory());

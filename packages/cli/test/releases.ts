@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { brotliDecompressSync } from "node:zlib";
 import { onTestFinished } from "vitest";
-import { releaseOf } from "../../../scripts/processes/released.ts";
+import { releases } from "../../../scripts/processes/released.ts";
 
 const released = fileURLToPath(new URL("released", import.meta.url));
 
@@ -29,19 +29,29 @@ export async function copyOfReleased(release: string, part: string): Promise<str
   return copy;
 }
 
+/** The commit and the path of a packed program. */
+type Program = readonly [commit: string, path: string];
+
 /**
- * The commit and the path of each packed program to upgrade from, if its code contains `word`: those of all
- * releases, or the one that `npm run upgrade` has packed. The two tiers share the releases between them
- * with `RELEASES=last` and `RELEASES=older`.
+ * The programs to upgrade from whose code contains `word`, oldest first: those of all releases, or the one
+ * that `npm run upgrade` has packed. The first tier takes the last release with `RELEASES=last`, and the
+ * second tier takes the others with `RELEASES=older`.
  */
-export function earlierPrograms(word = ""): readonly (readonly [string, string])[] {
-  const last = releaseOf("last").commit;
+export function earlierPrograms(word = ""): readonly Program[] {
+  const all = programsWith(word);
+  if (process.env["RELEASES"] === "last") return all.slice(-1);
+  return process.env["RELEASES"] === "older" ? all.slice(0, -1) : all;
+}
+
+/** The programs for a test that only the second tier runs, and so also runs with the last release. */
+export function programsOfSecondTier(word: string): readonly Program[] {
+  return process.env["RELEASES"] === "last" ? [] : programsWith(word);
+}
+
+function programsWith(word: string): readonly Program[] {
   const given = process.env["UPGRADE_FROM"];
-  const all = readdirSync(released)
-    .filter((name) => process.env["RELEASES"] !== (name.startsWith(last) ? "older" : "last"))
-    .map((name) => join(released, name));
-  return (given === undefined ? all : [given])
-    .filter((path) => path.endsWith(".mjs.br"))
+  const kept = releases().map(({ commit }) => join(released, `${commit}.mjs.br`));
+  return (given === undefined ? kept : [given])
     .filter((path) => brotliDecompressSync(readFileSync(path)).includes(word))
     .map((path) => [basename(path, ".mjs.br"), path]);
 }

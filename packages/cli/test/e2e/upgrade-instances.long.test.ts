@@ -1,14 +1,16 @@
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Client, connectStore, type NodeStatus } from "@quorate/client";
-import { expect, test, type TestContext } from "vitest";
+import { beforeAll, expect, test, type TestContext } from "vitest";
 import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { NameServer } from "../../../../scripts/processes/name-server.ts";
 import { Instances, until } from "../instances.ts";
 import { KeptKeys } from "../kept-keys.ts";
 import { Load } from "../load.ts";
-import { earlierPrograms } from "../releases.ts";
-import { digestEveryCount, oftenSnapshots, unpack } from "../upgrading-group.ts";
+import { earlierPrograms, programsOfSecondTier } from "../releases.ts";
+import { digestEveryCount, oftenSnapshots, optimizeLate, unpack } from "../upgrading-group.ts";
+
+beforeAll(optimizeLate);
 
 const flags = [...oftenSnapshots, "--digest-every-count", String(digestEveryCount)];
 
@@ -29,10 +31,14 @@ async function namesOf(group: Instances, context: TestContext) {
 
 const withBackups = new Map(earlierPrograms("QUORATE_BACKUP"));
 
-const cases = earlierPrograms("QUORATE_DISCOVER").flatMap(([commit, packed]) =>
-  ["a list", "a name", "a name, with a target,"].map(
-    (setting) => [commit, setting, packed] as const,
-  ),
+// The first two settings have both ways to meet, and a group with and without a target. The third only
+// combines those anew, so one release is enough for it.
+const cases = Object.entries({
+  "a name, with a target,": earlierPrograms("QUORATE_DISCOVER"),
+  "a list": programsOfSecondTier("QUORATE_DISCOVER"),
+  "a name": programsOfSecondTier("QUORATE_DISCOVER").slice(-1),
+}).flatMap(([setting, programs]) =>
+  programs.map(([commit, packed]) => [commit, setting, packed] as const),
 );
 
 /** Makes a target, and returns the variables with which its claim is renewed every 2 s. */

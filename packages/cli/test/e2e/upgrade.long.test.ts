@@ -1,12 +1,14 @@
 import { Client, connectStore } from "@quorate/client";
 import { storeFormat } from "@quorate/store";
-import { expect, onTestFinished, test } from "vitest";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { Cluster, type ClusterNode } from "../cluster.ts";
 import { type Ended, run } from "../command-process.ts";
 import { earlierPrograms } from "../releases.ts";
 import { runHere } from "../run-here.ts";
 import { until } from "../../../node/test/until.ts";
-import { unpack, UpgradingGroup } from "../upgrading-group.ts";
+import { optimizeLate, unpack, UpgradingGroup } from "../upgrading-group.ts";
+
+beforeAll(optimizeLate);
 
 const programs = earlierPrograms();
 
