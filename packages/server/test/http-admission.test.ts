@@ -13,8 +13,9 @@ async function start(options: HttpServerOptions): Promise<HttpFixture> {
 
 test("an address that asks too often is refused until it has waited", async () => {
   const now = vi.spyOn(performance, "now").mockReturnValue(0);
-  onTestFinished(() => now.mockRestore());
   const http = await start({ requestsPerSecondMax: 1, requestBurstMax: 3 });
+  // This runs before the server is closed, whose grace period would never end on a clock that stands still.
+  onTestFinished(() => now.mockRestore());
   for (let count = 0; count < 3; count++) {
     expect((await http.send("GET", "/healthz")).status).toBe(200);
   }
