@@ -3,11 +3,12 @@ import { createServer, type IncomingMessage, type RequestListener, type Server }
 import type { AddressInfo } from "node:net";
 import type { Dashboard } from "@quorate/server";
 import { onTestFinished } from "vitest";
+import { smallBuffers } from "../../node/test/small-buffers.ts";
 import { type MemberStore, openStore } from "../src/open-store.ts";
 
 /** A store in memory, for the running test. */
 export async function memoryStore(): Promise<MemberStore> {
-  const store = await openStore({ inMemory: true });
+  const store = await openStore({ inMemory: true, ...smallBuffers });
   onTestFinished(() => store.close());
   return store;
 }

@@ -6,6 +6,7 @@ import { freePorts, storePlatform } from "@quorate/node";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { openLinked } from "../../coordinate/test/linked-stores.ts";
+import { smallBuffers } from "../../node/test/small-buffers.ts";
 import { temporaryDirectory } from "../../node/test/processes.ts";
 import { until } from "../../node/test/until.ts";
 import { startAlone } from "../src/start/alone.ts";
@@ -13,19 +14,19 @@ import { type MemberStore, openStore, type OpenStoreOptions } from "../src/open-
 import { taken } from "./store-suite/check.ts";
 import { storeSuite } from "./store-suite/suite.ts";
 
-storeSuite("openStore", () => openStore({ inMemory: true }));
+storeSuite("openStore", () => openStore({ inMemory: true, ...smallBuffers }));
 
 storeSuite("a member behind a link", async () => {
   const platform = storePlatform({ warn: () => {} });
   const { store } = await openLinked(platform, (program) =>
-    startAlone(undefined, { ...program, id: 1 }),
+    startAlone(undefined, { ...program, ...smallBuffers, id: 1 }),
   );
   return store;
 });
 
 async function open(options: OpenStoreOptions): Promise<MemberStore> {
   const store = await openStore({
-    segmentBytes: 65_536,
+    ...smallBuffers,
     tickMs: 30,
     callTimeoutMs: 30_000,
     ...options,

@@ -5,6 +5,7 @@ import { afterEach, expect, onTestFinished, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { openStore } from "../../app/src/open-store.ts";
 import { storeSuite } from "../../app/test/store-suite/suite.ts";
+import { smallBuffers } from "../../node/test/small-buffers.ts";
 import { createHttpServer } from "../../server/src/http/server.ts";
 import { connected, type Served, served } from "../../server/test/served-store.ts";
 import { connectStore } from "../src/store/connect.ts";
@@ -13,7 +14,7 @@ import { cleanUp, deadEnd, stranger } from "./client-fixture.ts";
 afterEach(cleanUp);
 
 storeSuite("connectStore", async () => {
-  const store = await openStore({ inMemory: true });
+  const store = await openStore({ inMemory: true, ...smallBuffers });
   onTestFinished(() => store.close());
   const server = createHttpServer(store.replica, { store: store.raw });
   onTestFinished(() => server.close());

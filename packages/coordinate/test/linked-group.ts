@@ -14,6 +14,7 @@ export class Group extends MemoryGroup<LinkedStore> {
             ...replicaOptionsOf(process),
             voters,
             segmentBytes: 16 * 1024,
+            flightRecorderBytes: 65_536,
           }),
         ),
       { close: ({ store }) => store.close(), statusOf: ({ far }) => far.replica.status() },

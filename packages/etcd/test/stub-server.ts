@@ -1,4 +1,5 @@
 import { onTestFinished } from "vitest";
+import { smallBuffers } from "../../node/test/small-buffers.ts";
 import { openStore } from "../../app/src/open-store.ts";
 import { type Handlers, served } from "../src/api/call.ts";
 import { type EtcdServerOptions, limitsOf } from "../src/api/options.ts";
@@ -30,7 +31,7 @@ export async function openStage(stage: Stage = {}) {
     },
     ...stage,
   } satisfies Stage;
-  const store = await openStore({ inMemory: true });
+  const store = await openStore({ inMemory: true, ...smallBuffers });
   const cachedStatus = {
     term: 1,
     leader: 1,

@@ -41,7 +41,6 @@ export class RoutedGroup<Query, Answer> extends MemoryGroup<Replica<Query, Answe
           tickMs: 50,
           segmentBytes: 16 * 1024,
           reserveBytes: 0,
-          flightRecorderBytes: 0,
         }),
       { close: (copy) => copy.close(), stepMs: 25, waitMsMax: 120_000 },
     );

@@ -1,6 +1,7 @@
 import { RaftNode } from "@quorate/core";
 import type { ReplicaStatus } from "@quorate/runtime";
 import { vi } from "vitest";
+import { smallBuffers } from "./small-buffers.ts";
 import { until } from "./until.ts";
 
 /**
@@ -12,7 +13,7 @@ export const steady = {
   raft: { electionTimeoutTicks: 250 },
   handOverTimeoutMs: 1000,
   callTimeoutMs: 60_000,
-  segmentBytes: 65_536,
+  ...smallBuffers,
 } as const;
 
 /** Lets each tick count 25 times, in all cores of this process, until `condition` holds. */

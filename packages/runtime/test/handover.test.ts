@@ -1,5 +1,6 @@
 import { at } from "@quorate/core";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { FlightReplay } from "../src/flight/replay.ts";
 import { Cluster, type Member, Watched } from "./cluster.ts";
 
@@ -10,7 +11,7 @@ async function newGroup(): Promise<{
   first: Member;
   second: Member;
 }> {
-  const cluster = await Cluster.ready(3, { handOverTimeoutMs: 1000 });
+  const cluster = await Cluster.ready(3, { handOverTimeoutMs: 1000, flightRecorderBytes: 65_536 });
   const { leader, followers } = cluster;
   return { cluster, leader, first: at(followers, 0), second: at(followers, 1) };
 }
@@ -88,7 +89,7 @@ test("a leader that is removed passes over a follower that is behind in applying
   expect(followers.slice(1).some(leads)).toBe(true);
 });
 
-test("the voter that reaches both ends of a cut link takes over, and stays", async () => {
+longTest("the voter that reaches both ends of a cut link takes over, and stays", async () => {
   const { cluster, leader, first, second } = await newGroup();
   await cluster.done(leader.replica.members.update({ id: leader.id, priority: 5 }));
   const { term } = leader.replica.status();
@@ -101,7 +102,7 @@ test("the voter that reaches both ends of a cut link takes over, and stays", asy
   await cluster.within(5000, () => leads(leader));
 });
 
-test("a sound group asks no questions", async () => {
+longTest("a sound group asks no questions", async () => {
   const { cluster, first } = await newGroup();
   const types = new Set<string>();
   cluster.hub.meddle(({ frame }) => {
@@ -136,7 +137,7 @@ test("the next voter is asked if the successor answers, but does not store the l
   expect(transfer.value).toBe(second.id);
 });
 
-test("a group stops asking soon after its last slow writes", async () => {
+longTest("a group stops asking soon after its last slow writes", async () => {
   const { cluster, leader } = await newGroup();
   await cluster.run(5000, 25);
   for (let count = 0; count < 5; count++) {

@@ -241,9 +241,13 @@ export class MemoryGroup<Node, Args extends readonly unknown[] = []> {
   }
 }
 
-/** The options with which a replica runs on `process`. */
+/**
+ * The options with which a replica runs on `process`. It keeps no flight record, since the megabytes of each
+ * recorder would make V8 collect the whole heap every few tests.
+ */
 export function replicaOptionsOf({ id, clock, network, random, buffers, disks }: MemoryProcess) {
-  return { id, clock, network, random, buffers, disk: disks.main, clusterId: "test" };
+  const ports = { clock, network, random, buffers, disk: disks.main };
+  return { id, clusterId: "test", flightRecorderBytes: 0, ...ports };
 }
 
 /** The options with which `id` founds a group if it is one of `founders`, and otherwise waits to be added. */

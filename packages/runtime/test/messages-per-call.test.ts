@@ -19,6 +19,7 @@ async function startCounters(voterCount: number, awaitsCommits = false) {
       return openReplica<undefined, number>({
         ...replicaOptionsOf(process),
         voters,
+        flightRecorderBytes: 65_536,
         stateMachine: {
           apply: (entries) => {
             count += entries.length;

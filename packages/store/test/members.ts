@@ -80,7 +80,6 @@ export class Members extends MemoryGroup<
       companion: store.companion,
       ...this.sizes,
       snapshotTailCount: 0,
-      flightRecorderBytes: 0,
       handOverTimeoutMs: 0,
     });
     return { id, store, disk, replica };

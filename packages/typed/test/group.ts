@@ -97,7 +97,6 @@ async function open(process: MemoryProcess, version: Version, options?: Options)
     reserveBytes: 0,
     snapshotTailCount: 0,
     digestEveryCount: 4,
-    flightRecorderBytes: 0,
     handOverTimeoutMs: 0,
     ...(version.isWitness === true && witness),
     ...options,

@@ -22,6 +22,7 @@ import {
 import { LoopbackHub } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { temporaryDirectory } from "../../../node/test/processes.ts";
+import { smallBuffers } from "../../../node/test/small-buffers.ts";
 import { until } from "../../../node/test/until.ts";
 import { Database } from "../../../runtime/test/database.ts";
 import type { Scene, Stage, Trial } from "./trial.ts";
@@ -30,7 +31,7 @@ type Machine = StateMachine<unknown, unknown>;
 type Options = Partial<StartOptions<unknown, unknown>>;
 
 /** Options that make a start cheap, and keep a busy machine from failing a call. */
-export const limits = { segmentBytes: 65_536, callTimeoutMs: 60_000, leadsAlone: true };
+export const limits = { ...smallBuffers, callTimeoutMs: 60_000, leadsAlone: true };
 
 /** Returns an address on which nothing listens. */
 export async function freeAddress(): Promise<string> {
