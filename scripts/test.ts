@@ -24,19 +24,12 @@ async function main(args: readonly string[]): Promise<number> {
   return tally.failures.length === 0 ? 0 : 1;
 }
 
-async function run(choice: Choice): Promise<Tally> {
-  // Tests run what this stage makes.
-  const first = choice.stages.filter(({ name }) => name === "build");
-  const stages = choice.stages.filter((stage) => !first.includes(stage));
-  return totalOf([await runStages(first, console.log), await runInTwoLanes({ ...choice, stages })]);
-}
-
 /**
- * Runs the tests and `stages`. Whichever lane is free takes the next stage. The tests that often wait come
- * first, so that the stages that only compute use the processors meanwhile.
+ * Runs the tests and `stages` in two lanes. One has the tests that only compute, which run from source and so
+ * need not wait for the build. The other has the build, and then the tests that run what it makes. Whichever
+ * lane is free takes the next of the other stages.
  */
-async function runInTwoLanes(choice: Choice): Promise<Tally> {
-  const { stages, paths } = choice;
+async function run({ stages, paths }: Choice): Promise<Tally> {
   if (paths.length + stages.length === 0) return totalOf([]);
   const isTest = /(?<!\.long)\.test\.ts$/;
   const files = readTree().filter(
@@ -47,9 +40,18 @@ async function runInTwoLanes(choice: Choice): Promise<Tally> {
     const part = partOf(paths, name);
     return part.length === 0 ? [] : [{ name, run: () => runVitest(part, progress) }];
   };
-  const left = [...testsOf("real"), ...testsOf("pure"), ...counted(stages, progress)].values();
-  const lane = (): Promise<Tally> => runStages(left, (line) => progress.print(line));
-  const tallies = await Promise.all([lane(), lane()]);
+  const inOrder = (some: Iterable<Stage>): Promise<Tally> =>
+    runStages(some, (line) => progress.print(line));
+  const all = counted(stages, progress);
+  const built = inOrder(all.filter(({ name }) => name === "build"));
+  const others = all.filter(({ name }) => name !== "build").values();
+  const lane = async (project: Project): Promise<Tally> => {
+    if (project === "real") await built;
+    const tests = await inOrder(testsOf(project));
+    await built;
+    return totalOf([tests, await inOrder(others)]);
+  };
+  const tallies = await Promise.all([built, lane("real"), lane("pure")]);
   progress.end();
   return totalOf(tallies);
 }
