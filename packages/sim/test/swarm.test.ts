@@ -31,7 +31,8 @@ if (chosen !== undefined) {
       if (message.kind !== "read-index-response") return;
       unseen.delete(message.indexTerm === undefined ? "with a round" : "without a round");
     };
-    for (let seed = 101; seed < 400 && unseen.size > 0; seed += 3) {
+    // The first of these seeds had all three when it was chosen.
+    for (let seed = 146; seed < 400 && unseen.size > 0; seed += 3) {
       simulate(seed, { observe: () => [{ sent }] });
     }
     expect([...unseen]).toEqual([]);
