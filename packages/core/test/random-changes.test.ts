@@ -14,7 +14,7 @@ const variants: readonly RaftOptions[] = [
 ];
 
 /** More runs than are needed every day: `SEEDS=1000 npx vitest run random-changes`. */
-const seedCount = Number(process.env["SEEDS"] ?? sized(6, 60));
+const seedCount = Number(process.env["SEEDS"] ?? sized(3, 60));
 
 /** Whatever happened, after a while without trouble there is a leader, whom all members follow. */
 function expectCalm(cluster: RandomCluster): void {

@@ -1,5 +1,7 @@
+// @module-tag long
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { AppendedProposals } from "./appended.ts";
 import { Proposal } from "./proposal.ts";
 
@@ -31,5 +33,6 @@ test("AppendedProposals gives each command once, from either end, like a plain l
         model = model.filter((index) => !isTaken(index));
       }
     }),
+    { numRuns: sized(20, 100) },
   );
 });

@@ -1,5 +1,7 @@
+// @module-tag long
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { LeaseTimes, type Timing } from "./times.ts";
 
 const step = fc.record({
@@ -43,7 +45,7 @@ test("LeaseTimes hands out leases in the order in which a sorted list would", ()
       }
     }
   });
-  fc.assert(holds, { numRuns: 4, plugins: [fc.unbiased()] });
+  fc.assert(holds, { numRuns: sized(1, 4), plugins: [fc.unbiased()] });
 });
 
 test("putBack keeps a doomed lease due whatever was heard, and drops one from before clear", () => {

@@ -1,5 +1,7 @@
+// @module-tag long
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { PersistentQueue, type QueueView } from "./persistent-queue.ts";
 
 interface Item {
@@ -37,5 +39,5 @@ test("a PersistentQueue holds what an array would, and its views never change", 
     expect(textOf(itemsOf(queue))).toBe(textOf(model));
     for (const { view, text } of views) expect(textOf(itemsOf(view))).toBe(text);
   });
-  fc.assert(holds, { numRuns: 50 });
+  fc.assert(holds, { numRuns: sized(10, 50) });
 });

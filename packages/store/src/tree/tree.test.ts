@@ -84,7 +84,7 @@ test("a Tree and its copies each hold what an array would, as they grow and shri
       compare(pair, at(keys, from), at(keys, to));
     }
   });
-  fc.assert(holds, { numRuns: sized(2, 8) });
+  fc.assert(holds, { numRuns: sized(1, 8) });
 });
 
 test.for([1, 2, 61])(

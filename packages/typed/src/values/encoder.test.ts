@@ -1,7 +1,9 @@
+// @module-tag long
 import { runInNewContext } from "node:vm";
 import { at, joinChunks } from "@quorate/core";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { DataDecoder, decodeData } from "./decoder.ts";
 import { DataEncoder, encodeData } from "./encoder.ts";
 import { contentsOf, copyOf, isObject, isSame, kindOf, put } from "./plain.ts";
@@ -41,7 +43,7 @@ test("plain data comes back as it was from blocks of any size, and from a copy",
       expect(isSame(decoder.end(), value)).toBe(true);
       expect(encodeData(copyOf(value)).join()).toBe(encodeData(value).join());
     }),
-    { numRuns: 300 },
+    { numRuns: sized(60, 300) },
   );
 });
 

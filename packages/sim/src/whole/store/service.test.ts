@@ -37,7 +37,7 @@ test(
     );
     const unseen = new Set(sized([], kinds));
     unseen.delete("store-expire-in-vain");
-    const varied = sized([12, 76], [2, 17, 18, 19, 32, 35, 37, 38, 40, 56, 76, 82]);
+    const varied = sized([76], [2, 17, 18, 19, 32, 35, 37, 38, 40, 56, 76, 82]);
     for (const seed of seedsFor(unseen, { varied, thoroughCount: 10, seedMax: 200 })) {
       const { coverage } = await simulateWhole(seed, { service: "store" });
       for (const kind of coverage.keys()) unseen.delete(kind);
