@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { longTest } from "../suite/effort.ts";
 import { changesBetween } from "./check.ts";
 import { breaksOf } from "./compatibility.ts";
 import { wronglyDeprecated } from "./deprecated.ts";
@@ -123,7 +124,7 @@ const cases = [
   ],
 ];
 
-test("breaksOf names each declaration that no longer fits, and no other", async () => {
+longTest("breaksOf names each declaration that no longer fits, and no other", async () => {
   const report = (side: number): string =>
     cases.map((each) => `// quorate\n${each[side]}\n`).join("\n");
   const found = await breaksOf(new Map([["1.0.0", report(0)]]), report(1), {
@@ -138,7 +139,7 @@ test("breaksOf names each declaration that no longer fits, and no other", async 
   expect([...new Set(named)]).toEqual(cases.flatMap(([, , ...complaints]) => complaints));
 });
 
-test("breaksOf names what has become ambiguous between two entries of a release", async () => {
+longTest("breaksOf names what has become ambiguous between two entries of a release", async () => {
   const block = (places: string, name: string): string => `// ${places}\ntype ${name} = 1;\n\n`;
   const twice = (name: string, other = "quorate/core"): string =>
     block("quorate", name) + block(`${other} as ${name}`, `${name}_2`);

@@ -9,10 +9,7 @@ import { root } from "../tree.ts";
 
 const programs = join(root, "scripts/api/programs");
 const files = readdirSync(programs, { recursive: true, encoding: "utf8" });
-const names = sampled(
-  files.filter((name) => name.endsWith(".mts")),
-  3,
-);
+const names = sampled(files.filter((name) => name.endsWith(".mts")).toReversed(), 2);
 
 // The stage `api` checks their types. They check their own results.
 test.concurrent.for(names)("the program %s runs", async (name, { expect, onTestFinished }) => {

@@ -20,7 +20,7 @@ const programs = pages.flatMap(({ blocks }) =>
 /** Two programs run at a time: more would starve each other, and warn of it. */
 const lanes: Promise<unknown>[] = [Promise.resolve(), Promise.resolve()];
 
-const chosen = process.env["CHOSEN_BY_NAME"] === "1" ? programs : sampled(programs, 2);
+const chosen = process.env["CHOSEN_BY_NAME"] === "1" ? programs : sampled(programs, 1);
 
 for (const { block, blocks } of chosen) {
   test.concurrent(`${block.path}:${block.line} runs`, async (context) => {

@@ -1,5 +1,5 @@
 // The tables of metrics are compared with real registries in packages/cli/test/metrics.test.ts and
-// packages/app/test/hosts-shown.test.ts.
+// packages/app/test/hosts-shown.long.test.ts.
 import { expect, test } from "vitest";
 import { documentedMetrics } from "./metrics.ts";
 import { textOf } from "./page.ts";

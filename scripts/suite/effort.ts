@@ -44,8 +44,8 @@ function onlyLong(define: Define) {
 }
 
 /**
- * Defines a test that only `npm run test:all` has, because it costs half a second of processor time or more.
- * Another test of its subject stays in `npm test`.
+ * Defines a test that only `npm run test:all` has, because it costs a quarter of a second of processor time
+ * or more. Another test of its subject stays in `npm test`.
  */
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- Vitest's overloads type the cases.
 export const longTest = Object.assign(onlyLong(test), {

@@ -28,9 +28,9 @@ test.each([
 });
 
 test("partOf cuts a package that has tests of two kinds, and keeps smaller paths", () => {
-  const paths = ["packages/dashboard", "packages/wal/src", "fuzz/test/noise.test.ts"];
+  const paths = ["packages/dashboard", "packages/wal/src", "fuzz/test/decoders.test.ts"];
   expect(partOf(paths, "pure")).toEqual(["packages/dashboard/src", "packages/wal/src"]);
-  expect(partOf(paths, "real")).toEqual(["packages/dashboard/test", "fuzz/test/noise.test.ts"]);
+  expect(partOf(paths, "real")).toEqual(["packages/dashboard/test", "fuzz/test/decoders.test.ts"]);
 });
 
 test("every test file is in one folder of one project, and has a turn", () => {

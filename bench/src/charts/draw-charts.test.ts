@@ -2,6 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import type { Figure } from "../figure.ts";
 import type { Report } from "../report.ts";
 import { drawCharts } from "./draw-charts.ts";
@@ -74,7 +75,7 @@ async function draw(
   };
 }
 
-test("drawCharts draws each chart from the report that has its figures", async () => {
+longTest("drawCharts draws each chart from the report that has its figures", async () => {
   const { files } = await draw([core, whole, counts, network].map(newReport));
   expect([...files.keys()]).toEqual([
     "core.svg",

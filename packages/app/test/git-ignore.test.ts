@@ -2,6 +2,7 @@ import { mkdir, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { claimDirectory } from "@quorate/node";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { isEmptyDirectory } from "../../node/src/disk/new-directory.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { openStore } from "../src/open-store.ts";
@@ -17,7 +18,7 @@ test.for(kinds)("git passes over the new directory of %s", async ([, options]) =
   expect(await readFile(join(dataDir, ".gitignore"), "utf8")).toMatch(/^\*$/m);
 });
 
-test.for(kinds)("%s hides no file of the user's from git", async ([, options]) => {
+longTest.for(kinds)("%s hides no file of the user's from git", async ([, options]) => {
   const files = await SecretFiles.create();
   const dataDir = files.path("data");
   await mkdir(dataDir);

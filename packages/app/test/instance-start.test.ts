@@ -1,6 +1,7 @@
+// @module-tag long
 // What keeps an instance from starting, and that it then leaves nothing behind.
 import { describe, expect, onTestFinished, test } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
+import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { until } from "../../node/test/until.ts";
 import { type InstanceStoreOptions, openStore } from "../src/open-store.ts";
@@ -45,11 +46,16 @@ describe("an instance", () => {
     )();
   });
 
-  test.for([
-    [{ insecure: false }, /need a shared secret.* QUORATE_SECRET/],
-    [{ advertise: "0.0.0.0:7001" }, /advertise must be an address at which the others reach/],
-    [{ expect: 51 }, /expect must be an integer from 1 to 50/],
-  ] as const)("refuses %j", async ([wrong, message]) => {
+  test.for(
+    sampled(
+      [
+        [{ insecure: false }, /need a shared secret.* QUORATE_SECRET/],
+        [{ advertise: "0.0.0.0:7001" }, /advertise must be an address at which the others reach/],
+        [{ expect: 51 }, /expect must be an integer from 1 to 50/],
+      ] as const,
+      1,
+    ),
+  )("refuses %j", async ([wrong, message]) => {
     const dataDir = (await SecretFiles.create()).path("data");
     await expect(openStore({ ...seeker, dataDir, ...wrong })).rejects.toThrow(message);
   });

@@ -95,7 +95,7 @@ test("schedule throws at once if it is called wrongly, or no group is named", as
   expect(() => call("* * * * *", "a", () => {})).toThrow(/QUORATE_DISCOVER=local/);
 });
 
-test("many jobs whose store cannot be opened print that once, and stop at once", async () => {
+longTest("many jobs whose store cannot be opened print that once, and stop at once", async () => {
   await machine(1);
   vi.stubEnv("QUORATE_DATA_DIR", fileURLToPath(import.meta.url));
   const printed = vi.spyOn(console, "error").mockImplementation(() => {});

@@ -3,6 +3,7 @@ import { join, resolve } from "node:path";
 import { freePorts } from "@quorate/node";
 import { transformSync } from "rolldown/utils";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import type { Subprocess } from "../../../scripts/processes/group.ts";
 import { startProgram, temporaryDirectory } from "../../node/test/processes.ts";
 import { until } from "../../node/test/until.ts";
@@ -48,7 +49,7 @@ test("the job of the README goes on in a second process when the first is ended"
   await until("the second reports", () => second.output.includes("report for", before));
 });
 
-test("the store of the README counts the starts of two processes", async () => {
+longTest("the store of the README counts the starts of two processes", async () => {
   const path = await saved(store);
   const both = [startProgram(path), startProgram(path)];
   await Promise.all(both.map((child) => said(child, "start number")));

@@ -1,6 +1,7 @@
 import { storeOn } from "@quorate/coordinate";
 import { storePlatform } from "@quorate/node";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Members } from "../../store/test/members.ts";
 
 /** A store with the asynchronous context of Node.js, on a virtual clock. */
@@ -29,7 +30,7 @@ test("a task that a holder has started, and does not await, waits its turn", asy
   expect(told).toEqual([]);
 });
 
-test("a holder that awaits its own lock is warned once, and told at the timeout", async () => {
+longTest("a holder that awaits its own lock is warned once, and told at the timeout", async () => {
   const { members, told, store } = await group();
   const nested = (): Promise<unknown> =>
     store.withLock("x", () => store.withLock("y", () => store.lock("x", { timeoutMs: 4000 })));

@@ -153,12 +153,15 @@ longTest("servers and the dashboard work over a member on a thread", async () =>
   expect(updates[0]?.members[0]?.status?.role).toBe("leader");
 });
 
-test("the limit on memory leaves room for the thread, and that on commands is the member's", async () => {
-  const options = { inMemory: true, raft: { commandBytesMax: 6 << 20 } } as const;
-  const [here, there] = [await open(options), await open({ thread: true, ...options })];
-  const limitOf = ({ replica }: MemberStore): number => replica.status().memory.bytesMax ?? 0;
-  expect(limitOf(here) - limitOf(there)).toBeGreaterThan(20 << 20);
-  await expect(there.replica.propose(new Uint8Array(7 << 20))).rejects.toThrow(
-    `at most ${6 << 20}`,
-  );
-});
+longTest(
+  "the limit on memory leaves room for the thread, and that on commands is the member's",
+  async () => {
+    const options = { inMemory: true, raft: { commandBytesMax: 6 << 20 } } as const;
+    const [here, there] = [await open(options), await open({ thread: true, ...options })];
+    const limitOf = ({ replica }: MemberStore): number => replica.status().memory.bytesMax ?? 0;
+    expect(limitOf(here) - limitOf(there)).toBeGreaterThan(20 << 20);
+    await expect(there.replica.propose(new Uint8Array(7 << 20))).rejects.toThrow(
+      `at most ${6 << 20}`,
+    );
+  },
+);

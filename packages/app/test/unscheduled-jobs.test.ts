@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { hastenLooksAtJobs, unscheduledJob } from "../../node/test/unscheduled-job.ts";
 import { until } from "../../node/test/until.ts";
@@ -15,7 +16,7 @@ test("a store tells its onError of a job that no process schedules", async () =>
   expect(told).toEqual([expect.stringContaining('no process schedules job "report"')]);
 });
 
-test("looking at the jobs keeps no program alive", async () => {
+longTest("looking at the jobs keeps no program alive", async () => {
   const script = `import { openStore } from "quorate"; await openStore({ inMemory: true });`;
   const program = testProcesses().node(["--input-type=module", "--eval", script]);
   expect([await program.exited, program.output]).toEqual([{ status: 0, signal: null }, ""]);

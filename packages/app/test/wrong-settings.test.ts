@@ -68,22 +68,25 @@ test.for([
   expect(problem?.message.includes("several machines") ?? false).toBe(isRefused);
 });
 
-test("one instance behind a router runs, and a second behind the same address does not", async () => {
-  resolveTo("127.0.0.1");
-  const [port = 0, first = 0, second = 0] = await freePorts(3);
-  const targets = [first];
-  await balance(port, targets);
-  const told: unknown[] = [];
-  await (await open(port, first, told)).put("a", 1, { timeoutMs: 60_000 });
-  expect(told).toEqual([]);
-  targets.push(second);
-  let refusal: unknown;
-  const opening = open(port, second, told).catch((error: unknown) => (refusal = error));
-  // If its first calls have taken too long, it is found out later.
-  await until("one of them gives up", () => refusal !== undefined || told.length > 0);
-  await opening;
-  expect(String(refusal ?? told[0])).toMatch(/invalid_options.*another instance.*List a name/);
-});
+longTest(
+  "one instance behind a router runs, and a second behind the same address does not",
+  async () => {
+    resolveTo("127.0.0.1");
+    const [port = 0, first = 0, second = 0] = await freePorts(3);
+    const targets = [first];
+    await balance(port, targets);
+    const told: unknown[] = [];
+    await (await open(port, first, told)).put("a", 1, { timeoutMs: 60_000 });
+    expect(told).toEqual([]);
+    targets.push(second);
+    let refusal: unknown;
+    const opening = open(port, second, told).catch((error: unknown) => (refusal = error));
+    // If its first calls have taken too long, it is found out later.
+    await until("one of them gives up", () => refusal !== undefined || told.length > 0);
+    await opening;
+    expect(String(refusal ?? told[0])).toMatch(/invalid_options.*another instance.*List a name/);
+  },
+);
 
 longTest("a group of one closes once its name stands for several machines", async () => {
   const addresses = resolveTo("127.0.0.1");

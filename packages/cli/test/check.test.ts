@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { historyFormats, modelNames } from "@quorate/sim";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { formats, models } from "../src/sim/check-settings.ts";
 import { run } from "./command-process.ts";
 import { runHere } from "./run-here.ts";
@@ -64,7 +65,7 @@ test("check says with status 4 that the budget ran out", async () => {
   expect([status, stdout.split("\n")[1]]).toEqual([4, 'key "a": the budget of steps ran out']);
 });
 
-test("check reads standard input, and other formats", async () => {
+longTest("check reads standard input, and other formats", async () => {
   const input = Buffer.from("[{:process 1, :type :invoke, :f :write, :value 3}]");
   const piped = await run(["check", "-"], { cwd: directory, input });
   expect([piped.exit.status, piped.stdout]).toEqual([

@@ -160,7 +160,7 @@ test("log verify tells a whole log, a damaged one, and none", async () => {
   expect((await runHere(["log", "inspect", left[0], "--entries", "5-3"])).exit.status).toBe(2);
 });
 
-test("a reader that stops early ends an inspection, without a complaint", async () => {
+longTest("a reader that stops early ends an inspection, without a complaint", async () => {
   const inspection = startCommand(["log", "inspect", left[0], "--entries", "1-100"]);
   inspection.stopReading();
   expect(await inspection.exited).toEqual({ status: 0, signal: null });

@@ -97,7 +97,7 @@ test("put, get and delete do what they say, with status 0, or 1 for no such key"
   }
 });
 
-test("put reads any bytes from standard input, and get writes them", async () => {
+longTest("put reads any bytes from standard input, and get writes them", async () => {
   const input = Buffer.from(Array.from({ length: 70_000 }, (_, at) => at % 256));
   expect((await run(["put", "bytes", "-", ...endpoints], { input })).exit.status).toBe(0);
   expect(input.equals((await run(["get", "bytes", ...endpoints])).stdoutBytes)).toBe(true);
@@ -144,7 +144,7 @@ test("status tells why a node leads no more, as its log does", async () => {
   expect((await runHere(["status", ...endpoints])).stdout).toContain("led until: transferred");
 });
 
-test("status --watch looks again until it is interrupted", async () => {
+longTest("status --watch looks again until it is interrupted", async () => {
   const watch = start(["status", "--watch", "--json", ...endpoints]);
   await until("it looked twice", () => watch.stdout.split("\n").length > 2);
   watch.signal("SIGINT");
@@ -282,7 +282,7 @@ test("get fails if its output cannot be written", async () => {
   ]);
 });
 
-test("serve stops on SIGTERM with status 0, and finds its data again", async () => {
+longTest("serve stops on SIGTERM with status 0, and finds its data again", async () => {
   const { http, options } = await serveOptions("again");
   const client = ["--endpoints", `http://${http}`];
   for (let life = 1; life <= 2; life++) {
@@ -335,7 +335,7 @@ function messagesOf(log: string): string[] {
   return messages.filter((message) => message !== "members changed");
 }
 
-test("serve refuses a cluster that does not name the node, with status 2", async () => {
+longTest("serve refuses a cluster that does not name the node, with status 2", async () => {
   const { options } = await serveOptions("nameless");
   const result = await run([...options, "--id", "2"]);
   expect([result.exit.status, result.stdout]).toEqual([2, ""]);
@@ -369,7 +369,7 @@ longTest("serve says which address it cannot listen on, with status 2", async ()
   expect(peer.stderr).toContain(busy);
 });
 
-test("serve makes no data directory that it cannot use, and says why", async () => {
+longTest("serve makes no data directory that it cannot use, and says why", async () => {
   needs("POSIX files");
   const { options } = await serveOptions("unused");
   const result = await run([...options, "--data-dir", "/dev/null/x"]);

@@ -52,7 +52,7 @@ test("dashboard serves the page without a group to this machine, until Ctrl-C", 
   expect(await command.exited).toEqual({ status: 0, signal: null });
 });
 
-test.for(sampled(["/no/such/browser", "false"], 1))(
+longTest.for(sampled(["/no/such/browser", "false"], 1))(
   "--open serves on if %s opens nothing",
   async (BROWSER) => {
     const { command, link } = await serving(["dashboard", "--open"], { BROWSER });
@@ -118,7 +118,7 @@ longTest("sim --open leads to a scenario, or to a seed", async () => {
   expect(seed.hash).toBe("#seed=7&level=whole&service=store");
 });
 
-test("what cannot be shown is refused before anything is served", async () => {
+longTest("what cannot be shown is refused before anything is served", async () => {
   const nonsense = await (await SecretFiles.create()).write("nonsense", "nonsense\n");
   const taken = new URL(await servePage()).host;
   for (const [text, ...commandLine] of [

@@ -19,7 +19,7 @@ async function addresses(): Promise<{ port: number; taken: string; free: string[
 
 const advice = "If etcd or another node runs there, stop it, or choose another port.";
 
-test("serve names --etcd if its port is taken, and says what to do", async () => {
+longTest("serve names --etcd if its port is taken, and says what to do", async () => {
   const { taken, free } = await addresses();
   const { exit, stderr } = await run([
     ...`serve --id 1 --cluster 1=${free[0]} --http ${free[1]} --etcd ${taken}`.split(" "),

@@ -92,7 +92,7 @@ test("replay goes forward and back as it is told", async () => {
   expect(lines.at(-1)).toBe("the replay has not come to its end");
 });
 
-test("replay ends at the last step, however many are asked for", async () => {
+longTest("replay ends at the last step, however many are asked for", async () => {
   const end = `after ${stepCount} steps the state is the same as in the recording`;
   const said = await replay(["--interactive"], `g ${stepCount - 1}\nn 1000\nn 1000\n`);
   expect(said.slice(1).map((line) => line.split(" ")[0])).toEqual([

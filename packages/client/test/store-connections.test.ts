@@ -41,7 +41,7 @@ async function keysOf(watch: RawWatch, count: number): Promise<string[]> {
   return keys;
 }
 
-test("held locks, their waiters and a watch need a few connections", async () => {
+longTest("held locks, their waiters and a watch need a few connections", async () => {
   // This leaves an address 32 streams of watches.
   const node = await served({ connectionsPerClientMax: 64 });
   const balancer = await Balancer.before(node);

@@ -84,7 +84,7 @@ describe("large answers for a blocked application", () => {
     expect([answered.indexOf("renewal"), answered.length]).toEqual([8, 21]);
   });
 
-  test("keep the member from building more pages", async () => {
+  longTest("keep the member from building more pages", async () => {
     const { group, member, far, resume } = await congested();
     const copy = spyOnCopies(far);
     onTestFinished(() => copy.mockRestore());
@@ -158,17 +158,20 @@ describe("large calls", () => {
     expect(taken).toEqual(times(40, (at) => at));
   });
 
-  test("block once for a silent member, and are refused beyond a limit, unlike small ones", async () => {
-    const { time, pair, taken, call } = linked();
-    const resume = pair.toMember.stall();
-    const calls = Promise.allSettled([...times(65, (at) => call(at, large)), call(65, "small")]);
-    resume();
-    expect((await time.done(calls))[64]).toMatchObject({
-      reason: { code: "busy", outcome: "not-applied" },
-    });
-    await time.done(call(66, large));
-    expect([pair.timeoutCount, taken.slice(63)]).toEqual([1, [63, 65, 66]]);
-  });
+  longTest(
+    "block once for a silent member, and are refused beyond a limit, unlike small ones",
+    async () => {
+      const { time, pair, taken, call } = linked();
+      const resume = pair.toMember.stall();
+      const calls = Promise.allSettled([...times(65, (at) => call(at, large)), call(65, "small")]);
+      resume();
+      expect((await time.done(calls))[64]).toMatchObject({
+        reason: { code: "busy", outcome: "not-applied" },
+      });
+      await time.done(call(66, large));
+      expect([pair.timeoutCount, taken.slice(63)]).toEqual([1, [63, 65, 66]]);
+    },
+  );
 
   test("are refused without a copy if they are too large", async () => {
     const { group, store, member, replica, pair } = await setUp();
@@ -233,16 +236,19 @@ describe("a watch", () => {
     await expect(group.done(watch.next())).rejects.toThrow("compacted");
   });
 
-  test("shares a budget with the others, which get it back when the watch is closed or read", async () => {
-    const { group, member, fill } = await setUp(4 * mebi);
-    const open = () => group.done(member.watch({ key: "k", end: "l" }));
-    const burst = () => fill(300, new Uint8Array(1000));
-    const [one, other] = [await open(), await open()];
-    await burst();
-    await expect(group.done(follow(one, 300))).rejects.toThrow("compacted");
-    other.close();
-    const last = await open();
-    await burst();
-    await group.done(follow(last, 300));
-  });
+  longTest(
+    "shares a budget with the others, which get it back when the watch is closed or read",
+    async () => {
+      const { group, member, fill } = await setUp(4 * mebi);
+      const open = () => group.done(member.watch({ key: "k", end: "l" }));
+      const burst = () => fill(300, new Uint8Array(1000));
+      const [one, other] = [await open(), await open()];
+      await burst();
+      await expect(group.done(follow(one, 300))).rejects.toThrow("compacted");
+      other.close();
+      const last = await open();
+      await burst();
+      await group.done(follow(last, 300));
+    },
+  );
 });

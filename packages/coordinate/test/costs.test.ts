@@ -125,7 +125,7 @@ test("a put that falls back on a grant remembers that its first attempt may have
   await expect(putting).rejects.toMatchObject({ code: "idempotency_conflict", outcome: "unknown" });
 });
 
-test("after a refusal, a store only probes until its group has switched", async () => {
+longTest("after a refusal, a store only probes until its group has switched", async () => {
   const members = await Members.ready({ formatMax: 3 });
   let raw: RawStore = members.leader.store;
   const kinds: string[] = [];

@@ -38,7 +38,7 @@ test("the increments and puts of a member share an entry", async () => {
   expect(index() - before).toBeLessThan(6);
 });
 
-test("the time of a counter runs from its first increment, also through restarts", async () => {
+longTest("the time of a counter runs from its first increment, also through restarts", async () => {
   const { members, a, b } = await group();
   await members.done(a.increment("n", 1, { ttlMs: 20_000 }));
   await members.run(12_000);
@@ -111,17 +111,20 @@ longTest("three members allow one limit, and all say when its window ends", asyn
   expect(again).toMatchObject({ allowed: true, remaining: 4 });
 });
 
-test("600 updates on three members take few entries, and each has its own revision", async () => {
-  const { members, a, times, index } = await group();
-  const watch = a.watch("n");
-  const before = index();
-  const all = await times(600, (store) => store.update("n", next));
-  expect(index() - before).toBeLessThan(30);
-  const changes = [];
-  while (changes.length < 600) changes.push((await members.done(watch.next())).value);
-  expect(changes).toMatchObject(all.toSorted((one, other) => one.value - other.value));
-  expect(all.map(({ value }) => value)).toEqual(all.map(({ version }) => version));
-});
+longTest(
+  "600 updates on three members take few entries, and each has its own revision",
+  async () => {
+    const { members, a, times, index } = await group();
+    const watch = a.watch("n");
+    const before = index();
+    const all = await times(600, (store) => store.update("n", next));
+    expect(index() - before).toBeLessThan(30);
+    const changes = [];
+    while (changes.length < 600) changes.push((await members.done(watch.next())).value);
+    expect(changes).toMatchObject(all.toSorted((one, other) => one.value - other.value));
+    expect(all.map(({ value }) => value)).toEqual(all.map(({ version }) => version));
+  },
+);
 
 test("updates that share a write are each called once, in their own context, and fail alone", async () => {
   const { members, a } = await group();

@@ -1,5 +1,7 @@
+// @module-tag long
 import { RaftError } from "@quorate/core";
 import { describe, expect, test, vi } from "vitest";
+import { sampled } from "../../../scripts/suite/effort.ts";
 import { Members } from "../../store/test/members.ts";
 import { ann, rulesFor } from "../../store/test/users.ts";
 import { storeOfMember } from "./member-store.ts";
@@ -63,10 +65,15 @@ describe.for([3, 4])("expire in format %i", (formatMax) => {
     expect(await members.done(second.expire("a", 5000))).toBe(false);
   });
 
-  test.for([
-    [1, 2, 3],
-    [2, 3],
-  ])("revives no key at any member after a majority was down (%#)", async (ids) => {
+  test.for(
+    sampled(
+      [
+        [1, 2, 3],
+        [2, 3],
+      ],
+      1,
+    ),
+  )("revives no key at any member after a majority was down (%#)", async (ids) => {
     const { members, store, keysAfter } = await group();
     for (const member of members.all) {
       await members.done(store.put(`${member.id}`, 1));

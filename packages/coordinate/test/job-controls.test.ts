@@ -1,5 +1,6 @@
 import { byteStringOf } from "@quorate/store";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import type { JobOptions, JobWork } from "../src/jobs/job.ts";
 import { forever, world, year } from "./job-world.ts";
 
@@ -69,7 +70,7 @@ test("a run that is asked for waits behind older slots, and is retried like them
   expect((await status())?.last).toMatchObject({ slot, attempt: 2, isManual: true });
 });
 
-test.for([0, -3000, year])(
+longTest.for([0, -3000, year])(
   "a pause outlasts all processes, and its slots are neither run nor reported: clock ahead by %i",
   async (aheadMs) => {
     const { start, until, seconds, errors, store, operator, call, codes } = await operated({
@@ -134,7 +135,7 @@ test("no more than 16 runs wait", async () => {
   await expect(call(store.runJob(name))).rejects.toMatchObject({ code: "busy" });
 });
 
-test("ten runs are kept, in few bytes, and a job is failing until one succeeds", async () => {
+longTest("ten runs are kept, in few bytes, and a job is failing until one succeeds", async () => {
   const { start, until, status, codes, store, call, sleep } = await operated(
     {},
     async ({ slot }) => {
@@ -191,7 +192,7 @@ test("a job is overdue while a slot waits, and after a missed one until it runs"
   expect(await codes()).toEqual([]);
 });
 
-test.for([
+longTest.for([
   ["the next slot", [7000]],
   ["a slot of next year", [year + 2000, year + 7000]],
 ] as const)(

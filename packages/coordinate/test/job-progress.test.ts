@@ -19,7 +19,7 @@ function scheduleMany(
   return count(1, jobCount).map((place) => store.schedule(cron, `job ${place}`, work, options));
 }
 
-test.for(sampled([3, 1, 12], 1))(
+longTest.for(sampled([3, 1, 12], 1))(
   "%i processes whose calls take 300 ms catch up with a job that is lateMsMax behind",
   async (processCount) => {
     const { start, until, runs, seconds, errors } = await world({
@@ -107,7 +107,7 @@ longTest("jobs go on when their watch ends or hangs, and when their lease is rev
   expect([seconds(), errors]).toEqual([count(1, 10), []]);
 });
 
-test("an idle job notices within a second that the time of day was set", async () => {
+longTest("an idle job notices within a second that the time of day was set", async () => {
   const { start, until, runs } = await world({ ttlMs: 300_000 });
   const only = start(0, "86400000");
   await until(0.5);
@@ -134,21 +134,24 @@ test("a job holds its process, and counts as working until its end is recorded",
   expect(only.holds).toEqual(["waiting"]);
 });
 
-test("a job stopped with a claim on its way runs it, and can be scheduled again meanwhile", async () => {
-  const { members, start, until, seconds } = await world({ ttlMs: 10_000 });
-  const only = start();
-  only.store.schedule("86400000", "other", forever);
-  await until(0.9);
-  only.callMs = 300;
-  await until(1.05);
-  const stopping = only.job.stop();
-  const again = vi.fn<JobWork>();
-  only.store.schedule("1000", "é/job", again);
-  await members.done(stopping);
-  await until(3.9);
-  expect([seconds(), again.mock.calls.map(([{ slot }]) => slot)]).toEqual([[1], [2000, 3000]]);
-  expect(await members.done(only.store.jobs())).toMatchObject([{ processes: ["p0"] }, {}]);
-});
+longTest(
+  "a job stopped with a claim on its way runs it, and can be scheduled again meanwhile",
+  async () => {
+    const { members, start, until, seconds } = await world({ ttlMs: 10_000 });
+    const only = start();
+    only.store.schedule("86400000", "other", forever);
+    await until(0.9);
+    only.callMs = 300;
+    await until(1.05);
+    const stopping = only.job.stop();
+    const again = vi.fn<JobWork>();
+    only.store.schedule("1000", "é/job", again);
+    await members.done(stopping);
+    await until(3.9);
+    expect([seconds(), again.mock.calls.map(([{ slot }]) => slot)]).toEqual([[1], [2000, 3000]]);
+    expect(await members.done(only.store.jobs())).toMatchObject([{ processes: ["p0"] }, {}]);
+  },
+);
 
 test("work has the asynchronous context in which its job was scheduled", async () => {
   const { open, until } = await world();

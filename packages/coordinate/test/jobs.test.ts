@@ -1,7 +1,7 @@
 // @module-tag long
 import { RaftError } from "@quorate/core";
 import { expect, test, vi } from "vitest";
-import { sampled } from "../../../scripts/suite/effort.ts";
+import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { forever, world, year } from "./job-world.ts";
 
 const clockOffsets = [
@@ -102,7 +102,7 @@ test.for([
   expect(errors).toEqual([expect.stringMatching(/missed/)]);
 });
 
-test("the expression of most processes applies during a rolling deploy", async () => {
+longTest("the expression of most processes applies during a rolling deploy", async () => {
   const { members, start, until, seconds } = await world();
   for (const [place, old] of [start(), start(), start()].entries()) {
     await until(1.5 + 2 * place);

@@ -1,5 +1,7 @@
+// @module-tag long
 import type { Operation } from "@quorate/store";
 import { expect, test } from "vitest";
+import { sampled } from "../../../scripts/suite/effort.ts";
 import type { Store } from "../src/facade/store.ts";
 import type { LockStatus } from "../src/locks/status.ts";
 import { forever, world } from "./job-world.ts";
@@ -92,36 +94,42 @@ test("semaphores, leaders, presence and leases are listed", async () => {
   }
 });
 
-test.for([1, 7, 1000])("pages of %i have each lock once, whatever else is there", async (limit) => {
-  const { open, call, putAll } = await watched();
-  const { store } = open();
-  const sizes = { a: 1, "a-": 3, b: 1100, c: 1, d: 30, e: 2, f: 2, g: 1, h: 1, z: 50 };
-  const keys = Object.entries(sizes).flatMap(([name, size]) =>
-    Array.from({ length: size }, (_, place) => `${name}/${size - place}`),
-  );
-  await putAll(store, [
-    ...keys,
-    "",
-    "/",
-    ...Array.from({ length: 400 }, (_, place) => `c${place}`),
-  ]);
-  const found: LockStatus[] = [];
-  let cursor: string | undefined;
-  do {
-    const page = await call(store.locks({ limit, cursor }));
-    expect(page.items.length).toBeLessThanOrEqual(limit);
-    expect(page.more).toBe(page.cursor !== undefined);
-    found.push(...page.items);
-    ({ cursor } = page);
-  } while (cursor !== undefined);
-  expect(found).toHaveLength(10);
-  expect(Object.fromEntries(found.map((one) => [one.name, one.waiterCount + 1]))).toEqual(sizes);
-  expect(Math.max(...found.map(({ waiters }) => waiters.length))).toBe(20);
-  expect(found[0]?.holders).toMatchObject([{ process: undefined, since: undefined, lease: "" }]);
-  const names = async (options: object) =>
-    (await call(store.locks(options))).items.map(({ name }) => name);
-  expect([await names({ prefix: "a" }), await names({ name: "a" })]).toEqual([["a-", "a"], ["a"]]);
-});
+test.for(sampled([1, 7, 1000], 1))(
+  "pages of %i have each lock once, whatever else is there",
+  async (limit) => {
+    const { open, call, putAll } = await watched();
+    const { store } = open();
+    const sizes = { a: 1, "a-": 3, b: 1100, c: 1, d: 30, e: 2, f: 2, g: 1, h: 1, z: 50 };
+    const keys = Object.entries(sizes).flatMap(([name, size]) =>
+      Array.from({ length: size }, (_, place) => `${name}/${size - place}`),
+    );
+    await putAll(store, [
+      ...keys,
+      "",
+      "/",
+      ...Array.from({ length: 400 }, (_, place) => `c${place}`),
+    ]);
+    const found: LockStatus[] = [];
+    let cursor: string | undefined;
+    do {
+      const page = await call(store.locks({ limit, cursor }));
+      expect(page.items.length).toBeLessThanOrEqual(limit);
+      expect(page.more).toBe(page.cursor !== undefined);
+      found.push(...page.items);
+      ({ cursor } = page);
+    } while (cursor !== undefined);
+    expect(found).toHaveLength(10);
+    expect(Object.fromEntries(found.map((one) => [one.name, one.waiterCount + 1]))).toEqual(sizes);
+    expect(Math.max(...found.map(({ waiters }) => waiters.length))).toBe(20);
+    expect(found[0]?.holders).toMatchObject([{ process: undefined, since: undefined, lease: "" }]);
+    const names = async (options: object) =>
+      (await call(store.locks(options))).items.map(({ name }) => name);
+    expect([await names({ prefix: "a" }), await names({ name: "a" })]).toEqual([
+      ["a-", "a"],
+      ["a"],
+    ]);
+  },
+);
 
 test.for([
   { limit: 0 },

@@ -172,7 +172,7 @@ test("it follows an empty store that takes the place of its own", async () => {
   expect(mirror.revision).toBe(1);
 });
 
-test("it follows its instance into another group, at a later revision", async () => {
+longTest("it follows its instance into another group, at a later revision", async () => {
   const world = new Stores();
   const { older, younger } = await world.twoGroups();
   const { store } = program(world.clock, younger.store);
@@ -187,7 +187,7 @@ test("it follows its instance into another group, at a later revision", async ()
   expect(heard).toEqual([[["older"], true]]);
 });
 
-test("a program that keeps making mirrors is stopped", async () => {
+longTest("a program that keeps making mirrors is stopped", async () => {
   const { members, store, mirror } = await mirrored();
   await members.done(Promise.all(Array.from({ length: 999 }, () => store.mirror("none"))));
   await expect(store.mirror("none")).rejects.toMatchObject({ code: "busy" });

@@ -211,7 +211,7 @@ describe("the reads of one batch", () => {
   });
 });
 
-test("a scan keeps its revision through a compaction, and ends at its signal", async () => {
+longTest("a scan keeps its revision through a compaction, and ends at its signal", async () => {
   const [group, { store, member }] = await Group.of(1);
   await group.done(Promise.all(Array.from({ length: 2500 }, (_, at) => store.put(`k${at}`, at))));
   const aborter = new AbortController();

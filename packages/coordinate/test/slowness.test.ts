@@ -1,5 +1,7 @@
+// @module-tag long
 import { at } from "@quorate/core";
 import { expect, test } from "vitest";
+import { sampled } from "../../../scripts/suite/effort.ts";
 import type { Tenure } from "../src/locks/coordination.ts";
 import { type Holder, Holders } from "./holders.ts";
 
@@ -18,14 +20,21 @@ const ordinary: Record<string, (holder: Holder, holders: Holders) => unknown> = 
   },
 };
 
-test.each(Object.entries(ordinary))("by default, lead survives %s", async (_, happen) => {
-  const holders = await Holders.ready();
-  const a = holders.start();
-  void a.lead("x", holders.work("a"));
-  await happen(a, holders);
-  await holders.members.run(10_000);
-  expect([holders.order, at(holders.runs, 0).signal.aborted, a.warnings]).toEqual(["a", false, []]);
-});
+test.each(sampled(Object.entries(ordinary), 1))(
+  "by default, lead survives %s",
+  async (_, happen) => {
+    const holders = await Holders.ready();
+    const a = holders.start();
+    void a.lead("x", holders.work("a"));
+    await happen(a, holders);
+    await holders.members.run(10_000);
+    expect([holders.order, at(holders.runs, 0).signal.aborted, a.warnings]).toEqual([
+      "a",
+      false,
+      [],
+    ]);
+  },
+);
 
 test("a task that always blocks for too long is told once, with a ttlMs that would do", async () => {
   const holders = await Holders.ready();

@@ -1,5 +1,6 @@
 import { at, RaftError } from "@quorate/core";
 import { expect, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Holders } from "./holders.ts";
 
 test.each([undefined, 60_000])(
@@ -151,21 +152,24 @@ test("a dead candidate with a higher priority deposes nobody", async () => {
   expect(at(holders.runs, 1).fence).toBe(at(holders.runs, 0).fence + 1);
 });
 
-test("a crash loop with a higher priority soon interrupts no more, and a healthy one leads", async () => {
-  const holders = await Holders.ready();
-  const { members } = holders;
-  const a = holders.start();
-  void a.lead("x", holders.work("a"));
-  await members.run(100);
-  for (let count = 0; count < 5; count++) {
-    const crashing = holders.start();
-    void crashing.lead("x", holders.work("!"), { priority: 1 });
-    await members.run(1500);
-    crashing.kill();
-    await members.run(200);
-  }
-  expect(holders.order).toBe("a!a!a");
-  expect(a.warnings).toEqual([expect.stringContaining("with a higher priority keep asking")]);
-  void holders.start().lead("x", holders.work("b"), { priority: 1 });
-  await members.until(() => holders.order.endsWith("b"));
-});
+longTest(
+  "a crash loop with a higher priority soon interrupts no more, and a healthy one leads",
+  async () => {
+    const holders = await Holders.ready();
+    const { members } = holders;
+    const a = holders.start();
+    void a.lead("x", holders.work("a"));
+    await members.run(100);
+    for (let count = 0; count < 5; count++) {
+      const crashing = holders.start();
+      void crashing.lead("x", holders.work("!"), { priority: 1 });
+      await members.run(1500);
+      crashing.kill();
+      await members.run(200);
+    }
+    expect(holders.order).toBe("a!a!a");
+    expect(a.warnings).toEqual([expect.stringContaining("with a higher priority keep asking")]);
+    void holders.start().lead("x", holders.work("b"), { priority: 1 });
+    await members.until(() => holders.order.endsWith("b"));
+  },
+);

@@ -1,6 +1,7 @@
 import { ignoreError, RaftError } from "@quorate/core";
 import { bareTurnRequest } from "@quorate/store";
 import { expect, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Members } from "../../store/test/members.ts";
 import { ann, rulesFor } from "../../store/test/users.ts";
 import type { QuorateStore } from "../src/facade/store.ts";
@@ -58,28 +59,31 @@ test("an update without contention makes one plain read and one plain write", as
   expect(write.mock.calls).toMatchObject([[{ comparisons: [{ target: "modRevision" }] }, {}]]);
 });
 
-test("a user with rights to one key stops a winner that meets no conflict, and leaves no trace", async () => {
-  const { members, a, msOf, competeWith, slowly } = await group();
-  for (const change of rulesFor({ key: "n", may: "both" })) {
-    await members.done(members.leader.store.administer(change));
-  }
-  const { revision } = await members.done(a.put("n", 0));
-  const user = storeOfMember(members, { id: 9, store: members.followers[1].store.as(ann) });
-  const change = vi.fn<(n?: number) => Promise<number>>(slowly(400));
-  const slow = user.update("n", change, { timeoutMs: 3000 });
-  expect(await competeWith(slow)).toBeLessThanOrEqual(400);
-  await slow;
-  expect(change).toHaveBeenCalledTimes(3);
-  expect(await msOf(a.update("n", next))).toBe(0);
-  const count = Number((await members.done(a.get("n")))?.value);
-  expect(members.leader.store.status()).toMatchObject({
-    revision: revision + count,
-    keyCount: 1,
-    leaseCount: 0,
-  });
-});
+longTest(
+  "a user with rights to one key stops a winner that meets no conflict, and leaves no trace",
+  async () => {
+    const { members, a, msOf, competeWith, slowly } = await group();
+    for (const change of rulesFor({ key: "n", may: "both" })) {
+      await members.done(members.leader.store.administer(change));
+    }
+    const { revision } = await members.done(a.put("n", 0));
+    const user = storeOfMember(members, { id: 9, store: members.followers[1].store.as(ann) });
+    const change = vi.fn<(n?: number) => Promise<number>>(slowly(400));
+    const slow = user.update("n", change, { timeoutMs: 3000 });
+    expect(await competeWith(slow)).toBeLessThanOrEqual(400);
+    await slow;
+    expect(change).toHaveBeenCalledTimes(3);
+    expect(await msOf(a.update("n", next))).toBe(0);
+    const count = Number((await members.done(a.get("n")))?.value);
+    expect(members.leader.store.status()).toMatchObject({
+      revision: revision + count,
+      keyCount: 1,
+      leaseCount: 0,
+    });
+  },
+);
 
-test("a function that takes more than a second holds nobody up", async () => {
+longTest("a function that takes more than a second holds nobody up", async () => {
   const { b, competeWith, slowly } = await group();
   const slow = b.update("n", slowly(1100), { timeoutMs: 4000 });
   expect(await competeWith(slow)).toBe(0);

@@ -2,6 +2,7 @@
 import { at, RaftError } from "@quorate/core";
 import { encodePlainCommand } from "@quorate/store";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Watched } from "../../runtime/test/cluster.ts";
 import { LeaderRuns, leadershipEventsOf, stoppedIn } from "../../runtime/test/leader-runs.ts";
 import { roomsOf } from "../../runtime/test/rooms.ts";
@@ -31,15 +32,18 @@ test.for(["closes", "dies"])("the work of whileLeader ends when the thread %s", 
   expect([runs.states, events.slice(0, 2)]).toEqual([["aborted"], stoppedIn(term)]);
 });
 
-test("an application that was blocked for long hears that its member no longer leads", async () => {
-  const [group, { replica, far, pair }] = await Group.of(3);
-  const runs = new LeaderRuns(group.clock, replica);
-  await group.run(100);
-  const resume = pair.toApplication.stall();
-  const { events } = roomsOf(far.replica);
-  for (let count = 0; count < 10_000; count++) events.emit({ kind: "peer-connected", peer: 9 });
-  await group.done(far.replica.transferLeadership());
-  resume();
-  await group.run(100);
-  expect(runs.states).toEqual(["aborted"]);
-});
+longTest(
+  "an application that was blocked for long hears that its member no longer leads",
+  async () => {
+    const [group, { replica, far, pair }] = await Group.of(3);
+    const runs = new LeaderRuns(group.clock, replica);
+    await group.run(100);
+    const resume = pair.toApplication.stall();
+    const { events } = roomsOf(far.replica);
+    for (let count = 0; count < 10_000; count++) events.emit({ kind: "peer-connected", peer: 9 });
+    await group.done(far.replica.transferLeadership());
+    resume();
+    await group.run(100);
+    expect(runs.states).toEqual(["aborted"]);
+  },
+);

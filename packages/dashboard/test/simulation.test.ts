@@ -96,7 +96,13 @@ longTest("time can be dragged back and forth, and all can be done by keyboard", 
   expect(await page.locator(":focus").count()).toBe(1);
 });
 
-test("the election story is told chapter by chapter, also on a narrow screen", async () => {
+test("the election story opens in a browser, and begins to play", async () => {
+  const page = await open("story=election");
+  expect(await page.getByRole("region", { name: "Story" }).innerText()).toMatch(/1 of \d/);
+  await moving(page, () => button(page, "Show me").click());
+});
+
+longTest("the election story is told chapter by chapter, also on a narrow screen", async () => {
   const page = await open("stories", { width: 360, height: 740 });
   await expectAccessible(page);
   await page.getByRole("link", { name: "An election" }).click();

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect as connectSecurely, type TLSSocket } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { reloadFiles } from "../../node/src/system/watched-files.ts";
 import { Authority } from "../../node/test/certificates.ts";
 import { startProgram } from "../../node/test/processes.ts";
@@ -32,29 +33,32 @@ const whoAmI: Stage["range"] = async (_, { commonName = "nobody" }) => ({
   kvs: [{ key: bytes(commonName) }],
 });
 
-test("a server listens at several places, and replaces the socket of a killed process", async () => {
-  const path = join(await newFolder(), "s");
-  const listening = `net.createServer().listen(process.argv[1], () => console.log("listens"))`;
-  const killed = startProgram(listening, [path], ["-e"]);
-  expect(await killed.firstLine()).toBe("listens");
-  await killed.kill();
-  const stage = await openStage({
-    listen: ["http://localhost:0/", `unix://${path}`],
-    listenMetrics: ["127.0.0.1:0"],
-  });
-  expect(stage.listeners.urls).toEqual([`http://localhost:${stage.port}`, `unix://${path}`]);
-  await stage
-    .connect("http://x", { createConnection: () => connect(path) })
-    .client(KV)
-    .put();
-  expect(await talk(connect(path), getVersion)).toContain("etcdserver");
-  await expect(openStage({ listen: `unix://${path}` })).rejects.toThrow("EADDRINUSE");
+longTest(
+  "a server listens at several places, and replaces the socket of a killed process",
+  async () => {
+    const path = join(await newFolder(), "s");
+    const listening = `net.createServer().listen(process.argv[1], () => console.log("listens"))`;
+    const killed = startProgram(listening, [path], ["-e"]);
+    expect(await killed.firstLine()).toBe("listens");
+    await killed.kill();
+    const stage = await openStage({
+      listen: ["http://localhost:0/", `unix://${path}`],
+      listenMetrics: ["127.0.0.1:0"],
+    });
+    expect(stage.listeners.urls).toEqual([`http://localhost:${stage.port}`, `unix://${path}`]);
+    await stage
+      .connect("http://x", { createConnection: () => connect(path) })
+      .client(KV)
+      .put();
+    expect(await talk(connect(path), getVersion)).toContain("etcdserver");
+    await expect(openStage({ listen: `unix://${path}` })).rejects.toThrow("EADDRINUSE");
 
-  const [metrics = ""] = stage.listeners.metricsUrls;
-  expect(await (await fetch(`${metrics}/metrics`)).text()).toBe("up 1\n");
-  expect((await fetch(`${metrics}/v3/kv/put`, { method: "POST" })).status).toBe(404);
-  await expect(stage.connect(metrics).client(KV).put()).rejects.toThrow();
-});
+    const [metrics = ""] = stage.listeners.metricsUrls;
+    expect(await (await fetch(`${metrics}/metrics`)).text()).toBe("up 1\n");
+    expect((await fetch(`${metrics}/v3/kv/put`, { method: "POST" })).status).toBe(404);
+    await expect(stage.connect(metrics).client(KV).put()).rejects.toThrow();
+  },
+);
 
 test.for<[Stage, string]>([
   [{ listen: "ftp://127.0.0.1:0" }, "cannot listen at"],

@@ -135,7 +135,7 @@ describe("the lease", () => {
     expect([world.clock.now() - beganAt < 100, changeCount]).toEqual([true, 0]);
   });
 
-  test("a claim does not lapse while the target can only be read", async () => {
+  longTest("a claim does not lapse while the target can only be read", async () => {
     const { world, add, wayOf, all } = await group();
     world.discover = () => [];
     const other = add({ expect: 1 });
@@ -222,7 +222,7 @@ describe("a person's order", () => {
     ]);
   });
 
-  test("resumes a majority that has lost a voter and its target", async () => {
+  longTest("resumes a majority that has lost a voter and its target", async () => {
     const { world, wayOf, all, second, third } = await group();
     const missing = [{ id: replicaOf(third).id, address: third.address }];
     world.kill(third.pid);

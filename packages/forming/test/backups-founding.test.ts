@@ -1,6 +1,8 @@
+// @module-tag long
 import { at, presentationOf, viewOf } from "@quorate/core";
 import { crc32c, encodeUtf8 } from "@quorate/wire";
 import { describe, expect, test } from "vitest";
+import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { claimNameOf, filesIn } from "../src/backup/layout.ts";
 import { backedUp, reasonsOf, saved } from "./backed-up.ts";
 import { MemoryTarget } from "./memory-target.ts";
@@ -78,20 +80,28 @@ describe("founding", () => {
     expect(reasonsOf(late)).toEqual([]);
   });
 
-  test("too few instances wait if there is no backup, or if their directories last", async () => {
-    const { world, options } = await afterGroup();
-    const lasting = world.add(1, { ...options, dataDirLasts: true });
-    const first = world.add(1, { backupTarget: new MemoryTarget() });
-    world.discover = () => [];
-    await world.run(10_000);
-    expect([...lasting, ...first].flatMap(kindsOf)).toEqual([]);
-  });
+  longTest(
+    "too few instances wait if there is no backup, or if their directories last",
+    async () => {
+      const { world, options } = await afterGroup();
+      const lasting = world.add(1, { ...options, dataDirLasts: true });
+      const first = world.add(1, { backupTarget: new MemoryTarget() });
+      world.discover = () => [];
+      await world.run(10_000);
+      expect([...lasting, ...first].flatMap(kindsOf)).toEqual([]);
+    },
+  );
 
-  test.each([
-    ["cut short", (bytes: Uint8Array) => bytes.subarray(0, -10)],
-    ["changed", flipped],
-    ["empty", () => new Uint8Array(0)],
-  ])("a newest backup that is %s is passed over, with a warning", async (_, damage) => {
+  test.each(
+    sampled(
+      [
+        ["cut short", (bytes: Uint8Array) => bytes.subarray(0, -10)],
+        ["changed", flipped],
+        ["empty", () => new Uint8Array(0)],
+      ],
+      1,
+    ),
+  )("a newest backup that is %s is passed over, with a warning", async (_, damage) => {
     const { world, target, options } = await afterGroup();
     target.change(target.backups[0]?.name, damage);
     const [one] = await world.joined(1, options);

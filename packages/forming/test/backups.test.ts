@@ -130,7 +130,7 @@ describe("leaving", () => {
     await world.until(() => countsOf(next[0]) === "3+0", 200);
   });
 
-  test("instances that stop together release the claim of a slow target", async () => {
+  longTest("instances that stop together release the claim of a slow target", async () => {
     const { world, target } = backedUp();
     const all = await world.joined(3, { backupTarget: target });
     await world.write(all[1], "a");
@@ -213,7 +213,7 @@ describe("leaving", () => {
     expect(target.backups[0]?.index).toBe(replicaOf(follower).status().appliedIndex);
   });
 
-  test("an instance that leaves others behind saves nothing", async () => {
+  longTest("an instance that leaves others behind saves nothing", async () => {
     const { world, target } = backedUp();
     const all = await world.joined(3, { backupTarget: target });
     await world.run(3000);
@@ -223,20 +223,23 @@ describe("leaving", () => {
     expect(target.backups).toEqual(before);
   });
 
-  test("a target that hangs delays the end only for a while, and the loss is told", async () => {
-    const { world, target, options } = backedUp();
-    const all = await world.joined(1, { ...options, expect: 1 });
-    await saved(world, target, all[0]);
-    target.before = () => new Promise(() => {});
-    await world.write(all[0], "a");
-    const beganAt = world.clock.now();
-    await world.done(at(all, 0).instance.leave());
-    expect(world.clock.now() - beganAt).toBeLessThan(26_000);
-    expect(await world.leave(all)).toBeLessThan(5000);
-    expect(reasonsOf(all[0]).at(-1)).toMatch(
-      /^log_lost: .* leaves without a backup .* not answered/,
-    );
-  });
+  longTest(
+    "a target that hangs delays the end only for a while, and the loss is told",
+    async () => {
+      const { world, target, options } = backedUp();
+      const all = await world.joined(1, { ...options, expect: 1 });
+      await saved(world, target, all[0]);
+      target.before = () => new Promise(() => {});
+      await world.write(all[0], "a");
+      const beganAt = world.clock.now();
+      await world.done(at(all, 0).instance.leave());
+      expect(world.clock.now() - beganAt).toBeLessThan(26_000);
+      expect(await world.leave(all)).toBeLessThan(5000);
+      expect(reasonsOf(all[0]).at(-1)).toMatch(
+        /^log_lost: .* leaves without a backup .* not answered/,
+      );
+    },
+  );
 });
 
 describe("two groups", () => {
@@ -256,24 +259,27 @@ describe("two groups", () => {
     return { world, target, far, options, old, successor };
   }
 
-  test("a group that was replaced serves no more, and restores a successor that has ended", async () => {
-    const { world, target, far, old, successor } = await replaced();
-    far.repair();
-    await world.run(6000);
-    expect(old.instance.status().waitsFor).toContain("has been replaced by another");
-    await expect(world.write(old, "x")).rejects.toThrow("no other group has taken the place");
-    await world.leave([successor]);
-    await world.until(() => kindsOf(old).length === 5, 100);
-    expect([kindsOf(old).slice(2), await world.read(old)]).toEqual([
-      ["yielded", "founded", "joined"],
-      "as",
-    ]);
-    expect(filesIn(await target.list()).abandoned).toMatchObject([
-      { origin: old.events[0]?.origin },
-    ]);
-  });
+  longTest(
+    "a group that was replaced serves no more, and restores a successor that has ended",
+    async () => {
+      const { world, target, far, old, successor } = await replaced();
+      far.repair();
+      await world.run(6000);
+      expect(old.instance.status().waitsFor).toContain("has been replaced by another");
+      await expect(world.write(old, "x")).rejects.toThrow("no other group has taken the place");
+      await world.leave([successor]);
+      await world.until(() => kindsOf(old).length === 5, 100);
+      expect([kindsOf(old).slice(2), await world.read(old)]).toEqual([
+        ["yielded", "founded", "joined"],
+        "as",
+      ]);
+      expect(filesIn(await target.list()).abandoned).toMatchObject([
+        { origin: old.events[0]?.origin },
+      ]);
+    },
+  );
 
-  test("a group that was replaced gives way when it meets its successor", async () => {
+  longTest("a group that was replaced gives way when it meets its successor", async () => {
     const { world, far, old, successor } = await replaced();
     far.repair();
     world.discover = () => [old.address, successor.address];

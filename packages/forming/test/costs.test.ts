@@ -30,7 +30,7 @@ test("a new group waits for no election timeout", async () => {
   expect(world.clock.now()).toBeLessThan(1800);
 });
 
-test("a joiner asks only a few of many instances", async () => {
+longTest("a joiner asks only a few of many instances", async () => {
   const world = new Instances();
   await joined(world, 10);
   world.questionCount = 0;

@@ -1,5 +1,7 @@
+// @module-tag long
 import { at } from "@quorate/core";
 import { describe, expect, test } from "vitest";
+import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { decodeClaim, encodeClaim } from "../src/backup/layout.ts";
 import { group, lossWaitMs } from "./arbitrated.ts";
 import { backedUp, reasonsOf, saved } from "./backed-up.ts";
@@ -33,18 +35,23 @@ describe("new instances with different targets", () => {
 
   // In one of the three places, the odd instance has the lowest token.
   describe.each([0, 1, 2])("in place %i", (place) => {
-    test.each([
-      ["an empty target", () => new MemoryTarget()],
-      ["a target that fails", failingTarget],
-      ["no target", () => undefined],
-    ])("restore the backup if one has %s", async (_, newTarget) => {
+    test.each(
+      sampled(
+        [
+          ["an empty target", () => new MemoryTarget()],
+          ["a target that fails", failingTarget],
+          ["no target", () => undefined],
+        ],
+        1,
+      ),
+    )("restore the backup if one has %s", async (_, newTarget) => {
       const { world, startThree } = await ended();
       const all = startThree(place, newTarget());
       await world.until(() => all.every((one) => one.replica), 100);
       expect(await world.read(all[place])).toBe("ab");
     });
 
-    test("let a person choose between two backups", async () => {
+    longTest("let a person choose between two backups", async () => {
       const { world, target, stale, startThree } = await ended();
       const all = startThree(place, stale);
       const chosen = at(all, (place + 1) % 3);
@@ -100,7 +107,7 @@ describe("a group that moves to another target", () => {
     expect(arbiter?.kind).toBe("none");
   });
 
-  test("keeps a leaver until that has stored its waiver", async () => {
+  longTest("keeps a leaver until that has stored its waiver", async () => {
     const { world, wayOf, all, attempt, leader, third } = await group();
     // Like a leader with the new target, this one can no longer drop a name by a claim.
     for (const one of all) wayOf(one).fail();

@@ -49,17 +49,20 @@ test("a seed that has run for a while takes a newcomer at once, and knows it aft
   expect(await world.read(moved)).toBe("kept");
 });
 
-test("instances under different names restore their backup, whichever of them does it", async () => {
-  const world = worldOf({ a: "abc", b: "abc", c: "abc" });
-  const backupTarget = new MemoryTarget();
-  const first = start(world, "c", { expect: 1, backupTarget });
-  await world.run(5000);
-  await world.write(first[0], "kept");
-  await world.leave(first);
-  const next = start(world, "abc", { expect: 3, backupTarget });
-  await world.run(20_000);
-  expect(await world.read(next[0])).toBe("kept");
-});
+longTest(
+  "instances under different names restore their backup, whichever of them does it",
+  async () => {
+    const world = worldOf({ a: "abc", b: "abc", c: "abc" });
+    const backupTarget = new MemoryTarget();
+    const first = start(world, "c", { expect: 1, backupTarget });
+    await world.run(5000);
+    await world.write(first[0], "kept");
+    await world.leave(first);
+    const next = start(world, "abc", { expect: 3, backupTarget });
+    await world.run(20_000);
+    expect(await world.read(next[0])).toBe("kept");
+  },
+);
 
 longTest.each<[string, Answers]>([
   ["one address has passed", { a: "abx", b: "abx", x: "xy", y: "xy" }],

@@ -129,19 +129,22 @@ longTest(
   },
 );
 
-test("an emptied target causes one warning and a backup at once, and is an arbiter again", async () => {
-  const { world, target, all, leader, second, third } = await group({
-    backupIntervalMs: 3_600_000,
-  });
-  await world.run(3000);
-  target.files.clear();
-  await world.run(8000);
-  expect([target.backups.length, warningsOf(all).match(/has been emptied/g)?.length]).toEqual([
-    1, 1,
-  ]);
-  for (const { pid } of [leader, second]) world.kill(pid);
-  await world.until(() => kindsOf(third).includes("continued"), 100);
-});
+longTest(
+  "an emptied target causes one warning and a backup at once, and is an arbiter again",
+  async () => {
+    const { world, target, all, leader, second, third } = await group({
+      backupIntervalMs: 3_600_000,
+    });
+    await world.run(3000);
+    target.files.clear();
+    await world.run(8000);
+    expect([target.backups.length, warningsOf(all).match(/has been emptied/g)?.length]).toEqual([
+      1, 1,
+    ]);
+    for (const { pid } of [leader, second]) world.kill(pid);
+    await world.until(() => kindsOf(third).includes("continued"), 100);
+  },
+);
 
 test("a target that has lost only its backups gets a new one at once", async () => {
   const { world, target, all } = await group({ backupIntervalMs: 3_600_000 });

@@ -1,5 +1,6 @@
 import { at, RaftError } from "@quorate/core";
 import { describe, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { claimNameOf, filesIn } from "../src/backup/layout.ts";
 import { backedUp, reasonsOf, saved } from "./backed-up.ts";
 import { replicaOf } from "./world.ts";
@@ -17,30 +18,33 @@ async function alone(backupIntervalMs = 3_600_000) {
 }
 
 describe("pruning", () => {
-  test.each(["refuses", "hangs"])("a target that %s when it removes still saves", async (how) => {
-    const { world, target, one, sleep, restored } = await alone(1000);
-    target.before = async (method) => {
-      if (method !== "remove") return;
-      await sleep(how === "hangs" ? 60_000 : 0);
-      throw new Error("not allowed");
-    };
-    for (let count = 0; count < 12; count++) {
-      await world.write(one, "b");
-      await world.run(3500, 250);
-    }
-    expect(one.instance.status()).toMatchObject({
-      arbiter: { kind: "target" },
-      backup: { failure: undefined },
-    });
-    await world.leave([one]);
-    expect(reasonsOf(one)[1]).toMatch(/old claims pile up, because .* cannot remove/);
-    expect(
-      reasonsOf(one)
-        .slice(1)
-        .filter((reason) => !reason.includes("pile up")),
-    ).toEqual([]);
-    expect(await restored()).toBe(`a${"b".repeat(12)}`);
-  });
+  longTest.each(["refuses", "hangs"])(
+    "a target that %s when it removes still saves",
+    async (how) => {
+      const { world, target, one, sleep, restored } = await alone(1000);
+      target.before = async (method) => {
+        if (method !== "remove") return;
+        await sleep(how === "hangs" ? 60_000 : 0);
+        throw new Error("not allowed");
+      };
+      for (let count = 0; count < 12; count++) {
+        await world.write(one, "b");
+        await world.run(3500, 250);
+      }
+      expect(one.instance.status()).toMatchObject({
+        arbiter: { kind: "target" },
+        backup: { failure: undefined },
+      });
+      await world.leave([one]);
+      expect(reasonsOf(one)[1]).toMatch(/old claims pile up, because .* cannot remove/);
+      expect(
+        reasonsOf(one)
+          .slice(1)
+          .filter((reason) => !reason.includes("pile up")),
+      ).toEqual([]);
+      expect(await restored()).toBe(`a${"b".repeat(12)}`);
+    },
+  );
 
   test("claims that have piled up are soon removed, even if the oldest must stay", async () => {
     const { world, target } = await alone();
@@ -131,7 +135,7 @@ test("a slow first claim does not show as a failing target", async () => {
   });
 });
 
-test("a survivor that cannot write its claim says that it does not continue", async () => {
+longTest("a survivor that cannot write its claim says that it does not continue", async () => {
   const { world, target, options } = backedUp();
   const [survivor, ...dead] = await world.joined(3, options);
   await world.run(3000);

@@ -3,25 +3,28 @@ import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { replicaOf, World } from "./world.ts";
 
-test("a learner that may not vote is not ready, is passed over, and holds up no leaver", async () => {
-  const world = new World();
-  const companion = {
-    start: () => {},
-    answer: async () => new Uint8Array(0),
-    stop: () => {},
-    checkVoter: (id: number) =>
-      id === 4 ? new RaftError("unsupported_version", "it is too old") : undefined,
-  };
-  const old = await world.joined(3, { companion });
-  const [unfit] = world.add(1, { companion });
-  await world.run(25_000);
-  expect(unfit?.replica).toBeUndefined();
-  expect(unfit?.warnings[0]?.reason).toContain("its version is too old");
-  const [fit] = await world.joined(1, { companion });
-  await world.run(100);
-  expect(await world.leave(old)).toBeLessThan(1000);
-  expect(replicaOf(fit).status().voters).toEqual([5]);
-});
+longTest(
+  "a learner that may not vote is not ready, is passed over, and holds up no leaver",
+  async () => {
+    const world = new World();
+    const companion = {
+      start: () => {},
+      answer: async () => new Uint8Array(0),
+      stop: () => {},
+      checkVoter: (id: number) =>
+        id === 4 ? new RaftError("unsupported_version", "it is too old") : undefined,
+    };
+    const old = await world.joined(3, { companion });
+    const [unfit] = world.add(1, { companion });
+    await world.run(25_000);
+    expect(unfit?.replica).toBeUndefined();
+    expect(unfit?.warnings[0]?.reason).toContain("its version is too old");
+    const [fit] = await world.joined(1, { companion });
+    await world.run(100);
+    expect(await world.leave(old)).toBeLessThan(1000);
+    expect(replicaOf(fit).status().voters).toEqual([5]);
+  },
+);
 
 longTest(
   "leavers wait for a voter that is cut off for a moment, and the group lives on",

@@ -1,6 +1,7 @@
 import { at } from "@quorate/core";
 import { lifeOf, type ReplicaStatus } from "@quorate/runtime";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Watched } from "../../runtime/test/cluster.ts";
 import {
   LeaderRuns,
@@ -53,28 +54,31 @@ test.for(["its state machine", "the instance itself"])(
   },
 );
 
-test("the work stops while an instance may not acknowledge, and starts again afterwards", async () => {
-  const { world, wayOf, leader, second, third } = await group();
-  const replica = replicaOf(leader);
-  const both = [untilAborted, () => {}].map((work) => new LeaderRuns(world.clock, replica, work));
-  const states = (): unknown => both.map((runs) => runs.states.join());
-  await world.run(100);
-  expect(states()).toEqual(["live", "live"]);
-  const { term } = replica.status();
-  world.split([third.address]);
-  for (const one of [leader, second]) wayOf(one).fail();
-  await world.until(() => lifeOf(replica)?.isHeldBack === true, 100);
-  await world.run(500);
-  expect(states()).toEqual(["aborted", "aborted"]);
-  for (const one of [leader, second]) wayOf(one).repair();
-  world.split([]);
-  await world.until(() => lifeOf(replica)?.isHeldBack === false, 100);
-  await world.run(200);
-  expect(states()).toEqual(["aborted,live", "aborted,live"]);
-  expect(replica.status()).toMatchObject({ role: "leader", term });
-});
+longTest(
+  "the work stops while an instance may not acknowledge, and starts again afterwards",
+  async () => {
+    const { world, wayOf, leader, second, third } = await group();
+    const replica = replicaOf(leader);
+    const both = [untilAborted, () => {}].map((work) => new LeaderRuns(world.clock, replica, work));
+    const states = (): unknown => both.map((runs) => runs.states.join());
+    await world.run(100);
+    expect(states()).toEqual(["live", "live"]);
+    const { term } = replica.status();
+    world.split([third.address]);
+    for (const one of [leader, second]) wayOf(one).fail();
+    await world.until(() => lifeOf(replica)?.isHeldBack === true, 100);
+    await world.run(500);
+    expect(states()).toEqual(["aborted", "aborted"]);
+    for (const one of [leader, second]) wayOf(one).repair();
+    world.split([]);
+    await world.until(() => lifeOf(replica)?.isHeldBack === false, 100);
+    await world.run(200);
+    expect(states()).toEqual(["aborted,live", "aborted,live"]);
+    expect(replica.status()).toMatchObject({ role: "leader", term });
+  },
+);
 
-test("ifTerm does not match a term of the same number in another group", async () => {
+longTest("ifTerm does not match a term of the same number in another group", async () => {
   const world = new World();
   const { discover } = world;
   const elect = (one: Process | undefined): Promise<unknown> =>

@@ -1,5 +1,6 @@
+// @module-tag long
 import { expect, test } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
+import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { turnBitOf } from "../../runtime/test/rot.ts";
 import { Cluster, found, words } from "./cluster.ts";
 
@@ -18,10 +19,19 @@ async function damagedHost(directory: "catalog" | "copy", text: string): Promise
   return cluster;
 }
 
-test.for([
-  ["copy", "precious", /^3 corrupt: the log of the group "orders" on host 3 is damaged \(group-/],
-  ["catalog", "orders", /^3 corrupt: the log of the catalog on host 3 is damaged \(/],
-] as const)("a host says once that its %s waits for a repair", async ([directory, text, told]) => {
+test.for(
+  sampled(
+    [
+      [
+        "copy",
+        "precious",
+        /^3 corrupt: the log of the group "orders" on host 3 is damaged \(group-/,
+      ],
+      ["catalog", "orders", /^3 corrupt: the log of the catalog on host 3 is damaged \(/],
+    ] as const,
+    1,
+  ),
+)("a host says once that its %s waits for a repair", async ([directory, text, told]) => {
   const cluster = await damagedHost(directory, text);
   const host = await cluster.start(3, { groups: () => words });
   const replica = await cluster.done(host.replica("orders", words));

@@ -63,7 +63,7 @@ longTest("the warning and the finding of a move that keeps failing name the erro
   await cluster.until(() => host.explain().length === 0);
 });
 
-test.each([
+longTest.each([
   {
     how: "hangs",
     commandMs: 60_000,

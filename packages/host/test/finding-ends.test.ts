@@ -1,7 +1,9 @@
+// @module-tag long
 // A finding ends when its cause has, although the group is idle by then: no tick and no write follows.
 import type { Entry } from "@quorate/core";
 import { explain, type FindingCode, type Replica } from "@quorate/runtime";
 import { expect, test } from "vitest";
+import { sampled } from "../../../scripts/suite/effort.ts";
 import { Cluster, found, Words } from "./cluster.ts";
 
 /** Three hosts with one group, which host 1 leads, and the switches for its troubles. */
@@ -98,7 +100,7 @@ const troubles: readonly Trouble[] = [
   ],
 ];
 
-test.each(troubles)("%j ends with its cause", async (codes, begin) => {
+test.each(sampled(troubles, 1))("%j ends with its cause", async (codes, begin) => {
   const scene = await Scene.begin();
   const { cluster } = scene;
   const end = await begin(scene);

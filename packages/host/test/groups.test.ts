@@ -10,24 +10,27 @@ async function wordsOf(cluster: Cluster, replica: Replica<undefined, string[]>):
   return (await cluster.done(replica.read(undefined))).answer;
 }
 
-test("calls on all hosts create shards once, with even leaders and no election timeout", async () => {
-  const cluster = await Cluster.start(3);
-  const shards = await cluster.onAll((host) => host.shards("../ä b", { count: 6, ...words }));
-  await cluster.done(Promise.all(shards.all.map((shard) => shard.propose("a"))));
-  expect(cluster.clock.now()).toBeLessThan(1000);
-  expect(cluster.leaderCounts).toEqual([2, 2, 2]);
-  expect(cluster.directoriesOf(2)).toEqual([1, 2, 3, 4, 5, 6].map((id) => `group-${id}-2`));
-  const host = cluster.node(1);
-  const again = await cluster.done(host.shards("../ä b", { count: 6, ...words }));
-  expect(again.all[0]).toBe(shards.all[0]);
-  await expect(cluster.done(host.shards("../ä b", { count: 5, ...words }))).rejects.toThrow(
-    "exists as 6 shards, and cannot become 5 shards",
-  );
-  await expect(cluster.done(host.replica("../ä b", words))).rejects.toThrow("become one group");
-  await cluster.onAll((each) => each.close());
-  expect([cluster.errors, cluster.clock.timerCount]).toEqual([[], 0]);
-  await expect(host.replica("b", words)).rejects.toMatchObject({ code: "closed" });
-});
+longTest(
+  "calls on all hosts create shards once, with even leaders and no election timeout",
+  async () => {
+    const cluster = await Cluster.start(3);
+    const shards = await cluster.onAll((host) => host.shards("../ä b", { count: 6, ...words }));
+    await cluster.done(Promise.all(shards.all.map((shard) => shard.propose("a"))));
+    expect(cluster.clock.now()).toBeLessThan(1000);
+    expect(cluster.leaderCounts).toEqual([2, 2, 2]);
+    expect(cluster.directoriesOf(2)).toEqual([1, 2, 3, 4, 5, 6].map((id) => `group-${id}-2`));
+    const host = cluster.node(1);
+    const again = await cluster.done(host.shards("../ä b", { count: 6, ...words }));
+    expect(again.all[0]).toBe(shards.all[0]);
+    await expect(cluster.done(host.shards("../ä b", { count: 5, ...words }))).rejects.toThrow(
+      "exists as 6 shards, and cannot become 5 shards",
+    );
+    await expect(cluster.done(host.replica("../ä b", words))).rejects.toThrow("become one group");
+    await cluster.onAll((each) => each.close());
+    expect([cluster.errors, cluster.clock.timerCount]).toEqual([[], 0]);
+    await expect(host.replica("b", words)).rejects.toMatchObject({ code: "closed" });
+  },
+);
 
 longTest("hosts work on networks that know only the frames of 0.6.0", async () => {
   const cluster = await Cluster.start(3);

@@ -48,7 +48,7 @@ longTest(
   },
 );
 
-test.for([1, 2])(
+longTest.for([1, 2])(
   "a large command on host %i does not depose the leader of its own group",
   async (host) => {
     const world = await Linked.of(3);
@@ -71,25 +71,28 @@ test.for([1, 2])(
   },
 );
 
-test("a command whose time runs out in the queue of a narrow link is not appended", async () => {
-  const world = await Linked.of(2);
-  await world.found(1, 1);
-  let freeAt = 0;
-  world.delaysOf = (from, _, size) => {
-    if (from === 1) return [0];
-    freeAt = Math.max(freeAt, world.clock.now()) + size / 500;
-    return [freeAt - world.clock.now()];
-  };
-  const { replica } = world.copy(1, 2);
-  const outcomes = Promise.allSettled([
-    replica.propose("a".repeat(900_000), { timeoutMs: 20_000 }),
-    replica.propose("b", { timeoutMs: 500 }),
-    replica.propose("c".repeat(200_000), { timeoutMs: 17_000 }),
-  ]);
-  const statuses = (await world.done(outcomes)).map(({ status }) => status);
-  expect(statuses).toEqual(["fulfilled", "rejected", "fulfilled"]);
-  expect(world.copy(1, 1).journal.commands.map((text) => text[0])).toEqual(["f", "a", "c"]);
-});
+longTest(
+  "a command whose time runs out in the queue of a narrow link is not appended",
+  async () => {
+    const world = await Linked.of(2);
+    await world.found(1, 1);
+    let freeAt = 0;
+    world.delaysOf = (from, _, size) => {
+      if (from === 1) return [0];
+      freeAt = Math.max(freeAt, world.clock.now()) + size / 500;
+      return [freeAt - world.clock.now()];
+    };
+    const { replica } = world.copy(1, 2);
+    const outcomes = Promise.allSettled([
+      replica.propose("a".repeat(900_000), { timeoutMs: 20_000 }),
+      replica.propose("b", { timeoutMs: 500 }),
+      replica.propose("c".repeat(200_000), { timeoutMs: 17_000 }),
+    ]);
+    const statuses = (await world.done(outcomes)).map(({ status }) => status);
+    expect(statuses).toEqual(["fulfilled", "rejected", "fulfilled"]);
+    expect(world.copy(1, 1).journal.commands.map((text) => text[0])).toEqual(["f", "a", "c"]);
+  },
+);
 
 test("a leader whose heartbeats are late is not taken for gone while its host's bundles arrive", async () => {
   const world = await Linked.of(3);

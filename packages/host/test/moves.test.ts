@@ -101,21 +101,24 @@ test("a call that has added a host does not say that it had no effect", async ()
   expect(cluster.node(2).status().hosts).toHaveLength(4);
 });
 
-test("a call whose change of hosts has succeeded at once does not say that it had no effect", async () => {
-  const cluster = await Cluster.start(3);
-  await cluster.run(5000);
-  await cluster.add(4);
-  const { members } = cluster.node(1).inspector.catalog as Replica<unknown, unknown>;
-  const change = members.change.bind(members);
-  const spy = vi.spyOn(members, "change").mockImplementation(async (wish, options) => {
-    const changed = await change(wish, options);
-    cluster.hub.isolate(1);
-    return changed;
-  });
-  const added = cluster.node(1).members.add({ id: 4, address: "" }, { timeoutMs: 10_000 });
-  await expect(cluster.done(added)).rejects.toMatchObject({ outcome: "unknown" });
-  expect(spy).toHaveResolvedTimes(1);
-});
+longTest(
+  "a call whose change of hosts has succeeded at once does not say that it had no effect",
+  async () => {
+    const cluster = await Cluster.start(3);
+    await cluster.run(5000);
+    await cluster.add(4);
+    const { members } = cluster.node(1).inspector.catalog as Replica<unknown, unknown>;
+    const change = members.change.bind(members);
+    const spy = vi.spyOn(members, "change").mockImplementation(async (wish, options) => {
+      const changed = await change(wish, options);
+      cluster.hub.isolate(1);
+      return changed;
+    });
+    const added = cluster.node(1).members.add({ id: 4, address: "" }, { timeoutMs: 10_000 });
+    await expect(cluster.done(added)).rejects.toMatchObject({ outcome: "unknown" });
+    expect(spy).toHaveResolvedTimes(1);
+  },
+);
 
 test("a change of hosts that fails after its first step does not say that it had no effect", async () => {
   const cluster = await Cluster.start(3);

@@ -18,7 +18,7 @@ function said(host: Host): string[] {
   return host.explain().map(({ severity, code, message }) => `${severity} ${code}: ${message}`);
 }
 
-test("idle hosts have no findings, and looking at them wakes no group", async () => {
+longTest("idle hosts have no findings, and looking at them wakes no group", async () => {
   const cluster = await withCarts(4);
   const host = cluster.node(1);
   let frameCount = 0;

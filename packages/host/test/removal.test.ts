@@ -16,24 +16,29 @@ async function withGroup(limits: GroupLimits = {}) {
   return { cluster, old };
 }
 
-test("a removal waits for a majority of the copies that is cut off, and then goes on by itself", async () => {
-  const { cluster, old } = await withGroup();
-  for (const near of [1, 2, 3]) for (const far of [4, 5]) cluster.hub.cut(near, far);
-  for (const id of [1, 2]) {
-    await expect(cluster.done(cluster.node(id).remove("a", { timeoutMs: 4000 }))).rejects.toThrow(
-      'deadline_exceeded: waited 4000 ms for hosts 4, 5 to stop the group "a"',
+longTest(
+  "a removal waits for a majority of the copies that is cut off, and then goes on by itself",
+  async () => {
+    const { cluster, old } = await withGroup();
+    for (const near of [1, 2, 3]) for (const far of [4, 5]) cluster.hub.cut(near, far);
+    for (const id of [1, 2]) {
+      await expect(cluster.done(cluster.node(id).remove("a", { timeoutMs: 4000 }))).rejects.toThrow(
+        'deadline_exceeded: waited 4000 ms for hosts 4, 5 to stop the group "a"',
+      );
+    }
+    const early = cluster.node(1).replica("a", { ...words, timeoutMs: 6000 });
+    await expect(cluster.done(early)).rejects.toMatchObject({ code: "unavailable" });
+    expect(cluster.errors).toContainEqual(
+      expect.stringContaining("a removal waits for hosts 4, 5"),
     );
-  }
-  const early = cluster.node(1).replica("a", { ...words, timeoutMs: 6000 });
-  await expect(cluster.done(early)).rejects.toMatchObject({ code: "unavailable" });
-  expect(cluster.errors).toContainEqual(expect.stringContaining("a removal waits for hosts 4, 5"));
 
-  const successor = cluster.node(1).replica("a", words);
-  for (const id of [4, 5]) cluster.hub.rejoin(id);
-  const fresh = await cluster.done(successor);
-  await expect(old.propose("late")).rejects.toMatchObject({ code: "removed" });
-  expect((await cluster.done(fresh.read(undefined))).answer).toEqual([]);
-});
+    const successor = cluster.node(1).replica("a", words);
+    for (const id of [4, 5]) cluster.hub.rejoin(id);
+    const fresh = await cluster.done(successor);
+    await expect(old.propose("late")).rejects.toMatchObject({ code: "removed" });
+    expect((await cluster.done(fresh.read(undefined))).answer).toEqual([]);
+  },
+);
 
 longTest("a group whose majority is lost is removed once its hosts are", async () => {
   const { cluster } = await withGroup();
@@ -155,20 +160,23 @@ test("a state machine that fails while its removed copy closes is emptied for th
   expect(machine.words).toEqual(["new"]);
 });
 
-test("a host that has forgotten a removal and is cut off does not claim to have lost the copy", async () => {
-  const { cluster } = await withGroup();
-  // A crash may lose what a host has learned of commits, but not the removal of a directory.
-  cluster.kill(5);
-  const catalog = found(cluster.disksOf(5).directories.get("catalog")).afterKill();
-  await cluster.start(5);
-  await cluster.done(cluster.node(1).remove("a"));
-  await cluster.until(() => cluster.directoriesOf(5).length === 0);
-  cluster.kill(5);
-  cluster.disksOf(5).directories.set("catalog", catalog);
-  for (const id of [1, 2, 3, 4]) cluster.hub.cut(id, 5);
-  await cluster.start(5);
-  await cluster.until(() => cluster.errors.some((error) => error.includes('the group "a"')));
-  expect(cluster.errors.filter((error) => error.includes('the group "a"'))).toEqual([
-    expect.stringMatching(/^5 unavailable: host 5 has no copy of the group "a", and cannot tell/),
-  ]);
-});
+longTest(
+  "a host that has forgotten a removal and is cut off does not claim to have lost the copy",
+  async () => {
+    const { cluster } = await withGroup();
+    // A crash may lose what a host has learned of commits, but not the removal of a directory.
+    cluster.kill(5);
+    const catalog = found(cluster.disksOf(5).directories.get("catalog")).afterKill();
+    await cluster.start(5);
+    await cluster.done(cluster.node(1).remove("a"));
+    await cluster.until(() => cluster.directoriesOf(5).length === 0);
+    cluster.kill(5);
+    cluster.disksOf(5).directories.set("catalog", catalog);
+    for (const id of [1, 2, 3, 4]) cluster.hub.cut(id, 5);
+    await cluster.start(5);
+    await cluster.until(() => cluster.errors.some((error) => error.includes('the group "a"')));
+    expect(cluster.errors.filter((error) => error.includes('the group "a"'))).toEqual([
+      expect.stringMatching(/^5 unavailable: host 5 has no copy of the group "a", and cannot tell/),
+    ]);
+  },
+);

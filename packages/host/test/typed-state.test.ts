@@ -1,7 +1,8 @@
+// @module-tag long
 import type { NodeId } from "@quorate/core";
 import { openSession } from "@quorate/runtime";
 import { expect, test } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
+import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { nextFormats, ownFormats, replicatedWith } from "../../typed/test/next-format.ts";
 import { Cluster, found } from "./cluster.ts";
 
@@ -36,31 +37,34 @@ async function deploy(cluster: Cluster, id: NodeId, version: "old" | "new") {
   return { replica, counter: counter.on(replica) };
 }
 
-test("typed state is idle between deploys, and changes its format though nobody calls", async () => {
-  const cluster = await Cluster.start(3);
-  const runs = new Map<NodeId, Awaited<ReturnType<typeof deploy>>>();
-  const statuses = () => [...runs.values()].map(({ replica }) => replica.status());
-  const expectIdle = async (): Promise<void> => {
-    await cluster.run(5000);
-    const frameCounts = statuses().map(({ counters }) => counters.sent.frames);
-    await cluster.run(2000);
-    expect(statuses().map(({ counters }) => counters.sent.frames)).toEqual(frameCounts);
-  };
-  for (const id of ids) runs.set(id, await deploy(cluster, id, "old"));
-  expect(await cluster.done(found(runs.get(1)).counter.add())).toBe(1);
-  await expectIdle();
+longTest(
+  "typed state is idle between deploys, and changes its format though nobody calls",
+  async () => {
+    const cluster = await Cluster.start(3);
+    const runs = new Map<NodeId, Awaited<ReturnType<typeof deploy>>>();
+    const statuses = () => [...runs.values()].map(({ replica }) => replica.status());
+    const expectIdle = async (): Promise<void> => {
+      await cluster.run(5000);
+      const frameCounts = statuses().map(({ counters }) => counters.sent.frames);
+      await cluster.run(2000);
+      expect(statuses().map(({ counters }) => counters.sent.frames)).toEqual(frameCounts);
+    };
+    for (const id of ids) runs.set(id, await deploy(cluster, id, "old"));
+    expect(await cluster.done(found(runs.get(1)).counter.add())).toBe(1);
+    await expectIdle();
 
-  for (const id of [1, 2]) runs.set(id, await deploy(cluster, id, "new"));
-  await expectIdle();
-  const { counter } = found(runs.get(2));
-  await expect(cluster.done(counter.more())).rejects.toMatchObject({ outcome: "not-applied" });
-  expect(statuses().map(({ format }) => format?.used)).toEqual([1, 1, 1]);
+    for (const id of [1, 2]) runs.set(id, await deploy(cluster, id, "new"));
+    await expectIdle();
+    const { counter } = found(runs.get(2));
+    await expect(cluster.done(counter.more())).rejects.toMatchObject({ outcome: "not-applied" });
+    expect(statuses().map(({ format }) => format?.used)).toEqual([1, 1, 1]);
 
-  runs.set(3, await deploy(cluster, 3, "new"));
-  await expectIdle();
-  expect(statuses().map(({ format }) => format?.used)).toEqual([2, 2, 2]);
-  expect(await cluster.done(counter.more())).toBe(2);
-});
+    runs.set(3, await deploy(cluster, 3, "new"));
+    await expectIdle();
+    expect(statuses().map(({ format }) => format?.used)).toEqual([2, 2, 2]);
+    expect(await cluster.done(counter.more())).toBe(2);
+  },
+);
 
 /** What may happen to the host that leads. Each resolves once that is over. */
 const mishaps: Record<string, (cluster: Cluster, id: NodeId) => Promise<void>> = {
@@ -107,10 +111,15 @@ longTest.each(Object.keys(mishaps))(
   },
 );
 
-test.each([
-  [30_000, 30],
-  [1000, 5],
-])(
+test.each(
+  sampled(
+    [
+      [30_000, 30],
+      [1000, 5],
+    ],
+    1,
+  ),
+)(
   "with a callTimeoutMs of %i, typed calls and sessions wait %i s",
   async (callTimeoutMs, seconds) => {
     const cluster = await Cluster.start(3);

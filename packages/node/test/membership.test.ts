@@ -140,7 +140,7 @@ longTest("a node that joined finds the group again by what it knows itself", asy
   await until("all are connected", () => again.status().connected.length === 3);
 });
 
-test("a node that joins late gets the state, while others write", async () => {
+longTest("a node that joins late gets the state, while others write", async () => {
   const early = { snapshotEveryCount: 10, snapshotTailCount: 1, snapshotTailBytes: 1 };
   const group = await newGroup(early);
   const line = "x".repeat(sized(1000, 100_000));

@@ -6,6 +6,7 @@ import { ManualClock } from "@quorate/runtime/testing";
 import { isPassingDiskError } from "@quorate/wal";
 import { diskConformance } from "@quorate/wal/testing";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { needs } from "../../../scripts/suite/needs.ts";
 import type { FlightRecordResult } from "../src/disk/flight-files.ts";
 import { startReplica } from "../src/forming/start-replica.ts";
@@ -74,30 +75,33 @@ test("a host refuses the directory of a single replica, and leaves it as it is",
   expect(await readdir(options.dataDir)).toEqual(before);
 });
 
-test("all hosts give the advice for hosts when one has come back with an empty directory", async () => {
-  const cluster = Object.fromEntries(
-    (await freeAddresses(2)).map((address, at) => [at + 1, address]),
-  );
-  const told: string[] = [];
-  const startEmpty = async (id: number) => {
-    const onError = ({ message }: Error) => told.push(`${id} ${message}`);
-    return start({ id, cluster, dataDir: await temporaryDirectory(), onError });
-  };
-  const [first, second] = [await startEmpty(1), await startEmpty(2)];
-  await Promise.all([first, second].map((host) => host.replica("a", { stateMachine: counter })));
-  await second.close();
-  const hosts = [first, await startEmpty(2)];
-  const steps = /`join: true`.*members\.add.*members\.remove\(2\)/;
-  await until("both hosts have said what to do", () =>
-    hosts.every(
-      (host) =>
-        told.some((message) => message.startsWith(`${host.id} `) && steps.test(message)) &&
-        host.explain().some(({ remedy }) => steps.test(remedy)),
-    ),
-  );
-  const findings = JSON.stringify(hosts.map((host) => host.explain()));
-  expect([...told, findings].join()).not.toMatch(/quorate member|--join/);
-});
+longTest(
+  "all hosts give the advice for hosts when one has come back with an empty directory",
+  async () => {
+    const cluster = Object.fromEntries(
+      (await freeAddresses(2)).map((address, at) => [at + 1, address]),
+    );
+    const told: string[] = [];
+    const startEmpty = async (id: number) => {
+      const onError = ({ message }: Error) => told.push(`${id} ${message}`);
+      return start({ id, cluster, dataDir: await temporaryDirectory(), onError });
+    };
+    const [first, second] = [await startEmpty(1), await startEmpty(2)];
+    await Promise.all([first, second].map((host) => host.replica("a", { stateMachine: counter })));
+    await second.close();
+    const hosts = [first, await startEmpty(2)];
+    const steps = /`join: true`.*members\.add.*members\.remove\(2\)/;
+    await until("both hosts have said what to do", () =>
+      hosts.every(
+        (host) =>
+          told.some((message) => message.startsWith(`${host.id} `) && steps.test(message)) &&
+          host.explain().some(({ remedy }) => steps.test(remedy)),
+      ),
+    );
+    const findings = JSON.stringify(hosts.map((host) => host.explain()));
+    expect([...told, findings].join()).not.toMatch(/quorate member|--join/);
+  },
+);
 
 test("a copy that fails is reported, and leaves its flight record beside its log", async () => {
   const options = await alone();

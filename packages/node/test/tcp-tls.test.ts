@@ -227,62 +227,65 @@ test("authorities count although no line break separates them", async () => {
   }
 });
 
-test("files that change count for new connections, broken ones do not, and both are told", async () => {
-  const files = await SecretFiles.create();
-  const write = async ({ cert, key }: Certified): Promise<void> => {
-    await files.write("key.pem", key);
-    await files.write("cert.pem", cert);
-  };
-  await files.write("ca.pem", authority.ca);
-  await write(await authority.node(1));
-  const changes: TlsChange[] = [];
-  const one = await openNode(1, {
-    tls: {
-      ca: { file: files.path("ca.pem") },
-      cert: { file: files.path("cert.pem") },
-      key: { file: files.path("key.pem") },
-      checkMs: 20,
-      onChange: (change) => changes.push(change),
-    },
-  });
-  const two = await openNode(2, { tls: await tlsOf(2) });
-  introduce(one, two);
-  await until("they are connected", () => one.connected.has(2) && two.connected.has(1));
-  const mine = await authority.node(3);
-  const hello = helloBytes({ from: 3 });
-  const before = await greet(one.address, mine, hello);
-  expect(before.answer).toBe("welcome");
+longTest(
+  "files that change count for new connections, broken ones do not, and both are told",
+  async () => {
+    const files = await SecretFiles.create();
+    const write = async ({ cert, key }: Certified): Promise<void> => {
+      await files.write("key.pem", key);
+      await files.write("cert.pem", cert);
+    };
+    await files.write("ca.pem", authority.ca);
+    await write(await authority.node(1));
+    const changes: TlsChange[] = [];
+    const one = await openNode(1, {
+      tls: {
+        ca: { file: files.path("ca.pem") },
+        cert: { file: files.path("cert.pem") },
+        key: { file: files.path("key.pem") },
+        checkMs: 20,
+        onChange: (change) => changes.push(change),
+      },
+    });
+    const two = await openNode(2, { tls: await tlsOf(2) });
+    introduce(one, two);
+    await until("they are connected", () => one.connected.has(2) && two.connected.has(1));
+    const mine = await authority.node(3);
+    const hello = helloBytes({ from: 3 });
+    const before = await greet(one.address, mine, hello);
+    expect(before.answer).toBe("welcome");
 
-  await files.write("cert.pem", "no certificate");
-  await until("it is told", () => changes.length > 0);
-  expect(changes).toMatchObject([{ kind: "kept", error: { code: "invalid_options" } }]);
-  expect(await greet(one.address, mine, hello)).toEqual(before);
+    await files.write("cert.pem", "no certificate");
+    await until("it is told", () => changes.length > 0);
+    expect(changes).toMatchObject([{ kind: "kept", error: { code: "invalid_options" } }]);
+    expect(await greet(one.address, mine, hello)).toEqual(before);
 
-  await write(await authority.node(2));
-  // The new key may be found before its certificate, which is told as well.
-  await until("it is told that the certificate is another node's", () => {
-    const last = changes.at(-1);
-    return last?.kind === "kept" && last.error.message.includes("must name quorate://test/1");
-  });
+    await write(await authority.node(2));
+    // The new key may be found before its certificate, which is told as well.
+    await until("it is told that the certificate is another node's", () => {
+      const last = changes.at(-1);
+      return last?.kind === "kept" && last.error.message.includes("must name quorate://test/1");
+    });
 
-  await write(await authority.node(1));
-  await until("it is told", () => changes.at(-1)?.kind === "reloaded");
-  const after = await greet(one.address, mine, hello);
-  expect(after.certificate).not.toBe(before.certificate);
+    await write(await authority.node(1));
+    await until("it is told", () => changes.at(-1)?.kind === "reloaded");
+    const after = await greet(one.address, mine, hello);
+    expect(after.certificate).not.toBe(before.certificate);
 
-  // Another authority: the old certificates count no more, and connections that exist stay.
-  await files.write("ca.pem", `${stranger.ca}\n${authority.ca}`);
-  await until("both authorities count", async () => {
-    return (await greet(one.address, await stranger.node(3), hello)).answer === "welcome";
-  });
-  await files.write("ca.pem", stranger.ca);
-  await until("the old one does not", async () => {
-    return (await greet(one.address, mine, hello)).answer.includes("not trusted");
-  });
-  two.network.send(1, textFrame("still here"));
-  await until("it arrives", () => texts(one).includes("still here"));
-  expect([...one.disconnections, ...two.disconnections]).toEqual([]);
-});
+    // Another authority: the old certificates count no more, and connections that exist stay.
+    await files.write("ca.pem", `${stranger.ca}\n${authority.ca}`);
+    await until("both authorities count", async () => {
+      return (await greet(one.address, await stranger.node(3), hello)).answer === "welcome";
+    });
+    await files.write("ca.pem", stranger.ca);
+    await until("the old one does not", async () => {
+      return (await greet(one.address, mine, hello)).answer.includes("not trusted");
+    });
+    two.network.send(1, textFrame("still here"));
+    await until("it arrives", () => texts(one).includes("still here"));
+    expect([...one.disconnections, ...two.disconnections]).toEqual([]);
+  },
+);
 
 test("a network tells when the certificates expire on which it depends, each once", async () => {
   const soon = new Date(Math.ceil(Date.now() / 1000 + 86_400) * 1000);

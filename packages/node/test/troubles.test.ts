@@ -2,6 +2,7 @@ import { RaftError } from "@quorate/core";
 import { ManualClock } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type Member } from "../../runtime/test/cluster.ts";
 import { Ledger } from "../../runtime/test/ledger.ts";
 import { ReplicaWarnings } from "../src/replica/warnings.ts";
@@ -28,7 +29,7 @@ function saying(...patterns: readonly RegExp[]): unknown[] {
   return patterns.map((pattern): unknown => expect.stringMatching(pattern));
 }
 
-test("a restart of a peer is no trouble, but its long absence is", async () => {
+longTest("a restart of a peer is no trouble, but its long absence is", async () => {
   const cluster = await Cluster.ready(3, slow);
   const { run } = watched(cluster, cluster.node(1));
   const memory = await cluster.crash(2);
@@ -39,7 +40,7 @@ test("a restart of a peer is no trouble, but its long absence is", async () => {
   expect(await run(140)).toEqual(saying(/^unavailable: .*not connected to node 3.*Start node 3/));
 });
 
-test("each lack of a majority is told once, and so is a peer that never answers", async () => {
+longTest("each lack of a majority is told once, and so is a peer that never answers", async () => {
   const cluster = new Cluster(3, slow);
   const { run } = watched(cluster, await cluster.start(1));
   const noMajority = saying(/^unavailable: There is no leader.*Start any 1 of nodes 2, 3/);
@@ -145,7 +146,7 @@ test("a full disk is told once", async () => {
   expect(await run(5)).toEqual(saying(/^disk_full: .*enlarge it/));
 });
 
-test("members that come back empty say so, and that they have begun anew", async () => {
+longTest("members that come back empty say so, and that they have begun anew", async () => {
   const cluster = await Cluster.ready(3, slow);
   await cluster.run(5000);
   await cluster.crash(1);

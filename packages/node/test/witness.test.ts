@@ -2,6 +2,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { explain } from "@quorate/runtime";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { startReplica } from "../src/forming/start-replica.ts";
 import { startHost } from "../src/host/start-host.ts";
 import { backUpReplica } from "../src/recovery/back-up-replica.ts";
@@ -83,7 +84,7 @@ test("nothing takes the directory of a witness for the state of its group", asyn
   expect(await readdir(directory)).toEqual(["1", "2", "3"]);
 });
 
-test.for(["recovered", "restored"])(
+longTest.for(["recovered", "restored"])(
   "a group that is %s from a member has no witness, even under the witness's id",
   async (how) => {
     const { directory, placeOf, first, second, witness } = await startWitnessed();

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { leaderQueueMs } from "../src/queues/command-window.ts";
 import { type Costs, Pipeline } from "./pipeline.ts";
 
@@ -27,17 +28,20 @@ describe.each<[Costs, bytes: number, capacity: number]>([
     expect(started(costs).run(15_000, 0.6 * capacity, bytes).refused).toBe(0);
   });
 
-  test.each([2, 5])("%d times the capacity uses most of it, and no command times out", (factor) => {
-    const { done, latencyMs } = started(costs).run(25_000, factor * capacity, bytes);
-    expect(done / 25 / capacity).toBeGreaterThan(0.75);
-    expect(latencyMs).toBeLessThan(5000);
-  });
+  longTest.each([2, 5])(
+    "%d times the capacity uses most of it, and no command times out",
+    (factor) => {
+      const { done, latencyMs } = started(costs).run(25_000, factor * capacity, bytes);
+      expect(done / 25 / capacity).toBeGreaterThan(0.75);
+      expect(latencyMs).toBeLessThan(5000);
+    },
+  );
 });
 
 describe.each<Costs>([{ callMs: 300 }, { syncMs: 300 }, { rttMs: 300 }, { rttMs: 500 }])(
   "the fixed delay %o",
   (costs) => {
-    test.each([
+    longTest.each([
       [20, 20],
       [1000, 20],
       [500, large],
@@ -70,16 +74,19 @@ test.each([20, 300, 1200])("at %d ms for each call, a first burst takes three ro
   expect(pipeline.run(3 * callMs + 10).done).toBe(5000);
 });
 
-test("a lasting overload has a short queue, also after the link has become slower or faster", () => {
-  const pipeline = started({ rttMs: 20 });
-  for (const linkBytes of [2e6, 1e6, 2.5e6, 8e6]) {
-    pipeline.costs.linkBytes = linkBytes;
-    pipeline.run(15_000, 1000, large);
-    const { done, delayMs } = pipeline.run(5000, 1000, large);
-    expect((done * large) / 5 / linkBytes).toBeGreaterThan(0.9);
-    expect(delayMs).toBeLessThan(1000);
-  }
-});
+longTest(
+  "a lasting overload has a short queue, also after the link has become slower or faster",
+  () => {
+    const pipeline = started({ rttMs: 20 });
+    for (const linkBytes of [2e6, 1e6, 2.5e6, 8e6]) {
+      pipeline.costs.linkBytes = linkBytes;
+      pipeline.run(15_000, 1000, large);
+      const { done, delayMs } = pipeline.run(5000, 1000, large);
+      expect((done * large) / 5 / linkBytes).toBeGreaterThan(0.9);
+      expect(delayMs).toBeLessThan(1000);
+    }
+  },
+);
 
 test("one delayed call does not let a whole burst into the log", () => {
   // A pause during the first call makes it seem as if commands were free.

@@ -128,17 +128,20 @@ function usedBy({ replica }: Member): number {
   return stateBytes + logBytes;
 }
 
-test("a bulk load fills the memory with state, and no write waits for a whole snapshot", async () => {
-  const load = await Load.of(1);
-  const { leader } = load.cluster;
-  // The last snapshots take more than two seconds.
-  const { error } = await load.fill(leader, 2000, () => {
-    expect(usedBy(leader)).toBeLessThan(memoryBytesMax + valueBytes);
-  });
-  expect(load.storeOf(leader).bytes).toBeGreaterThan(0.8 * memoryBytesMax);
-  expect(error.code).toBe("busy");
-  await load.close();
-});
+longTest(
+  "a bulk load fills the memory with state, and no write waits for a whole snapshot",
+  async () => {
+    const load = await Load.of(1);
+    const { leader } = load.cluster;
+    // The last snapshots take more than two seconds.
+    const { error } = await load.fill(leader, 2000, () => {
+      expect(usedBy(leader)).toBeLessThan(memoryBytesMax + valueBytes);
+    });
+    expect(load.storeOf(leader).bytes).toBeGreaterThan(0.8 * memoryBytesMax);
+    expect(error.code).toBe("busy");
+    await load.close();
+  },
+);
 
 test("a write that cannot wait for the snapshot learns why, and that it had no effect", async () => {
   const { load, leader } = await stalled(3);

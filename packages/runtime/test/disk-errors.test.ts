@@ -2,6 +2,7 @@ import { RaftError } from "@quorate/core";
 import { explain } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type Member, Watched } from "./cluster.ts";
 import { LastCommand } from "./last-command.ts";
 
@@ -68,20 +69,23 @@ test("a write waits for a descriptor, says so, and is acknowledged only once it 
   await cluster.close();
 });
 
-test("a leader whose log waits for a descriptor lets another member lead, and catches up later", async () => {
-  const cluster = await Cluster.ready(3, small);
-  const { leader } = cluster;
-  const free = useUpDescriptors(leader);
-  await writeUntilStuck(cluster, leader);
-  const others = cluster.others(leader);
-  await cluster.until(() => others.some(({ raft }) => raft.role === "leader"));
-  await cluster.write(cluster.leader, "meanwhile");
-  free();
-  expect((await cluster.read(leader)).at(-1)).toBe("meanwhile");
-  await cluster.close();
-});
+longTest(
+  "a leader whose log waits for a descriptor lets another member lead, and catches up later",
+  async () => {
+    const cluster = await Cluster.ready(3, small);
+    const { leader } = cluster;
+    const free = useUpDescriptors(leader);
+    await writeUntilStuck(cluster, leader);
+    const others = cluster.others(leader);
+    await cluster.until(() => others.some(({ raft }) => raft.role === "leader"));
+    await cluster.write(cluster.leader, "meanwhile");
+    free();
+    expect((await cluster.read(leader)).at(-1)).toBe("meanwhile");
+    await cluster.close();
+  },
+);
 
-test("a moment without descriptors costs no election", async () => {
+longTest("a moment without descriptors costs no election", async () => {
   const cluster = await Cluster.ready(3, small);
   const { leader } = cluster;
   const { term } = leader.raft;

@@ -28,62 +28,67 @@ function about({ replica }: Member, index: number): Finding {
   return explainIndex(replica.status(), index)[0] ?? expect.unreachable();
 }
 
-test("an index names who holds it up: one is down, another silent, a third has a slow disk", async () => {
-  const cluster = await Cluster.ready(5);
-  const { leader } = cluster;
-  const [down, silent, slow, good] = cluster.followers;
-  if (down === undefined || silent === undefined || slow === undefined || good === undefined) {
-    return expect.unreachable();
-  }
-  slow.disk.holdsSyncs = true;
-  await cluster.crash(down.id);
-  await cluster.run(200);
-  cluster.hub.meddle(({ from }) => (from === silent.id ? 0 : 1));
-  const call = cluster.propose(leader, "a");
-  await cluster.run(3000);
-  expect(call.isSettled).toBe(false);
-  const { code, message, remedy, peers, index } = about(leader, 3);
-  expect([code, index]).toEqual(["index_not_committed", 3]);
-  expect(peers).toEqual([down.id, silent.id, slow.id].sort((a, b) => a - b));
-  expect(message).toContain(
-    "Entry 3 is not committed: 2 of 5 voters have it, and 3 are needed. Held up by: ",
-  );
-  expect(message).toContain(`node ${down.id}, 1 entry behind, not connected for 3 s: killed`);
-  expect(message).toContain(
-    `node ${silent.id}, 1 entry behind, connected and last heard from 3 s ago`,
-  );
-  expect(message).toMatch(
-    new RegExp(
-      `node ${slow.id}, 1 entry behind, answering but without progress for [23] s: its disk`,
-    ),
-  );
-  expect(remedy).toBe(
-    `Start node ${down.id}, or fix the connection. Or: Check node ${silent.id} for a pause, ` +
-      `an overload or a slow disk. Or: Check the disk and the state machine of node ${slow.id}. ` +
-      "Whatever completes a majority is enough.",
-  );
-  const findings = found(leader);
-  expect(findings.map((each) => [each.code, each.peers])).toEqual([
-    ["commit_stalled", peers],
-    ["peer_unreachable", [down.id]],
-    ["peer_silent", [silent.id]],
-    ["peer_stalled", [slow.id]],
-  ]);
-  expect(findings[0]?.message).toMatch(
-    /^Nothing has been committed for [23](\.\d+)? s\. Entry 3 is not/,
-  );
-  // Others have it, and do not know more: they name whom to ask.
-  expect(about(good, 3).peers).toEqual([leader.id]);
-  expect(about(good, 3).remedy).toBe(`Ask node ${leader.id}, the leader, which knows who has it.`);
-  expect(about(good, 9).message).toContain("its log ends with entry 3");
-  expect(about(leader, 9).message).toContain("and it is the leader: no entry has that index yet");
-  slow.disk.release();
-  await cluster.until(() => call.isSettled);
-  await cluster.run(500);
-  expect(about(leader, 3).code).toBe("index_applied");
-  expect(found(leader).map((each) => each.code)).toEqual(["peer_unreachable", "peer_silent"]);
-  await cluster.close();
-});
+longTest(
+  "an index names who holds it up: one is down, another silent, a third has a slow disk",
+  async () => {
+    const cluster = await Cluster.ready(5);
+    const { leader } = cluster;
+    const [down, silent, slow, good] = cluster.followers;
+    if (down === undefined || silent === undefined || slow === undefined || good === undefined) {
+      return expect.unreachable();
+    }
+    slow.disk.holdsSyncs = true;
+    await cluster.crash(down.id);
+    await cluster.run(200);
+    cluster.hub.meddle(({ from }) => (from === silent.id ? 0 : 1));
+    const call = cluster.propose(leader, "a");
+    await cluster.run(3000);
+    expect(call.isSettled).toBe(false);
+    const { code, message, remedy, peers, index } = about(leader, 3);
+    expect([code, index]).toEqual(["index_not_committed", 3]);
+    expect(peers).toEqual([down.id, silent.id, slow.id].sort((a, b) => a - b));
+    expect(message).toContain(
+      "Entry 3 is not committed: 2 of 5 voters have it, and 3 are needed. Held up by: ",
+    );
+    expect(message).toContain(`node ${down.id}, 1 entry behind, not connected for 3 s: killed`);
+    expect(message).toContain(
+      `node ${silent.id}, 1 entry behind, connected and last heard from 3 s ago`,
+    );
+    expect(message).toMatch(
+      new RegExp(
+        `node ${slow.id}, 1 entry behind, answering but without progress for [23] s: its disk`,
+      ),
+    );
+    expect(remedy).toBe(
+      `Start node ${down.id}, or fix the connection. Or: Check node ${silent.id} for a pause, ` +
+        `an overload or a slow disk. Or: Check the disk and the state machine of node ${slow.id}. ` +
+        "Whatever completes a majority is enough.",
+    );
+    const findings = found(leader);
+    expect(findings.map((each) => [each.code, each.peers])).toEqual([
+      ["commit_stalled", peers],
+      ["peer_unreachable", [down.id]],
+      ["peer_silent", [silent.id]],
+      ["peer_stalled", [slow.id]],
+    ]);
+    expect(findings[0]?.message).toMatch(
+      /^Nothing has been committed for [23](\.\d+)? s\. Entry 3 is not/,
+    );
+    // Others have it, and do not know more: they name whom to ask.
+    expect(about(good, 3).peers).toEqual([leader.id]);
+    expect(about(good, 3).remedy).toBe(
+      `Ask node ${leader.id}, the leader, which knows who has it.`,
+    );
+    expect(about(good, 9).message).toContain("its log ends with entry 3");
+    expect(about(leader, 9).message).toContain("and it is the leader: no entry has that index yet");
+    slow.disk.release();
+    await cluster.until(() => call.isSettled);
+    await cluster.run(500);
+    expect(about(leader, 3).code).toBe("index_applied");
+    expect(found(leader).map((each) => each.code)).toEqual(["peer_unreachable", "peer_silent"]);
+    await cluster.close();
+  },
+);
 
 test("an entry of an earlier term waits for one of this term, and for both majorities", async () => {
   const cluster = await Cluster.ready(3);
@@ -111,7 +116,7 @@ test("an entry of an earlier term waits for one of this term, and for both major
   await cluster.close();
 });
 
-test("a leader whose own disk is stuck is named like the others", async () => {
+longTest("a leader whose own disk is stuck is named like the others", async () => {
   const cluster = await Cluster.ready(3);
   const { leader } = cluster;
   for (const { disk } of cluster.nodes) disk.holdsSyncs = true;
@@ -183,31 +188,34 @@ test("a snapshot of unknown length that holds an entry up is told as one", async
   await cluster.close();
 });
 
-test("a state machine that does not end is named, with the reads that wait for it", async () => {
-  const cluster = await Cluster.ready(3);
-  const { leader } = cluster;
-  leader.journal.holdsApplies = true;
-  cluster.propose(leader, "a", 60_000);
-  await cluster.run(100);
-  const read = cluster.ask(leader, { timeoutMs: 60_000 });
-  await cluster.run(2500);
-  expect(read.isSettled).toBe(false);
-  const { message, index } = finding(found(leader), "apply_stalled");
-  expect(index).toBe(3);
-  expect(message).toMatch(
-    /Entry 3 is committed but .* up to 2: its state machine is behind, and has not moved for 2 s/,
-  );
-  expect(finding(found(leader), "reads_stalled").message).toMatch(
-    // The next leader has committed an entry of its own.
-    /for 2 s, one of 1 pending read: node \d has applied entries up to 2, but 4 is committed\./,
-  );
-  expect(about(leader, 3).code).toBe("index_not_applied");
-  leader.journal.holdsApplies = false;
-  leader.journal.release();
-  await cluster.run(100);
-  expect(found(leader)).toEqual([]);
-  await cluster.close();
-});
+longTest(
+  "a state machine that does not end is named, with the reads that wait for it",
+  async () => {
+    const cluster = await Cluster.ready(3);
+    const { leader } = cluster;
+    leader.journal.holdsApplies = true;
+    cluster.propose(leader, "a", 60_000);
+    await cluster.run(100);
+    const read = cluster.ask(leader, { timeoutMs: 60_000 });
+    await cluster.run(2500);
+    expect(read.isSettled).toBe(false);
+    const { message, index } = finding(found(leader), "apply_stalled");
+    expect(index).toBe(3);
+    expect(message).toMatch(
+      /Entry 3 is committed but .* up to 2: its state machine is behind, and has not moved for 2 s/,
+    );
+    expect(finding(found(leader), "reads_stalled").message).toMatch(
+      // The next leader has committed an entry of its own.
+      /for 2 s, one of 1 pending read: node \d has applied entries up to 2, but 4 is committed\./,
+    );
+    expect(about(leader, 3).code).toBe("index_not_applied");
+    leader.journal.holdsApplies = false;
+    leader.journal.release();
+    await cluster.run(100);
+    expect(found(leader)).toEqual([]);
+    await cluster.close();
+  },
+);
 
 test("a follower whose state machine is stuck is behind, and its disk is not blamed", async () => {
   const cluster = await Cluster.ready(3, { unappliedBytesMax: 1000 });

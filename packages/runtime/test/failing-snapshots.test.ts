@@ -1,5 +1,7 @@
+// @module-tag long
 import { explain, StopSignal } from "@quorate/runtime";
 import { expect, test, vi } from "vitest";
+import { sampled } from "../../../scripts/suite/effort.ts";
 import { Cluster, type Member, Watched } from "./cluster.ts";
 import { DurableLedger, Ledger } from "./ledger.ts";
 
@@ -77,14 +79,19 @@ function said({ replica }: Member): string {
   return findings.map(({ message }) => message).join("\n");
 }
 
-test.each<[Place, string, number]>([
-  ["save", "take a snapshot", 5],
-  ["iterator", "take a snapshot", 5],
-  ["appliedIndex", "take a snapshot", 5],
-  ["pin", "send a snapshot to node 2", 5],
-  ["chunks", "send a snapshot to node 2", 5],
-  ["release", "release a pinned state", 1],
-])("%s throws: attempts back off, and a finding names the error", async (place, action, count) => {
+test.each<[Place, string, number]>(
+  sampled(
+    [
+      ["save", "take a snapshot", 5],
+      ["iterator", "take a snapshot", 5],
+      ["appliedIndex", "take a snapshot", 5],
+      ["pin", "send a snapshot to node 2", 5],
+      ["chunks", "send a snapshot to node 2", 5],
+      ["release", "release a pinned state", 1],
+    ],
+    2,
+  ),
+)("%s throws: attempts back off, and a finding names the error", async (place, action, count) => {
   const { cluster, leader, fault, heal } = await afflicted(place, "throws");
   await cluster.run(20_000);
   expect(fault).toHaveBeenCalledTimes(count);

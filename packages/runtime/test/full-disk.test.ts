@@ -1,6 +1,7 @@
 import { explain, type MemorySnapshots, type StateMachine } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { describe, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type ClusterOptions, type Member, Watched } from "./cluster.ts";
 import { HoldingDisk } from "./holding-disk.ts";
 import type { JournalQuery } from "./journal.ts";
@@ -20,7 +21,7 @@ async function alone(
 }
 
 describe("a disk at its limit", () => {
-  test.each([0, 8192])(
+  longTest.each([0, 8192])(
     "holds an endless load of writes to a small state, reserve %i",
     async (r) => {
       const { cluster, member } = await alone(6 * segmentBytes + r, { reserveBytes: r });

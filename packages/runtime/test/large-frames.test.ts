@@ -1,6 +1,7 @@
 import { explain, type Network, requiredFrameBytes } from "@quorate/runtime";
 import { at, joinChunks } from "@quorate/core";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster } from "./cluster.ts";
 
 const large = "x".repeat(40_000);
@@ -61,7 +62,7 @@ test.for([
   await cluster.close();
 });
 
-test("the frames that the contract demands are enough for the largest command", async () => {
+longTest("the frames that the contract demands are enough for the largest command", async () => {
   const cluster = await Cluster.ready(2);
   cluster.hub.frameBytesMax = requiredFrameBytes();
   const commands = [large, "x".repeat(4 * 2 ** 20), large];

@@ -1,4 +1,5 @@
 import { expect, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import type { Cluster } from "./cluster.ts";
 import {
   electionTimeoutTicks,
@@ -11,28 +12,31 @@ import {
 
 const timeoutMs = electionTimeoutTicks * tickMs;
 
-test("a leader whose disk is stuck hands over, and keeps still until the disk goes on", async () => {
-  const { group, old, term } = await ledWithLatency();
-  old.disk.holdsSyncs = true;
-  group.propose(old, "a");
-  await group.run(4 * timeoutMs - tickMs);
-  expect([old.raft.role, old.raft.term]).toEqual(["leader", term]);
-  await group.until(() => isDeposed(group, old));
-  expect(group.leader.raft.term).toBe(term + 1);
-  expect(group.leader.journal.commands).toEqual(["a"]);
-  await group.until(() => endsOf(old).length > 0);
-  expect(endsOf(old)).toEqual(["disk-stuck"]);
-  expect(old.rooms.leadership.own.isFrozen).toBe(true);
-  // No election disturbs the others, however long it hears of no leader.
-  group.links.silence(old.id);
-  await group.run(10 * timeoutMs);
-  expect(old.raft.role).toBe("follower");
-  expect(old.raft.term).toBe(term + 1);
-  group.links.loses = undefined;
-  old.disk.release();
-  await group.until(() => old.journal.commands.length === 1);
-  expect(old.rooms.leadership.own.isFrozen).toBe(false);
-});
+longTest(
+  "a leader whose disk is stuck hands over, and keeps still until the disk goes on",
+  async () => {
+    const { group, old, term } = await ledWithLatency();
+    old.disk.holdsSyncs = true;
+    group.propose(old, "a");
+    await group.run(4 * timeoutMs - tickMs);
+    expect([old.raft.role, old.raft.term]).toEqual(["leader", term]);
+    await group.until(() => isDeposed(group, old));
+    expect(group.leader.raft.term).toBe(term + 1);
+    expect(group.leader.journal.commands).toEqual(["a"]);
+    await group.until(() => endsOf(old).length > 0);
+    expect(endsOf(old)).toEqual(["disk-stuck"]);
+    expect(old.rooms.leadership.own.isFrozen).toBe(true);
+    // No election disturbs the others, however long it hears of no leader.
+    group.links.silence(old.id);
+    await group.run(10 * timeoutMs);
+    expect(old.raft.role).toBe("follower");
+    expect(old.raft.term).toBe(term + 1);
+    group.links.loses = undefined;
+    old.disk.release();
+    await group.until(() => old.journal.commands.length === 1);
+    expect(old.rooms.leadership.own.isFrozen).toBe(false);
+  },
+);
 
 test("a leader whose disk is stuck leads no more, even if nobody can take over", async () => {
   const { group, old, term } = await ledWithLatency();
@@ -47,26 +51,29 @@ test("a leader whose disk is stuck leads no more, even if nobody can take over",
   expect(group.leader).not.toBe(old);
 });
 
-test("a leader whose disk is stuck like those of others leads on, and serves reads", async () => {
-  const { group, old, term } = await ledWithLatency();
-  for (const node of group.nodes) node.disk.holdsSyncs = true;
-  group.propose(old, "a");
-  await group.run(10 * timeoutMs);
-  expect([old.raft.role, old.raft.term]).toEqual(["leader", term]);
-  const read = group.ask(old);
-  await group.until(() => read.isSettled);
-  expect(read.value.answer).toEqual([]);
-  // One other that goes on is no majority, two are.
-  const [first, second] = group.others(old);
-  first?.disk.release();
-  await group.run(5 * timeoutMs);
-  expect([old.raft.role, old.raft.term]).toEqual(["leader", term]);
-  second?.disk.release();
-  await group.until(() => isDeposed(group, old) && endsOf(old).length > 0);
-  expect(endsOf(old)).toEqual(["disk-stuck"]);
-  for (const node of group.nodes) node.disk.release();
-  await group.until(() => group.nodes.every(({ journal }) => journal.commands.length === 1));
-});
+longTest(
+  "a leader whose disk is stuck like those of others leads on, and serves reads",
+  async () => {
+    const { group, old, term } = await ledWithLatency();
+    for (const node of group.nodes) node.disk.holdsSyncs = true;
+    group.propose(old, "a");
+    await group.run(10 * timeoutMs);
+    expect([old.raft.role, old.raft.term]).toEqual(["leader", term]);
+    const read = group.ask(old);
+    await group.until(() => read.isSettled);
+    expect(read.value.answer).toEqual([]);
+    // One other that goes on is no majority, two are.
+    const [first, second] = group.others(old);
+    first?.disk.release();
+    await group.run(5 * timeoutMs);
+    expect([old.raft.role, old.raft.term]).toEqual(["leader", term]);
+    second?.disk.release();
+    await group.until(() => isDeposed(group, old) && endsOf(old).length > 0);
+    expect(endsOf(old)).toEqual(["disk-stuck"]);
+    for (const node of group.nodes) node.disk.release();
+    await group.until(() => group.nodes.every(({ journal }) => journal.commands.length === 1));
+  },
+);
 
 test("a leader whose disk is stuck leads on if it is connected to nobody", async () => {
   const { group, old, term } = await ledWithLatency();
@@ -106,7 +113,7 @@ test("a pause is not taken for a stuck disk", async () => {
   await group.until(() => old.journal.commands.length === 1);
 });
 
-test("a leader leads on if all event loops lag", async () => {
+longTest("a leader leads on if all event loops lag", async () => {
   const { group, old, term } = await ledWithLatency();
   for (let pause = 0; pause < 6; pause++) {
     await pauseAll(group, timeoutMs + tickMs);
@@ -147,7 +154,7 @@ test("a leader is replaced by a member of higher priority, after a while", async
   expect(high.raft.term).toBe(old.raft.term);
 });
 
-test("a member of higher priority that cannot take over changes nothing", async () => {
+longTest("a member of higher priority that cannot take over changes nothing", async () => {
   const { group, old, term } = await ledWithLatency();
   const high = firstOther(group, old);
   await group.done(old.replica.members.update({ id: high.id, priority: 3 }));

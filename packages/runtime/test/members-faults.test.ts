@@ -1,5 +1,6 @@
 import { none } from "@quorate/core";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import type { MemberWish } from "../src/api/member-wish.ts";
 import type { MembersView } from "../src/api/members-view.ts";
 import {
@@ -50,7 +51,7 @@ test("a change that waits for a silent node gives way to another", async () => {
   expect(added.error.message).toContain("another change was asked for, and in round 1");
 });
 
-test("a change that waits for a node that still learns does not give way", async () => {
+longTest("a change that waits for a node that still learns does not give way", async () => {
   const group = await led(3);
   const leader = group.node(1);
   await join(group, 4);
@@ -68,7 +69,7 @@ test("a change that waits for a node that still learns does not give way", async
   expect(added.isSettled).toBe(false);
 });
 
-test("a new member that the log runs away from stays a learner", async () => {
+longTest("a new member that the log runs away from stays a learner", async () => {
   const group = await led(3);
   await join(group, 4);
   // Each answer takes longer than a round may.

@@ -1,6 +1,7 @@
+// @module-tag long
 import { at } from "@quorate/core";
 import { expect, test } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
+import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
 import { NarrowLinks } from "./narrow-link.ts";
 
@@ -21,7 +22,7 @@ async function narrow(options: ClusterOptions = {}) {
   return { cluster, links, leader: cluster.leader, follower: at(cluster.followers, 0) };
 }
 
-test.for(["leader", "follower"] as const)(
+longTest.for(["leader", "follower"] as const)(
   "a large command at a %s holds up neither heartbeats nor reads, and keeps its place",
   async (role) => {
     const { cluster, links, ...members } = await narrow();
@@ -39,56 +40,62 @@ test.for(["leader", "follower"] as const)(
   },
 );
 
-test.for(["probe", "snapshot"])("a large %s crosses a narrow link once", async (kind) => {
-  let restoredBytes = 0;
-  const { cluster, links, leader, follower } = await narrow({
-    stateMachine: {
-      apply: (entries) => entries.map(() => new Uint8Array(0)),
-      query: () => [],
-      snapshots: {
-        kind: "memory",
-        save: () => [new Uint8Array(large.length)],
-        restore: async (chunks) => {
-          for await (const { length } of chunks) restoredBytes += length;
+test.for(sampled(["probe", "snapshot"], 1))(
+  "a large %s crosses a narrow link once",
+  async (kind) => {
+    let restoredBytes = 0;
+    const { cluster, links, leader, follower } = await narrow({
+      stateMachine: {
+        apply: (entries) => entries.map(() => new Uint8Array(0)),
+        query: () => [],
+        snapshots: {
+          kind: "memory",
+          save: () => [new Uint8Array(large.length)],
+          restore: async (chunks) => {
+            for await (const { length } of chunks) restoredBytes += length;
+          },
         },
       },
-    },
-    snapshotTailCount: 0,
-    snapshotTailBytes: 0,
-    snapshotKeepBytesMax: 0,
-  });
-  links.bytesPerMs = () => Infinity;
-  cluster.hub.isolate(follower.id);
-  await cluster.write(leader, large);
-  if (kind === "snapshot") await cluster.done(leader.replica.snapshot());
-  await cluster.run(300);
-  links.bytesPerMs = (_, to) => (to === follower.id ? rate / 2 : Infinity);
-  cluster.hub.rejoin(follower.id);
-  await cluster.run(15_000);
-  expect(follower.replica.status().appliedIndex).toBe(leader.replica.status().appliedIndex);
-  expect(links.sentBytes / large.length).toBeLessThan(1.1);
-  expect(restoredBytes).toBe(kind === "snapshot" ? large.length : 0);
-});
+      snapshotTailCount: 0,
+      snapshotTailBytes: 0,
+      snapshotKeepBytesMax: 0,
+    });
+    links.bytesPerMs = () => Infinity;
+    cluster.hub.isolate(follower.id);
+    await cluster.write(leader, large);
+    if (kind === "snapshot") await cluster.done(leader.replica.snapshot());
+    await cluster.run(300);
+    links.bytesPerMs = (_, to) => (to === follower.id ? rate / 2 : Infinity);
+    cluster.hub.rejoin(follower.id);
+    await cluster.run(15_000);
+    expect(follower.replica.status().appliedIndex).toBe(leader.replica.status().appliedIndex);
+    expect(links.sentBytes / large.length).toBeLessThan(1.1);
+    expect(restoredBytes).toBe(kind === "snapshot" ? large.length : 0);
+  },
+);
 
-test("a follower on a narrow link slows nobody, keeps its leader, and has a bounded backlog", async () => {
-  const { cluster, links, leader, follower } = await narrow({
-    raft: { inflightBytesMax: 600_000 },
-  });
-  links.bytesPerMs = (_, to) => (to === follower.id ? rate : Infinity);
-  follower.events.length = 0;
-  for (let count = 0; count < 20; count++) {
-    const call = cluster.propose(leader, "x".repeat(100_000));
-    await cluster.run(10);
-    expect(call.code).toBe("resolved");
-  }
-  await cluster.until(() => {
-    const { links: peers, appliedIndex } = leader.replica.status();
-    for (const { queuedBytes } of peers) expect(queuedBytes).toBeLessThan(900_000);
-    return follower.replica.status().appliedIndex === appliedIndex;
-  });
-  expect(follower.events).toEqual([]);
-  expect(links.sentBytes).toBeLessThan(2_100_000);
-});
+longTest(
+  "a follower on a narrow link slows nobody, keeps its leader, and has a bounded backlog",
+  async () => {
+    const { cluster, links, leader, follower } = await narrow({
+      raft: { inflightBytesMax: 600_000 },
+    });
+    links.bytesPerMs = (_, to) => (to === follower.id ? rate : Infinity);
+    follower.events.length = 0;
+    for (let count = 0; count < 20; count++) {
+      const call = cluster.propose(leader, "x".repeat(100_000));
+      await cluster.run(10);
+      expect(call.code).toBe("resolved");
+    }
+    await cluster.until(() => {
+      const { links: peers, appliedIndex } = leader.replica.status();
+      for (const { queuedBytes } of peers) expect(queuedBytes).toBeLessThan(900_000);
+      return follower.replica.status().appliedIndex === appliedIndex;
+    });
+    expect(follower.events).toEqual([]);
+    expect(links.sentBytes).toBeLessThan(2_100_000);
+  },
+);
 
 longTest("a link that a follower fills with its commands is not taken for a slow one", async () => {
   const { cluster, links, leader, follower } = await narrow({ callTimeoutMs: 5000 });

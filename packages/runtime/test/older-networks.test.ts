@@ -1,5 +1,6 @@
 import { at } from "@quorate/core";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster } from "./cluster.ts";
 import { NarrowLinks } from "./narrow-link.ts";
 import { OlderNetworks } from "./older-networks.ts";
@@ -31,12 +32,15 @@ test.for(["drops the frame", "ends the connection"] as const)(
   },
 );
 
-test("heartbeats and reads pass a large command on such a network too, if it is narrow", async () => {
-  const { cluster, older, links } = await onOlderNetworks("drops the frame");
-  const { leader, followers } = cluster;
-  const { term } = leader.raft;
-  links.bytesPerMs = () => 200;
-  const call = cluster.propose(leader, "x".repeat(600_000), 10_000);
-  while (!call.isSettled) await cluster.untilSettled([cluster.ask(at(followers, 0))], 1000);
-  expect([call.code, leader.raft.term, older.refusedTypes]).toEqual(["resolved", term, []]);
-});
+longTest(
+  "heartbeats and reads pass a large command on such a network too, if it is narrow",
+  async () => {
+    const { cluster, older, links } = await onOlderNetworks("drops the frame");
+    const { leader, followers } = cluster;
+    const { term } = leader.raft;
+    links.bytesPerMs = () => 200;
+    const call = cluster.propose(leader, "x".repeat(600_000), 10_000);
+    while (!call.isSettled) await cluster.untilSettled([cluster.ask(at(followers, 0))], 1000);
+    expect([call.code, leader.raft.term, older.refusedTypes]).toEqual(["resolved", term, []]);
+  },
+);

@@ -1,6 +1,7 @@
 import { at, type Entry, type NodeId } from "@quorate/core";
 import { type Applied, exactlyOnce, explain, openSession } from "@quorate/runtime";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import type { ProposalOptions } from "../src/options/call.ts";
 import { Cluster, type ClusterOptions, type Member, Watched } from "./cluster.ts";
 
@@ -78,18 +79,21 @@ test("the excess of a burst is refused, and stays out of the log", async () => {
   expect(explain(replica.status())).toEqual([]);
 });
 
-test("a queue that does not drain is reported with its bottleneck, until it is gone", async () => {
-  const cluster = await slowGroup();
-  const { replica } = cluster.leader;
-  for (let step = 0; step < 50; step++) {
-    burst(cluster, cluster.leader, 25);
-    await cluster.run(100);
-  }
-  const finding = explain(replica.status()).find(({ code }) => code === "overloaded");
-  expect(finding?.message).toContain("the bottleneck is the state machine");
-  await cluster.run(6000);
-  expect(explain(replica.status())).toEqual([]);
-});
+longTest(
+  "a queue that does not drain is reported with its bottleneck, until it is gone",
+  async () => {
+    const cluster = await slowGroup();
+    const { replica } = cluster.leader;
+    for (let step = 0; step < 50; step++) {
+      burst(cluster, cluster.leader, 25);
+      await cluster.run(100);
+    }
+    const finding = explain(replica.status()).find(({ code }) => code === "overloaded");
+    expect(finding?.message).toContain("the bottleneck is the state machine");
+    await cluster.run(6000);
+    expect(explain(replica.status())).toEqual([]);
+  },
+);
 
 test("callers with a short timeout get at most one unknown outcome for 50 successes", async () => {
   const cluster = await slowGroup();
@@ -125,7 +129,7 @@ test("a renewal and a change of members pass a full queue", async () => {
   expect([at(calls, 999).isSettled, at(calls, 1000).code]).toEqual([false, "busy"]);
 });
 
-test.each(["leader", "follower"])(
+longTest.each(["leader", "follower"])(
   "held commands of a %s keep their order in a handover",
   async (role) => {
     const cluster = await slowGroup();
@@ -187,19 +191,19 @@ test.each([0, 1])(
   },
 );
 
-test("an idle group takes a burst with a short timeout", async () => {
+longTest("an idle group takes a burst with a short timeout", async () => {
   const cluster = await distantGroup();
   expect(await endings(cluster, burst(cluster, cluster.leader, 100, large, 100))).toEqual([
     "resolved",
   ]);
 });
 
-test("held commands wait while the disk's backlog is at its limit", async () => {
+longTest("held commands wait while the disk's backlog is at its limit", async () => {
   const cluster = await distantGroup({ unpersistedBytesMax: 1024 * 1024 });
   expect(await endings(cluster, burst(cluster, cluster.leader, 200, large))).toEqual(["resolved"]);
 });
 
-test.each([
+longTest.each([
   ["lone commands", [1, 1]],
   ["small batches", [1, 2, 2]],
 ])("slow calls of the past, with %s, do not get a burst refused", async (_, counts) => {
@@ -215,7 +219,7 @@ test.each([
   ]);
 });
 
-test("a large command is not judged by the cost of the small ones before it", async () => {
+longTest("a large command is not judged by the cost of the small ones before it", async () => {
   const cluster = await slowGroup({ segmentBytes: 1024 * 1024 });
   const calls = [
     ...burst(cluster, cluster.leader, 100),
@@ -224,7 +228,7 @@ test("a large command is not judged by the cost of the small ones before it", as
   expect(await endings(cluster, calls)).toEqual(["resolved"]);
 });
 
-test("frequent bursts that wait only briefly are no overload", async () => {
+longTest("frequent bursts that wait only briefly are no overload", async () => {
   const cluster = await distantGroup();
   for (let step = 0; step < 140; step++) {
     burst(cluster, cluster.leader, step % 16 === 0 ? 1000 : 1);
@@ -250,24 +254,27 @@ test.each([
   expect(await endings(cluster, burst(cluster, cluster.leader, count))).toEqual(["resolved"]);
 });
 
-test("after an outage, a follower does not go on forwarding commands that are about to expire", async () => {
-  const cluster = await distantGroup({}, 150);
-  const follower = at(cluster.followers, 0);
-  const offer = async (ms: number): Promise<Watched<Applied>[]> => {
-    const calls: Watched<Applied>[] = [];
-    for (let passedMs = 0; passedMs < ms; passedMs += 50) {
-      calls.push(...burst(cluster, follower, 6, "x".repeat(100_000), 3000));
-      await cluster.run(50);
-    }
-    return calls;
-  };
-  cluster.hub.isolate(follower.id);
-  await cluster.run(3000);
-  const calls = await offer(3500);
-  cluster.hub.rejoin(follower.id);
-  calls.push(...(await offer(5000)));
-  await endings(cluster, calls);
-  const countOf = (code: string): number => calls.filter((call) => call.code === code).length;
-  expect(countOf("resolved")).toBeGreaterThan(30);
-  expect(countOf("deadline_exceeded")).toBeLessThan(20);
-});
+longTest(
+  "after an outage, a follower does not go on forwarding commands that are about to expire",
+  async () => {
+    const cluster = await distantGroup({}, 150);
+    const follower = at(cluster.followers, 0);
+    const offer = async (ms: number): Promise<Watched<Applied>[]> => {
+      const calls: Watched<Applied>[] = [];
+      for (let passedMs = 0; passedMs < ms; passedMs += 50) {
+        calls.push(...burst(cluster, follower, 6, "x".repeat(100_000), 3000));
+        await cluster.run(50);
+      }
+      return calls;
+    };
+    cluster.hub.isolate(follower.id);
+    await cluster.run(3000);
+    const calls = await offer(3500);
+    cluster.hub.rejoin(follower.id);
+    calls.push(...(await offer(5000)));
+    await endings(cluster, calls);
+    const countOf = (code: string): number => calls.filter((call) => call.code === code).length;
+    expect(countOf("resolved")).toBeGreaterThan(30);
+    expect(countOf("deadline_exceeded")).toBeLessThan(20);
+  },
+);

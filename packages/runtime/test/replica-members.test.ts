@@ -2,6 +2,7 @@ import type { NodeId } from "@quorate/core";
 import type { Peer } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type ClusterOptions, type Member, Watched } from "./cluster.ts";
 import { Ledger } from "./ledger.ts";
 
@@ -319,7 +320,7 @@ test("a leader that is removed says so only when the others know", async () => {
   await cluster.close();
 });
 
-test("a leader does not hand over to a preferred member amid a change", async () => {
+longTest("a leader does not hand over to a preferred member amid a change", async () => {
   const cluster = await Cluster.ready(3);
   const { leader } = cluster;
   const [preferred] = cluster.followers;

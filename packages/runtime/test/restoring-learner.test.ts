@@ -1,6 +1,7 @@
 import { at, type NodeId, RaftError } from "@quorate/core";
 import type { ChangeOptions, DurableSnapshots } from "@quorate/runtime";
 import { expect, test, vi, onTestFinished } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { PeerReports } from "../src/calls/peer-reports.ts";
 import { PeerRequests } from "../src/calls/peer-requests.ts";
 import { Cluster, type ClusterOptions, Watched } from "./cluster.ts";
@@ -59,23 +60,28 @@ test.each(["leader", "follower"])(
   },
 );
 
-test("the timeout is also extended if the learner takes no more of the log during its restore", async () => {
-  const cluster = await compacted(1);
-  const { leader } = cluster;
-  const add = new Watched(leader.replica.members.add({ id: 2, address: "" }, { timeoutMs: 5000 }));
-  await cluster.run(1500);
-  const end = await joiner(cluster, 2, { unappliedBytesMax: 1 });
-  cluster.hub.meddle(() => {
-    // The log is always ahead of the learner, so no round of catching up ends at once.
-    if (leader.replica.status().last.index < 200) cluster.propose(leader, "more");
-    return 1;
-  });
-  await cluster.run(10_000, 50);
-  expect(add.code).toBe("pending");
-  end();
-  await cluster.until(() => add.isSettled);
-  expect(add.code).toBe("resolved");
-});
+longTest(
+  "the timeout is also extended if the learner takes no more of the log during its restore",
+  async () => {
+    const cluster = await compacted(1);
+    const { leader } = cluster;
+    const add = new Watched(
+      leader.replica.members.add({ id: 2, address: "" }, { timeoutMs: 5000 }),
+    );
+    await cluster.run(1500);
+    const end = await joiner(cluster, 2, { unappliedBytesMax: 1 });
+    cluster.hub.meddle(() => {
+      // The log is always ahead of the learner, so no round of catching up ends at once.
+      if (leader.replica.status().last.index < 200) cluster.propose(leader, "more");
+      return 1;
+    });
+    await cluster.run(10_000, 50);
+    expect(add.code).toBe("pending");
+    end();
+    await cluster.until(() => add.isSettled);
+    expect(add.code).toBe("resolved");
+  },
+);
 
 test("an add whose time runs out during the transfer of a snapshot says so", async () => {
   const cluster = await compacted(1);
@@ -131,7 +137,7 @@ async function adding(role: string, options: ChangeOptions = {}) {
   return { cluster, caller, add, finish };
 }
 
-test("an add waits for a restore that blocks the learner's event loop", async () => {
+longTest("an add waits for a restore that blocks the learner's event loop", async () => {
   const { cluster, finish } = await adding("follower");
   cluster.clockOf(4).block(10_000);
   expect(await finish()).toBe("resolved");
@@ -174,7 +180,7 @@ test("an add waits for a learner that falls silent between its snapshot and the 
   expect(add.code).toBe("resolved");
 });
 
-test("an add fails within its timeout once the blocked learner has died", async () => {
+longTest("an add fails within its timeout once the blocked learner has died", async () => {
   const { cluster, add } = await adding("leader");
   cluster.clockOf(4).block(60_000);
   await cluster.run(8000, 50);
@@ -184,21 +190,27 @@ test("an add fails within its timeout once the blocked learner has died", async 
   expect(add.code).toBe("catch_up_failed");
 });
 
-test("an add waits for a learner that ignores the question, as 0.5.0 may at first", async () => {
-  const spy = vi.spyOn(PeerReports.prototype, "onCall").mockImplementation(() => {});
-  onTestFinished(() => spy.mockRestore());
-  const { cluster, finish } = await adding("leader");
-  cluster.clock.setTimer(9000, () => spy.mockRestore());
-  expect(await finish()).toBe("resolved");
-});
+longTest(
+  "an add waits for a learner that ignores the question, as 0.5.0 may at first",
+  async () => {
+    const spy = vi.spyOn(PeerReports.prototype, "onCall").mockImplementation(() => {});
+    onTestFinished(() => spy.mockRestore());
+    const { cluster, finish } = await adding("leader");
+    cluster.clock.setTimer(9000, () => spy.mockRestore());
+    expect(await finish()).toBe("resolved");
+  },
+);
 
-test.each(["leader", "follower"])("an add on the %s goes on with the next leader", async (role) => {
-  const { cluster, finish } = await adding(role);
-  cluster.clockOf(4).block(10_000);
-  if (role === "leader") await cluster.done(cluster.leader.replica.transferLeadership());
-  else cluster.kill(cluster.leader.id);
-  expect(await finish()).toBe("resolved");
-});
+longTest.each(["leader", "follower"])(
+  "an add on the %s goes on with the next leader",
+  async (role) => {
+    const { cluster, finish } = await adding(role);
+    cluster.clockOf(4).block(10_000);
+    if (role === "leader") await cluster.done(cluster.leader.replica.transferLeadership());
+    else cluster.kill(cluster.leader.id);
+    expect(await finish()).toBe("resolved");
+  },
+);
 
 test("an add that finds no next leader does not claim that nothing has happened", async () => {
   const { cluster, add, finish } = await adding("leader");
@@ -206,7 +218,7 @@ test("an add that finds no next leader does not claim that nothing has happened"
   expect([await finish(), add.error.outcome]).toEqual(["leadership_lost", "unknown"]);
 });
 
-test("several calls can wait for the same promotion", async () => {
+longTest("several calls can wait for the same promotion", async () => {
   const { cluster, finish } = await adding("follower");
   const { members } = cluster.leader.replica;
   const second = members.add({ id: 4, address: "" });
@@ -217,7 +229,7 @@ test("several calls can wait for the same promotion", async () => {
   expect(others.code).toBe("resolved");
 });
 
-test.each([
+longTest.each([
   ["goes on", { ifIndex: undefined }, "resolved"],
   ["ends if it has an ifIndex", {}, "catch_up_failed"],
 ])("a dead voter is removed during a restore, and the add %s", async (_, options, code) => {
@@ -240,7 +252,7 @@ test.each(["aborts", "dies"])(
   },
 );
 
-test.each(["leader", "follower"])("a fixed timeout on the %s is not extended", async (role) => {
+longTest.each(["leader", "follower"])("a fixed timeout on the %s is not extended", async (role) => {
   const { finish } = await adding(role, { isTimeoutFixed: true });
   expect(await finish()).toBe("catch_up_failed");
 });
@@ -271,7 +283,7 @@ test("a learner that refuses the question, as 0.5.0 does, is promoted once it ha
   expect(votersOf(cluster)).toEqual([1, 2]);
 });
 
-test.each([
+longTest.each([
   [35_000, "resolved"],
   [3_600_000, "catch_up_failed"],
 ])("with a pin of %i ms under writes, an add ends as %s", async (ms, code) => {

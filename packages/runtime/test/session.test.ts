@@ -7,6 +7,7 @@ import {
   proposeWithKey,
 } from "@quorate/runtime";
 import { expect, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, Watched } from "./cluster.ts";
 import { bytesOf, Journal, textOf } from "./journal.ts";
 import { LosesAnswers, newCluster, opened, propose, settled } from "./sessions.ts";
@@ -173,7 +174,7 @@ test("an answer that takes most of the time still counts, although the command w
   await cluster.close();
 });
 
-test("a command that waits for a leader is not repeated meanwhile", async () => {
+longTest("a command that waits for a leader is not repeated meanwhile", async () => {
   const cluster = await newCluster();
   const [follower] = cluster.followers;
   if (follower === undefined) return expect.unreachable();
@@ -255,7 +256,7 @@ test.each([{ timeoutMs: Number.NaN }, { timeoutMs: 0 }, { retryMs: Number.NaN },
   },
 );
 
-test("too many commands behind one that has not ended are refused", async () => {
+longTest("too many commands behind one that has not ended are refused", async () => {
   const cluster = await newCluster();
   const stuck: Proposer = { propose: () => new Promise(() => {}) };
   let replica: Proposer = cluster.leader.replica;

@@ -1,6 +1,7 @@
 import { at, type Entry, type NodeId } from "@quorate/core";
 import { type Clock, explain } from "@quorate/runtime";
 import { describe, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type ClusterOptions, type Member, Watched } from "./cluster.ts";
 
 /** What the state machine of one node costs, in milliseconds. It blocks its process meanwhile. */
@@ -78,7 +79,7 @@ describe("a state machine that blocks", () => {
     expect(termOf(cluster)).toBe(term);
   });
 
-  test("keeps its leader through costly commands after a burst of cheap ones", async () => {
+  longTest("keeps its leader through costly commands after a burst of cheap ones", async () => {
     const { cluster, costs } = await blocking({});
     const term = termOf(cluster);
     for (const commandMs of [0, 5]) {
@@ -107,7 +108,7 @@ describe("a state machine that blocks", () => {
     expect(own.callCount).toBe(1);
   });
 
-  test.each(["leader", "follower"])(
+  longTest.each(["leader", "follower"])(
     "holds back the callers of the %s if all are too slow",
     async (role) => {
       const { cluster } = await blocking({ commandMs: 20 });
@@ -129,7 +130,7 @@ describe("a state machine that blocks", () => {
     },
   );
 
-  test("makes way for a voter that is much faster", async () => {
+  longTest("makes way for a voter that is much faster", async () => {
     const { cluster, costs } = await blocking({});
     const { leader } = cluster;
     at(costs, leader.id - 1).commandMs = 50;
@@ -141,18 +142,21 @@ describe("a state machine that blocks", () => {
     expect(cluster.leader.replica.status().lastHandover?.reason).toBe("state-machine");
   });
 
-  test("is named once single commands have repeatedly outlasted an election timeout", async () => {
-    const { cluster, costs } = await blocking({});
-    const slow = at(cluster.followers, 0);
-    at(costs, slow.id - 1).commandMs = 1200;
-    for (const isNamed of [false, true]) {
-      await cluster.write(cluster.leader, "x");
-      await cluster.run(2000);
-      expect(findingsOf(slow).includes("apply_blocks")).toBe(isNamed);
-    }
-    await cluster.run(15_000);
-    expect(findingsOf(slow)).toEqual([]);
-  });
+  longTest(
+    "is named once single commands have repeatedly outlasted an election timeout",
+    async () => {
+      const { cluster, costs } = await blocking({});
+      const slow = at(cluster.followers, 0);
+      at(costs, slow.id - 1).commandMs = 1200;
+      for (const isNamed of [false, true]) {
+        await cluster.write(cluster.leader, "x");
+        await cluster.run(2000);
+        expect(findingsOf(slow).includes("apply_blocks")).toBe(isNamed);
+      }
+      await cluster.run(15_000);
+      expect(findingsOf(slow)).toEqual([]);
+    },
+  );
 });
 
 describe("a state machine that hangs", () => {
@@ -177,18 +181,23 @@ describe("a state machine that hangs", () => {
     },
   );
 
-  test("on every replica leaves the leadership where it is, and later commands are refused", async () => {
-    const cluster = await Cluster.ready(3);
-    const term = termOf(cluster);
-    for (const { journal } of cluster.nodes) journal.holdsApplies = true;
-    cluster.propose(cluster.leader, "bad");
-    await cluster.run(20_000, 100);
-    expect(await endings(cluster, 1, () => cluster.propose(cluster.leader, "x"))).toEqual(["busy"]);
-    expect(termOf(cluster)).toBe(term);
-    await cluster.close();
-  });
+  longTest(
+    "on every replica leaves the leadership where it is, and later commands are refused",
+    async () => {
+      const cluster = await Cluster.ready(3);
+      const term = termOf(cluster);
+      for (const { journal } of cluster.nodes) journal.holdsApplies = true;
+      cluster.propose(cluster.leader, "bad");
+      await cluster.run(20_000, 100);
+      expect(await endings(cluster, 1, () => cluster.propose(cluster.leader, "x"))).toEqual([
+        "busy",
+      ]);
+      expect(termOf(cluster)).toBe(term);
+      await cluster.close();
+    },
+  );
 
-  test("on the leader and a follower hands over once, to a sound voter", async () => {
+  longTest("on the leader and a follower hands over once, to a sound voter", async () => {
     const cluster = await Cluster.ready(5);
     const term = termOf(cluster);
     const stuck = [cluster.leader, at(cluster.followers, 0)];
@@ -231,21 +240,24 @@ test("the error of an apply that throws names the log index", async () => {
   );
 });
 
-test("long queries that follow the leader cost each node its leadership only once", async () => {
-  const cluster = await Cluster.ready(3);
-  const term = termOf(cluster);
-  for (let round = 0; round < 6; round++) {
-    const { leader } = cluster;
-    leader.journal.holdsQueries = true;
-    cluster.ask(leader, { consistency: "local" });
-    await cluster.settle();
-    cluster.propose(leader, "x");
-    await cluster.run(3000, 100);
-    leader.journal.release();
-    await cluster.run(1000, 100);
-  }
-  expect(termOf(cluster)).toBeLessThanOrEqual(term + 3);
-});
+longTest(
+  "long queries that follow the leader cost each node its leadership only once",
+  async () => {
+    const cluster = await Cluster.ready(3);
+    const term = termOf(cluster);
+    for (let round = 0; round < 6; round++) {
+      const { leader } = cluster;
+      leader.journal.holdsQueries = true;
+      cluster.ask(leader, { consistency: "local" });
+      await cluster.settle();
+      cluster.propose(leader, "x");
+      await cluster.run(3000, 100);
+      leader.journal.release();
+      await cluster.run(1000, 100);
+    }
+    expect(termOf(cluster)).toBeLessThanOrEqual(term + 3);
+  },
+);
 
 test("a local read does not see the first small batch of a replay", async () => {
   const cluster = await Cluster.ready(1);

@@ -1,6 +1,6 @@
 // @module-tag long
 import { expect, test } from "vitest";
-import { sized } from "../../../scripts/suite/effort.ts";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { DurableLedger, Ledger } from "./ledger.ts";
 import { type Machine, toldBy, Trio, turn, Wiretap } from "./trio.ts";
 
@@ -16,7 +16,7 @@ test("the follower's disk alone brings back what was installed", async () => {
   await trio.close();
 });
 
-test("a part that nobody sends the rest of is removed in the end", async () => {
+longTest("a part that nobody sends the rest of is removed in the end", async () => {
   const trio = await Trio.lagging(() => new Ledger());
   const tap = new Wiretap(trio);
   tap.copies = ({ frame }) => (frame.type === "snapshot-chunk" && tap.chunkCount > 10 ? 0 : 1);
@@ -32,20 +32,23 @@ test("a part that nobody sends the rest of is removed in the end", async () => {
   await trio.close();
 });
 
-test("a snapshot that was being sent when a newer one was taken goes with its stream", async () => {
-  const trio = await Trio.lagging(() => new Ledger(), { snapshotBytesPerSecond: 400 });
-  const { memory } = trio.node(1);
-  const snapshotCount = async (): Promise<number> =>
-    (await memory.list()).filter((name) => name.includes("snap")).length;
-  trio.hub.rejoin(3);
-  await trio.until(() => (trio.status(1).snapshots.sending[0]?.ackedBytes ?? 0) >= 100);
-  await trio.writeEach(41, 60);
-  expect(await snapshotCount()).toBe(2);
-  trio.hub.isolate(3);
-  await trio.until(() => trio.status(1).snapshots.sending.length === 0);
-  expect(await snapshotCount()).toBe(1);
-  await trio.close();
-});
+longTest(
+  "a snapshot that was being sent when a newer one was taken goes with its stream",
+  async () => {
+    const trio = await Trio.lagging(() => new Ledger(), { snapshotBytesPerSecond: 400 });
+    const { memory } = trio.node(1);
+    const snapshotCount = async (): Promise<number> =>
+      (await memory.list()).filter((name) => name.includes("snap")).length;
+    trio.hub.rejoin(3);
+    await trio.until(() => (trio.status(1).snapshots.sending[0]?.ackedBytes ?? 0) >= 100);
+    await trio.writeEach(41, 60);
+    expect(await snapshotCount()).toBe(2);
+    trio.hub.isolate(3);
+    await trio.until(() => trio.status(1).snapshots.sending.length === 0);
+    expect(await snapshotCount()).toBe(1);
+    await trio.close();
+  },
+);
 
 test("a follower without room refuses, and gets the snapshot when it has some", async () => {
   const trio = await Trio.lagging(() => new Ledger());
@@ -134,7 +137,7 @@ test("a crash of the follower at any moment of an install loses nothing", async 
   }
 });
 
-test("closing either end in the midst of a stream leaves nothing running", async () => {
+longTest("closing either end in the midst of a stream leaves nothing running", async () => {
   for (const id of [1, 3]) {
     for (const newMachine of [() => new Ledger(), () => new DurableLedger()]) {
       for (let steps = 1; steps < 10; steps += sized(9, 1)) {

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { DurableLedger, Ledger } from "./ledger.ts";
 import { toldBy, Trio, Wiretap } from "./trio.ts";
 
@@ -50,7 +51,7 @@ test("what is lost on the way, or comes twice, is made up for", async () => {
   }
 });
 
-test("the bandwidth of all streams together is limited", async () => {
+longTest("the bandwidth of all streams together is limited", async () => {
   const trio = await Trio.lagging(() => new Ledger(), { snapshotBytesPerSecond: 100 });
   const start = trio.clock.now();
   trio.hub.rejoin(3);
@@ -62,7 +63,7 @@ test("the bandwidth of all streams together is limited", async () => {
   await trio.close();
 });
 
-test("a stream without progress is given up, told once, and tried again", async () => {
+longTest("a stream without progress is given up, told once, and tried again", async () => {
   const trio = await Trio.lagging(() => new Ledger(), { snapshotRetryMs: 500 });
   const tap = new Wiretap(trio);
   tap.copies = ({ frame }) => (frame.type === "snapshot-receipt" ? 0 : 1);
@@ -99,7 +100,7 @@ test("the next attempt goes on from what the follower has", async () => {
   await trio.close();
 });
 
-test("the log that a stream will need is kept, within a bound", async () => {
+longTest("the log that a stream will need is kept, within a bound", async () => {
   const trio = await Trio.lagging(() => new Ledger(), {
     snapshotBytesPerSecond: 200,
     snapshotKeepBytesMax: 700,
@@ -263,7 +264,7 @@ test("a network that never has room is a stall", async () => {
   await trio.close();
 });
 
-test("waiting for bandwidth is no stall, also if what was waited for is lost", async () => {
+longTest("waiting for bandwidth is no stall, also if what was waited for is lost", async () => {
   const trio = await Trio.lagging(() => new Ledger(), {
     snapshotBytesPerSecond: 40,
     snapshotChunkBytes: 64,

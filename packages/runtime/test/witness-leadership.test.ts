@@ -1,5 +1,6 @@
 // Two members with state and a witness, which is node 3 unless a test says otherwise.
 import { describe, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Watched } from "./cluster.ts";
 import { textOf } from "./journal.ts";
 import { change, newCluster } from "./led.ts";
@@ -117,7 +118,7 @@ describe("a witness and the leadership", () => {
     await cluster.within(500, () => other.raft.role === "leader");
   });
 
-  test("it is not called slow for its distance", async () => {
+  longTest("it is not called slow for its distance", async () => {
     const { cluster, leader, witness } = await witnessed();
     cluster.links.delayMs.set(witness.id, 300);
     for (let count = 0; count < 600; count++) {

@@ -3,6 +3,7 @@ import { at } from "@quorate/core";
 import { explain } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { describe, expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import type { Member } from "./cluster.ts";
 import { textOf } from "./journal.ts";
 import { change, newCluster } from "./led.ts";
@@ -21,7 +22,7 @@ function findingsOf({ replica }: Member) {
 }
 
 describe("the log of a witness", () => {
-  test("stays short while all voters are up, and no finding is raised", async () => {
+  longTest("stays short while all voters are up, and no finding is raised", async () => {
     const { cluster, leader, witness } = await witnessed();
     await writeMany(cluster, leader, 200);
     await cluster.run(4000);
@@ -74,7 +75,7 @@ describe("the log of a witness", () => {
     expect(witness.raft.firstIndex).toBe(other.raft.lastIndex - 4);
   });
 
-  test("is reported while it grows, with the time that its disk will last", async () => {
+  longTest("is reported while it grows, with the time that its disk will last", async () => {
     const disk = new MemoryDisk({ capacityBytes: 4 * 1024 * 1024 });
     const { cluster, leader, other } = await witnessed(3, {}, disk);
     cluster.kill(other.id);

@@ -43,7 +43,7 @@ async function linesOf(metrics: NodeMetrics): Promise<string[]> {
   return (await metrics.text()).text.split("\n").filter((line) => line.startsWith("quorate_"));
 }
 
-test("a learner shows and measures the whole group, and forgets who has left", async () => {
+longTest("a learner shows and measures the whole group, and forgets who has left", async () => {
   const world = new Instances();
   const [voter] = await join(world, "aab");
   const [learner] = await join(world, "a");

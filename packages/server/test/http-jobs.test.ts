@@ -76,7 +76,7 @@ test("lists come in pages, and jobs are steered, over HTTP", async () => {
   expect(refused.map(({ status }) => status)).toEqual([412, 404, 400, 415, 501, 405, 400]);
 });
 
-test("the commands show and steer all that, and let no control character through", async () => {
+longTest("the commands show and steer all that, and let no control character through", async () => {
   const { url } = await withFailure();
   const say = async (...words: string[]): Promise<string> => {
     const { exit, stdout, stderr } = await runHere([...words, "--endpoints", url]);

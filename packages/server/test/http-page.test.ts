@@ -1,6 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { brotliDecompressSync, gunzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Authority } from "../../node/test/certificates.ts";
 import { loadPageFiles } from "../src/page/files.ts";
 import { bytesOf } from "../src/http/answer.ts";
@@ -50,7 +51,7 @@ test("every file of the page is served with its type, which browsers must not gu
   ]);
 });
 
-test.for([
+longTest.for([
   ["br", brotliDecompressSync],
   ["gzip", gunzipSync],
 ] as const)("a file is sent as %s on request, and not again if unchanged", async ([name, undo]) => {

@@ -1,4 +1,5 @@
 import { expect, test, vi } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { until } from "../../node/test/until.ts";
 import { connected, type Served, served } from "./served-store.ts";
@@ -91,28 +92,31 @@ test("a watch without the right is refused, or ends, while the others of its str
   expect((await kept.next()).value).toMatchObject({ key: "a/1" });
 });
 
-test("a list is a stream of pages for a client that accepts one, while there is room", async () => {
-  const node = await served();
-  for (const key of ["a", "b"]) await node.ask(`PUT /v1/kv/${key}`, "x".repeat(2 ** 20));
-  const { text } = await node.ask("GET /v1/kv", undefined, { accept });
-  expect(dataOf(text)).toMatchObject([{ entries: [{ key: "a" }] }, { entries: [{ key: "b" }] }]);
-  expect(text.match(/^event: .*/gm)).toEqual(["event: last"]);
-  const full = await served({ connectionsPerClientMax: 8 }, node);
-  vi.spyOn(node.member, "as").mockReturnValue(node.member);
-  const range = vi.spyOn(node.member, "range");
-  const waiting = full.ask("GET /v1/kv?key=c&consistency=local&atLeastRevision=4", undefined, {
-    accept,
-  });
-  const other = full.ask("GET /v1/kv?key=c&consistency=local&atLeastRevision=4", undefined, {
-    accept,
-  });
-  await until("both wait", () => range.mock.calls.length === 1);
-  await node.ask("PUT /v1/kv/c", "x");
-  const types = (await Promise.all([waiting, other])).map(
-    ({ headers }) => headers["content-type"] ?? "",
-  );
-  expect(types.toSorted()).toEqual(["application/json", accept]);
-});
+longTest(
+  "a list is a stream of pages for a client that accepts one, while there is room",
+  async () => {
+    const node = await served();
+    for (const key of ["a", "b"]) await node.ask(`PUT /v1/kv/${key}`, "x".repeat(2 ** 20));
+    const { text } = await node.ask("GET /v1/kv", undefined, { accept });
+    expect(dataOf(text)).toMatchObject([{ entries: [{ key: "a" }] }, { entries: [{ key: "b" }] }]);
+    expect(text.match(/^event: .*/gm)).toEqual(["event: last"]);
+    const full = await served({ connectionsPerClientMax: 8 }, node);
+    vi.spyOn(node.member, "as").mockReturnValue(node.member);
+    const range = vi.spyOn(node.member, "range");
+    const waiting = full.ask("GET /v1/kv?key=c&consistency=local&atLeastRevision=4", undefined, {
+      accept,
+    });
+    const other = full.ask("GET /v1/kv?key=c&consistency=local&atLeastRevision=4", undefined, {
+      accept,
+    });
+    await until("both wait", () => range.mock.calls.length === 1);
+    await node.ask("PUT /v1/kv/c", "x");
+    const types = (await Promise.all([waiting, other])).map(
+      ({ headers }) => headers["content-type"] ?? "",
+    );
+    expect(types.toSorted()).toEqual(["application/json", accept]);
+  },
+);
 
 test("a watch of compacted history ends, or begins now if it says orLater", async () => {
   const node = await served();

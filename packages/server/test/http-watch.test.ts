@@ -35,26 +35,29 @@ function changesOf(events: readonly WatchEvent[]): RawChange[] {
   return events.flatMap(({ change }) => change ?? []);
 }
 
-test("a watch continues after each of its events, also inside a revision and at another node", async () => {
-  const [one, two] = await group([2, 2]);
-  const [node, other] = [await served({}, one), await served({}, two)];
-  const puts = JSON.stringify(
-    ["kc", "x", "ka", "kb"].map((key) => ({ put: { key, value: "\n\nü" } })),
-  );
-  const { json } = await node.ask("POST /v1/transaction", `{"then":${puts}}`);
-  await node.ask("PUT /v1/kv/x");
-  await node.ask("DELETE /v1/kv?prefix=k");
-  const query = `prefix=k&previous&fromRevision=${Number(json["revision"])}`;
-  const all = await eventsUntil(await open(node, query), (event) => event.isCurrent);
-  expect(changesOf(all)).toHaveLength(6);
-  for (const [at, { position }] of all.entries()) {
-    const stream = await open(other, query, { "last-event-id": eventIdOf(position) });
-    const rest = await eventsUntil(stream, (event) => event.isCurrent);
-    expect(rest[0]?.position).toEqual(position);
-    expect(changesOf(rest)).toEqual(changesOf(all.slice(at + 1)));
-  }
-  expect((await open(node, "", { "last-event-id": "0.1" })).statusCode).toBe(400);
-});
+longTest(
+  "a watch continues after each of its events, also inside a revision and at another node",
+  async () => {
+    const [one, two] = await group([2, 2]);
+    const [node, other] = [await served({}, one), await served({}, two)];
+    const puts = JSON.stringify(
+      ["kc", "x", "ka", "kb"].map((key) => ({ put: { key, value: "\n\nü" } })),
+    );
+    const { json } = await node.ask("POST /v1/transaction", `{"then":${puts}}`);
+    await node.ask("PUT /v1/kv/x");
+    await node.ask("DELETE /v1/kv?prefix=k");
+    const query = `prefix=k&previous&fromRevision=${Number(json["revision"])}`;
+    const all = await eventsUntil(await open(node, query), (event) => event.isCurrent);
+    expect(changesOf(all)).toHaveLength(6);
+    for (const [at, { position }] of all.entries()) {
+      const stream = await open(other, query, { "last-event-id": eventIdOf(position) });
+      const rest = await eventsUntil(stream, (event) => event.isCurrent);
+      expect(rest[0]?.position).toEqual(position);
+      expect(changesOf(rest)).toEqual(changesOf(all.slice(at + 1)));
+    }
+    expect((await open(node, "", { "last-event-id": "0.1" })).statusCode).toBe(400);
+  },
+);
 
 test("heartbeats carry the progress of other keys", async () => {
   const node = await served();

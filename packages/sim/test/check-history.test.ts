@@ -229,7 +229,7 @@ test("a budget of steps that runs out is no verdict", () => {
   expect(verdict.stepCount).toBeLessThan(1_025);
 });
 
-test("a budget of memory that runs out is no verdict, and more memory brings one", () => {
+longTest("a budget of memory that runs out is no verdict, and more memory brings one", () => {
   const verdict = checkHistory(counterModel, hard(sized(12, 14)), { cacheBytesMax: 65_536 });
   expect(verdict).toMatchObject({ kind: "unknown", undecided: [{ key: "k", resource: "memory" }] });
   expect(checkHistory(counterModel, hard(sized(12, 14))).kind).toBe("illegal");

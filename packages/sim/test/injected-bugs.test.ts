@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { type Flaw, SimFailure, simulate, Violation } from "@quorate/sim";
 import { seedsFor } from "./seeds.ts";
 
@@ -46,7 +47,7 @@ test("a host cannot send too early what its node holds", () => {
   expect(simulate(seed, { flaw }).coverage.get("restart")).toBeGreaterThan(0);
 });
 
-test("a failure tells the end of its trace, but not to one who has read it all", () => {
+longTest("a failure tells the end of its trace, but not to one who has read it all", () => {
   const [seed, flaw] = [5, "forgets-vote"] as const;
   const failureOf = (writer?: (line: string) => void): string => {
     try {

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { cellsOf, documentedRows, expectAsDocumented } from "./search-table.ts";
 import { searches } from "./searches.ts";
 
@@ -8,4 +9,4 @@ test("the page on exploration lists exactly the searches, with their bounds", ()
   );
 });
 
-test("a small search covers what the page says", () => expectAsDocumented(2));
+longTest("a small search covers what the page says", () => expectAsDocumented(2));

@@ -139,7 +139,7 @@ longTest("a digest that depends on more than the state is found, and blamed", as
   expect(failure.cause).toSatisfy((cause: AppDefect) => cause.name === "AppDefect");
 });
 
-test("a state machine may be asynchronous", async () => {
+longTest("a state machine may be asynchronous", async () => {
   const asynchronous = {
     ...boxOffice,
     stateMachine: () => {
@@ -171,7 +171,7 @@ longTest("a state machine that waits for the world outside is told so", async ()
   expect((await failureOf(waiting)).message).toContain("liveness");
 });
 
-test("a scenario can give the state machine a fault", async () => {
+longTest("a scenario can give the state machine a fault", async () => {
   const scenario = [
     "service state-machines",
     "plan nodes=1",
@@ -208,7 +208,7 @@ longTest("what only the backlog after a fault shows is found, with a scenario", 
   expect(again.message).toContain("apply gives 30 results");
 });
 
-test("a state machine that keeps commands against its promise is found", async () => {
+longTest("a state machine that keeps commands against its promise is found", async () => {
   const stateMachine = (): StateMachine<number, number> => {
     let kept: Uint8Array | undefined;
     return {

@@ -4,7 +4,7 @@ import { Readable } from "node:stream";
 import { at } from "@quorate/core";
 import { ManualClock, SeededRandom } from "@quorate/runtime/testing";
 import { describe, expect, test } from "vitest";
-import { longTest, sized } from "../../../scripts/suite/effort.ts";
+import { longTest, sampled, sized } from "../../../scripts/suite/effort.ts";
 import { encodeStoreCommand, type Step } from "../src/format/command.ts";
 import { encodeStoreSnapshot } from "../src/format/snapshot.ts";
 import { StoreMachine } from "../src/machine/machine.ts";
@@ -162,15 +162,20 @@ describe("deletes in bulk", () => {
   });
 
   // A record of the history has 256 deletes.
-  test.for([
-    [0, 1e9],
-    [255, 1e9],
-    [256, 1e9],
-    [257, 1e9],
-    [5000, 0],
-    [5000, 100_000],
-    [5000, 300_000],
-  ] as const)("are forgotten like single ones, within the limits %o", ([countMax, bytesMax]) => {
+  test.for(
+    sampled(
+      [
+        [0, 1e9],
+        [255, 1e9],
+        [256, 1e9],
+        [257, 1e9],
+        [5000, 0],
+        [5000, 100_000],
+        [5000, 300_000],
+      ] as const,
+      2,
+    ),
+  )("are forgotten like single ones, within the limits %o", ([countMax, bytesMax]) => {
     const twins = filled(countMax, bytesMax);
     const { bulk, single } = twins;
     for (const count of [256, 512, 256, 1000, 24, 768, 256, 928]) {
@@ -259,7 +264,7 @@ describe("deletes in bulk", () => {
     expect(treeOf(twins.bulk)).toBe(treeOf(twins.single));
   });
 
-  test("are not pruned in the middle of an entry", async () => {
+  longTest("are not pruned in the middle of an entry", async () => {
     const { bulk } = filled(0);
     const machine = new StoreMachine(new TimeSlicer(1, { defer: queueMicrotask }));
     machine.prunesAtOnce = false;
@@ -361,7 +366,7 @@ describe("a group with a backlog", () => {
     return group;
   }
 
-  test("tells its watchers of every key, and prunes the tree of every member", async () => {
+  longTest("tells its watchers of every key, and prunes the tree of every member", async () => {
     const group = await withBacklog();
     const [{ store }] = group.followers;
     const watch = await group.done(store.watch({ key: "k1", end: "k2" }));
@@ -374,7 +379,7 @@ describe("a group with a backlog", () => {
     ).toEqual(group.all.map(() => [1, 0]));
   });
 
-  test("takes small steps in quick succession", async () => {
+  longTest("takes small steps in quick succession", async () => {
     const group = await withBacklog([]);
     const { store } = group.leader;
     const writes = Array.from({ length: 12_000 }, (_, number) => {

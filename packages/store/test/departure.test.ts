@@ -1,5 +1,7 @@
+// @module-tag long
 import { at, RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
+import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { Activities } from "../src/group/activities.ts";
 import { Members } from "./members.ts";
 
@@ -37,13 +39,18 @@ async function group(size = 3, applicationOf = (place: number): number | undefin
 
 const put = { kind: "put", key: "recorded", value: "" } as const;
 
-test.for([
-  ["stopping", 2, [0, 0, 0]],
-  ["working", 2, [0, 0, 0]],
-  ["stopping", 0, [0, 300, 600]],
-  ["stopping", 2, [0, 400, 800]],
-  ["working", 1, [400, 800, 0]],
-] as const)("a majority stays for one that is %s: member %i, signals at %j", async (row) => {
+test.for(
+  sampled(
+    [
+      ["stopping", 2, [0, 0, 0]],
+      ["working", 2, [0, 0, 0]],
+      ["stopping", 0, [0, 300, 600]],
+      ["stopping", 2, [0, 400, 800]],
+      ["working", 1, [400, 800, 0]],
+    ] as const,
+    2,
+  ),
+)("a majority stays for one that is %s: member %i, signals at %j", async (row) => {
   const [activity, busy, signalsMs] = row;
   const { members, member, after, warnings } = await group();
   let release = member(busy).hold("working");
@@ -98,7 +105,7 @@ test("of five, two leave, and the others stay for two that drain", async () => {
   expect(await members.done(ends)).toEqual([0, 0, 5, 5, 5]);
 });
 
-test("one of two stays for 25 s at most, and says so once", async () => {
+longTest("one of two stays for 25 s at most, and says so once", async () => {
   const { members, member, warnings } = await group(2);
   member(1).hold("working");
   const ends = Promise.all([member(0).close(), member(0).close()]);

@@ -1,7 +1,8 @@
+// @module-tag long
 import type { NodeId } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { describe, expect, test } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
+import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import type { RawStore } from "../src/model/raw-store.ts";
 import { Members, type Running } from "./members.ts";
 
@@ -105,13 +106,18 @@ describe.for(["unheld", "implicit"] as const)("an %s lease", (kind) => {
     expect(await (await Leased.for(500, kind)).outage(1000)).toBe(false);
   });
 
-  test.each([
-    { before: [], after: [hourMs, 0, 0] },
-    { before: [], after: [0, 0, -hourMs] },
-    { before: [-hourMs, 0, 0], after: [] },
-    { before: [0, -hourMs, 0], after: [] },
-    { before: [0, 0, -hourMs], after: [] },
-  ])("ends on time with one wrong clock: $before, then $after", async ({ before, after }) => {
+  test.each(
+    sampled(
+      [
+        { before: [], after: [hourMs, 0, 0] },
+        { before: [], after: [0, 0, -hourMs] },
+        { before: [-hourMs, 0, 0], after: [] },
+        { before: [0, -hourMs, 0], after: [] },
+        { before: [0, 0, -hourMs], after: [] },
+      ],
+      3,
+    ),
+  )("ends on time with one wrong clock: $before, then $after", async ({ before, after }) => {
     const leased = await Leased.for(8000, kind, { aheadMs: before });
     expect(await leased.outage(3000, { aheadMs: after })).toBe(true);
     expectOnTime(await leased.lifeMs(), 8000);
@@ -200,12 +206,15 @@ describe("a lease that nobody holds", () => {
     },
   );
 
-  test("ends amid restarts although it was granted when all times of day were ahead", async () => {
-    const leased = await Leased.for(10_000, "unheld", { aheadMs: [hourMs, hourMs, hourMs] });
-    let count = 0;
-    for (; count < 8 && (await leased.outage(0)); count++) await leased.group.run(3000);
-    expect(count).toBeLessThan(8);
-  });
+  longTest(
+    "ends amid restarts although it was granted when all times of day were ahead",
+    async () => {
+      const leased = await Leased.for(10_000, "unheld", { aheadMs: [hourMs, hourMs, hourMs] });
+      let count = 0;
+      for (; count < 8 && (await leased.outage(0)); count++) await leased.group.run(3000);
+      expect(count).toBeLessThan(8);
+    },
+  );
 });
 
 describe("a lease that somebody holds", () => {

@@ -1,7 +1,7 @@
 // @module-tag long
 import { type Clock, openReplica, type ReplicaOptions } from "@quorate/runtime";
 import { expect, test } from "vitest";
-import { sized } from "../../../scripts/suite/effort.ts";
+import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import {
   foundingOrJoining,
   MemoryGroup,
@@ -103,7 +103,7 @@ test("writes go on during a digest, which is nevertheless of the state at its in
   expect(group.node(1).replica.status().digest).toMatchObject({ index: 16, agree: [2, 3] });
 });
 
-test("with digestEveryCount, commands wait rather than let a digest be left out", async () => {
+longTest("with digestEveryCount, commands wait rather than let a digest be left out", async () => {
   const setup = { blockMs: 50, digestEveryCount: 4 };
   const { group, writeUpTo, expectAgreement } = await groupOf(setup, setup, {
     ...setup,

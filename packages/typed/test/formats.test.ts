@@ -118,7 +118,7 @@ test("a member that is down holds the switch up, whatever it has said, until it 
   expect(formatAt(group, 2)?.used).toBe(2);
 });
 
-test("a learner holds it up too, and so no switch is logged, whoever proposes it", async () => {
+longTest("a learner holds it up too, and so no switch is logged, whoever proposes it", async () => {
   const group = await Group.of(next, next, held);
   await group.start(4, released);
   await group.done(group.node(1).replica.members.add({ id: 4, address: "d:1", as: "learner" }));
@@ -200,23 +200,26 @@ const unmarked: Version = { commands: ["add", "split"] };
 const migrating: Version = { ...unmarked, migrations: ["split"] };
 const lacksMigration = "lacks the migration split";
 
-test("a version without a migration runs until its first use, and never on a later snapshot", async () => {
-  const group = await Group.of(migrating, migrating, migrating);
-  await group.compact(...ids);
-  await group.start(3, present);
-  await expectAgreement(group, ids);
-  await group.start(3, migrating);
-  expect(await group.call(1, "split")).toBe("done");
-  await group.compact(...ids);
-  // It passes the name on, though it does not call it a migration.
-  await group.start(3, unmarked);
-  await expectAgreement(group, ids);
-  await group.compact(3);
-  await expect(group.start(3, present)).rejects.toThrow(lacksMigration);
-  expect(await group.call(1, "split")).toBe("done");
-  await group.start(3, migrating);
-  await expectAgreement(group, ids);
-});
+longTest(
+  "a version without a migration runs until its first use, and never on a later snapshot",
+  async () => {
+    const group = await Group.of(migrating, migrating, migrating);
+    await group.compact(...ids);
+    await group.start(3, present);
+    await expectAgreement(group, ids);
+    await group.start(3, migrating);
+    expect(await group.call(1, "split")).toBe("done");
+    await group.compact(...ids);
+    // It passes the name on, though it does not call it a migration.
+    await group.start(3, unmarked);
+    await expectAgreement(group, ids);
+    await group.compact(3);
+    await expect(group.start(3, present)).rejects.toThrow(lacksMigration);
+    expect(await group.call(1, "split")).toBe("done");
+    await group.start(3, migrating);
+    await expectAgreement(group, ids);
+  },
+);
 
 test("a joiner without a migration stops at the snapshot, even if that was called one later", async () => {
   const group = await Group.of(unmarked, unmarked, unmarked);

@@ -41,7 +41,7 @@ async function start(world: Instances, count: number, options: Version & { expec
   });
 }
 
-test("a listener hears nothing of the replay when its instance joins anew", async () => {
+longTest("a listener hears nothing of the replay when its instance joins anew", async () => {
   const world = new Instances();
   const other = at(await start(world, 3), 0);
   const one = at(await start(world, 1), 0);

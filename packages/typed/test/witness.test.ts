@@ -1,21 +1,25 @@
 import { explain } from "@quorate/runtime";
 import { expect, test } from "vitest";
+import { longTest } from "../../../scripts/suite/effort.ts";
 import { Group, type Version } from "./group.ts";
 import { nextFormats } from "./next-format.ts";
 
 const present: Version = { commands: ["add"] };
 const witness: Version = { commands: [], isWitness: true };
 
-test("the members compare their states without the witness, and no node has a finding", async () => {
-  const group = await Group.of(present, present, witness);
-  for (let round = 0; round < 20; round++) {
-    expect(await group.call(1 + (round % 2), "add")).toBe("done");
-    await group.run(2000);
-    for (const id of [1, 2, 3]) expect(explain(group.node(id).replica.status())).toEqual([]);
-  }
-  expect(group.node(1).replica.status().digest).toMatchObject({ agree: [2], unknown: [] });
-  expect([1, 2].flatMap((id) => group.node(id).warnings)).toEqual([]);
-});
+longTest(
+  "the members compare their states without the witness, and no node has a finding",
+  async () => {
+    const group = await Group.of(present, present, witness);
+    for (let round = 0; round < 20; round++) {
+      expect(await group.call(1 + (round % 2), "add")).toBe("done");
+      await group.run(2000);
+      for (const id of [1, 2, 3]) expect(explain(group.node(id).replica.status())).toEqual([]);
+    }
+    expect(group.node(1).replica.status().digest).toMatchObject({ agree: [2], unknown: [] });
+    expect([1, 2].flatMap((id) => group.node(id).warnings)).toEqual([]);
+  },
+);
 
 test.for(["up", "down"])(
   "neither a new command nor a new format waits for a witness that is %s",

@@ -1,7 +1,7 @@
 // @module-tag long
 import { hash } from "node:crypto";
 import { expect, test } from "vitest";
-import { sized } from "../../../../scripts/suite/effort.ts";
+import { sampled, sized } from "../../../../scripts/suite/effort.ts";
 import { demandFault } from "../../../../scripts/suite/expected-failures.ts";
 import { knownFaults } from "../../../../scripts/suite/known-faults.ts";
 import { checkDay, dayOf, describeViolations, namedDays } from "./check.ts";
@@ -40,7 +40,7 @@ const mended: readonly (readonly [string, number])[] = [
 
 const faults = knownFaults.filter((fault) => "days" in fault);
 
-const names = sized(Object.keys(admissionDays), Object.keys(namedDays));
+const names = sized(sampled(Object.keys(admissionDays), 2), Object.keys(namedDays));
 const keys = [...seeds, ...names].filter((key) => !faults.some(({ days }) => days.includes(key)));
 
 test.for(keys)("day %s shows no harm", async (key) => {

@@ -5,6 +5,7 @@ import { RaftError } from "@quorate/core";
 import { nextTurn } from "@quorate/node";
 import type { RawStore } from "@quorate/store";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import {
   expressLimitStore,
   fastifyLimitStore,
@@ -54,7 +55,7 @@ test.for(names)("three instances of %s answer as one does with its own store", a
   expect(await both.statuses(4)).toBe("200 200 429 429");
 });
 
-test.for(names)("%s answers at once without a majority, and recovers", async (name) => {
+longTest.for(names)("%s answers at once without a majority, and recovers", async (name) => {
   const warned = warnings();
   const group = await groupWithDate();
   const [store] = group.stores;
@@ -74,7 +75,7 @@ test.for(names)("%s answers at once without a majority, and recovers", async (na
   expect(await statusesOf(open, 3, "bob")).toBe("200 200 429");
 });
 
-test("an election fails no request", async () => {
+longTest("an election fails no request", async () => {
   const group = await groupWithDate();
   const urls = [];
   for (const store of group.stores) urls.push(await apps.express(store, false));

@@ -2,6 +2,7 @@ import { retryingTimeoutMsOf } from "@quorate/runtime";
 import { openStore, replicated, startReplica } from "quorate";
 import { freePorts } from "quorate/testing";
 import { expect, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { temporaryDirectory } from "../../../node/test/processes.ts";
 
 const callTimeoutMs = 123_000;
@@ -22,8 +23,11 @@ test.each(["a fixed member", "an instance"])("typed calls find the timeout of %s
   expect(retryingTimeoutMsOf(replica)).toBe(callTimeoutMs);
 });
 
-test.each([true, false])("sessions find the timeout of a store with thread: %s", async (thread) => {
-  const store = await openStore({ thread, callTimeoutMs, dataDir: await temporaryDirectory() });
-  await store.close();
-  expect(retryingTimeoutMsOf(store.replica)).toBe(callTimeoutMs);
-});
+longTest.each([true, false])(
+  "sessions find the timeout of a store with thread: %s",
+  async (thread) => {
+    const store = await openStore({ thread, callTimeoutMs, dataDir: await temporaryDirectory() });
+    await store.close();
+    expect(retryingTimeoutMsOf(store.replica)).toBe(callTimeoutMs);
+  },
+);

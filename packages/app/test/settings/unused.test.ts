@@ -45,20 +45,29 @@ async function run(
 
 const freeAddress = async (): Promise<string> => `127.0.0.1:${(await freePorts(1)).join()}`;
 
-test("defaultStore names the options that it ignores, and keeps its variables to itself", async () => {
-  set({ DISCOVER: "local", DATA_DIR: await temporaryDirectory(), BACKUP_INTERVAL_MS: "5000" });
-  const options = { ...quiet, onLoss: "stop", tickMs: 5, zone: undefined, backupIntervalMs: 1000 };
-  await defaultStore(options);
-  await run(openStore, { dataDir: await temporaryDirectory() });
-  await run(defaultStore, { ...options, backupIntervalMs: 2000 });
-  expectPrinted(
-    'ignores the option "onLoss". Set QUORATE_ON_LOSS instead',
-    'ignores the option "tickMs"',
-    "backupIntervalMs, since QUORATE_BACKUP_INTERVAL_MS is set",
-    "no effect without QUORATE_BACKUP",
-    "the new value of the option backupIntervalMs",
-  );
-});
+longTest(
+  "defaultStore names the options that it ignores, and keeps its variables to itself",
+  async () => {
+    set({ DISCOVER: "local", DATA_DIR: await temporaryDirectory(), BACKUP_INTERVAL_MS: "5000" });
+    const options = {
+      ...quiet,
+      onLoss: "stop",
+      tickMs: 5,
+      zone: undefined,
+      backupIntervalMs: 1000,
+    };
+    await defaultStore(options);
+    await run(openStore, { dataDir: await temporaryDirectory() });
+    await run(defaultStore, { ...options, backupIntervalMs: 2000 });
+    expectPrinted(
+      'ignores the option "onLoss". Set QUORATE_ON_LOSS instead',
+      'ignores the option "tickMs"',
+      "backupIntervalMs, since QUORATE_BACKUP_INTERVAL_MS is set",
+      "no effect without QUORATE_BACKUP",
+      "the new value of the option backupIntervalMs",
+    );
+  },
+);
 
 test("a client and a fixed member name the settings of an instance", async () => {
   set({
@@ -76,7 +85,7 @@ test("a client and a fixed member name the settings of an instance", async () =>
   );
 });
 
-test("openStore names the variables that were not passed on", async () => {
+longTest("openStore names the variables that were not passed on", async () => {
   const dataDir = await temporaryDirectory();
   set({ BACKUP: "backups", ON_LOSS: "stop", DATA_DIR: dataDir, EXPECT: "1", INSECURE: "1" });
   await run(openStore, { inMemory: true });

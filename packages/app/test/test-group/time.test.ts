@@ -34,7 +34,7 @@ describe("time", () => {
     },
   );
 
-  test("a slot at the very end runs, and a zone changes its offset", async () => {
+  longTest("a slot at the very end runs, and a zone changes its offset", async () => {
     const { group } = await open({ now: "2030-03-30T09:00:00+01:00" });
     const runs = everywhere(group, "0 9 * * *", undefined, { timezone: "Europe/Berlin" });
     await group.advance("22h 59m 59.999s");
@@ -100,7 +100,7 @@ describe("work", () => {
     expect(runs.map(({ time }) => time / minute)).toEqual([1, 3, 5]);
   });
 
-  test("also within a lock", async () => {
+  longTest("also within a lock", async () => {
     const { group, a } = await open();
     const end = vi.fn<(time: number) => void>();
     everywhere(group, "0 3 * * *", async () => {
@@ -111,22 +111,25 @@ describe("work", () => {
     expect(end.mock.calls).toEqual([[4 * hour]]);
   });
 
-  test("an update does not time out behind one whose change does real work", async () => {
+  longTest("an update does not time out behind one whose change does real work", async () => {
     const { group, a } = await open();
     await Promise.all([1, 2, 3].map(() => a.update("n", (n = 0) => realSleep(5, n + 1))));
     expect([(await a.get("n"))?.value, group.now]).toEqual([3, start]);
   });
 
-  test("instances that keep updating one key take turns, and need no time for that", async () => {
-    const { group } = await open();
-    const counts = group.stores.map(async (store) => {
-      let count = 1;
-      while ((await store.update<number>("n", (n = 0) => n + 1)).value < 60) count += 1;
-      return count;
-    });
-    expect(Math.min(...(await Promise.all(counts)))).toBeGreaterThan(10);
-    expect(group.now).toBe(start);
-  });
+  longTest(
+    "instances that keep updating one key take turns, and need no time for that",
+    async () => {
+      const { group } = await open();
+      const counts = group.stores.map(async (store) => {
+        let count = 1;
+        while ((await store.update<number>("n", (n = 0) => n + 1)).value < 60) count += 1;
+        return count;
+      });
+      expect(Math.min(...(await Promise.all(counts)))).toBeGreaterThan(10);
+      expect(group.now).toBe(start);
+    },
+  );
 
   test("what it throws is told and recorded, and it is retried", async () => {
     const { group, told, a } = await open();
@@ -161,14 +164,14 @@ describe("work", () => {
     expect(times).toEqual([expect.any(Number), times[0]]);
   });
 
-  test("a wait for a lock does not time out while its holder does real work", async () => {
+  longTest("a wait for a lock does not time out while its holder does real work", async () => {
     const { group } = await open();
     const all = group.stores.map((store) => store.withLock("x", () => realSleep(5, "done")));
     expect(await Promise.all(all)).toEqual(["done", "done", "done"]);
     expect(group.now).toBe(start);
   });
 
-  test("but it does if the holder stays", async () => {
+  longTest("but it does if the holder stays", async () => {
     const { group, a, b } = await open();
     await a.lock("x");
     await expect(b.lock("x", { timeoutMs: 20 })).rejects.toMatchObject({ code: "unavailable" });

@@ -86,7 +86,7 @@ function suggestions(local: Subprocess): string[][] {
   return lines.map(([, line]) => (line ?? "").split(" "));
 }
 
-test("local prints where its nodes are and commands that work", async () => {
+longTest("local prints where its nodes are and commands that work", async () => {
   const first = await startServing();
   expect(pidsOf(first)).toHaveLength(nodeCount);
   const [, link = ""] = /in your browser: .*?(http:[^ ]+\/)/.exec(first.stdout) ?? [];

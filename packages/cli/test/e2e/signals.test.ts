@@ -39,19 +39,22 @@ async function directoryWithTokens(): Promise<string> {
   return directory;
 }
 
-test("SIGHUP makes a node read its files again, and does not end it, under nohup neither", async () => {
-  needs("a POSIX shell");
-  const directory = await directoryWithTokens();
-  const node = await startNode(directory, { within: ["nohup"] });
-  await writeFile(join(directory, "tokens"), "none");
-  node.signal("SIGHUP");
-  await until("the tokens were read", () => node.stdout.includes("new tokens cannot be used"));
-  await writeFile(join(directory, "tokens"), "the-second-token-of-all");
-  node.signal("SIGHUP");
-  await until("the tokens are used", () => node.stdout.includes("tokens reloaded"));
-  node.signal("SIGTERM");
-  expect(await node.exited).toEqual({ status: 0, signal: null });
-});
+longTest(
+  "SIGHUP makes a node read its files again, and does not end it, under nohup neither",
+  async () => {
+    needs("a POSIX shell");
+    const directory = await directoryWithTokens();
+    const node = await startNode(directory, { within: ["nohup"] });
+    await writeFile(join(directory, "tokens"), "none");
+    node.signal("SIGHUP");
+    await until("the tokens were read", () => node.stdout.includes("new tokens cannot be used"));
+    await writeFile(join(directory, "tokens"), "the-second-token-of-all");
+    node.signal("SIGHUP");
+    await until("the tokens are used", () => node.stdout.includes("tokens reloaded"));
+    node.signal("SIGTERM");
+    expect(await node.exited).toEqual({ status: 0, signal: null });
+  },
+);
 
 longTest("a node that is stopped ends although nobody reads its log", async () => {
   needs("a POSIX shell");

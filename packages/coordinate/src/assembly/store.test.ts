@@ -1,6 +1,7 @@
 import { openReplica, whenAborted } from "@quorate/runtime";
 import { StoreMachine } from "@quorate/store";
 import { expect, test, vi } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import {
   MemoryGroup,
   type MemoryProcess,
@@ -96,7 +97,7 @@ test("memory is full once the store's objects exceed their limit", async () => {
   expect(process.program?.isMemoryFull()).toBe(true);
 });
 
-test.each([
+longTest.each([
   [undefined, [expect.stringContaining("no process schedules")]],
   [false, []],
 ])("watchesJobs: %s decides whether an abandoned job is reported", async (watchesJobs, log) => {

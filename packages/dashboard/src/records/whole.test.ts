@@ -60,7 +60,7 @@ const seeds = [
   [12, "store"],
 ] as const;
 
-test.each(sampled(seeds, 1))(
+longTest.each(sampled(seeds, 1))(
   "wholeSeedRun shows seed %d with the service %s",
   { timeout: 0 },
   async (seed, service) => {

@@ -176,7 +176,7 @@ describe("the edits of a run, made anew", () => {
 });
 
 describe("a seed", () => {
-  test.each(sized([3], [1, 2, 3]))("goes through the states of the simulator: %i", (seed) => {
+  longTest.each(sized([3], [1, 2, 3]))("goes through the states of the simulator: %i", (seed) => {
     const lines: string[] = [];
     simulate(seed, { writer: (line) => lines.push(line) });
     const run = seedRun(seed, "none");

@@ -2,6 +2,7 @@ import { inspect } from "node:util";
 import type { RaftError } from "@quorate/core";
 import { backupFilesIn } from "@quorate/forming";
 import { afterEach, expect, test, vi } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import type { S3Client } from "./s3-library.ts";
 import { S3Target } from "./s3.ts";
 
@@ -21,7 +22,7 @@ function targetOf(answer: (request: Fields) => object): S3Target {
   );
 }
 
-test("a bucket in which files have piled up for days is listed in a few requests", async () => {
+longTest("a bucket in which files have piled up for days is listed in a few requests", async () => {
   const numbers = Array.from({ length: 30_000 }, (_, at) => `${at + 1}`.padStart(12, "0"));
   const keys = [
     ...numbers

@@ -1,5 +1,6 @@
 import { assert, AssertionError, emptyStorage, newEntry, Outline, RaftNode } from "@quorate/core";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { decodeFlight, encodeFlight } from "./file.ts";
 import { FlightReplay } from "./replay.ts";
 import { codes } from "./input-code.ts";
@@ -125,20 +126,23 @@ test("a replay goes to any step, forward and back, and is there in the state tha
   }
 });
 
-test("a log that is longer than a state may tell takes little room, and is played all the same", () => {
-  const node = newLeader(65_536);
-  for (let each = 0; each < 40_000; each++) {
-    node.propose(new Uint8Array(each % 100));
-    if (each % 1000 === 999) node.advance(node.ready());
-  }
-  node.advance(node.ready());
-  const record = node.flightRecord();
-  expect(record.length).toBeLessThan(100_000);
-  const replay = new FlightReplay(record);
-  replay.goTo(replay.stepCount);
-  expect(replay.verdict).toEqual({ kind: "same" });
-  expect(replay.status().last).toEqual({ term: 1, index: 40_001 });
-});
+longTest(
+  "a log that is longer than a state may tell takes little room, and is played all the same",
+  () => {
+    const node = newLeader(65_536);
+    for (let each = 0; each < 40_000; each++) {
+      node.propose(new Uint8Array(each % 100));
+      if (each % 1000 === 999) node.advance(node.ready());
+    }
+    node.advance(node.ready());
+    const record = node.flightRecord();
+    expect(record.length).toBeLessThan(100_000);
+    const replay = new FlightReplay(record);
+    replay.goTo(replay.stepCount);
+    expect(replay.verdict).toEqual({ kind: "same" });
+    expect(replay.status().last).toEqual({ term: 1, index: 40_001 });
+  },
+);
 
 test("a state that takes too much room is not kept, and the record says so until it takes less", () => {
   const node = newLeader(1024);

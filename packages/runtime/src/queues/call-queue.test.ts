@@ -1,5 +1,6 @@
 import { expected, RaftError } from "@quorate/core";
 import { expect, test, vi } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { MemoryGroup } from "../../test/memory-group.ts";
 import { Scope } from "../time/scope.ts";
 import { CallQueue, type CallQueueOptions } from "./call-queue.ts";
@@ -70,7 +71,7 @@ test("an overload is served at the full rate, in order and in time, and the rest
   expect((await time.done(call())).tookMs).toBeLessThanOrEqual(30);
 });
 
-test("an overload of calls with a long timeout is over within five seconds too", async () => {
+longTest("an overload of calls with a long timeout is over within five seconds too", async () => {
   const { time, caller, call, offer } = served(20);
   caller.timeoutMs = 10_000;
   await offer(150, 16_000);
@@ -88,44 +89,47 @@ test("on a narrow path, less stays in flight than at first", async () => {
   expect(Math.max(...later)).toBeLessThan(5000);
 });
 
-test("callers that share a narrow link get through after their first calls have timed out", async () => {
-  const time = new MemoryGroup(() => {}, { stepMs: 10 });
-  const queue = new CallQueue(time.clock);
-  const sending = new Set<{ leftBytes: number; scope: Scope; end(error?: RaftError): void }>();
-  const outcomes: string[] = [];
-  const call = (): void => {
-    const scope = new Scope(time.clock, undefined, 5000);
-    const start = () =>
-      new Promise<void>((resolve, reject) => {
-        sending.add({
-          leftBytes: 65_536,
-          scope,
-          end: (error) => (error ? reject(error) : resolve()),
+longTest(
+  "callers that share a narrow link get through after their first calls have timed out",
+  async () => {
+    const time = new MemoryGroup(() => {}, { stepMs: 10 });
+    const queue = new CallQueue(time.clock);
+    const sending = new Set<{ leftBytes: number; scope: Scope; end(error?: RaftError): void }>();
+    const outcomes: string[] = [];
+    const call = (): void => {
+      const scope = new Scope(time.clock, undefined, 5000);
+      const start = () =>
+        new Promise<void>((resolve, reject) => {
+          sending.add({
+            leftBytes: 65_536,
+            scope,
+            end: (error) => (error ? reject(error) : resolve()),
+          });
         });
-      });
-    void queue
-      .run(65_536, scope, start)
-      .then(
-        () => "ok",
-        (error: unknown) => expected(error).code,
-      )
-      .then((outcome) => outcomes.push(outcome) && call());
-  };
-  for (let count = 0; count < 16; count++) call();
-  // The link carries 1 Mbit/s, which is 114 calls in a minute.
-  for (let ms = 0; ms < 60_000; ms += 50) {
-    const shareBytes = (50 * 125) / sending.size;
-    for (const one of [...sending]) {
-      one.leftBytes -= shareBytes;
-      if (one.leftBytes > 0 && !one.scope.isOverdue()) continue;
-      sending.delete(one);
-      one.end(one.leftBytes > 0 ? new RaftError("deadline_exceeded", "no answer") : undefined);
+      void queue
+        .run(65_536, scope, start)
+        .then(
+          () => "ok",
+          (error: unknown) => expected(error).code,
+        )
+        .then((outcome) => outcomes.push(outcome) && call());
+    };
+    for (let count = 0; count < 16; count++) call();
+    // The link carries 1 Mbit/s, which is 114 calls in a minute.
+    for (let ms = 0; ms < 60_000; ms += 50) {
+      const shareBytes = (50 * 125) / sending.size;
+      for (const one of [...sending]) {
+        one.leftBytes -= shareBytes;
+        if (one.leftBytes > 0 && !one.scope.isOverdue()) continue;
+        sending.delete(one);
+        one.end(one.leftBytes > 0 ? new RaftError("deadline_exceeded", "no answer") : undefined);
+      }
+      await time.run(50);
     }
-    await time.run(50);
-  }
-  expect(outcomes.filter((outcome) => outcome === "ok").length).toBeGreaterThan(85);
-  expect(outcomes.filter((outcome) => outcome === "deadline_exceeded").length).toBeLessThan(25);
-});
+    expect(outcomes.filter((outcome) => outcome === "ok").length).toBeGreaterThan(85);
+    expect(outcomes.filter((outcome) => outcome === "deadline_exceeded").length).toBeLessThan(25);
+  },
+);
 
 test("one call that hangs does not hold up an overloaded queue", async () => {
   const { queue, started, offer } = served(20);

@@ -84,7 +84,7 @@ test("explore covers less when the states run out, and says so", () => {
   expect(report.depth).toBeGreaterThan(3);
 });
 
-test("every budget adds schedules", () => {
+longTest("every budget adds schedules", () => {
   const bound: Bound = { ...small, nodes: 2, entries: 0, crashes: 0 };
   const { states } = explore(bound);
   const more: readonly Partial<Bound>[] = [

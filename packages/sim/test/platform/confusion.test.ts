@@ -80,7 +80,7 @@ longTest(
   },
 );
 
-test("32: an address passes to another service, and both keep their data", async () => {
+longTest("32: an address passes to another service, and both keep their data", async () => {
   const platform = await formed(3, { dns: { lagMs: 1, answerCountMax: 100, failurePerMille: 0 } });
   await passAddress(platform);
   await platform.heal();
@@ -161,7 +161,7 @@ longTest("33: an old copy of a dead member does not vote in its place", async ()
   expect(copy.id).toBe(4);
 });
 
-test.each([
+longTest.each([
   ["an old copy of its directory gets a new id", true],
   ["its own directory keeps the id", false],
 ])("33: at the address of a killed member, %s", async (_, isOld) => {

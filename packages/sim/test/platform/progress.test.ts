@@ -16,7 +16,13 @@ const report: JobPlan = { ...poll, name: "report", periodMs: 30_000, lateMsMax: 
 /** What must hold, in which world, and what must have occurred there for that to mean anything. */
 type Situation = readonly [name: string, plan: Partial<PlatformPlan>, seen: PlatformCoverageKind];
 
+/** `npm test` runs only the first, which is short. */
 const situations: readonly Situation[] = [
+  [
+    "a job that fails says so",
+    { instanceCount: 1, jobs: [{ ...poll, periodMs: 5000, failurePerMille: 1000, retries: 1 }] },
+    "job-retried",
+  ],
   [
     "a run finishes once although all members are stopped together",
     { jobs: [{ ...report, runMs: 15_000, retries: 1 }], episodes: ["joint-stop"] },
@@ -103,11 +109,6 @@ const situations: readonly Situation[] = [
     "an outvoted clock does not move the job back and forth with members that have just started",
     { clientCount: 1, jobs: [{ ...poll, hasOnError: true }], episodes: ["all-restarted-ahead"] },
     "job-reported",
-  ],
-  [
-    "a job that fails says so",
-    { instanceCount: 1, jobs: [{ ...poll, periodMs: 5000, failurePerMille: 1000, retries: 1 }] },
-    "job-retried",
   ],
   [
     "a job without a majority says so, and that it has missed slots",

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { longTest } from "../../../../../scripts/suite/effort.ts";
 import { bytesIn, endOf, fieldIn, jsonOf, queryOf, utf8Of } from "./bytes.ts";
 import { draftOf, respelled, valueOf } from "./draft.ts";
 import {
@@ -41,7 +42,7 @@ test("every way to write bytes gives the same bytes back", () => {
   expect(hostile.filter((bytes) => ways.some((way) => way(bytes) !== bytes))).toEqual([]);
 });
 
-test("a draft keeps its bytes in a text field, and when written the other way", () => {
+longTest("a draft keeps its bytes in a text field, and when written the other way", () => {
   const changed = hostile.filter((value) => {
     const draft = draftOf({ key: "k", value, createRevision: 1, modRevision: 1, version: 1 });
     const typed = { ...draft, text: draft.text.replaceAll(/\r\n?/g, "\n") };

@@ -26,14 +26,17 @@ async function strayWorld(
   return world;
 }
 
-test("a replica whose state becomes another stops and stays down, and the others go on", async () => {
-  const world = await strayWorld(8);
-  expect(world.host(2).isRefused).toBe(true);
-  expect(world.coverage.counts.get("diverged-stopped")).toBe(1);
-  expect(world.coverage.counts.get("diverged-refused")).toBe(1);
-  await demandWholeLiveness(world);
-  for (const id of [1, 3]) expect(world.statuses.get(id)?.digest?.agree).toContain(4 - id);
-});
+longTest(
+  "a replica whose state becomes another stops and stays down, and the others go on",
+  async () => {
+    const world = await strayWorld(8);
+    expect(world.host(2).isRefused).toBe(true);
+    expect(world.coverage.counts.get("diverged-stopped")).toBe(1);
+    expect(world.coverage.counts.get("diverged-refused")).toBe(1);
+    await demandWholeLiveness(world);
+    for (const id of [1, 3]) expect(world.statuses.get(id)?.digest?.agree).toContain(4 - id);
+  },
+);
 
 test("a replica that starts again although its state differs is found", async () => {
   // With this seed, the replica that stopped is closed, and not killed.

@@ -48,7 +48,7 @@ test("a log that went bad while its node was down is repaired with the help of o
   }
 });
 
-test("a log that tells itself what belongs there is repaired with nobody's help", async () => {
+longTest("a log that tells itself what belongs there is repaired with nobody's help", async () => {
   const world = await worldAfter(1500, [rot("header")]);
   expect(world.coverage.counts.get("rot-mended-alone")).toBe(1);
   await demandWholeLiveness(world);
@@ -62,15 +62,18 @@ longTest("a node that finds nobody to help it starts once the others are back", 
   await demandWholeLiveness(world);
 });
 
-test("a majority whose disks went bad is helped by the rest before the group is to work", async () => {
-  const world = await worldAfter(1000, [rot("head", 1), rot("head", 2)]);
-  expect(world.coverage.counts.get("rot-of-majority")).toBe(1);
-  await demandWholeLiveness(world);
-  expect(world.hosts.map(({ damage }) => damage)).toEqual(["none", "none", "none"]);
-  expect(world.coverage.counts.has("healed-without-majority")).toBe(false);
-});
+longTest(
+  "a majority whose disks went bad is helped by the rest before the group is to work",
+  async () => {
+    const world = await worldAfter(1000, [rot("head", 1), rot("head", 2)]);
+    expect(world.coverage.counts.get("rot-of-majority")).toBe(1);
+    await demandWholeLiveness(world);
+    expect(world.hosts.map(({ damage }) => damage)).toEqual(["none", "none", "none"]);
+    expect(world.coverage.counts.has("healed-without-majority")).toBe(false);
+  },
+);
 
-test("what nobody can prove to belong there is refused, and stays so", async () => {
+longTest("what nobody can prove to belong there is refused, and stays so", async () => {
   // Only the head of the last batch contains the last hard state.
   const tail = "@900ms rot node=2 part=tail perMillion=0 bit=3 bytes=1 downMs=50";
   const world = await worldAfter(1500, [tail]);

@@ -69,7 +69,7 @@ longTest(
   },
 );
 
-test("checkDisks finds what was applied and is on too few disks", async () => {
+longTest("checkDisks finds what was applied and is on too few disks", async () => {
   const world = await worldAfter(1200, writes);
   // As if a replica had applied one more command.
   const machine = world.log.machine(3, () => {});
@@ -90,7 +90,7 @@ test("what was synced outlives the power, and the clients of the node know no mo
   await demandWholeLiveness(world);
 });
 
-test("a disk error stops a replica, and its supervisor starts it again", async () => {
+longTest("a disk error stops a replica, and its supervisor starts it again", async () => {
   const lines = [...writes, "@500ms trap node=2 call=sync skip=0 trap=fail downMs=10"];
   const world = await worldAfter(1500, lines);
   expect(world.coverage.counts.get("disk-error-stopped-replica")).toBe(1);
@@ -98,7 +98,7 @@ test("a disk error stops a replica, and its supervisor starts it again", async (
   await demandWholeLiveness(world);
 });
 
-test("a wiped disk is refused by all who knew what was on it", async () => {
+longTest("a wiped disk is refused by all who knew what was on it", async () => {
   const lines = [...writes, "@900ms wipe node=2 downMs=50"];
   const world = await worldAfter(1500, lines);
   expect(world.coverage.counts.get("connection-refused")).toBeGreaterThan(1);
@@ -106,14 +106,14 @@ test("a wiped disk is refused by all who knew what was on it", async () => {
   await demandWholeLiveness(world);
 });
 
-test("a world sees that a node is let in which lost the disk that it is known by", async () => {
+longTest("a world sees that a node is let in which lost the disk that it is known by", async () => {
   const world = await worldAfter(2000, writes);
   world.host(1).damage = "wiped";
   world.happened("connected", { from: 1, to: 2 });
   await expect(world.advance()).rejects.toThrow("node 2 lets node 1 in");
 });
 
-test("a majority goes on while the rest stands still", async () => {
+longTest("a majority goes on while the rest stands still", async () => {
   const world = await worldAfter(800, writes, { memberBits: 0b011 });
   await demandWholeLiveness(world);
   expect(world.host(3).isPaused).toBe(true);
@@ -155,7 +155,7 @@ longTest("a node joins, and one that is removed stops and leaves nothing behind"
   await checkDisks(world);
 });
 
-test("a follower that is far behind goes on from a snapshot", async () => {
+longTest("a follower that is far behind goes on from a snapshot", async () => {
   const lines = [...writes, "@500ms crash node=2 how=power survivePerMille=0 downMs=400"];
   const pieces = { snapshotChunkBytes: 7, snapshotWindowBytes: 7 };
   const log = { ...pieces, snapshotTailBytes: 0, snapshotKeepBytesMax: 0 };
@@ -168,7 +168,7 @@ test("a follower that is far behind goes on from a snapshot", async () => {
   }
 });
 
-test("checkDisks finds a snapshot whose state is lost", async () => {
+longTest("checkDisks finds a snapshot whose state is lost", async () => {
   const world = await worldAfter(1200, writes, { snapshotEveryCount: 3, durableMachine: 1 });
   await checkDisks(world);
   world.host(2).durable.synced = { index: 0, chunks: [] };
@@ -256,7 +256,7 @@ longTest("a leader whose disk hangs is followed by another while it hangs", asyn
   await demandWholeLiveness(world);
 });
 
-test("a leader that is heard and hears nobody is followed by another", async () => {
+longTest("a leader that is heard and hears nobody is followed by another", async () => {
   const world = await worldAfter(800, writes, { deadConnectionMs: 100_000 });
   const { leader, others } = leaderOf(world);
   const links = others.map((from) => ({ from, to: leader }));
@@ -267,7 +267,7 @@ test("a leader that is heard and hears nobody is followed by another", async () 
   await demandWholeLiveness(world);
 });
 
-test("a leader whose event loop lags gives up, and one that closes hands over", async () => {
+longTest("a leader whose event loop lags gives up, and one that closes hands over", async () => {
   // Long timeouts: the leader must be late by nearly one, and its followers seldom time out first.
   const world = await worldAfter(2000, [], { electionTimeoutTicks: 40 });
   const first = leaderOf(world).leader;

@@ -1,4 +1,3 @@
-// @module-tag long
 import { once } from "node:events";
 import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";

@@ -4,7 +4,6 @@ import { Cluster, KV, Maintenance } from "@quorate/etcd/internal";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
 import type { Subprocess } from "../../../../scripts/processes/group.ts";
-import { longTest } from "../../../../scripts/suite/effort.ts";
 import { needs } from "../../../../scripts/suite/needs.ts";
 import { gather } from "../../../etcd/test/backups.ts";
 import { Connection } from "../../../etcd/test/client.ts";
@@ -30,7 +29,7 @@ function connect(...given: ConstructorParameters<typeof Connection>): Connection
   return connection;
 }
 
-longTest("members started as etcd found a cluster, grow, die, return and leave", async () => {
+test("members started as etcd found a cluster, grow, die, return and leave", async () => {
   needs("POSIX files");
   const files = await SecretFiles.create();
   await symlink(program, files.path("etcd"));
@@ -104,7 +103,7 @@ longTest("members started as etcd found a cluster, grow, die, return and leave",
   expect(await third.exited).toEqual({ status: 0, signal: null });
 });
 
-longTest("a member leaves etcd's data alone, imports a snapshot, and serves HTTP", async () => {
+test("a member leaves etcd's data alone, imports a snapshot, and serves HTTP", async () => {
   const files = await SecretFiles.create();
   const [client = "", peer = "", http = ""] = (await freePorts(3)).map(
     (port) => `127.0.0.1:${port}`,
@@ -172,35 +171,28 @@ test("serve --etcd asks for the certificates that its HTTP interface asks for", 
   }
 });
 
-longTest(
-  "a member starts from a file without an advertised URL, and keeps to its cipher suites",
-  async () => {
-    const files = await SecretFiles.create();
-    const [port = 0, peerPort = 0] = await freePorts(2);
-    const authority = await Authority.create();
-    const { cert, key } = await files.writeCertified("member", await authority.issue("member"));
-    const config = {
-      "data-dir": files.path("data"),
-      "listen-client-urls": `https://127.0.0.1:${port}`,
-      "listen-peer-urls": `http://127.0.0.1:${peerPort}`,
-      "client-transport-security": { "cert-file": cert, "key-file": key },
-      "cipher-suites": ["TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"],
-    };
-    await ready(
-      startCommand([
-        "etcd",
-        "--config-file",
-        await files.write("etcd.yml", JSON.stringify(config)),
-      ]),
-    );
-    const listed = async (options: ConstructorParameters<typeof Connection>[1]) => {
-      const trust = { ca: authority.ca, checkServerIdentity: () => undefined };
-      const connection = connect(config["listen-client-urls"], { ...trust, ...options });
-      return (await connection.client(Cluster).memberList()).members[0]?.clientURLs;
-    };
-    const old = (ciphers: string) => listed({ maxVersion: "TLSv1.2", ciphers });
-    expect(await listed({ minVersion: "TLSv1.3" })).toEqual(["http://localhost:2379"]);
-    expect(await old("ECDHE-ECDSA-AES256-GCM-SHA384")).toHaveLength(1);
-    await expect(old("ECDHE-ECDSA-AES128-GCM-SHA256")).rejects.toMatchObject({ code: 14 });
-  },
-);
+test("a member starts from a file without an advertised URL, and keeps to its cipher suites", async () => {
+  const files = await SecretFiles.create();
+  const [port = 0, peerPort = 0] = await freePorts(2);
+  const authority = await Authority.create();
+  const { cert, key } = await files.writeCertified("member", await authority.issue("member"));
+  const config = {
+    "data-dir": files.path("data"),
+    "listen-client-urls": `https://127.0.0.1:${port}`,
+    "listen-peer-urls": `http://127.0.0.1:${peerPort}`,
+    "client-transport-security": { "cert-file": cert, "key-file": key },
+    "cipher-suites": ["TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"],
+  };
+  await ready(
+    startCommand(["etcd", "--config-file", await files.write("etcd.yml", JSON.stringify(config))]),
+  );
+  const listed = async (options: ConstructorParameters<typeof Connection>[1]) => {
+    const trust = { ca: authority.ca, checkServerIdentity: () => undefined };
+    const connection = connect(config["listen-client-urls"], { ...trust, ...options });
+    return (await connection.client(Cluster).memberList()).members[0]?.clientURLs;
+  };
+  const old = (ciphers: string) => listed({ maxVersion: "TLSv1.2", ciphers });
+  expect(await listed({ minVersion: "TLSv1.3" })).toEqual(["http://localhost:2379"]);
+  expect(await old("ECDHE-ECDSA-AES256-GCM-SHA384")).toHaveLength(1);
+  await expect(old("ECDHE-ECDSA-AES128-GCM-SHA256")).rejects.toMatchObject({ code: 14 });
+});

@@ -1,7 +1,6 @@
 import { at } from "@quorate/core";
 import type { Network } from "@quorate/runtime";
 import { expect, test } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster } from "./cluster.ts";
 import { NarrowLinks } from "./narrow-link.ts";
 
@@ -46,7 +45,7 @@ test("a follower that is fast again goes on within a second, although other fram
   await group.expectToGoOn();
 });
 
-longTest.for([1000, 1700, 2400, 3100])(
+test.for([1000, 1700, 2400, 3100])(
   "a follower on a narrow link that is fast again after %i ms is not sent the appends that it must reject",
   async (ms) => {
     const group = await withSlowFollower({ bytesPerMs: 1000, commandCount: 50 });
@@ -55,7 +54,7 @@ longTest.for([1000, 1700, 2400, 3100])(
   },
 );
 
-longTest.for([
+test.for([
   ["wide", 100_000, 500_000],
   ["narrow", 200, 150_000],
 ] as const)(

@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { testGroup } from "quorate/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { testProcesses } from "../processes/of-test.ts";
-import { longTest } from "../suite/effort.ts";
 import { root } from "../tree.ts";
 import { blocksOf } from "./blocks.ts";
 import { importedBlock } from "./imported.ts";
@@ -27,7 +26,7 @@ async function defaultGroup() {
 
 const firstInvoices = ["invoices of", new Date("2030-01-01T03:00Z")];
 
-longTest("the tests of the guide on testing pass in Vitest", async () => {
+test("the tests of the guide on testing pass in Vitest", async () => {
   const processes = testProcesses();
   const folder = emptyProject(processes);
   savedBlock(testing, "report.test.ts", folder);
@@ -40,22 +39,19 @@ longTest("the tests of the guide on testing pass in Vitest", async () => {
   expect(runner.output).not.toContain("quorate: ");
 });
 
-longTest(
-  "the instrumentation for Next.js schedules its job, but not in the edge runtime",
-  async () => {
-    const { group, logged } = await defaultGroup();
-    const { register } = await importedBlock<{ register: () => void }>(
-      frameworks,
-      "instrumentation.ts",
-    );
-    for (const runtime of ["edge", "nodejs"]) {
-      vi.stubEnv("NEXT_RUNTIME", runtime);
-      register();
-      await group.advance("24h");
-    }
-    expect(logged).toEqual([["invoices of", new Date("2030-01-02T03:00Z")]]);
-  },
-);
+test("the instrumentation for Next.js schedules its job, but not in the edge runtime", async () => {
+  const { group, logged } = await defaultGroup();
+  const { register } = await importedBlock<{ register: () => void }>(
+    frameworks,
+    "instrumentation.ts",
+  );
+  for (const runtime of ["edge", "nodejs"]) {
+    vi.stubEnv("NEXT_RUNTIME", runtime);
+    register();
+    await group.advance("24h");
+  }
+  expect(logged).toEqual([["invoices of", new Date("2030-01-02T03:00Z")]]);
+});
 
 test("the route for Next.js allows five exports a minute", async () => {
   await defaultGroup();
@@ -68,25 +64,22 @@ test("the route for Next.js allows five exports a minute", async () => {
   expect(statuses).toEqual([200, 200, 200, 200, 200, 429]);
 });
 
-longTest(
-  "the dashboard for Next.js refuses strangers, except for its readiness check",
-  async () => {
-    const processes = testProcesses();
-    const folder = emptyProject(processes);
-    const route = savedBlock(frameworks, "app/admin/quorate/[[...path]]/route.ts", folder);
-    const program = `
+test("the dashboard for Next.js refuses strangers, except for its readiness check", async () => {
+  const processes = testProcesses();
+  const folder = emptyProject(processes);
+  const route = savedBlock(frameworks, "app/admin/quorate/[[...path]]/route.ts", folder);
+  const program = `
     const { GET } = await import((await import("node:url")).pathToFileURL(${JSON.stringify(route)}));
     const status = async (path) => (await GET(new Request("http://localhost/admin/quorate" + path))).status;
     await (await (await import("quorate")).defaultStore()).put("a", 1);
     while ((await status("/readyz")) === 503) await new Promise((resolve) => setTimeout(resolve, 25));
     console.log("statuses", await status("/readyz"), await status("/"), await status("/v1/kv"));`;
-    const options = inProject(folder, { QUORATE_DISCOVER: "local" });
-    const server = processes.node(["--input-type=module", "--eval", program], options);
-    expect(await server.printed(/statuses (.*)\n/)).toBe("200 403 403");
-  },
-);
+  const options = inProject(folder, { QUORATE_DISCOVER: "local" });
+  const server = processes.node(["--input-type=module", "--eval", program], options);
+  expect(await server.printed(/statuses (.*)\n/)).toBe("200 403 403");
+});
 
-longTest("the service for NestJS runs its job until its module is destroyed", async () => {
+test("the service for NestJS runs its job until its module is destroyed", async () => {
   const { group, logged } = await defaultGroup();
   const { InvoicesService } = await importedBlock<{
     InvoicesService: new () => { onModuleInit(): void; onModuleDestroy(): Promise<void> };

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
 import { needs } from "../../../scripts/suite/needs.ts";
 import { startCommand } from "./command-process.ts";
 import { connected, served } from "../../server/test/served-store.ts";
@@ -23,31 +22,24 @@ function run(url: string, line: string, script?: string) {
   };
 }
 
-longTest(
-  "lock passes on input, signals and the exit status, and keeps others out meanwhile",
-  async () => {
-    const { url } = await served();
-    const store = await connected([url]);
-    const holder = run(
-      url,
-      "lock x",
-      'trap "exit 42" TERM; read word; sleep 100 & echo $word; wait',
-    );
-    holder.child.write("hello\n");
-    await holder.printed();
-    expect(await run(url, "lock x --wait-ms 20", "true").status).toBe(6);
-    const waiter = run(url, "lock x", "echo never");
-    await until("it waits", async () => (await store.count("_quorate/locks/")) === 2);
-    waiter.child.signal("SIGINT");
-    expect([await waiter.status, waiter.lines]).toEqual([130, []]);
-    holder.child.signal("SIGTERM");
-    expect([await holder.status, holder.lines]).toEqual([42, ["hello"]]);
-    expect(await run(url, "lead x -- ./no-such-command").status).toBe(127);
-    expect(await store.count()).toBe(0);
-  },
-);
+test("lock passes on input, signals and the exit status, and keeps others out meanwhile", async () => {
+  const { url } = await served();
+  const store = await connected([url]);
+  const holder = run(url, "lock x", 'trap "exit 42" TERM; read word; sleep 100 & echo $word; wait');
+  holder.child.write("hello\n");
+  await holder.printed();
+  expect(await run(url, "lock x --wait-ms 20", "true").status).toBe(6);
+  const waiter = run(url, "lock x", "echo never");
+  await until("it waits", async () => (await store.count("_quorate/locks/")) === 2);
+  waiter.child.signal("SIGINT");
+  expect([await waiter.status, waiter.lines]).toEqual([130, []]);
+  holder.child.signal("SIGTERM");
+  expect([await holder.status, holder.lines]).toEqual([42, ["hello"]]);
+  expect(await run(url, "lead x -- ./no-such-command").status).toBe(127);
+  expect(await store.count()).toBe(0);
+});
 
-longTest("lock and lead say who keeps them waiting", async () => {
+test("lock and lead say who keeps them waiting", async () => {
   const { url } = await served();
   const store = await connected([url]);
   await store.lock("x");
@@ -64,7 +56,7 @@ longTest("lock and lead say who keeps them waiting", async () => {
   }
 });
 
-longTest("lock ends the command and its children when the lock is lost", async () => {
+test("lock ends the command and its children when the lock is lost", async () => {
   const { url } = await served();
   const holder = run(url, "lock x --ttl-ms 4000", stubborn);
   await holder.printed();
@@ -72,7 +64,7 @@ longTest("lock ends the command and its children when the lock is lost", async (
   expect(await holder.status).toBe(7);
 });
 
-longTest("lead ends its command when stopped or killed, and runs it again", async () => {
+test("lead ends its command when stopped or killed, and runs it again", async () => {
   const { url } = await served();
   // The command has a tenth of this time between SIGTERM and SIGKILL.
   const line = "lead x --ttl-ms 6000";
@@ -87,25 +79,22 @@ longTest("lead ends its command when stopped or killed, and runs it again", asyn
   expect(await leader.status).toBeNull();
 });
 
-longTest(
-  "SIGHUP ends a lock or a lead that waits, which leaves its queue, and a watch",
-  async () => {
-    const { url } = await served();
-    const store = await connected([url]);
-    await store.lock("x");
-    await store.put("k", 1);
-    await run(url, "lead x", "echo leads; sleep 100").printed();
-    const all = [run(url, "lock x", "echo never"), run(url, "lead x", "echo never")];
-    const watch = run(url, "watch k --from-revision 1");
-    await watch.printed();
-    await until("they wait", async () => (await store.count("_quorate/l")) === 4);
-    for (const { child } of [...all, watch]) child.signal("SIGHUP");
-    expect(await Promise.all([...all, watch].map(({ status }) => status))).toEqual([129, 129, 129]);
-    expect([await store.count("_quorate/l"), all.flatMap(({ lines }) => lines)]).toEqual([2, []]);
-  },
-);
+test("SIGHUP ends a lock or a lead that waits, which leaves its queue, and a watch", async () => {
+  const { url } = await served();
+  const store = await connected([url]);
+  await store.lock("x");
+  await store.put("k", 1);
+  await run(url, "lead x", "echo leads; sleep 100").printed();
+  const all = [run(url, "lock x", "echo never"), run(url, "lead x", "echo never")];
+  const watch = run(url, "watch k --from-revision 1");
+  await watch.printed();
+  await until("they wait", async () => (await store.count("_quorate/l")) === 4);
+  for (const { child } of [...all, watch]) child.signal("SIGHUP");
+  expect(await Promise.all([...all, watch].map(({ status }) => status))).toEqual([129, 129, 129]);
+  expect([await store.count("_quorate/l"), all.flatMap(({ lines }) => lines)]).toEqual([2, []]);
+});
 
-longTest("after a kill, the next leads when the command has ended, and not before", async () => {
+test("after a kill, the next leads when the command has ended, and not before", async () => {
   const { url } = await served();
   const store = await connected([url]);
   // No lease runs out, and the command has all the time it needs.
@@ -143,7 +132,7 @@ test("clients share locks and presence, which are not re-entrant", async () => {
   expect(await b.count("_quorate/")).toBe(0);
 });
 
-longTest("what a holder has started waits its turn for the same lock, with a warning", async () => {
+test("what a holder has started waits its turn for the same lock, with a warning", async () => {
   const { url } = await served();
   const store = await connected([url]);
   const lock = await store.lock("x");

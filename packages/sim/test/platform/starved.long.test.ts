@@ -1,7 +1,6 @@
 // Instances that are short of processor time: the pitfall F21 in scripts/mutants/rows.ts.
 import { at } from "@quorate/core";
 import { expect, test } from "vitest";
-import { longTest } from "../../../../scripts/suite/effort.ts";
 import { formed, newPlatform, warningsOf } from "../platforms.ts";
 import type { Platform } from "../../src/whole/platform/platform.ts";
 import type { AppProcess } from "../../src/whole/platform/process.ts";
@@ -18,16 +17,13 @@ for (const [count, questionMs] of [
   [3, 1000],
   [15, 100],
 ] as const) {
-  longTest(
-    `21: ${count} instances found one group if a question takes ${questionMs} ms`,
-    async () => {
-      const platform = newPlatform({ questionMs });
-      const all = platform.start(count);
-      await platform.ready(all);
-      expect(originsOf(platform)).toHaveLength(1);
-      expect(warningsOf(...all)).not.toContain("ON_LOSS");
-    },
-  );
+  test(`21: ${count} instances found one group if a question takes ${questionMs} ms`, async () => {
+    const platform = newPlatform({ questionMs });
+    const all = platform.start(count);
+    await platform.ready(all);
+    expect(originsOf(platform)).toHaveLength(1);
+    expect(warningsOf(...all)).not.toContain("ON_LOSS");
+  });
 }
 
 test("21: a founding outlasts founders that are slow to write their logs", async () => {
@@ -42,7 +38,7 @@ test("21: a founding outlasts founders that are slow to write their logs", async
   expect(warningsOf(...all, late)).not.toContain("ON_LOSS");
 });
 
-longTest("21: a proposer waits for a slow founder, and says so", async () => {
+test("21: a proposer waits for a slow founder, and says so", async () => {
   const platform = newPlatform({ diskUsMax: 8_000_000 });
   const all = platform.start(3);
   await platform.pass(120_000, () => all.some(hasFounded));
@@ -50,7 +46,7 @@ longTest("21: a proposer waits for a slow founder, and says so", async () => {
   expect(warningsOf(...all.filter(hasFounded))).toContain("to accept");
 });
 
-longTest("21: instances do not take their own pause for the silence of a group", async () => {
+test("21: instances do not take their own pause for the silence of a group", async () => {
   const platform = await formed(3);
   const old = platform.running;
   const addresses = old.map(({ address }) => address);

@@ -1,9 +1,8 @@
-// @module-tag long
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { longTest, sampled } from "../../scripts/suite/effort.ts";
+import { sampled } from "../../scripts/suite/effort.ts";
 import { coreAllocations } from "./core-allocations.ts";
 import { countLoneHeap } from "./heap-counts.ts";
 import { launchUncollected } from "../src/counts/replica-counts.ts";
@@ -24,7 +23,7 @@ describe("the core", () => {
     { perReady: 64, objectsMax: 4.2, bytesMax: 590 },
   ];
 
-  longTest.each(sampled(bounds, 1))(
+  test.each(sampled(bounds, 1))(
     "allocates little for an entry, $perReady per Ready",
     ({ perReady, objectsMax, bytesMax }) => {
       const { objects, bytes } = coreAllocations({ voters: 3, perReady });
@@ -40,7 +39,7 @@ describe("the core", () => {
   });
 });
 
-longTest("a replica in a process of its own allocates little for a lone write", async () => {
+test("a replica in a process of its own allocates little for a lone write", async () => {
   const dir = mkdtempSync(join(tmpdir(), "quorate-counts-"));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   const group = await ReplicaGroup.launch(launchUncollected, 3, dir);
@@ -58,16 +57,13 @@ describe("a group of replicas", () => {
   });
   afterAll(() => group.close());
 
-  longTest(
-    "syncs once in each replica for a lone write, and sends it once to each follower",
-    async () => {
-      const counts = await group.count({ clients: 1, bytes: 16, writes: 100 });
-      expect(counts.leaderSyncs).toBe(1);
-      expect(counts.followerSyncs).toBeLessThanOrEqual(1);
-      // 2(n−1), and heartbeats.
-      expect(counts.frames).toBeLessThan(5);
-    },
-  );
+  test("syncs once in each replica for a lone write, and sends it once to each follower", async () => {
+    const counts = await group.count({ clients: 1, bytes: 16, writes: 100 });
+    expect(counts.leaderSyncs).toBe(1);
+    expect(counts.followerSyncs).toBeLessThanOrEqual(1);
+    // 2(n−1), and heartbeats.
+    expect(counts.frames).toBeLessThan(5);
+  });
 
   test("shares syncs and frames among many clients", async () => {
     const clients = 64;
@@ -78,14 +74,11 @@ describe("a group of replicas", () => {
     expect(counts.frames).toBeLessThan(6 / clients);
   });
 
-  longTest(
-    "copies a command when it is proposed, and for each connection and each log",
-    async () => {
-      const bytes = 4096;
-      const { copiedBytes } = await group.count({ clients: 1, bytes, writes: 100 });
-      // A short frame is copied for each follower, and each log moves its copy apart for the stamps of
-      // sectors.
-      expect(copiedBytes / bytes).toBeLessThan(9.6);
-    },
-  );
+  test("copies a command when it is proposed, and for each connection and each log", async () => {
+    const bytes = 4096;
+    const { copiedBytes } = await group.count({ clients: 1, bytes, writes: 100 });
+    // A short frame is copied for each follower, and each log moves its copy apart for the stamps of
+    // sectors.
+    expect(copiedBytes / bytes).toBeLessThan(9.6);
+  });
 });

@@ -1,6 +1,5 @@
-// @module-tag long
 import { expect, test } from "vitest";
-import { longTest, sampled, sized } from "../suite/effort.ts";
+import { sampled, sized } from "../suite/effort.ts";
 import { Campaign } from "./campaign.ts";
 import { catalogue } from "./catalogue.ts";
 import { Simulator } from "./simulator.ts";
@@ -25,12 +24,12 @@ const options = { seedCountMax: 30, statistics: false, afterTest: false };
 const mutants = catalogue.filter(({ id }) => quick.has(id));
 const simulator = new Simulator();
 
-longTest("the simulator sees nothing in the code as it is", async () => {
+test("the simulator sees nothing in the code as it is", async () => {
   const seeds = Array.from({ length: sized(8, 8, options.seedCountMax) }, (_, at) => at + 1);
   expect(await simulator.firstFailure([], "core", seeds)).toBeUndefined();
 });
 
-longTest("the simulator sees a deliberate bug in whole replicas", async () => {
+test("the simulator sees a deliberate bug in whole replicas", async () => {
   const { patches = [] } = catalogue.find(({ id }) => id === "R12-promises-pass-the-write") ?? {};
   expect(await simulator.firstFailure(patches, "whole", [1, 2, 3])).toMatchObject({
     name: "Violation",

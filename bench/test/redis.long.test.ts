@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { condaProgram, redis } from "../../scripts/processes/installed.ts";
 import { testProcesses } from "../../scripts/processes/of-test.ts";
-import { longTest } from "../../scripts/suite/effort.ts";
 import { bench } from "./redis-bench.ts";
 
 test("says how to install Redis if there is none, and ends well", async () => {
@@ -15,7 +14,7 @@ test("says how to install Redis if there is none, and ends well", async () => {
   expect(report().figures).toEqual([]);
 });
 
-longTest.each([
+test.each([
   [["--only", "limit"], /^--only takes some of limits,visitors,.*,expiry, not "limit"/],
   [["--seconds", "0"], /^--seconds takes a number above 0, not 0/],
   [["--keys", "1.5"], /^--keys takes a whole number, not 1.5/],
@@ -26,7 +25,7 @@ longTest.each([
   expect(status).toBe(2);
 });
 
-longTest("measures beside both kinds of a real Redis", async () => {
+test("measures beside both kinds of a real Redis", async () => {
   const { status, stdout, report } = await bench(
     ["--only", "limits,lone-lock"],
     await condaProgram(redis),
@@ -44,7 +43,7 @@ longTest("measures beside both kinds of a real Redis", async () => {
   expect(values.filter(({ value, failedCount }) => !(value > 0 && failedCount === 0))).toEqual([]);
 });
 
-longTest("measures keys that expire together, although there is no Redis", async () => {
+test("measures keys that expire together, although there is no Redis", async () => {
   const { status, report } = await bench(["--only", "limits,expiry", "--keys", "200"]);
   expect(status).toBe(0);
   const { figures, missing } = report();
@@ -54,26 +53,23 @@ longTest("measures keys that expire together, although there is no Redis", async
   );
 });
 
-longTest(
-  "takes turns with another checkout, and counts none of its failed calls as work",
-  async () => {
-    const checkout = testProcesses().directory();
-    mkdirSync(join(checkout, "dist"));
-    const library = new URL("../../dist/index.mjs", import.meta.url).href;
-    writeFileSync(
-      join(checkout, "dist/index.mjs"),
-      `import * as library from ${JSON.stringify(library)};
+test("takes turns with another checkout, and counts none of its failed calls as work", async () => {
+  const checkout = testProcesses().directory();
+  mkdirSync(join(checkout, "dist"));
+  const library = new URL("../../dist/index.mjs", import.meta.url).href;
+  writeFileSync(
+    join(checkout, "dist/index.mjs"),
+    `import * as library from ${JSON.stringify(library)};
     export async function openStore(options) {
       const store = await library.openStore(options);
       store.withLock = () => Promise.reject(new Error("no locks today"));
       return store;
     }`,
-    );
-    const { stdout, stderr, report } = await bench(["--only", "locks", "--against", checkout]);
-    expect(stderr).toContain("a call has failed: no locks today");
-    expect(stdout).toContain("- Failed calls of the other checkout in");
-    expect(report().figures).toMatchObject([
-      { failedCount: 0, peers: [{ name: "the other checkout", value: 0 }] },
-    ]);
-  },
-);
+  );
+  const { stdout, stderr, report } = await bench(["--only", "locks", "--against", checkout]);
+  expect(stderr).toContain("a call has failed: no locks today");
+  expect(stdout).toContain("- Failed calls of the other checkout in");
+  expect(report().figures).toMatchObject([
+    { failedCount: 0, peers: [{ name: "the other checkout", value: 0 }] },
+  ]);
+});

@@ -1,6 +1,5 @@
 import type { Store } from "quorate";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { longTest } from "../../suite/effort.ts";
 import { importedBlock } from "../imported.ts";
 import { recipeGroup } from "./group.ts";
 
@@ -38,12 +37,12 @@ async function running() {
   return { group, runs, start, add };
 }
 
-longTest("a time in microseconds is refused, since its task would run at once", async () => {
+test("a time in microseconds is refused, since its task would run at once", async () => {
   const { group, add } = await running();
   await expect(add("far", group.now)).rejects.toThrow("milliseconds");
 });
 
-longTest("a task that was added twice runs once and on time, after a deploy", async () => {
+test("a task that was added twice runs once and on time, after a deploy", async () => {
   const { group, runs, start, add } = await running();
   await Promise.all([add("late", 61), add("late", 61), add("early", 60)]);
   for (const [instance, store] of group.stores.entries()) {
@@ -69,44 +68,35 @@ test("a task that was due while all instances were down runs when they are back"
   expect(runs).toMatchObject([{ id: "due" }]);
 });
 
-longTest(
-  "a task whose instance crashes runs again elsewhere, after the tasks behind it",
-  async () => {
-    const { group, runs, add } = await running();
-    await Promise.all([add("hangs", 9), add("next", 10)]);
-    await group.advance("11s");
-    await group.crash(runs[0]?.instance ?? -1);
-    await group.advance("320s");
-    expect(runs).toMatchObject([{ id: "hangs" }, { id: "next" }, { id: "hangs", second: 310 }]);
-  },
-);
+test("a task whose instance crashes runs again elsewhere, after the tasks behind it", async () => {
+  const { group, runs, add } = await running();
+  await Promise.all([add("hangs", 9), add("next", 10)]);
+  await group.advance("11s");
+  await group.crash(runs[0]?.instance ?? -1);
+  await group.advance("320s");
+  expect(runs).toMatchObject([{ id: "hangs" }, { id: "next" }, { id: "hangs", second: 310 }]);
+});
 
-longTest(
-  "tasks that throw or hang come back, and hold up the others for a minute at most",
-  async () => {
-    const { group, runs, add } = await running();
-    await Promise.all([add("throws", 8), add("hangs", 9), add("next", 10)]);
-    await group.advance("320s");
-    expect(runs.slice(0, 3)).toMatchObject([
-      { id: "throws", second: 10 },
-      { id: "hangs", second: 10 },
-      { id: "next", second: 70 },
-    ]);
-    expect(runs.slice(3).map(({ id }) => id)).toEqual(["hangs", "throws"]);
-  },
-);
+test("tasks that throw or hang come back, and hold up the others for a minute at most", async () => {
+  const { group, runs, add } = await running();
+  await Promise.all([add("throws", 8), add("hangs", 9), add("next", 10)]);
+  await group.advance("320s");
+  expect(runs.slice(0, 3)).toMatchObject([
+    { id: "throws", second: 10 },
+    { id: "hangs", second: 10 },
+    { id: "next", second: 70 },
+  ]);
+  expect(runs.slice(3).map(({ id }) => id)).toEqual(["hangs", "throws"]);
+});
 
-longTest(
-  "a backlog of healthy tasks that outlasts the job's timeout runs each task once",
-  async () => {
-    const { group, runs, add } = await running();
-    // The recipe measures its run with `Date.now`, which must follow the group's virtual time.
-    const now = vi.spyOn(Date, "now").mockImplementation(() => group.now);
-    onTestFinished(() => now.mockRestore());
-    const ids = Array.from({ length: 12 }, (_, number) => `slow/${number + 10}`);
-    await Promise.all(ids.map((id) => add(id, 9)));
-    await group.advance("150s");
-    expect(runs.map(({ id }) => id)).toEqual(ids);
-    expect(await group.stores[0].count("tasks/")).toBe(0);
-  },
-);
+test("a backlog of healthy tasks that outlasts the job's timeout runs each task once", async () => {
+  const { group, runs, add } = await running();
+  // The recipe measures its run with `Date.now`, which must follow the group's virtual time.
+  const now = vi.spyOn(Date, "now").mockImplementation(() => group.now);
+  onTestFinished(() => now.mockRestore());
+  const ids = Array.from({ length: 12 }, (_, number) => `slow/${number + 10}`);
+  await Promise.all(ids.map((id) => add(id, 9)));
+  await group.advance("150s");
+  expect(runs.map(({ id }) => id)).toEqual(ids);
+  expect(await group.stores[0].count("tasks/")).toBe(0);
+});

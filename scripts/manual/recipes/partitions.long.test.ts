@@ -1,6 +1,5 @@
 import type { Store } from "quorate";
 import { expect, test } from "vitest";
-import { longTest } from "../../suite/effort.ts";
 import { importedBlock } from "../imported.ts";
 import { outcomeOf, recipeGroup } from "./group.ts";
 
@@ -60,7 +59,7 @@ test("partitions are spread, and only those of a crashed instance move, and move
   }
 });
 
-longTest("a frozen consumer repeats one message, and does not move the offset back", async () => {
+test("a frozen consumer repeats one message, and does not move the offset back", async () => {
   const { group, offsets } = await consuming();
   await group.advance("1s");
   await group.pause(0);

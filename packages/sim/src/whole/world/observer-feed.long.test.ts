@@ -1,4 +1,3 @@
-// @module-tag long
 import { expect, test } from "vitest";
 import { sampled } from "../../../../../scripts/suite/effort.ts";
 import { simulateWhole } from "../simulate-whole.ts";

@@ -1,6 +1,5 @@
-// @module-tag long
 import { expect, test } from "vitest";
-import { longTest, sized } from "../../../../scripts/suite/effort.ts";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { kvApp, type KvQuery } from "./apps/kv-app.ts";
 import { shrinkWhole } from "./simulate-whole.ts";
 import { drawFaultRates, drawWholePlan } from "./plan/plan.ts";
@@ -17,7 +16,7 @@ async function runOf(seed: number, trouble: Trouble) {
   return { run, lines };
 }
 
-longTest("a run comes again from its decisions alone, as they are written down", async () => {
+test("a run comes again from its decisions alone, as they are written down", async () => {
   for (let seed = 1; seed <= sized(1, 2, 4); seed++) {
     const plan = drawWholePlan(seed);
     const recorded = await runOf(seed, { kind: "draw", faultRates: drawFaultRates(plan) });

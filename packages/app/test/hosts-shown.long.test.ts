@@ -2,7 +2,6 @@ import type { Host, HostsUpdate } from "@quorate/host";
 import type { GroupUpdate } from "@quorate/runtime";
 import { createDashboard, NodeMetrics } from "@quorate/server";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
 import { described, documentedMetrics } from "../../../scripts/reference/metrics.ts";
 import { Cluster, words } from "../../host/test/cluster.ts";
 import { askerOf, byCookie, firstUpdate } from "./mounts.ts";
@@ -56,40 +55,37 @@ test("the page of a host shows all hosts and any group, to those who may see it"
   expect(mayWrite).toBe(false);
 });
 
-longTest(
-  "the metrics of a host are sums that never fall, with series for the groups asked for",
-  async () => {
-    const cluster = await shop();
-    const host = cluster.node(2);
-    const metrics = new NodeMetrics({ groups: ["carts"] });
-    metrics.watch(host);
-    const read = async (series: string): Promise<number> => {
-      const lines = (await metrics.text()).text.split("\n");
-      return Number(lines.find((line) => line.startsWith(`${series} `))?.slice(series.length));
-    };
-    const applied = 'quorate_proposals_total{outcome="applied"}';
-    const before = await read(applied);
-    const carts = await cluster.done(host.shards("carts", { ...words, count: 8 }));
-    const orders = await cluster.done(host.replica("orders", words));
-    const here = carts.all.filter((_, at) => host.status().groups[at + 1]?.state === "running");
-    await cluster.done(Promise.all([orders, ...here].map((group) => group.propose("a"))));
-    expect(await read(applied)).toBe(before + here.length + 1);
-    expect(await read('quorate_host_copies{state="running"}')).toBe(here.length + 1);
-    expect(await read('quorate_group_copies{group="carts"}')).toBe(here.length);
-    expect(await read("quorate_host_leaders")).toBe(cluster.leaderCounts[1]);
-    expect((await metrics.text()).text).not.toMatch(/orders|carts\//);
+test("the metrics of a host are sums that never fall, with series for the groups asked for", async () => {
+  const cluster = await shop();
+  const host = cluster.node(2);
+  const metrics = new NodeMetrics({ groups: ["carts"] });
+  metrics.watch(host);
+  const read = async (series: string): Promise<number> => {
+    const lines = (await metrics.text()).text.split("\n");
+    return Number(lines.find((line) => line.startsWith(`${series} `))?.slice(series.length));
+  };
+  const applied = 'quorate_proposals_total{outcome="applied"}';
+  const before = await read(applied);
+  const carts = await cluster.done(host.shards("carts", { ...words, count: 8 }));
+  const orders = await cluster.done(host.replica("orders", words));
+  const here = carts.all.filter((_, at) => host.status().groups[at + 1]?.state === "running");
+  await cluster.done(Promise.all([orders, ...here].map((group) => group.propose("a"))));
+  expect(await read(applied)).toBe(before + here.length + 1);
+  expect(await read('quorate_host_copies{state="running"}')).toBe(here.length + 1);
+  expect(await read('quorate_group_copies{group="carts"}')).toBe(here.length);
+  expect(await read("quorate_host_leaders")).toBe(cluster.leaderCounts[1]);
+  expect((await metrics.text()).text).not.toMatch(/orders|carts\//);
 
-    await cluster.done(host.remove("carts"));
-    cluster.kill(4);
-    await cluster.run(3000);
-    expect(await read('quorate_group_copies{group="carts"}')).toBe(0);
-    expect(await read('quorate_group_writes_total{group="carts"}')).toBe(here.length);
-    expect(await read('quorate_host_findings{code="host_down",severity="warning"}')).toBe(1);
+  await cluster.done(host.remove("carts"));
+  cluster.kill(4);
+  await cluster.run(3000);
+  expect(await read('quorate_group_copies{group="carts"}')).toBe(0);
+  expect(await read('quorate_group_writes_total{group="carts"}')).toBe(here.length);
+  expect(await read('quorate_host_findings{code="host_down",severity="warning"}')).toBe(1);
 
-    const usual = new NodeMetrics().registry;
-    const added = metrics.registry
-      .getMetricsAsArray()
-      .filter(({ name }) => usual.getSingleMetric(name) === undefined);
-    expect(documentedMetrics().hosts).toEqual(described(added));
-  },
-);
+  const usual = new NodeMetrics().registry;
+  const added = metrics.registry
+    .getMetricsAsArray()
+    .filter(({ name }) => usual.getSingleMetric(name) === undefined);
+  expect(documentedMetrics().hosts).toEqual(described(added));
+});

@@ -6,7 +6,6 @@ import type { Store } from "quorate";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { fetchFresh } from "../../processes/fetch.ts";
 import { testProcesses } from "../../processes/of-test.ts";
-import { longTest } from "../../suite/effort.ts";
 import { importedBlock } from "../imported.ts";
 import { emptyProject, inProject, savedBlock } from "../project.ts";
 import { recipeGroup } from "./group.ts";
@@ -80,7 +79,7 @@ test("a session outlasts its instance, and ends a minute after its last request"
   expect(await group.stores[1].count("sessions/")).toBe(0);
 });
 
-longTest("a session follows each kind of value in cookie.expires", async () => {
+test("a session follows each kind of value in cookie.expires", async () => {
   const { group, visit } = await loggedIn();
   const centuryMs = 100 * 365 * 24 * 3_600_000;
   for (const expires of [false, null, centuryMs]) {
@@ -116,7 +115,7 @@ const browserSession = `
   await setTimeout(2000);
   console.log("user:", await (await fetch(url, { headers: { cookie } })).text());`;
 
-longTest("a real process keeps a session whose cookie.expires is false", async () => {
+test("a real process keeps a session whose cookie.expires is false", async () => {
   const processes = testProcesses();
   const folder = emptyProject(processes);
   savedBlock("docs/recipes/sessions.md", "sessions.ts", folder);
@@ -127,7 +126,7 @@ longTest("a real process keeps a session whose cookie.expires is false", async (
   expect(await app.printed(/^user: (.*)\n/m, 120_000)).toBe("ann");
 });
 
-longTest("a slow request that only reads undoes neither a change nor a logout", async () => {
+test("a slow request that only reads undoes neither a change nor a logout", async () => {
   const { visit, meanwhile } = await loggedIn();
   meanwhile.mockImplementation(() => visit("/1/login/bob"));
   expect([await visit("/0/slow"), await visit("/2")]).toEqual(["ann", "bob"]);
@@ -135,7 +134,7 @@ longTest("a slow request that only reads undoes neither a change nor a logout", 
   expect([await visit("/0/slow"), await visit("/2")]).toEqual(["bob", "nobody"]);
 });
 
-longTest("an outage fails requests, and logs nobody out", async () => {
+test("an outage fails requests, and logs nobody out", async () => {
   const { group, visit } = await loggedIn();
   await group.cutOff(0);
   expect(await visit("/0")).toBe(500);

@@ -1,7 +1,6 @@
 // What a store accepts and refuses once its users' keys have filled its memory.
 import type { RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
 import { Members } from "../../store/test/members.ts";
 import { storeOfMember } from "./member-store.ts";
 
@@ -72,38 +71,32 @@ test("a full store takes the writes that add nothing, even among others that it 
   }
 });
 
-longTest(
-  "writes that count on the same memory cannot make a full store grow for ever",
-  async () => {
-    const { store, outcomes, bytes } = await full();
-    let from = "10000/0";
-    for (const round of upTo(16)) {
-      const keys = upTo(9).map((number) => `to/${10 + round}/${number}`);
-      await outcomes(...keys.map((key) => store.transaction(either(move(from, key)))));
-      [from = ""] = keys;
-    }
-    expect(bytes()).toBeLessThan(1.75 * mebi);
-  },
-);
+test("writes that count on the same memory cannot make a full store grow for ever", async () => {
+  const { store, outcomes, bytes } = await full();
+  let from = "10000/0";
+  for (const round of upTo(16)) {
+    const keys = upTo(9).map((number) => `to/${10 + round}/${number}`);
+    await outcomes(...keys.map((key) => store.transaction(either(move(from, key)))));
+    [from = ""] = keys;
+  }
+  expect(bytes()).toBeLessThan(1.75 * mebi);
+});
 
-longTest("a store that restarts far above its limit can still shrink and limit rates", async () => {
+test("a store that restarts far above its limit can still shrink and limit rates", async () => {
   const { store, outcomes } = await full(2 * mebi, mebi);
   const moves = upTo(5).map((n) => store.transaction(either(move(`10000/${n}`, `moved/${n}`))));
   expect(await outcomes(...moves)).toBe("done done done done done");
   expect(await outcomes(store.put("10000/5", 1), store.rateLimit("ann", window))).toBe("done done");
 });
 
-longTest(
-  "rate limits go on in a full store, within a reserve that locks do not share",
-  async () => {
-    const { members, store, outcomes, bytes } = await full(2 * mebi);
-    const hits = await members.done(Promise.all(upTo(3).map(() => store.rateLimit("ann", window))));
-    expect(hits.map(({ allowed }) => allowed)).toEqual([true, true, false]);
-    const visits = upTo(1700).map((number) => store.rateLimit(`visitor/${number}`, window));
-    expect(await outcomes(...visits)).not.toContain("busy");
-    expect(await outcomes(store.rateLimit("bob", window), store.lock("a"))).toBe("done done");
-    await members.run(1000);
-    expect(bytes()).toBeLessThan(2.27 * mebi);
-    expect(await outcomes(store.put("new", 1))).toBe("busy");
-  },
-);
+test("rate limits go on in a full store, within a reserve that locks do not share", async () => {
+  const { members, store, outcomes, bytes } = await full(2 * mebi);
+  const hits = await members.done(Promise.all(upTo(3).map(() => store.rateLimit("ann", window))));
+  expect(hits.map(({ allowed }) => allowed)).toEqual([true, true, false]);
+  const visits = upTo(1700).map((number) => store.rateLimit(`visitor/${number}`, window));
+  expect(await outcomes(...visits)).not.toContain("busy");
+  expect(await outcomes(store.rateLimit("bob", window), store.lock("a"))).toBe("done done");
+  await members.run(1000);
+  expect(bytes()).toBeLessThan(2.27 * mebi);
+  expect(await outcomes(store.put("new", 1))).toBe("busy");
+});

@@ -1,7 +1,6 @@
 import { createRequire } from "node:module";
 import type { Store } from "quorate";
 import { expect, onTestFinished, test } from "vitest";
-import { longTest } from "../../suite/effort.ts";
 import { blocksOf } from "../blocks.ts";
 import { importedBlock } from "../imported.ts";
 import { outcomeOf, recipeGroup } from "./group.ts";
@@ -48,7 +47,7 @@ async function connected() {
   return { group, append, body: () => sqlite.exec("SELECT body FROM reports")[0]?.values[0]?.[0] };
 }
 
-longTest("holders write one after the other, also after the crash of one", async () => {
+test("holders write one after the other, also after the crash of one", async () => {
   const { group, append, body } = await connected();
   void append(group.stores[0], "a");
   await group.advance("1s");
@@ -77,7 +76,7 @@ test.each([
   expect([await next, body()]).toEqual(["resolved", "b"]);
 });
 
-longTest("a former holder whose read arrives late does not shut out the next holder", async () => {
+test("a former holder whose read arrives late does not shut out the next holder", async () => {
   const { group, append, body } = await connected();
   const late = append(group.stores[0], "a", 25_000);
   await group.advance("1s");

@@ -1,4 +1,3 @@
-// @module-tag long
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
 import { parseScenario } from "../src/scenarios/parse.ts";

@@ -4,7 +4,6 @@ import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { longTest } from "../../scripts/suite/effort.ts";
 import { Attack } from "../src/attacker.ts";
 import { newDraw, noise } from "../src/mutation.ts";
 import { ServeProcess } from "../src/serve-process.ts";
@@ -17,7 +16,7 @@ async function startNode(): Promise<ServeProcess> {
   return node;
 }
 
-longTest("a node under attack dials nobody, whatever address it is given", async () => {
+test("a node under attack dials nobody, whatever address it is given", async () => {
   const node = await startNode();
   let connectionCount = 0;
   const listener = createServer((socket) => {

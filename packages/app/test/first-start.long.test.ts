@@ -1,10 +1,9 @@
-// @module-tag long
 // What real processes print when they found a group, and when they start again.
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@quorate/node";
-import { describe, type TestContext, test } from "vitest";
-import { longTest, sampled } from "../../../scripts/suite/effort.ts";
+import { describe, test, type TestContext } from "vitest";
+import { sampled } from "../../../scripts/suite/effort.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { needs } from "../../../scripts/suite/needs.ts";
 import { allReady, type App, newMachine } from "./instances.ts";
@@ -88,42 +87,36 @@ describe.concurrent("a first start", { timeout: 120_000 }, () => {
     },
   );
 
-  longTest("of a local group still reaches onError, and then prints nothing", async (context) => {
+  test("of a local group still reaches onError, and then prints nothing", async (context) => {
     const app = await (await newMachine(context)).start(local, "warnings").ready();
     context.expect(await printedBy([app])).toEqual([]);
     context.expect(warningsOf([app])).toHaveLength(1);
   });
 
-  longTest(
-    "with an empty backup target prints one friendly line for the group",
-    async (context) => {
-      const QUORATE_BACKUP = testProcesses(context).directory();
-      const apps = await deploy(context, 3, { QUORATE_BACKUP });
-      const line = await Promise.any(apps.map((app) => app.says(/^(.*founded the group.*)\n/m)));
-      context.expect(line).toMatch(new RegExp(`^quorate: ${founded} with an empty store\\. Its`));
-      context.expect(line).toContain(`its backups go to ${QUORATE_BACKUP}.`);
-      context.expect(await follow(context, line, QUORATE_BACKUP)).toMatch(/leader/);
-      context.expect(foundingsIn(await printedBy(apps))).toEqual([line]);
-    },
-  );
+  test("with an empty backup target prints one friendly line for the group", async (context) => {
+    const QUORATE_BACKUP = testProcesses(context).directory();
+    const apps = await deploy(context, 3, { QUORATE_BACKUP });
+    const line = await Promise.any(apps.map((app) => app.says(/^(.*founded the group.*)\n/m)));
+    context.expect(line).toMatch(new RegExp(`^quorate: ${founded} with an empty store\\. Its`));
+    context.expect(line).toContain(`its backups go to ${QUORATE_BACKUP}.`);
+    context.expect(await follow(context, line, QUORATE_BACKUP)).toMatch(/leader/);
+    context.expect(foundingsIn(await printedBy(apps))).toEqual([line]);
+  });
 
-  longTest(
-    "with an empty backup target still reaches onError, and a restore is a warning",
-    async (context) => {
-      const QUORATE_BACKUP = testProcesses(context).directory();
-      const first = await deploy(context, 1, { QUORATE_BACKUP }, "warnings");
-      await first[0]?.ask("put key");
-      await first[0]?.process.stop("SIGTERM");
-      context.expect([await printedBy(first), warningsOf(first).length]).toEqual([[], 1]);
-      context.expect(first[0]?.process.stdout).toMatch(/^founded /m);
-      const variables = { QUORATE_BACKUP };
-      context
-        .expect(foundingsIn(await printedBy(await deploy(context, 1, variables))))
-        .toEqual([context.expect.stringMatching(/^quorate: log_lost: .* from a backup that is /)]);
-    },
-  );
+  test("with an empty backup target still reaches onError, and a restore is a warning", async (context) => {
+    const QUORATE_BACKUP = testProcesses(context).directory();
+    const first = await deploy(context, 1, { QUORATE_BACKUP }, "warnings");
+    await first[0]?.ask("put key");
+    await first[0]?.process.stop("SIGTERM");
+    context.expect([await printedBy(first), warningsOf(first).length]).toEqual([[], 1]);
+    context.expect(first[0]?.process.stdout).toMatch(/^founded /m);
+    const variables = { QUORATE_BACKUP };
+    context
+      .expect(foundingsIn(await printedBy(await deploy(context, 1, variables))))
+      .toEqual([context.expect.stringMatching(/^quorate: log_lost: .* from a backup that is /)]);
+  });
 
-  longTest("without a backup target is a calm warning from every founder", async (context) => {
+  test("without a backup target is a calm warning from every founder", async (context) => {
     const lines = foundingsIn(await printedBy(await deploy(context, 3, {})));
     const calm = /^quorate: log_lost: .* first deploy, all is well\. .* Set QUORATE_BACKUP/;
     context
@@ -136,17 +129,14 @@ describe.concurrent("a first start", { timeout: 120_000 }, () => {
       );
   });
 
-  longTest(
-    "that waits for others leads to its section, also from the store's thread",
-    async (context) => {
-      const QUORATE_DISCOVER = `127.0.0.1:${(await freePorts(1)).join()}`;
-      const app = (await newMachine(context)).start({ QUORATE_DISCOVER, QUORATE_INSECURE: "1" });
-      const anchor = await app.says(/^quorate: unavailable: .*troubleshooting\.md#(.*)\n/m);
-      context.expect(anchor).toBe("an-instance-never-becomes-ready");
-    },
-  );
+  test("that waits for others leads to its section, also from the store's thread", async (context) => {
+    const QUORATE_DISCOVER = `127.0.0.1:${(await freePorts(1)).join()}`;
+    const app = (await newMachine(context)).start({ QUORATE_DISCOVER, QUORATE_INSECURE: "1" });
+    const anchor = await app.says(/^quorate: unavailable: .*troubleshooting\.md#(.*)\n/m);
+    context.expect(anchor).toBe("an-instance-never-becomes-ready");
+  });
 
-  longTest("without a backup target reaches the onError of every founder", async (context) => {
+  test("without a backup target reaches the onError of every founder", async (context) => {
     const apps = await deploy(context, 3, {}, "warnings");
     context.expect(await printedBy(apps)).toEqual([]);
     context.expect(apps.map((app) => warningsOf([app]).length > 0)).toEqual([true, true, true]);

@@ -3,7 +3,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
 import { type MemberStore, openStore } from "../../app/src/open-store.ts";
 import { elect, steady } from "../../node/test/elections.ts";
 import { Election } from "../src/proto/election_pb.ts";
@@ -81,30 +80,27 @@ test("at a new member, calls that may last wait for the first leader, until thei
   expect(eventsOf(await watching.next())).toEqual(["k=1"]);
 });
 
-longTest(
-  "a call that requires a leader waits for the first one, but not long after a restart",
-  async () => {
-    const open = await newGroup();
-    const first = await open(1);
-    const [brisk, patient] = [await serve(first, 1), await serve(first, never)];
-    const early = new Watching(brisk, needy).create(keys("k"));
-    const created = new Watching(patient, needy).create(keys("k"));
-    expect(await endedOf(brisk, { early, created })).toEqual([]);
-    const hasty = patient.client(KV, { ...needy, "grpc-timeout": "10m" });
-    expect(await outcomeOf(hasty.put(pair("k")))).toMatch(/^4 /);
-    const second = await open(2);
-    await elect([first.replica, second.replica]);
-    expect(await created).toMatchObject({ created: true, canceled: false });
-    await Promise.all([first.close(), second.close()]);
+test("a call that requires a leader waits for the first one, but not long after a restart", async () => {
+  const open = await newGroup();
+  const first = await open(1);
+  const [brisk, patient] = [await serve(first, 1), await serve(first, never)];
+  const early = new Watching(brisk, needy).create(keys("k"));
+  const created = new Watching(patient, needy).create(keys("k"));
+  expect(await endedOf(brisk, { early, created })).toEqual([]);
+  const hasty = patient.client(KV, { ...needy, "grpc-timeout": "10m" });
+  expect(await outcomeOf(hasty.put(pair("k")))).toMatch(/^4 /);
+  const second = await open(2);
+  await elect([first.replica, second.replica]);
+  expect(await created).toMatchObject({ created: true, canceled: false });
+  await Promise.all([first.close(), second.close()]);
 
-    const again = await open(1);
-    expect(await outcomeOf(new Watching(await serve(again, 1), needy).create(keys("k")))).toBe(
-      "14 no leader",
-    );
-    const connection = await serve(again, never);
-    const resumed = new Watching(connection, needy).create(keys("k"));
-    expect(await endedOf(connection, { resumed })).toEqual([]);
-    await elect([again.replica, (await open(2)).replica]);
-    expect(await resumed).toMatchObject({ created: true, canceled: false });
-  },
-);
+  const again = await open(1);
+  expect(await outcomeOf(new Watching(await serve(again, 1), needy).create(keys("k")))).toBe(
+    "14 no leader",
+  );
+  const connection = await serve(again, never);
+  const resumed = new Watching(connection, needy).create(keys("k"));
+  expect(await endedOf(connection, { resumed })).toEqual([]);
+  await elect([again.replica, (await open(2)).replica]);
+  expect(await resumed).toMatchObject({ created: true, canceled: false });
+});

@@ -1,4 +1,3 @@
-// @module-tag long
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@quorate/node";

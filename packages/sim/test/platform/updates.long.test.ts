@@ -1,7 +1,5 @@
-// @module-tag long
 import { assert, at, RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
-import { longTest } from "../../../../scripts/suite/effort.ts";
 import type { Platform } from "../../src/whole/platform/platform.ts";
 import type { AppProcess } from "../../src/whole/platform/process.ts";
 import { outcomeOf } from "../../src/whole/store/clients/client.ts";
@@ -76,7 +74,7 @@ test("followers get their turns at a key that the leader keeps updating", async 
   expect((await hot.watch(1500)).gapMs).toBeLessThan(400);
 });
 
-longTest.each([
+test.each([
   { count: 3, roundTripMs: 1, callerCount: 2, hasThread: true },
   { count: 3, roundTripMs: 20, callerCount: 20, hasThread: false },
   { count: 3, roundTripMs: 200, callerCount: 1, hasThread: true },
@@ -91,27 +89,24 @@ longTest.each([
   expect(updateCount).toBeGreaterThan(70 * plan.callerCount);
 });
 
-longTest.each(["dies", "blocks"])(
-  "an instance that %s in its turn is passed over",
-  async (fate) => {
-    const hot = await HotKey.start({ count: 5, callerCount: 1 });
-    const { platform } = hot;
-    await hot.watch(1000);
-    const victim = at(followersOf(platform), 0);
-    hot.onChange = (process, runCount) => {
-      if (process !== victim || runCount > 1) return;
-      hot.onChange = undefined;
-      // By then the update has joined the queue, and its turn has yet to come.
-      platform.later(50, () => (fate === "dies" ? platform.kill([victim]) : victim.block(3000)));
-    };
-    const others = platform.members.filter((process) => process !== victim);
-    const { gapMs } = await hot.watch(2000, others);
-    expect(gapMs).toBeGreaterThan(300);
-    expect(gapMs).toBeLessThan(700);
-  },
-);
+test.each(["dies", "blocks"])("an instance that %s in its turn is passed over", async (fate) => {
+  const hot = await HotKey.start({ count: 5, callerCount: 1 });
+  const { platform } = hot;
+  await hot.watch(1000);
+  const victim = at(followersOf(platform), 0);
+  hot.onChange = (process, runCount) => {
+    if (process !== victim || runCount > 1) return;
+    hot.onChange = undefined;
+    // By then the update has joined the queue, and its turn has yet to come.
+    platform.later(50, () => (fate === "dies" ? platform.kill([victim]) : victim.block(3000)));
+  };
+  const others = platform.members.filter((process) => process !== victim);
+  const { gapMs } = await hot.watch(2000, others);
+  expect(gapMs).toBeGreaterThan(300);
+  expect(gapMs).toBeLessThan(700);
+});
 
-longTest("the turns go on under a new leader", async () => {
+test("the turns go on under a new leader", async () => {
   const hot = await HotKey.start({ count: 5 });
   await hot.watch(1000);
   hot.platform.kill([hot.platform.leader]);

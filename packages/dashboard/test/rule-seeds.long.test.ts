@@ -1,4 +1,3 @@
-// @module-tag long
 import { at, type Message, type NodeId, type Status } from "@quorate/core";
 import { drawPlan, type Stage, World } from "@quorate/sim";
 import { expect, test } from "vitest";
