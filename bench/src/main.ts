@@ -9,7 +9,7 @@ import { steps } from "./page/steps.ts";
 import { parts } from "./parts.ts";
 import { measureInOrder } from "./progress.ts";
 import { formatExpiry, formatRedis, formatRequests } from "./redis/table.ts";
-import { formatReleases } from "./releases.ts";
+import { formatReleases } from "./releases/pairs.ts";
 import { newReport, sourceOf, writeReport } from "./report.ts";
 import { isOldRuntime, rerunOnNode24 } from "./runtime.ts";
 

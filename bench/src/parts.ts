@@ -16,7 +16,7 @@ import { measureWholePeers } from "./peers/whole-peers.ts";
 import { log } from "./progress.ts";
 import { measureRedis, redisRows } from "./redis/measure-redis.ts";
 import type { Build } from "./redis/systems.ts";
-import { measureReleases } from "./releases.ts";
+import { measureReleases } from "./releases/measure-releases.ts";
 import { measureThread } from "./thread/measure-thread.ts";
 import { measureTypedState } from "./typed-state.ts";
 import { type Effort, measureWhole } from "./whole-figures.ts";

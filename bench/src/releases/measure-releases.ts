@@ -1,21 +1,20 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { at } from "@quorate/core";
 import { releaseOf, unpackRelease } from "@quorate/scripts/released";
-import { type Figure, formatTable, rangeOf, short } from "./figure.ts";
-import type { LibraryConfig } from "./library-process.ts";
-import { figureBeside, type Sampled } from "./peers/peer-figures.ts";
-import { loadFor, type Setting, voters } from "./peers/turns.ts";
-import { inSteps } from "./progress.ts";
-import type { Build } from "./redis/systems.ts";
-import { channelTo } from "./replica-channel.ts";
-import { type Launch, ReplicaGroup } from "./replica-group.ts";
-import { Samples } from "./samples.ts";
-import { tickMs } from "./whole-figures.ts";
+import type { Figure } from "../figure.ts";
+import type { LibraryConfig } from "../library-process.ts";
+import type { Sampled } from "../peers/peer-figures.ts";
+import { loadFor, type Setting, voters } from "../peers/turns.ts";
+import { inSteps } from "../progress.ts";
+import type { Build } from "../redis/systems.ts";
+import { channelTo } from "../replica-channel.ts";
+import { type Launch, ReplicaGroup } from "../replica-group.ts";
+import { tickMs } from "../whole-figures.ts";
+import { pairedFigure, rotated } from "./pairs.ts";
 
 /** This baseline never moves. Beside the last release alone, each release could lose what noise hides. */
 const baseline = "0.3.0";
-const program = new URL("./library-process.js", import.meta.url);
+const program = new URL("../library-process.js", import.meta.url);
 const settings: readonly Setting[] = [256, 1].map((clients) => ({ clients, bytes: 64 }));
 const full = { rounds: 3, turns: 5, warmUpSeconds: 3, seconds: 0.7 };
 const quick = { rounds: 1, turns: 3, warmUpSeconds: 0.3, seconds: 0.2 };
@@ -58,40 +57,6 @@ export async function measureReleases(
   });
 }
 
-/** Compares rates turn by turn, so that a change in the machine's speed affects both sides of a ratio. */
-export function pairedFigure(
-  name: string,
-  own: Sampled<number>,
-  others: readonly Sampled<number>[],
-): Figure {
-  const what = { group: "releases", name, unit: "entries/s", better: "more" } as const;
-  const { peers = [], ...figure } = figureBeside(what, (rate) => rate, own, others);
-  const paired = peers.map((peer, place) => ({
-    ratios: at(others, place).samples.map((rate, turn) => at(own.samples, turn) / rate),
-    ...peer,
-  }));
-  return { ...figure, peers: paired };
-}
-
-/** A table with a row for each load and other build. */
-export function formatReleases(figures: readonly Figure[]): string {
-  const rows = figures.flatMap(({ name, value, peers = [] }) =>
-    peers.map((peer) => {
-      const ratios = new Samples(peer.ratios ?? []);
-      const quartiles = rangeOf([ratios.percentile(25), ratios.percentile(75)]);
-      return [
-        name,
-        short(value),
-        peer.name,
-        short(peer.value),
-        ratios.median.toFixed(2),
-        quartiles,
-      ];
-    }),
-  );
-  return formatTable(["writes", "a second", "beside", "a second", "ratio", "quartiles"], rows);
-}
-
 /** Each round has new groups, since two groups of one build can differ for as long as they run. */
 async function measureRound(
   parent: string,
@@ -128,8 +93,4 @@ function start({ library = "@quorate/app" }: Build, dir: string): Promise<Replic
     return channelTo(processes.fork([program]), config);
   };
   return ReplicaGroup.launch(launch, voters, dir);
-}
-
-function rotated<T>(items: readonly T[], steps: number): readonly T[] {
-  return items.map((_, place) => at(items, (place + steps) % items.length));
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { formatReleases, pairedFigure } from "./releases.ts";
+import { formatReleases, pairedFigure } from "./pairs.ts";
 
 test("a small loss shows although the machine's speed changes between two builds' turns", () => {
   const own = { name: "this checkout", samples: [95, 95, 190, 190, 190] };
