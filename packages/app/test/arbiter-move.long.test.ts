@@ -108,7 +108,7 @@ async function movesWithBackup(context: TestContext): Promise<void> {
   await untilArbitrated(moved);
 }
 
-describe.concurrent("a group moves to another backup target", { timeout: 360_000 }, () => {
+describe.concurrent("a group moves to another backup target", () => {
   test("while its pods are replaced one by one", (context) => movesInTurns("replaced", context));
 
   test("while its pods restart one by one", (context) => movesInTurns("restarted", context));

@@ -172,7 +172,7 @@ async function targetIsEmptied(context: TestContext): Promise<void> {
   await expectOneGroup(context, await platform.startThree(), "a");
 }
 
-describe.concurrent("a group", { timeout: 360_000 }, () => {
+describe.concurrent("a group", () => {
   test("keeps its data if it moves to a target in which a restore was tried", movesToTrial);
   test("keeps its data if it meets one that was seeded from its backup", meetsStaging);
   test("warns, and does not split, if each pod has a target of its own", hasOwnTargets);

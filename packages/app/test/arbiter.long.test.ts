@@ -288,7 +288,7 @@ async function disksArePutBack(context: TestContext): Promise<void> {
   context.expect(readdirSync(platform.target)).toContain(last);
 }
 
-describe.concurrent("a service without disks", { timeout: 360_000 }, () => {
+describe.concurrent("a service without disks", () => {
   test(
     "is continued by one pod if two are cut off from it and the target, and those stop first",
     pairLosesTarget,

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { newSecret } from "@quorate/node";
 import type { TestContext } from "vitest";
+import { admitGroup } from "../../../scripts/processes/admit-group.ts";
 import { NameServer } from "../../../scripts/processes/name-server.ts";
 import { needs } from "../../../scripts/suite/needs.ts";
 import { until } from "../../node/test/until.ts";
@@ -64,8 +65,10 @@ export class Platform {
   #hostCount = 0;
   #podCount = 0;
 
+  /** Waits until the machine has room for one more platform beside those of concurrent tests. */
   static async open(context: TestContext, options: PlatformOptions = {}): Promise<Platform> {
     needs("more loopback addresses");
+    await admitGroup(context);
     const names = await Promise.all([NameServer.start(), NameServer.start()]);
     for (const server of names) context.onTestFinished(() => server.close());
     const port = await heldPort(context);

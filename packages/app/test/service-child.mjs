@@ -36,6 +36,8 @@ async function answer() {
 questions.on("line", (line) => void (line === "" ? answer() : endAt(JSON.parse(line))));
 print({ kind: "ready" });
 
+// An end is meant to hit a write now and then.
+const pauseMs = (end === undefined ? 250 : 100) / (process.env.RATE_PERCENT / 100);
 for (let count = 0; ; count++) {
   const key = `keys/${process.env.QUORATE_LISTEN}/${count}`;
   try {
@@ -48,8 +50,7 @@ for (let count = 0; ; count++) {
     if (isEnding) break;
     print({ kind: "failed", error: String(error), at: Date.now() });
   }
-  // An end is meant to hit a write now and then.
-  await delay(end === undefined ? 250 : 100);
+  await delay(pauseMs);
 }
 
 /** Ends this process at the `Moment` of `service.ts`. */

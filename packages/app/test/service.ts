@@ -6,6 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { assert } from "@quorate/core";
 import { expect, onTestFinished } from "vitest";
+import { carriedLoad } from "../../../scripts/processes/carried-load.ts";
 import type { Subprocess } from "../../../scripts/processes/group.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { NameServer } from "../../../scripts/processes/name-server.ts";
@@ -19,6 +20,8 @@ const name = "peers.test";
 const staleMs = 5000;
 /** For how long a stall of the machine may show in the group, in milliseconds: a call's timeout, and more. */
 export const aftermathMs = 6000;
+/** The percentage of its full rate at which an instance writes. Seven instances at that rate take a slow core. */
+const writeRates = { min: 25, max: 100, speedForMax: 1.5 };
 
 /** What `service-child.mjs` prints, and a line of its standard error. */
 type Line =
@@ -87,9 +90,13 @@ export class Service {
     return this.#all.flatMap(({ exit, pid }) => (exit?.signal === "SIGKILL" ? pid : []));
   }
 
-  /** Starts `count` instances at once, each with the next `argsOf()`, and waits until all are ready. */
+  /**
+   * Starts `count` instances at once, each with the next `argsOf()`, and waits until all are ready. They
+   * write at a rate that the machine carries.
+   */
   async start(count: number, argsOf: () => readonly string[] = () => []): Promise<void> {
-    const started = Array.from({ length: count }, () => this.#launch(argsOf()));
+    const percent = await carriedLoad(writeRates);
+    const started = Array.from({ length: count }, () => this.#launch(argsOf(), percent));
     this.running = [...this.running, ...started];
     const areReady = (): boolean => started.every((one) => linesOf(one, "ready").length > 0);
     await until("they are ready", areReady, 180_000);
@@ -135,7 +142,7 @@ export class Service {
     );
   }
 
-  #launch(args: readonly string[]): ServiceInstance {
+  #launch(args: readonly string[], ratePercent: number): ServiceInstance {
     needs("more loopback addresses");
     const count = this.#all.length;
     const host = `127.0.${Math.floor(count / 250) + 1}.${(count % 250) + 1}`;
@@ -147,6 +154,7 @@ export class Service {
       // A container would have an address and a file system to itself.
       QUORATE_LISTEN: `${host}:${this.#port}`,
       QUORATE_DATA_DIR: join(this.#directory, host),
+      RATE_PERCENT: String(ratePercent),
     };
     const lines: Line[] = [];
     const started = this.#processes.node([program, ...args], { env, input: "open" });

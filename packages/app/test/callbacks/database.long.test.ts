@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { freePorts } from "@quorate/node";
 import { describe, test, type TestContext } from "vitest";
+import { carriedLoad } from "../../../../scripts/processes/carried-load.ts";
 import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 import { until } from "../../../node/test/until.ts";
 import { App } from "../instances.ts";
@@ -100,15 +101,18 @@ test("a new member needs one snapshot, although much is written during its resto
 test("a burst at a synchronous database keeps its leader, and the excess is busy", async (context) => {
   const { expect } = context;
   const { all, leader } = await newGroup(context, 3);
+  // The leader is silent while it takes the burst in, so a slow machine gets fewer and costlier commands.
+  const count = await carriedLoad({ min: 500, max: 2000, speedForMax: 1 });
+  // These commands would take 10 s, and have a deadline of 5 s.
+  const commandMs = 10_000 / count;
   // A call that is delayed takes longer than a larger one after it, as if commands cost nothing.
-  await leader.ask("cost 60");
+  await leader.ask(`cost ${12 * commandMs}`);
   await leader.ask("write");
   // The followers are slower, since a leader rightly hands over to one that is far ahead.
-  for (const app of all) await app.ask(app === leader ? "cost 5" : "cost 10");
+  for (const app of all) await app.ask(`cost ${(app === leader ? 1 : 2) * commandMs}`);
   await leader.ask("many 2");
   const [term, before] = [await leader.ask("status term"), Number(await leader.ask("count"))];
-  // These commands would take 10 s, and have a deadline of 5 s.
-  const calls = JSON.parse(await leader.ask("burst 2000")) as { code: string; ms: number }[];
+  const calls = JSON.parse(await leader.ask(`burst ${count}`)) as { code: string; ms: number }[];
   const appliedCount = Number(await leader.ask("count")) - before;
   expect(await leader.ask("status term")).toBe(term);
   const refused = calls.filter(({ code }) => code === "busy");
@@ -127,7 +131,9 @@ test("a database whose cost is for each call takes a steady load, and a burst", 
   const writes: Promise<string>[] = [];
   for (; writes.length < 200; await delay(50)) writes.push(leader.ask("write"));
   context.expect(new Set(await Promise.all(writes))).toEqual(new Set(["applied"]));
-  const calls = JSON.parse(await leader.ask("burst 2000")) as { code: string }[];
+  // If each command were taken to cost as much as a call, only 16 would fit into the deadline.
+  const count = await carriedLoad({ min: 200, max: 2000, speedForMax: 1 });
+  const calls = JSON.parse(await leader.ask(`burst ${count}`)) as { code: string }[];
   context.expect(new Set(calls.map(({ code }) => code))).toEqual(new Set(["applied"]));
 });
 
@@ -135,7 +141,8 @@ test("a follower whose state machine hangs keeps a bounded number of small comma
   const { all, leader } = await newGroup(context, 3);
   const [, follower] = all as [App, App];
   await follower.ask("fault apply-hangs");
-  for (let round = 0; round < 50; round++) await leader.ask("many 10000");
+  // A round can fail on a busy machine. Too few commands would keep the backlog small by themselves.
+  for (let count = 0; count < 500_000;) count += Number(await leader.ask("many 10000")) || 0;
   context.expect(Number(await follower.ask("backlog"))).toBeLessThan(350_000);
 });
 
