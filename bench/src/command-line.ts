@@ -24,6 +24,7 @@ const options: Readonly<Record<string, readonly [value: string, about: string]>>
   against: ["CHECKOUT", "compares with another built checkout of Quorate"],
   "round-trip": ["MS", "uses emulated links with this round trip instead of loopback"],
   alone: ["", "leaves Redis out"],
+  adaptive: ["", "lowers the loads of HTTP servers to what the machine carries"],
   seconds: ["N", "is the length of a turn (1.5)"],
   keys: ["N", "is the number of keys that expire together (1000000)"],
   minutes: ["N", 'is how long the rows of "fault" and "even" are watched (1)'],
@@ -83,6 +84,7 @@ export function choiceOf(args: string[]): Choice {
     json: text("json") ?? "bench/results/latest.json",
     isQuick: "quick" in values,
     isAlone: "alone" in values,
+    isAdaptive: "adaptive" in values,
     isOwnRuntime: "own-runtime" in values,
   };
 }

@@ -25,6 +25,7 @@ import { type Effort, measureWhole } from "./whole-figures.ts";
 export interface Settings {
   readonly isQuick: boolean;
   readonly isAlone: boolean;
+  readonly isAdaptive: boolean;
   readonly only: readonly string[] | undefined;
   /** The path of another checkout. */
   readonly checkout: string | undefined;
@@ -126,15 +127,16 @@ export const parts: Readonly<Record<string, Part>> = {
   },
   redis: {
     about: "an application's calls beside Redis, which is in REDIS_BIN or on the PATH",
-    takes: ["against", "alone", "seconds", "keys", "only"],
+    takes: ["against", "alone", "adaptive", "seconds", "keys", "only"],
     words: redisRows,
-    measure: (dir, { isQuick, isAlone, against, only, seconds, keyCount }) =>
+    measure: (dir, { isQuick, isAlone, isAdaptive, against, only, seconds, keyCount }) =>
       measureRedis(dir, {
         only: only ?? redisRows,
         seconds: seconds ?? (isQuick ? 0.2 : 1.5),
         keyCount: keyCount ?? (isQuick ? 10_000 : 1_000_000),
         redis: isAlone || against ? undefined : (process.env["REDIS_BIN"] ?? "redis-server"),
         against,
+        isAdaptive,
       }),
   },
   thread: {

@@ -1,29 +1,36 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { assert } from "@quorate/core";
-import { callAtRate } from "../calling.ts";
+import { callAtRate, type Pacing } from "../calling.ts";
 import { type Fleet, rolesIn } from "../forming/fleet.ts";
+import { log } from "../progress.ts";
 import type { Audience } from "./audience.ts";
 import { summarize, summaryOf } from "./loads.ts";
-import { visitorsOf } from "./request-turns.ts";
+import { lightRate, visitorsOf } from "./request-turns.ts";
 import type { Instance } from "./systems.ts";
 
+/** Ends a load, waits for the requests that are under way, and resolves with the times of all answers. */
+type Drain = () => Promise<number[]>;
+
 /**
- * Replaces each instance three times, one every `pauseMs` or so, while the tolerant limiter of each gets 300
- * requests a second. Resolves with the number of requests that have failed.
+ * Replaces each instance three times, one every `pauseMs` or so, while the tolerant limiter of each gets a
+ * third of the `lightRate`. Resolves with the number of requests that have failed.
  */
 export async function deployThrice(
   fleet: Fleet,
   audience: Audience,
   pauseMs: number,
+  isAdaptive: boolean,
 ): Promise<number> {
   const answer = await summarize(async (onFailure) => {
-    const drains = new Map<Instance, () => Promise<void>>();
+    const drains = new Map<Instance, Drain>();
     const loadNewInstances = async (): Promise<void> => {
+      const perSecond = (await lightRate(isAdaptive)) / 3;
       for (const instance of fleet.running.filter((each) => !drains.has(each))) {
-        drains.set(instance, await startLoad(instance, audience, onFailure));
+        drains.set(instance, await startLoad(instance, audience, { perSecond, onFailure }));
       }
       await delay(pauseMs);
     };
+    const drainAll = () => Promise.all([...drains.values()].map((drain) => drain()));
     try {
       await loadNewInstances();
       for (let deploy = 0; deploy < 3; deploy++) {
@@ -39,27 +46,29 @@ export async function deployThrice(
         }
       }
     } finally {
-      await Promise.all([...drains.values()].map((drain) => drain()));
+      await drainAll();
     }
-    return [];
+    return (await drainAll()).flat();
   });
   await rolesIn(fleet);
-  return summaryOf(answer).failedCount;
+  const { count, failedCount } = summaryOf(answer);
+  log(`${count} requests were answered during the deploys`);
+  return failedCount;
 }
 
-/** Resolves with a function that ends the load, and waits for the requests that are under way. */
 async function startLoad(
   instance: Instance,
   audience: Audience,
-  onFailure: (error: unknown) => void,
-): Promise<() => Promise<void>> {
+  pacing: Omit<Pacing, "isOver">,
+): Promise<Drain> {
   const visitors = await visitorsOf([instance], "tolerant");
   let isOver = false;
-  const pacing = { perSecond: 300, isOver: () => isOver, onFailure };
-  const load = callAtRate(() => visitors.visit(audience.nextPath()), pacing);
+  const visit = () => visitors.visit(audience.nextPath());
+  const load = callAtRate(visit, { isOver: () => isOver, ...pacing });
   return async () => {
     isOver = true;
-    await load;
+    const times = await load;
     visitors.close();
+    return times;
   };
 }

@@ -28,6 +28,8 @@ export interface RedisPlan {
   readonly redis: string | undefined;
   /** Another build of Quorate, which takes turns with this one. */
   readonly against: Build | undefined;
+  /** Whether the loads of HTTP servers are lowered to what the machine carries. */
+  readonly isAdaptive: boolean;
 }
 
 /** The words of the rows that can be measured alone. */
@@ -79,7 +81,8 @@ export async function measureRedis(dir: string, plan: RedisPlan): Promise<PeerFi
     }
     for (const row of inSteps(chosen, 0, share)) figures.push(await measureRow(row, field, ms));
   });
-  figures.push(...(await measureRequests(dir, plan.redis, parts, ms, [share, expiryShare])));
+  const requests = { ...plan, only: parts, ms };
+  figures.push(...(await measureRequests(dir, requests, [share, expiryShare])));
   for (const build of inSteps(expiring, expiryShare)) {
     figures.push(...(await measureExpiry(dir, build, plan.keyCount, ms)));
   }

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { at } from "@quorate/core";
+import { carriedLoad } from "@quorate/scripts/carried-load";
 import { callAtRate, callInLoops } from "../calling.ts";
 import { processorSecondsOf } from "../processor-time.ts";
 import type { Audience } from "./audience.ts";
@@ -17,6 +18,8 @@ export interface Site {
   /** How long after a request the work for it may go on. */
   readonly lagMs: number;
   readonly audience: Pick<Audience, "nextPath" | "visitCountOf">;
+  /** Whether its loads are lowered to what the machine carries. */
+  readonly isAdaptive?: boolean;
 }
 
 /** What a site has reached in one turn: a value for each figure of the load. */
@@ -28,14 +31,22 @@ export interface SiteTurn {
 /** Puts a load on a site for about `ms`. */
 export type SiteLoad = (site: Site, ms: number) => Promise<SiteTurn>;
 
-const clients = 3 * 64;
 const limit = 100;
+const clientCounts = { min: 6, max: 3 * 64, speedForMax: 1 };
+/** New processes run code that V8 has not compiled yet, so the whole rate can overload two cores of 2 GHz. */
+const lightRates = { min: 9, max: 900, speedForMax: 5 };
+
+/** The requests a second that all instances together get under a light load that begins now. */
+export async function lightRate(isAdaptive = false): Promise<number> {
+  return isAdaptive ? carriedLoad(lightRates) : lightRates.max;
+}
 
 /**
  * Measures the requests a second under full load, the microseconds of processor time for each, and the
  * percentages that were answered at once and refused.
  */
 export const fullLoad: SiteLoad = async (site, ms) => {
+  const clients = site.isAdaptive === true ? await carriedLoad(clientCounts) : clientCounts.max;
   const beforeUs = spentUs(site);
   const steady = await measureSteady(site, 1, (request, onFailure) =>
     callInLoops(() => request(site.audience.nextPath()), {
@@ -51,18 +62,19 @@ export const fullLoad: SiteLoad = async (site, ms) => {
 };
 
 /**
- * Measures the median and the 99th percentile of the wait at 900 requests a second, the processor time, and
- * the percentages that were answered at once and refused. Each visit makes `pageSize` requests at once.
+ * Measures the median and the 99th percentile of the wait at the `lightRate`, the processor time, and the
+ * percentages that were answered at once and refused. Each visit makes `pageSize` requests at once.
  */
 export function lightLoad(pageSize: number): SiteLoad {
   return async (site, ms) => {
+    const perSecond = (await lightRate(site.isAdaptive)) / pageSize;
     const isOver = (passedMs: number): boolean => passedMs >= site.lagMs + ms;
     const steady = await measureSteady(site, pageSize, (request, onFailure) => {
       const page = (): Promise<unknown> => {
         const path = site.audience.nextPath();
         return Promise.all(Array.from({ length: pageSize }, () => request(path).catch(onFailure)));
       };
-      return callAtRate(page, { perSecond: 900 / pageSize, isOver, tickMs: 1 });
+      return callAtRate(page, { perSecond, isOver, tickMs: 1 });
     });
     const { medianMs, p99Ms, count, percentages } = steady;
     return { values: [medianMs, p99Ms, steady.spentUs / count, ...percentages], ...steady };

@@ -71,26 +71,36 @@ export const exactName = "exact";
 /** The name of the servers whose `rateLimit` has a tolerance. */
 export const tolerantName: string = `tolerance ${tolerance}`;
 
+/** Which HTTP servers are measured, and how. */
+export interface RequestPlan {
+  /** The program of the Redis server. Without it, only Quorate's limiters are measured. */
+  readonly redis: string | undefined;
+  /** The words of the parts. */
+  readonly only: readonly string[];
+  /** The duration of one measurement. */
+  readonly ms: number;
+  /** Whether the loads are lowered to what the machine carries. */
+  readonly isAdaptive: boolean;
+}
+
 /**
  * Measures HTTP servers that limit each request. The value of a figure is that of the tolerant limit, and
- * the other limiters are its peers. Without the program `redis`, only Quorate's limiters are measured.
- * `only` has the words of the parts. The progress is reported between the two `shares`.
+ * the other limiters are its peers. The progress is reported between the two `shares`.
  */
 export async function measureRequests(
   dir: string,
-  redis: string | undefined,
-  only: readonly string[],
-  ms: number,
+  plan: RequestPlan,
   shares: readonly [from: number, to: number],
 ): Promise<Figure[]> {
+  const { only, ms, isAdaptive } = plan;
   const isQuick = ms < 1000;
   const chosen = Object.entries(parts).filter(([word]) => only.includes(word));
   const figures: Figure[] = [];
   for (const [, part] of inSteps(chosen, ...shares)) {
     await ProcessGroup.with(async (processes) => {
-      const field = await startField(processes, part, { dir, redis, isQuick });
+      const field = await startField(processes, part, { dir, isQuick, ...plan });
       await takeTurns(field, part.load, isQuick ? ms : Math.ceil(ms / periodMs) * periodMs);
-      figures.push(...figuresOf(part, field));
+      figures.push(...figuresOf(part, field, isAdaptive));
     });
   }
   return figures;
@@ -100,7 +110,7 @@ export async function measureRequests(
 async function startField(
   processes: ProcessGroup,
   { hasExact = false, isAfterDeploys = false, instanceCount = 3 }: Part,
-  { dir, redis, isQuick }: { dir: string; redis: string | undefined; isQuick: boolean },
+  { dir, redis, isQuick, isAdaptive }: RequestPlan & { dir: string; isQuick: boolean },
 ): Promise<Entrant[]> {
   const build = { name: "Quorate" };
   const entrant = (
@@ -111,8 +121,9 @@ async function startField(
   ): Entrant => {
     // A quick look leaves out the work that is left for later.
     const lateMs = limiter === "tolerant" ? periodMs : 0;
+    const lagMs = isQuick ? 100 : lateMs + 200;
     return {
-      site: { name, limiter, deployment, audience, lagMs: isQuick ? 100 : lateMs + 200 },
+      site: { name, limiter, deployment, audience, lagMs, isAdaptive },
       turns: [],
       failedCount: 0,
     };
@@ -121,7 +132,7 @@ async function startField(
   if (instanceCount > 3) await fleet.start(instanceCount - 3);
   const audience = new Audience();
   const failedCount = isAfterDeploys
-    ? await deployThrice(fleet, audience, isQuick ? 100 : 1000)
+    ? await deployThrice(fleet, audience, isQuick ? 100 : 1000, isAdaptive)
     : 0;
   const field = [
     { ...entrant(tolerantName, "tolerant", alone(fleet.running), audience), failedCount },
@@ -158,6 +169,7 @@ async function takeTurns(field: readonly Entrant[], load: SiteLoad, ms: number):
 function figuresOf(
   { title, columns, hasTargets = false }: Part,
   field: readonly Entrant[],
+  isAdaptive: boolean,
 ): Figure[] {
   return columns.map(([subject, unit, ratioMin], column): Figure => {
     const all = field.map(({ site, turns, failedCount }): PeerValue => {
@@ -170,7 +182,7 @@ function figuresOf(
         ...(hasTargets && site.name === plainName && ratioMin !== undefined && { ratioMin }),
       };
     });
-    const name = `${title}: ${subject}`;
+    const name = `${title}: ${isAdaptive ? subject.replace("at 900", "at up to 900") : subject}`;
     const better = unit === "/s" || subject.startsWith("answered at once") ? "more" : "less";
     return { ...at(all, 0), group: "requests", name, unit, better, peers: all.slice(1) };
   });
