@@ -16,7 +16,7 @@ import { measureWholePeers } from "./peers/whole-peers.ts";
 import { log } from "./progress.ts";
 import { measureRedis, redisRows } from "./redis/measure-redis.ts";
 import type { Build } from "./redis/systems.ts";
-import { measureReleases } from "./releases/measure-releases.ts";
+import { measureReleases, releaseLoads } from "./releases/measure-releases.ts";
 import { measureThread } from "./thread/measure-thread.ts";
 import { measureTypedState } from "./typed-state.ts";
 import { type Effort, measureWhole } from "./whole-figures.ts";
@@ -116,9 +116,11 @@ export const parts: Readonly<Record<string, Part>> = {
       measureCorePeers(effortOf(settings).rounds, settings.isQuick ? 0.2 : 0.5),
   },
   releases: {
-    about: "three replicas beside 0.3.0 and the last release",
-    takes: ["against"],
-    measure: (dir, { isQuick, against }) => measureReleases(dir, isQuick, against),
+    about: "three replicas, and a store on slow syncs, beside earlier releases",
+    takes: ["against", "only"],
+    words: releaseLoads,
+    measure: (dir, { isQuick, against, only = releaseLoads }) =>
+      measureReleases(dir, { isQuick, against, only }),
   },
   large: {
     about: "commands of 4 KiB with and without keepsCommands: false, beside the last release",

@@ -1,7 +1,7 @@
 import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import type * as Library from "@quorate/app";
-import { at, none } from "@quorate/core";
+import { assert, at, none } from "@quorate/core";
 import { type Launch, padded, type Service } from "./service.ts";
 
 const shardCount = 5;
@@ -35,7 +35,14 @@ export async function storeService(launch: Launch): Promise<Service> {
   const discover = Object.values(cluster).join(",");
   const host = `machine-${id}`;
   const thread = launch.system === "store-no-thread" ? false : undefined;
+  let hasThread = false;
+  process.once("worker", () => (hasThread = true));
   const store = await openStore({ dataDir, discover, listen: cluster[id], secret, host, thread });
+  // A store whose thread cannot start runs without one, and would be measured as another system.
+  assert(
+    hasThread === (launch.system === "store"),
+    "the store has a thread unless it is to have none",
+  );
   return {
     write: (key, value, bytes) => store.put(`registers/${key}`, padded(value, bytes)),
     async read(key) {
@@ -49,6 +56,7 @@ export async function storeService(launch: Launch): Promise<Service> {
         signal.throwIfAborted();
       }),
     close: () => store.close(),
+    snapshot: () => store.replica.snapshot({ timeoutMs: 120_000 }),
     ...leadershipOf(() => [store.replica]),
   };
 }
@@ -78,11 +86,13 @@ function leadershipOf(
   return {
     async standing() {
       const all = replicas().map((replica) => replica.status());
+      const matchIndexes = all.flatMap(({ progress }) => progress.map((peer) => peer.matchIndex));
       return {
         isLeader: all.some(({ role }) => role === "leader"),
         term: all.reduce((sum, { term }) => sum + term, 0),
         voterCount: Math.min(...all.map(({ confState }) => confState.voters.length)),
         isHandingOver: all.some(({ transferTarget }) => transferTarget !== none),
+        ...(matchIndexes.length > 0 && { matchIndexMin: Math.min(...matchIndexes) }),
       };
     },
     lead: () => Promise.all(replicas().map((each) => each.transferLeadership(each.status().id))),

@@ -20,7 +20,7 @@ export const steps: Readonly<Record<string, Step>> = {
   voters: { args: "--elections --whole --counts", minutes: 1.5 },
   failover: { args: "--failover", minutes: 2, peers: [hashicorp] },
   "catch-up": { args: "--catch-up", minutes: 2, peers: [hashicorp] },
-  releases: { args: "--releases", minutes: 3 },
+  releases: { args: "--releases --only engine", minutes: 3 },
   large: { args: "--large", minutes: 1.2 },
   redis: { args: `--redis --only ${Object.keys(rows).join(",")}`, minutes: 5.7 },
   requests: { args: "--redis --only full,light,six,pages", minutes: 8.3 },

@@ -1,96 +1,51 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { Machines } from "@quorate/scripts/machines";
+import { ProcessGroup } from "@quorate/scripts/processes";
 import { releaseOf, unpackRelease } from "@quorate/scripts/released";
 import type { Figure } from "../figure.ts";
-import type { LibraryConfig } from "../library-process.ts";
-import type { Sampled } from "../peers/peer-figures.ts";
-import { loadFor, type Setting, voters } from "../peers/turns.ts";
-import { inSteps } from "../progress.ts";
+import { type PeerFigures, reasonOf } from "../peers/peer-figures.ts";
 import type { Build } from "../redis/systems.ts";
-import { channelTo } from "../replica-channel.ts";
-import { type Launch, ReplicaGroup } from "../replica-group.ts";
-import { tickMs } from "../whole-figures.ts";
-import { pairedFigure, rotated } from "./pairs.ts";
+import { buildsOf, unpackWithThread } from "./builds.ts";
+import { measureEngine } from "./engine.ts";
+import { measureOnSlowSyncs, storeLoads } from "./slow-syncs.ts";
 
-/** This baseline never moves. Beside the last release alone, each release could lose what noise hides. */
-const baseline = "0.3.0";
-const program = new URL("../library-process.js", import.meta.url);
-const settings: readonly Setting[] = [256, 1].map((clients) => ({ clients, bytes: 64 }));
-const full = { rounds: 3, turns: 5, warmUpSeconds: 3, seconds: 0.7 };
-const quick = { rounds: 1, turns: 3, warmUpSeconds: 0.3, seconds: 0.2 };
-
-interface Turn {
-  readonly build: Build;
-  readonly setting: Setting;
-  readonly perSecond: number;
+/** What `--releases` measures. */
+export interface ReleasesPlan {
+  /** Some of `releaseLoads`. */
+  readonly only: readonly string[];
+  readonly against: Build | undefined;
+  readonly isQuick: boolean;
 }
 
-/** Measures the engine in turns with the baseline, the last release, itself, and the build `against`. */
-export async function measureReleases(
-  dir: string,
-  isQuick: boolean,
-  against: Build | undefined,
-): Promise<Figure[]> {
-  const effort = isQuick ? quick : full;
-  const own: Build = { name: "this checkout" };
-  const others: readonly Build[] = [
-    ...[releaseOf(baseline), releaseOf("last")].map((release) => ({
-      name: release.version,
-      library: unpackRelease(release, dir),
-    })),
-    ...(against === undefined ? [] : [against]),
-    { ...own, name: "itself (noise)" },
-  ];
-  const turns: Turn[] = [];
-  for (const round of inSteps([...Array(effort.rounds).keys()])) {
-    turns.push(...(await measureRound(dir, rotated([own, ...others], round), effort)));
+/** The words by which `--only` chooses loads. */
+export const releaseLoads: readonly string[] = ["engine", ...Object.keys(storeLoads)];
+
+const engineBaseline = "0.3.0";
+/** This is the last release whose stores had no threads for files. */
+const storeBaseline = "0.7.0";
+
+/** Measures this checkout in turns with releases. Where no disk can be slowed, the store's loads are missing. */
+export async function measureReleases(dir: string, plan: ReleasesPlan): Promise<PeerFigures> {
+  const { only, against, isQuick } = plan;
+  const words = releaseLoads.filter((word) => only.includes(word));
+  const sharesOf = (word: string) =>
+    [words.indexOf(word) / words.length, (words.indexOf(word) + 1) / words.length] as const;
+  const figures: Figure[] = [];
+  if (words.includes("engine")) {
+    const unpack = (version: string): string => unpackRelease(releaseOf(version), dir);
+    const builds = buildsOf(engineBaseline, unpack, against);
+    figures.push(...(await measureEngine(dir, builds, isQuick, sharesOf("engine"))));
   }
-  return settings.map((setting) => {
-    const ratesOf = (build: Build): Sampled<number> => ({
-      name: build.name,
-      samples: turns
-        .filter((turn) => turn.build === build && turn.setting === setting)
-        .map(({ perSecond }) => perSecond),
-    });
-    const name = `${setting.clients} at a time, ${setting.bytes} B`;
-    return pairedFigure(name, ratesOf(own), others.map(ratesOf));
-  });
-}
-
-/** Each round has new groups, since two groups of one build can differ for as long as they run. */
-async function measureRound(
-  parent: string,
-  builds: readonly Build[],
-  effort: typeof full,
-): Promise<readonly Turn[]> {
-  const dir = mkdtempSync(join(parent, "round-"));
-  const groups = new Map<Build, ReplicaGroup>();
-  const turns: Turn[] = [];
+  const loads = Object.entries(storeLoads).filter(([word]) => words.includes(word));
+  if (loads.length === 0) return { figures, missing: [] };
   try {
-    for (const build of builds) groups.set(build, await start(build, join(dir, `${groups.size}`)));
-    for (const setting of settings) {
-      for (const group of groups.values()) await loadFor(effort.warmUpSeconds, group, setting);
-      for (let turn = 0; turn < effort.turns; turn++) {
-        for (const [build, group] of rotated([...groups], turn)) {
-          const { writes, seconds } = await loadFor(effort.seconds, group, setting);
-          turns.push({ build, setting, perSecond: writes / seconds });
-          await group.settled();
-        }
-      }
-    }
-    return turns;
-  } finally {
-    await Promise.all([...groups.values()].map((group) => group.close()));
-    rmSync(dir, { recursive: true, force: true });
+    await ProcessGroup.with((processes) => Machines.create(processes, 1));
+  } catch (error) {
+    const reason = `slow disks need Linux, gcc, iproute2 and user namespaces: ${reasonOf(error)}`;
+    return { figures, missing: loads.map(([name]) => ({ name, reason })) };
   }
-}
-
-function start({ library = "@quorate/app" }: Build, dir: string): Promise<ReplicaGroup> {
-  // The baseline does not know `keepsCommands: false`.
-  const common = { library, tickMs, keepsCommands: true, liveBytes: 0 };
-  const launch: Launch = (processes, id, cluster, dataDir) => {
-    const config: LibraryConfig = { id, cluster, dataDir, ...common };
-    return channelTo(processes.fork([program]), config);
-  };
-  return ReplicaGroup.launch(launch, voters, dir);
+  const builds = buildsOf(storeBaseline, (version) => unpackWithThread(version, dir), against);
+  for (const [word, load] of loads) {
+    figures.push(...(await measureOnSlowSyncs(dir, load, builds, isQuick, sharesOf(word))));
+  }
+  return { figures, missing: [] };
 }

@@ -1,40 +1,59 @@
 import { at } from "@quorate/core";
-import { type Figure, formatTable, rangeOf, short } from "../figure.ts";
+import { type Figure, formatTable, type PeerValue, rangeOf, short } from "../figure.ts";
 import { figureBeside, type Sampled } from "../peers/peer-figures.ts";
 import { Samples } from "../samples.ts";
 
-/** Compares rates turn by turn, so that a change in the machine's speed affects both sides of a ratio. */
+/** The values of one build, turn by turn. */
+export interface Results extends Sampled<number> {
+  /** The calls that have failed in all its turns. */
+  readonly failedCount?: number;
+}
+
+/** Compares values turn by turn, so that a change in the machine's speed affects both sides of a ratio. */
 export function pairedFigure(
-  name: string,
-  own: Sampled<number>,
-  others: readonly Sampled<number>[],
+  what: Pick<Figure, "name" | "unit" | "better">,
+  own: Results,
+  others: readonly Results[],
 ): Figure {
-  const what = { group: "releases", name, unit: "entries/s", better: "more" } as const;
-  const { peers = [], ...figure } = figureBeside(what, (rate) => rate, own, others);
-  const paired = peers.map((peer, place) => ({
-    ratios: at(others, place).samples.map((rate, turn) => at(own.samples, turn) / rate),
-    ...peer,
-  }));
-  return { ...figure, peers: paired };
+  const heading = { group: "releases", ...what } as const;
+  const { peers = [], ...figure } = figureBeside(heading, (value) => value, own, others);
+  const paired = peers.map((peer, place) => {
+    const { samples, failedCount = 0 } = at(others, place);
+    const ratios = samples.map((value, turn) =>
+      what.better === "more" ? at(own.samples, turn) / value : value / at(own.samples, turn),
+    );
+    return { ratios, failedCount, ...peer };
+  });
+  return { ...figure, failedCount: own.failedCount ?? 0, peers: paired };
 }
 
 /** A table with a row for each load and other build. */
 export function formatReleases(figures: readonly Figure[]): string {
-  const rows = figures.flatMap(({ name, value, peers = [] }) =>
-    peers.map((peer) => {
+  const rows = figures.flatMap((figure) => {
+    const cellOf = ({ value, failedCount = 0 }: PeerValue): string =>
+      `${short(value)} ${figure.unit}${failedCount === 0 ? "" : `, failed calls: ${failedCount}`}`;
+    return (figure.peers ?? []).map((peer) => {
       const ratios = new Samples(peer.ratios ?? []);
       const quartiles = rangeOf([ratios.percentile(25), ratios.percentile(75)]);
       return [
-        name,
-        short(value),
+        figure.name,
+        cellOf(figure),
         peer.name,
-        short(peer.value),
+        cellOf(peer),
         ratios.median.toFixed(2),
         quartiles,
       ];
-    }),
-  );
-  return formatTable(["writes", "a second", "beside", "a second", "ratio", "quartiles"], rows);
+    });
+  });
+  const head = [
+    "above 1, this checkout is ahead",
+    "median",
+    "beside",
+    "median",
+    "ratio",
+    "quartiles",
+  ];
+  return formatTable(head, rows);
 }
 
 /** Returns `items` in the order of the turn with the number `steps`, in which another one goes first. */
