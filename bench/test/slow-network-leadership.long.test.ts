@@ -1,6 +1,7 @@
 import { at } from "@quorate/core";
-import { expect, test, vi } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import { until } from "../../packages/node/test/until.ts";
+import { admitGroup } from "../../scripts/processes/admit-group.ts";
 import { testProcesses } from "../../scripts/processes/of-test.ts";
 import { releaseOf, unpackRelease } from "../../scripts/processes/released.ts";
 import { causeFault, soundMembersOf } from "../src/network/faults.ts";
@@ -10,8 +11,9 @@ import type { Fault } from "../src/network/rows.ts";
 import type { System } from "../src/network/service.ts";
 import { type Call, callDuring, failuresOf, timeOf } from "../src/network/traffic.ts";
 
-// The loads are light, and three groups leave two cores partly idle.
+// The loads are light, but a group that lacks a processor would have slow members of its own.
 vi.setConfig({ maxConcurrency: 3 });
+beforeEach(admitGroup);
 
 const waitMsMax = 300_000;
 
@@ -77,7 +79,11 @@ test.concurrent("a leader that shuts down passes over a follower that replays it
   // Among equal followers, a leader would choose the lowest id.
   const [replaying, sound] = [2, 3];
   await makeLeader(group, 1);
-  await group.ask(1, "load", { call: "write", bytes: 16, perSecond: 1000, ms: 5000 });
+  // The replay of these commands will take 100 s.
+  for (let count = 0; count < 5000;) {
+    count += (await group.ask(1, "load", { call: "write", bytes: 16, clients: 64, ms: 100 }))
+      .okCount;
+  }
   await group.ask(replaying, "read", 0);
   await group.stop(replaying);
   await group.startMember(replaying, { commandMs: 20 });

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, type TestContext } from "vitest";
 import { testProcesses } from "../../scripts/processes/of-test.ts";
 import { NetworkGroup } from "../src/network/group.ts";
 import { type Overload, runOverload } from "../src/network/overload.ts";
@@ -11,33 +11,23 @@ const disk = { kind: "disk", megabytesPerSecond: 4 } as const;
 /** A busy machine may add this to a call. A queue that is left from the overload adds seconds. */
 const noiseMs = 500;
 
-const cases: Record<string, Omit<Overload, "bytes" | "ms"> & { readonly system: System }> = {
-  "a store whose follower overloads a link": {
-    system: "store",
-    bottleneck: link,
-    place: "follower",
-    factor: 5,
-  },
-  "a leader that overloads its links": {
-    system: "replica",
-    bottleneck: link,
-    place: "leader",
-    factor: 2,
-  },
-  "a leader that overloads the disks": {
-    system: "replica",
-    bottleneck: disk,
-    place: "leader",
-    factor: 2,
-  },
-};
+async function keepsItsRate(
+  context: TestContext,
+  system: System,
+  overload: Omit<Overload, "bytes" | "ms">,
+): Promise<void> {
+  const group = await NetworkGroup.start(testProcesses(context), { system });
+  const outcome = await runOverload(group, { bytes: 16_384, ms: 30_000, ...overload });
+  expect(figuresOf(outcome, noiseMs).filter(isMissed), JSON.stringify(outcome)).toEqual([]);
+  expect(outcome.writes.codes["busy"]).toBeGreaterThan(0);
+}
 
-test.for(Object.entries(cases))(
-  "%s keeps its rate, and refuses the rest",
-  async ([, { system, ...overload }]) => {
-    const group = await NetworkGroup.start(testProcesses(), { system });
-    const outcome = await runOverload(group, { bytes: 16_384, ms: 30_000, ...overload });
-    expect(figuresOf(outcome, noiseMs).filter(isMissed), JSON.stringify(outcome)).toEqual([]);
-    expect(outcome.writes.codes["busy"]).toBeGreaterThan(0);
-  },
-);
+test.concurrent("a store whose follower overloads a link keeps its rate, and refuses the rest", (context) =>
+  keepsItsRate(context, "store", { bottleneck: link, place: "follower", factor: 5 }));
+
+test.concurrent("a leader that overloads its links keeps its rate, and refuses the rest", (context) =>
+  keepsItsRate(context, "replica", { bottleneck: link, place: "leader", factor: 2 }));
+
+// These disks carry six times as much as the links, so this group runs by itself.
+test("a leader that overloads the disks keeps its rate, and refuses the rest", (context) =>
+  keepsItsRate(context, "replica", { bottleneck: disk, place: "leader", factor: 2 }));

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { testProcesses } from "../../scripts/processes/of-test.ts";
 import { NetworkGroup } from "../src/network/group.ts";
 
-test.for(["store", "store-no-thread"] as const)(
+test.concurrent.for(["store", "store-no-thread"] as const)(
   "the instances of a %s share a key that they all update, also after the leader is killed",
   async (system, context) => {
     const group = await NetworkGroup.start(testProcesses(context), { system });

@@ -1,13 +1,14 @@
 import { at } from "@quorate/core";
-import { expect, test } from "vitest";
+import { expect, test, type TestContext } from "vitest";
 import { Machines } from "../../../scripts/machines/machines.ts";
+import { admitGroup } from "../../../scripts/processes/admit-group.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 
 const script = new URL("slow-network-child.mjs", import.meta.url);
 /** Such a command takes more than six election timeouts on such a link, which is longer than a read waits. */
 const bytes = 4_000_000;
 const narrow = { roundTripMs: 20, megabitsPerSecond: 5 };
-const slow = { timeout: 120_000 };
+const waitMsMax = 120_000;
 
 interface Report {
   readonly leader: number;
@@ -16,8 +17,9 @@ interface Report {
   readonly leaderChangeCount: number;
 }
 
-async function startGroup() {
-  const processes = testProcesses();
+async function startGroup(context: TestContext) {
+  await admitGroup(context);
+  const processes = testProcesses(context);
   const machines = await Machines.create(processes, 3);
   const { ids } = machines;
   const cluster = Object.fromEntries(ids.map((id) => [id, `${machines.addressOf(id)}:7001`]));
@@ -28,7 +30,7 @@ async function startGroup() {
   await Promise.all(children.map((child) => child.nextMessage()));
   const ask = (id: number, call: string): Promise<Report> => {
     at(children, id - 1).send({ call, bytes });
-    return at(children, id - 1).nextMessage(undefined, slow.timeout);
+    return at(children, id - 1).nextMessage(undefined, waitMsMax);
   };
   const askAll = () => Promise.all(ids.map((id) => ask(id, "catchUp")));
   const before = await askAll();
@@ -40,25 +42,20 @@ async function startGroup() {
   return { machines, ask, expectUndisturbed, leader, follower, other };
 }
 
-test.for(["leader", "follower"] as const)(
+test.concurrent.for(["leader", "follower"] as const)(
   "on narrow links, a large command at a %s costs no election and no read",
-  slow,
-  async (role) => {
-    const group = await startGroup();
+  async (role, context) => {
+    const group = await startGroup(context);
     group.machines.setAllLinks(narrow);
     await Promise.all([group.ask(group[role], "write"), group.ask(group.other, "readUntil")]);
     await group.expectUndisturbed(bytes);
   },
 );
 
-test(
-  "the group runs ahead of a follower on a narrow link, which keeps its leader",
-  slow,
-  async () => {
-    const { machines, ask, expectUndisturbed, leader, follower } = await startGroup();
-    machines.setLinksOf(follower, narrow);
-    for (let count = 0; count < 2; count++) await ask(leader, "write");
-    expect((await ask(follower, "look")).total).toBe(0);
-    await expectUndisturbed(2 * bytes);
-  },
-);
+test.concurrent("the group runs ahead of a follower on a narrow link, which keeps its leader", async (context) => {
+  const { machines, ask, expectUndisturbed, leader, follower } = await startGroup(context);
+  machines.setLinksOf(follower, narrow);
+  for (let count = 0; count < 2; count++) await ask(leader, "write");
+  expect((await ask(follower, "look")).total).toBe(0);
+  await expectUndisturbed(2 * bytes);
+});

@@ -1,18 +1,17 @@
 import { at } from "@quorate/core";
-import { expect, test } from "vitest";
+import { expect, test, type TestContext } from "vitest";
 import { Machines } from "../../../../scripts/machines/machines.ts";
 import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 import { until } from "../../../node/test/until.ts";
 import { program } from "../command-process.ts";
 
-const slow = { timeout: 180_000 };
 const writer = `setInterval(() => {
   fetch(process.argv[1] + "/v1/kv/a", { method: "PUT", body: "b" }).then((answer) => answer.text(), () => {});
 }, 50)`;
 
 /** Starts three servers and a client that keeps writing. Node 1 leads, and then its disk becomes slow. */
-async function startWithSlowLeader(options: readonly string[]) {
-  const processes = testProcesses();
+async function startWithSlowLeader(context: TestContext, options: readonly string[]) {
+  const processes = testProcesses(context);
   const machines = await Machines.create(processes, 3);
   const cluster = machines.ids.map((id) => `${id}=${machines.addressOf(id)}:7001`).join();
   const urls = machines.ids.map((id) => `http://${machines.addressOf(id)}:8001`);
@@ -39,8 +38,8 @@ async function startWithSlowLeader(options: readonly string[]) {
   return { machines, first: at(servers, 0), quorate, warningCounts };
 }
 
-test("servers say once that a disk is slow, and why its leader has handed over", slow, async () => {
-  const { first, quorate, warningCounts } = await startWithSlowLeader([]);
+test.concurrent("servers say once that a disk is slow, and why its leader has handed over", async (context) => {
+  const { first, quorate, warningCounts } = await startWithSlowLeader(context, []);
   await first.printed(/"reason":"transferred","handover":"slow","to":[23]/, 60_000);
   expect((await quorate("status")).match(/member_slow: Node 1 has a slow disk.*/g)).toEqual([
     expect.stringContaining("no fast voter to spare"),
@@ -48,14 +47,12 @@ test("servers say once that a disk is slow, and why its leader has handed over",
   expect(warningCounts()).toEqual([1, 1, 1]);
 });
 
-test(
-  "with --no-hand-over-when-slow, a slow leader stays and is named until it recovers",
-  slow,
-  async () => {
-    const { machines, first, quorate } = await startWithSlowLeader(["--no-hand-over-when-slow"]);
-    expect(await quorate("status")).toMatch(/It is the leader.*\n.*to do.*\n.*#one-member-is-slow/);
-    machines.setDisk(1, {});
-    await first.printed(/resolved: Node 1 has a slow disk/, 60_000);
-    expect(first.stdout).not.toContain('"handover":"slow"');
-  },
-);
+test.concurrent("with --no-hand-over-when-slow, a slow leader stays and is named until it recovers", async (context) => {
+  const { machines, first, quorate } = await startWithSlowLeader(context, [
+    "--no-hand-over-when-slow",
+  ]);
+  expect(await quorate("status")).toMatch(/It is the leader.*\n.*to do.*\n.*#one-member-is-slow/);
+  machines.setDisk(1, {});
+  await first.printed(/resolved: Node 1 has a slow disk/, 60_000);
+  expect(first.stdout).not.toContain('"handover":"slow"');
+});

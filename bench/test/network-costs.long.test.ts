@@ -11,40 +11,39 @@ import { Samples } from "../src/samples.ts";
 
 // Each call has a request and an answer. A write adds two appends and their acknowledgements. A store also
 // announces the commit, which takes a packet of its own only to the follower that gets no answer.
-const costs = [
-  { system: "replica", kind: "read", roundTrips: 1, packets: 2 },
-  { system: "replica", kind: "write", roundTrips: 2, packets: 6 },
-  { system: "store", kind: "read", roundTrips: 1, packets: 2 },
-  { system: "store", kind: "write", roundTrips: 2, packets: 7 },
-] as const;
-const patiently = { timeout: 300_000 };
+const costs = {
+  replica: { read: { roundTrips: 1, packets: 2 }, write: { roundTrips: 2, packets: 6 } },
+  store: { read: { roundTrips: 1, packets: 2 }, write: { roundTrips: 2, packets: 7 } },
+} as const;
+const kinds = ["read", "write"] as const;
+const timeout = 300_000;
 
-test.for(costs)(
-  "a $kind at a follower of a $system takes $packets packets in the whole group",
-  async ({ system, kind, packets }) => {
+test.for(["replica", "store"] as const)(
+  "a read and a write at a follower of a %s take the least packets and round trips",
+  async (system) => {
     const group = await NetworkGroup.start(testProcesses(), { system });
     group.machines.setAllLinks({ roundTripMs: 1 });
-    // Heartbeats and probes add to many calls, and a few calls share a packet with the next one.
-    const lowerQuartile = async (): Promise<number> => {
-      const calls = await callAtFollower(group, kind, 40);
-      return new Samples(calls.map(({ packetCount }) => packetCount)).percentile(25);
-    };
-    await expect.poll(lowerQuartile, patiently).toBe(packets);
-  },
-);
+    for (const kind of kinds) {
+      // Heartbeats and probes add to many calls, and a few calls share a packet with the next one.
+      const lowerQuartile = async (): Promise<number> => {
+        const calls = await callAtFollower(group, kind, 40);
+        return new Samples(calls.map(({ packetCount }) => packetCount)).percentile(25);
+      };
+      const message = `the packets of a ${kind} in the whole group`;
+      await expect.poll(lowerQuartile, { timeout, message }).toBe(costs[system][kind].packets);
+    }
 
-test.for(costs)(
-  "a $kind at a follower of a $system takes $roundTrips × the round trip",
-  async ({ system, kind, roundTrips }) => {
-    const group = await NetworkGroup.start(testProcesses(), { system });
     const roundTripMs = 200;
     group.machines.setAllLinks({ roundTripMs });
-    // No call is faster than its round trips, so five calls in a row must have had no time for a further one.
-    const mostRoundTrips = async (): Promise<number> => {
-      const calls = await callAtFollower(group, kind, 5);
-      return Math.floor(Math.max(...calls.map(({ ms }) => ms)) / roundTripMs);
-    };
-    await expect.poll(mostRoundTrips, patiently).toBe(roundTrips);
+    for (const kind of kinds) {
+      // No call is faster than its round trips, so five calls in a row must have had no time for a further one.
+      const mostRoundTrips = async (): Promise<number> => {
+        const calls = await callAtFollower(group, kind, 5);
+        return Math.floor(Math.max(...calls.map(({ ms }) => ms)) / roundTripMs);
+      };
+      const message = `the round trips of a ${kind}`;
+      await expect.poll(mostRoundTrips, { timeout, message }).toBe(costs[system][kind].roundTrips);
+    }
   },
 );
 
