@@ -41,16 +41,14 @@ const upgrades = /^packages\/cli\/test\/e2e\/upgrade.*\.long\./;
 const exploration = /^packages\/sim\/test\/searches\.long\./;
 const listedSeeds = /^packages\/sim\/test\/known-faults\.long\./;
 const installation = /^scripts\/install\//;
-/** These tests demand rates of links, disks or the processor, so nothing runs beside any of them. */
-const demandingRates =
-  /^scripts\/machines\/|\/(slow-network[^/]*|redis-deploys|app\/test\/(service|callbacks\/database))\.long\./;
+/** These tests demand rates of links or disks, or keep seven members quiet, so nothing runs beside them. */
+const demandingRates = /\/(slow-network[^/]*|app\/test\/service)\.long\./;
 const onNewestLts =
   /^packages\/(node\/src\/network\/|node\/test\/tcp-network\.|cli\/test\/e2e\/kill\.)/;
 
 /** The long tests with real processes. A file belongs to the first stage that matches it. */
-const realParts: readonly (readonly [name: string, files: RegExp, workers?: number])[] = [
-  // The arbiter's files each run five tests at once, and three such files can starve a slow processor.
-  ["long-arbiter", /^packages\/app\/test\/(arbiter|callbacks\/)/, 2],
+const realParts: readonly (readonly [name: string, files: RegExp])[] = [
+  ["long-arbiter", /^packages\/app\/test\/(arbiter|callbacks\/)/],
   ["long-days", /^packages\/app\/test\/days\//],
   ["long-app", /^packages\/app\//],
   ["long-cli", /^packages\/cli\//],
@@ -102,14 +100,11 @@ function firstTier(files: readonly string[]): readonly TierStage[] {
 function realTests(files: readonly string[]): readonly TierStage[] {
   const apart = [upgrades, installation, demandingRates];
   const rest = files.filter((path) => !apart.some((pattern) => pattern.test(path)));
-  const parts = realParts.map(([name, , workers]): TierStage => {
+  const parts = realParts.map(([name]): TierStage => {
     const own = long(rest.filter((path) => realPartOf(path) === name));
     // The tests of the scripts search the manual, the source and the other tests.
     const work = name === "long-scripts" ? onAnyFile(own) : onProduct(own);
-    return {
-      ...stage(name, "waits", 30, work, ["namespaces", "minio", "redis"]),
-      ...(workers !== undefined && { env: { VITEST_MAX_WORKERS: String(workers) } }),
-    };
+    return stage(name, "waits", 30, work, ["namespaces", "minio", "redis", "gcc"]);
   });
   const demanding = onProduct(long(matching(files, demandingRates)));
   return [
