@@ -49,7 +49,11 @@ export async function runVitest(
         ...(tag === undefined ? [] : [`--tags-filter=${tag}`]),
         ...paths.map((path) => join(root, path)),
       ],
-      { timeoutMs: 90 * 60_000, env, onLine: followProgress(progress, (line) => lines.push(line)) },
+      {
+        timeoutMs: 120 * 60_000,
+        env,
+        onLine: followProgress(progress, (line) => lines.push(line)),
+      },
     );
     const text = readReport(report);
     const tests = tallyOf(text, ended, tag);
