@@ -9,7 +9,7 @@ import { seedsFor } from "./seeds.ts";
 const chosen = process.env["SEED"];
 const varied = [
   38, 48, 53, 54, 74, 78, 87, 92, 112, 116, 118, 129, 140, 171, 178, 182, 186, 192, 214, 235, 257,
-  12, 31, 46,
+  12, 31, 46, 2, 13, 42, 81, 83, 96,
 ];
 const choice = { varied: sampled(varied, 1), thoroughCount: 100, seedMax: 500 };
 /** What takes hundreds of seeds now and then. A campaign tells what it has not seen. */
