@@ -87,10 +87,7 @@ function firstTier(files: readonly string[]): readonly TierStage[] {
     },
     stage("lts-tests", "beside", 15, onLts),
     stage("lts-package", "beside", 15, onPlatforms(/^node-26$/)),
-    {
-      ...stage("package", "beside", 15, onAnyFile(long(matching(files, installation)))),
-      usesLastCommit: true,
-    },
+    stage("package", "beside", 15, onAnyFile(long(matching(files, installation)))),
     stage("lint", "computes", 30, onAnyFile(script("check", "--only", "lint"))),
     stage("checks", "computes", 30, onAnyFile(script("check", "--only", ...checks))),
     stage("test", "alone", 30, { command: ["npm", "test"] }),
