@@ -117,6 +117,13 @@ test.each<[string, Mutant, Given, string, Partial<Outcome>]>([
     { status: "caught", detail: "I7; search: I7" },
   ],
   [
+    "after the suite, the exhaustive search needs no control run",
+    { ...simulated, explored: 7 },
+    { failing: [7, 1], afterTest: true },
+    "1, control 1, 7",
+    { status: "caught", detail: "I7; search: I7" },
+  ],
+  [
     "the recorded test is tried first",
     tested,
     { recorded: ["b"], failing: ["a", "b"] },

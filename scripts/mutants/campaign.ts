@@ -26,7 +26,7 @@ export interface CampaignOptions {
   readonly seedCountMax: number;
   /** Whether the simulator must find a mutant from each of the `starts`, without help from the record. */
   readonly statistics: boolean;
-  /** Whether the recorded tests are known to pass on the unmodified code, and so are not run on it. */
+  /** Whether the recorded tests and the exhaustive searches are known to pass on the unmodified code. */
   readonly afterTest: boolean;
 }
 
@@ -129,6 +129,8 @@ export class Campaign {
     if (failure === undefined) return undefined;
     const { seed, name, message } = failure;
     if (!isDeliberate(failure)) throw new Error(`seed ${seed} ends in ${name}: ${message}`);
+    // Without a bug to find, an exhaustive search visits all its states, as its own test has done already.
+    if (level === "explored" && this.#options.afterTest) return failure;
     await this.#control(`${level} ${seed}`, async () => {
       const control = await simulator.firstFailure([], level, [seed]);
       if (control === undefined) return;
