@@ -1,12 +1,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { bundle } from "../bundle/bundler.ts";
 import { runScript } from "../child.ts";
 import { at, parseJson, textAt } from "../json.ts";
+import { bundleOf } from "./bundle.ts";
 import type { Patch } from "./mutant.ts";
-import { readSource, sourcePathOf } from "./packages.ts";
-import { patchedFiles } from "./patch.ts";
+import { readSource } from "./packages.ts";
 import type { SeedFailure } from "./seeds-process.ts";
 import { transpile } from "./transpile.ts";
 
@@ -64,21 +63,6 @@ export class Simulator {
     this.#unmodified.set(entry, code);
     return code;
   }
-}
-
-/** Bundles a file of the simulator, which takes less time than Node.js needs to load its imports. */
-async function bundleOf(entry: string, patches: readonly Patch[]): Promise<string> {
-  const texts = patchedFiles(patches, readSource);
-  const load = {
-    filter: { id: [...texts.keys()].map((path) => `**/${path}`) },
-    handler: (id: string) => texts.get(sourcePathOf(id)),
-  };
-  const [chunk] = await bundle({
-    input: entry,
-    plugins: [{ name: "patches", load }],
-    output: { codeSplitting: false, minify: false },
-  });
-  return chunk.code;
 }
 
 /** Saves `files` by their names, runs the one called main.mjs, and resolves with its output. */

@@ -22,9 +22,23 @@ test("the name of a test is no pattern", async () => {
   expect(await runner.run([patch], files, ".*")).toEqual({ failed: undefined, passedCount: 0 });
 });
 
-test("code that cannot be loaded, or that kills its process, fails no test", async () => {
-  for (const replace of ["(", 'true; } process.kill(process["pid"], "SIGKILL"); {']) {
-    expect((await runner.run([patch], files)).failed).toBe(name);
-    await expect(runner.run([{ ...patch, replace }], files)).rejects.toThrow("outside of any test");
-  }
+test.each([
+  ["cannot be parsed", "(", "detector.ts"],
+  ["throws as it is loaded", 'true; } throw new Error("early"); {', "outside of any test: early"],
+  [
+    "kills its process",
+    'true; } process.kill(process["pid"], "SIGKILL"); {',
+    "outside of any test",
+  ],
+  ["replaces a module", 'vi.mock("./detector.ts")', "replaces a module"],
+])("code that %s fails no test", async (_, replace, message) => {
+  expect((await runner.run([patch], files)).failed).toBe(name);
+  await expect(runner.run([{ ...patch, replace }], files)).rejects.toThrow(message);
+});
+
+test("a file in the bundle keeps its own place", async () => {
+  const isInPlace =
+    'import.meta.url.endsWith("/detector.ts") && import.meta.dirname.endsWith("mutants")';
+  const replace = `${isInPlace} && ${patch.find}`;
+  expect((await runner.run([{ ...patch, replace }], files)).failed).toBeUndefined();
 });

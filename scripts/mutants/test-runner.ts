@@ -1,12 +1,11 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createVitest, type TestCase, type TestSuite, type Vitest } from "vitest/node";
 import { textAt } from "../json.ts";
-import { bindImportsPlugin } from "../suite/bound-imports.ts";
 import { v8Flags } from "../suite/v8-flags.ts";
 import { root } from "../tree.ts";
+import { bundleOf } from "./bundle.ts";
 import type { Patch } from "./mutant.ts";
-import { readSource, sourcePathOf } from "./packages.ts";
-import { patchedFiles } from "./patch.ts";
 import { literalPattern } from "./test-titles.ts";
 
 /** The result of running tests until the first failure. */
@@ -16,18 +15,22 @@ export interface TestReport {
   readonly passedCount: number;
 }
 
-/** An instance of Vitest, and the texts that it loads in place of source files, by their paths. */
+/** An instance of Vitest, which loads the bundle in `folder` in place of any test file. */
 interface Server {
   readonly vitest: Vitest;
-  readonly texts: Map<string, string>;
+  readonly folder: string;
 }
+
+/** Vitest leaves the files in this folder to Node.js, and their imports of packages can be resolved. */
+const cacheFolder = join(root, "node_modules/.cache");
+const bundleName = "tests.mjs";
 
 const testTimeoutMs = 5 * 60_000;
 const fileTimeoutMs = 15 * 60_000;
 
 /**
- * Runs tests with patches, at their long size. Vitest stays up from one run to the next, so that it
- * transpiles only the files whose patches have changed. Each test file still runs in a new process.
+ * Runs tests with patches, at their long size. Vitest stays up from one run to the next. Each test file is
+ * bundled with the patches, and runs in a new process.
  */
 export class TestRunner {
   /** The servers that no run is using. Concurrent runs have different patches, and need one each. */
@@ -44,9 +47,9 @@ export class TestRunner {
   ): Promise<TestReport> {
     const server = this.#idle.pop() ?? (await startServer());
     try {
-      replacePatches(server, patches);
       let passedCount = 0;
       for (const file of files) {
+        writeFileSync(join(server.folder, bundleName), await bundledTests(file, patches));
         const report = await runFile(server.vitest, file, name);
         passedCount += report.passedCount;
         if (report.failed !== undefined) return { failed: report.failed, passedCount };
@@ -59,19 +62,24 @@ export class TestRunner {
 
   /** Stops Vitest. All runs must have ended. */
   async close(): Promise<void> {
-    await Promise.all(this.#idle.splice(0).map(({ vitest }) => vitest.close()));
+    for (const { vitest, folder } of this.#idle.splice(0)) {
+      await vitest.close();
+      rmSync(folder, { recursive: true });
+    }
   }
 }
 
 async function startServer(): Promise<Server> {
-  const texts = new Map<string, string>();
+  mkdirSync(cacheFolder, { recursive: true });
+  const folder = mkdtempSync(join(cacheFolder, "quorate-mutant-"));
   const conditions = ["@quorate/source"];
-  const load = (id: string): string | undefined => texts.get(sourcePathOf(id));
+  const importer = `import ${JSON.stringify(join(folder, bundleName))};`;
+  const load = (id: string): string | undefined => (id.endsWith(".test.ts") ? importer : undefined);
   const vitest = await createVitest(
     "test",
     { root, config: false, watch: false },
     {
-      plugins: [{ name: "patches", enforce: "pre", load }, bindImportsPlugin],
+      plugins: [{ name: "bundled-tests", enforce: "pre", load }],
       resolve: { conditions },
       ssr: { resolve: { conditions, externalConditions: conditions } },
       test: {
@@ -88,14 +96,16 @@ async function startServer(): Promise<Server> {
       },
     },
   );
-  return { vitest, texts };
+  return { vitest, folder };
 }
 
-function replacePatches({ vitest, texts }: Server, patches: readonly Patch[]): void {
-  const next = patchedFiles(patches, readSource);
-  for (const path of [...texts.keys(), ...next.keys()]) vitest.invalidateFile(moduleIdOf(path));
-  texts.clear();
-  for (const [path, text] of next) texts.set(path, text);
+async function bundledTests(file: string, patches: readonly Patch[]): Promise<string> {
+  const code = await bundleOf(file, patches);
+  // Such a test would fail with any patch or none, and so seem to catch every mutant.
+  if (/\bvi\.(mock|doMock)\(/.test(code)) {
+    throw new Error(`${file} replaces a module, which is not possible in a bundle`);
+  }
+  return code;
 }
 
 async function runFile(
