@@ -27,11 +27,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     id: "D17-origins-not-compared",
     property: "DUR",
     patches: [
-      {
-        file: peerBook,
-        find: "return !isSameOrigin(origin, own);",
-        replace: "return false;",
-      },
+      { file: peerBook, find: "return !isSameOrigin(origin, own);", replace: "return false;" },
     ],
     why: "Two groups of one name meet, and the one with the longer log replaces the other's.",
   },
@@ -56,8 +52,8 @@ export const bootstrapMutants: readonly Mutant[] = [
     patches: [
       {
         file: members,
-        find: "    if (!this.#isNew() || this.#rooms.node.lastIndex !== none) return undefined;\n",
-        replace: "    if (this.#claims.size >= 0) return undefined;\n",
+        find: "if (!this.#isNew() || this.#rooms.node.lastIndex !== none) return undefined;",
+        replace: "if (this.#claims.size >= 0) return undefined;",
       },
     ],
     why: "Founders with empty disks begin a new group, though one of them has the data of the old one.",
@@ -69,7 +65,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     patches: [
       {
         file: peerBook,
-        find: "      if (this.#beganElsewhere(origin) === true) return this.#apart(node);\n",
+        find: "if (this.#beganElsewhere(origin) === true) return this.#apart(node);",
         replace: "",
       },
     ],
@@ -83,7 +79,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/core/src/validate-message.ts",
-        find: '  if (message.kind === "append-entries") validateHistory(state, message);\n',
+        find: 'if (message.kind === "append-entries") validateHistory(state, message);',
         replace: "",
       },
     ],

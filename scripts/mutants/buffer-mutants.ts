@@ -43,7 +43,7 @@ export const bufferMutants: readonly Mutant[] = [
     property: "DUR",
     level: "unit",
     tests: ofOwner,
-    patches: [{ file: owner, find: "    this.#owned = [];\n", replace: "" }],
+    patches: [{ file: owner, find: "this.#owned = [];", replace: "" }],
     why: "A snapshot that replaces the log counts as proof that all are done with its entries.",
   },
   {
@@ -68,8 +68,8 @@ export const bufferMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/loop/loop.ts",
-        find: "    network.frameSender.flush();\n    disk.flush();",
-        replace: "    disk.buffers?.sweep();\n    network.frameSender.flush();\n    disk.flush();",
+        find: "network.frameSender.flush();\n    disk.flush();",
+        replace: "disk.buffers?.sweep();\n    network.frameSender.flush();\n    disk.flush();",
       },
     ],
     why: "Buffers are freed while messages wait of which the network knows nothing.",

@@ -13,11 +13,11 @@ export const campaignMutants: readonly Mutant[] = [
     patches: [
       {
         file: dispatch,
-        find: '    case "append-entries":\n      hearLeader(state, message.from);\n',
+        find: 'case "append-entries":\n      hearLeader(state, message.from);',
         replace:
-          '    case "append-entries":\n' +
+          'case "append-entries":\n' +
           '      if (state.role.kind === "candidate") break;\n' +
-          "      hearLeader(state, message.from);\n",
+          "      hearLeader(state, message.from);",
       },
     ],
     why: "A candidate that lost goes on as if the winner's appends were not there.",
@@ -29,9 +29,9 @@ export const campaignMutants: readonly Mutant[] = [
     patches: [
       {
         file: dispatch,
-        find: "    if (adoptsTerm(message)) becomeFollower(",
+        find: "if (adoptsTerm(message)) becomeFollower(",
         replace:
-          '    if (message.kind.endsWith("response") || message.kind.endsWith("rejection")) return;\n' +
+          'if (message.kind.endsWith("response") || message.kind.endsWith("rejection")) return;\n' +
           "    if (adoptsTerm(message)) becomeFollower(",
       },
     ],
@@ -44,10 +44,8 @@ export const campaignMutants: readonly Mutant[] = [
     patches: [
       {
         file: dispatch,
-        find: "      const { id, term } = state;\n      const to = message.from;\n",
-        replace:
-          "      resetElectionTimer(state);\n" +
-          "      const { id, term } = state;\n      const to = message.from;\n",
+        find: "const { id, term } = state;",
+        replace: "resetElectionTimer(state);\n      const { id, term } = state;",
       },
     ],
     why: "A deposed leader that still reaches a follower keeps it from campaigning.",
@@ -59,8 +57,8 @@ export const campaignMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "  if (!granted) {\n",
-        replace: "  if (!granted) {\n    resetElectionTimer(state);\n",
+        find: "if (!granted) {",
+        replace: "if (!granted) {\n    resetElectionTimer(state);",
       },
     ],
     why: "A candidate that cannot win keeps the one that could from campaigning.",
@@ -87,10 +85,8 @@ export const campaignMutants: readonly Mutant[] = [
     patches: [
       {
         file: dispatch,
-        find: '    case "pre-vote":\n    case "request-vote":\n      refuseStaleVote(state, message);\n',
-        replace:
-          '    case "pre-vote":\n      break;\n' +
-          '    case "request-vote":\n      refuseStaleVote(state, message);\n',
+        find: 'case "pre-vote":\n    case "request-vote":',
+        replace: 'case "pre-vote":\n      break;\n    case "request-vote":',
       },
     ],
     why: "A node in an older term asks for pre-votes and never learns why nobody answers.",
@@ -99,13 +95,7 @@ export const campaignMutants: readonly Mutant[] = [
     id: "E21-pre-vote-raises-term",
     property: "AVAIL",
     ...simulated,
-    patches: [
-      {
-        file: dispatch,
-        find: '    message.kind === "pre-vote" ||\n',
-        replace: "",
-      },
-    ],
+    patches: [{ file: dispatch, find: 'message.kind === "pre-vote" ||\n', replace: "" }],
     why: "Merely asking for pre-votes raises the term of those who are asked, and deposes their leader.",
   },
   {
@@ -115,8 +105,8 @@ export const campaignMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "  const givesWay = message.from < state.id || !isUpToDate(state.log.last, message.last);\n",
-        replace: "  const givesWay = true;\n",
+        find: "const givesWay = message.from < state.id || !isUpToDate(state.log.last, message.last);",
+        replace: "const givesWay = true;",
       },
     ],
     why: "Of two who ask for pre-votes at the same time both give way, and nobody is elected.",
@@ -128,12 +118,12 @@ export const campaignMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "  const granted = message.term > state.term && isUpToDate(message.last, state.log.last);\n",
+        find: "const granted = message.term > state.term && isUpToDate(message.last, state.log.last);",
         replace:
-          "  const { kind } = state.role;\n" +
+          "const { kind } = state.role;\n" +
           '  const idle = kind === "follower" && leaderOf(state) === none;\n' +
           "  const isNewer = idle && message.term > state.term;\n" +
-          "  const granted = isNewer && isUpToDate(message.last, state.log.last);\n",
+          "  const granted = isNewer && isUpToDate(message.last, state.log.last);",
       },
     ],
     why: "A node that remembers a leader, or asks itself, refuses every pre-vote, the old leader's too.",
@@ -143,13 +133,7 @@ export const campaignMutants: readonly Mutant[] = [
     property: "LIVE",
     level: "core",
     explored: 11,
-    patches: [
-      {
-        file: election,
-        find: '  if (heard !== "won") {\n',
-        replace: "  if (false) {\n",
-      },
-    ],
+    patches: [{ file: election, find: 'if (heard !== "won") {', replace: "if (false) {" }],
     why: "A leader that lost its majority never steps down, and those who still hear it stay loyal.",
   },
   {
@@ -159,8 +143,8 @@ export const campaignMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "  state.role.votes.set(state.id, true);\n  tallyVotes(state);\n",
-        replace: "  state.role.votes.set(state.id, true);\n",
+        find: "state.role.votes.set(state.id, true);\n  tallyVotes(state);",
+        replace: "state.role.votes.set(state.id, true);",
       },
     ],
     why: "Votes are counted only when an answer comes, and a group of one gets none.",

@@ -17,13 +17,13 @@ export const changeMutants: readonly Mutant[] = [
     patches: [
       {
         file: membership,
-        find: "  if (!hasCommittedInTerm(state)) {\n",
-        replace: "  if (state.term < 0) {\n",
+        find: "if (!hasCommittedInTerm(state)) {",
+        replace: "if (state.term < 0) {",
       },
       {
         file: roles,
-        find: "  const pendingConfIndex = log.lastIndex;\n",
-        replace: "  const pendingConfIndex = none;\n",
+        find: "const pendingConfIndex = log.lastIndex;",
+        replace: "const pendingConfIndex = none;",
       },
     ],
     why: "A new leader changes the configuration before it knows what is committed, and what it inherited.",
@@ -36,8 +36,8 @@ export const changeMutants: readonly Mutant[] = [
     patches: [
       {
         file: membership,
-        find: "  if (!hasCommittedInTerm(state)) {\n",
-        replace: "  if (state.term < 0) {\n",
+        find: "if (!hasCommittedInTerm(state)) {",
+        replace: "if (state.term < 0) {",
       },
     ],
     why:
@@ -66,8 +66,8 @@ export const changeMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "  return !log.hasChange(appliedIndex, commitIndex);\n",
-        replace: "  return true;\n",
+        find: "return !log.hasChange(appliedIndex, commitIndex);",
+        replace: "return true;",
       },
     ],
     why: "A node that knows of a newer configuration campaigns by the one before.",
@@ -80,8 +80,8 @@ export const changeMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "  if (mayCampaign(state)) campaignForReal(state, true);\n",
-        replace: "  campaignForReal(state, true);\n",
+        find: "if (mayCampaign(state)) campaignForReal(state, true);",
+        replace: "campaignForReal(state, true);",
       },
     ],
     why: "Whoever is asked to take over campaigns, as a learner too, or by a configuration of before.",
@@ -95,8 +95,8 @@ export const changeMutants: readonly Mutant[] = [
     patches: [
       {
         file: tracker,
-        find: '  return entry.kind !== "conf-change" || entry.index <= persistedHardState.commitIndex;\n',
-        replace: "  return entry.index <= persistedHardState.commitIndex || entry.index > 0;\n",
+        find: 'return entry.kind !== "conf-change" || entry.index <= persistedHardState.commitIndex;',
+        replace: "return entry.index <= persistedHardState.commitIndex || entry.index > 0;",
       },
     ],
     why: "A change takes effect before the disk knows that it is committed: a crash takes it back.",
@@ -110,12 +110,8 @@ export const changeMutants: readonly Mutant[] = [
     patches: [
       {
         file: tracker,
-        find:
-          "    mustSync(handedHardState, current) ||\n" +
-          "    log.hasChange(handedHardState.commitIndex, current.commitIndex)\n",
-        replace:
-          "    mustSync(handedHardState, current) ||\n" +
-          "    log.hasChange(current.commitIndex, current.commitIndex)\n",
+        find: "log.hasChange(handedHardState.commitIndex, current.commitIndex)",
+        replace: "log.hasChange(current.commitIndex, current.commitIndex)",
       },
     ],
     why: "That a change is committed is written without a sync, and counts as durable.",
@@ -128,8 +124,8 @@ export const changeMutants: readonly Mutant[] = [
     patches: [
       {
         file: membership,
-        find: "  if (role.pendingConfIndex > state.appliedIndex) {\n    throw new RaftError(\n",
-        replace: "  if (state.term < 0) {\n    throw new RaftError(\n",
+        find: "if (role.pendingConfIndex > state.appliedIndex) {",
+        replace: "if (state.term < 0) {",
       },
     ],
     why: "A leader proposes a change while the one before is not applied yet.",
@@ -139,13 +135,7 @@ export const changeMutants: readonly Mutant[] = [
     property: "ES",
     level: "core",
     explored: 17,
-    patches: [
-      {
-        file: membership,
-        find: "  leader.pendingConfIndex = entry.index;\n",
-        replace: "",
-      },
-    ],
+    patches: [{ file: membership, find: "leader.pendingConfIndex = entry.index;", replace: "" }],
     why: "A leader forgets which change it has just proposed.",
   },
   {
@@ -156,8 +146,8 @@ export const changeMutants: readonly Mutant[] = [
     patches: [
       {
         file: roles,
-        find: "  const pendingConfIndex = log.lastIndex;\n",
-        replace: "  const pendingConfIndex = none;\n",
+        find: "const pendingConfIndex = log.lastIndex;",
+        replace: "const pendingConfIndex = none;",
       },
     ],
     why: "A new leader proposes a change on top of one that it inherited and has not applied.",
@@ -170,14 +160,14 @@ export const changeMutants: readonly Mutant[] = [
     patches: [
       {
         file: quorum,
-        find: "  const incoming = majorityVote(voters.incoming, vote);\n",
+        find: "const incoming = majorityVote(voters.incoming, vote);",
         replace:
-          "  const incoming = majorityVote(new Set([...voters.incoming, ...voters.outgoing]), vote);\n",
+          "const incoming = majorityVote(new Set([...voters.incoming, ...voters.outgoing]), vote);",
       },
       {
         file: quorum,
-        find: "  const outgoing = majorityVote(voters.outgoing, vote);\n",
-        replace: "  const outgoing = majorityVote(new Set(), vote);\n",
+        find: "const outgoing = majorityVote(voters.outgoing, vote);",
+        replace: "const outgoing = majorityVote(new Set(), vote);",
       },
     ],
     why: "In a joint configuration a majority of all who vote elects, and not one of each side.",
@@ -191,10 +181,11 @@ export const changeMutants: readonly Mutant[] = [
       {
         file: quorum,
         find:
-          '  if (incoming === "lost" || outgoing === "lost") return "lost";\n' +
-          '  return incoming === "won" && outgoing === "won" ? "won" : "pending";\n',
+          'if (incoming === "lost" || outgoing === "lost") return "lost";\n' +
+          '  return incoming === "won" && outgoing === "won" ? "won" : "pending";',
         replace:
-          '  if (voters.outgoing.size > 0 && outgoing === "won") return "won";\n  return incoming;\n',
+          'if (voters.outgoing.size > 0 && outgoing === "won") return "won";\n' +
+          "  return incoming;",
       },
     ],
     why: "In a joint configuration a majority of either side elects.",
@@ -204,13 +195,7 @@ export const changeMutants: readonly Mutant[] = [
     property: "SMS",
     level: "core",
     explored: 20,
-    patches: [
-      {
-        file: quorum,
-        find: "    majorityIndex(voters.outgoing, matchIndex),\n",
-        replace: "",
-      },
-    ],
+    patches: [{ file: quorum, find: "majorityIndex(voters.outgoing, matchIndex),", replace: "" }],
     why: "A joint configuration commits by a majority of those who will remain.",
   },
   {
@@ -221,11 +206,11 @@ export const changeMutants: readonly Mutant[] = [
     patches: [
       {
         file: quorum,
-        find: "    majorityIndex(voters.incoming, matchIndex),\n",
+        find: "majorityIndex(voters.incoming, matchIndex),",
         replace:
-          "    voters.outgoing.size > 0\n" +
+          "voters.outgoing.size > 0\n" +
           "      ? Number.POSITIVE_INFINITY\n" +
-          "      : majorityIndex(voters.incoming, matchIndex),\n",
+          "      : majorityIndex(voters.incoming, matchIndex),",
       },
     ],
     why: "A joint configuration commits by a majority of those who voted before.",
@@ -237,13 +222,13 @@ export const changeMutants: readonly Mutant[] = [
     patches: [
       {
         file: tracker,
-        find: "      releaseReads(state, state.role);\n    }\n",
-        replace: "      releaseReads(state, state.role);\n      leaveJointIfDue(state);\n    }\n",
+        find: "releaseReads(state, state.role);\n    }",
+        replace: "releaseReads(state, state.role);\n      leaveJointIfDue(state);\n    }",
       },
       {
         file: tracker,
-        find: "    state.appliedIndex = index;\n    leaveJointIfDue(state);\n",
-        replace: "    state.appliedIndex = index;\n",
+        find: "state.appliedIndex = index;\n    leaveJointIfDue(state);",
+        replace: "state.appliedIndex = index;",
       },
     ],
     why: "Only a leader that applies the joint configuration itself leaves it, and none that comes later.",
@@ -256,8 +241,8 @@ export const changeMutants: readonly Mutant[] = [
     patches: [
       {
         file: membership,
-        find: "  if (role.pendingConfIndex > state.appliedIndex || !hasCommittedInTerm(state)) return;\n",
-        replace: "  if (!hasCommittedInTerm(state)) return;\n",
+        find: "if (role.pendingConfIndex > state.appliedIndex || !hasCommittedInTerm(state)) return;",
+        replace: "if (!hasCommittedInTerm(state)) return;",
       },
     ],
     why: "A leader leaves a joint configuration at every turn, on top of a change that is under way.",
@@ -271,8 +256,8 @@ export const changeMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "  return term === undefined ? {} : { committed: { term, index: commitIndex } };\n",
-        replace: "  return {};\n",
+        find: "return term === undefined ? {} : { committed: { term, index: commitIndex } };",
+        replace: "return {};",
       },
     ],
     why: "Who was removed refuses its vote, and does not say that it was: nobody else can be elected.",
@@ -284,8 +269,8 @@ export const changeMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: '  if (role.kind === "leader" || !log.holds(committed)) return;\n',
-        replace: '  if (role.kind === "leader" || committed.index > log.lastIndex) return;\n',
+        find: 'if (role.kind === "leader" || !log.holds(committed)) return;',
+        replace: 'if (role.kind === "leader" || committed.index > log.lastIndex) return;',
       },
     ],
     why: "A candidate that is told what is committed takes its own entry at that index for it.",
@@ -298,7 +283,7 @@ export const changeMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "  if (campaigns && !mayCampaign(state)) becomeFollower(state, state.term, none);\n",
+        find: "if (campaigns && !mayCampaign(state)) becomeFollower(state, state.term, none);",
         replace: "",
       },
     ],

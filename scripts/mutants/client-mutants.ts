@@ -21,13 +21,13 @@ export const readMutants: readonly Mutant[] = [
     patches: [
       {
         file: reads,
-        find: "  if (!hasCommittedInTerm(state)) {\n",
-        replace: "  if (state.term === none) {\n",
+        find: "if (!hasCommittedInTerm(state)) {",
+        replace: "if (state.term === none) {",
       },
       {
         file: reads,
-        find: "  if (hasCommittedInTerm(state)) return commitIndex;\n",
-        replace: "  if (term > none) return commitIndex;\n",
+        find: "if (hasCommittedInTerm(state)) return commitIndex;",
+        replace: "if (term > none) return commitIndex;",
       },
     ],
     why: "A new leader answers reads before it knows what is committed.",
@@ -39,8 +39,8 @@ export const readMutants: readonly Mutant[] = [
     patches: [
       {
         file: reads,
-        find: "  if (isQuorumAlone(state) && index <= state.commitIndex) {\n",
-        replace: "  if (index <= state.commitIndex) {\n",
+        find: "if (isQuorumAlone(state) && index <= state.commitIndex) {",
+        replace: "if (index <= state.commitIndex) {",
       },
     ],
     why: "A leader answers reads without asking whether it still leads.",
@@ -52,14 +52,14 @@ export const readMutants: readonly Mutant[] = [
     patches: [
       {
         file: reads,
-        find: "  leader.readRound += 1;\n",
+        find: "leader.readRound += 1;",
         replace:
-          "  if (leader.readRound === 0 || leader.readRounds.length > 0) leader.readRound += 1;\n",
+          "if (leader.readRound === 0 || leader.readRounds.length > 0) leader.readRound += 1;",
       },
       {
         file: reads,
-        find: "  if (message.readRound <= peer.confirmedRound) return;\n",
-        replace: "  if (message.readRound < peer.confirmedRound) return;\n",
+        find: "if (message.readRound <= peer.confirmedRound) return;",
+        replace: "if (message.readRound < peer.confirmedRound) return;",
       },
     ],
     why: "A round takes the number of one that ended: late answers to the old one confirm the new one.",
@@ -117,8 +117,8 @@ export const readMutants: readonly Mutant[] = [
       },
       {
         file: applyQueue,
-        find: "      if (requester.readIndex > this.#appliedIndex) {\n",
-        replace: "      if (requester.readIndex < 0) {\n",
+        find: "if (requester.readIndex > this.#appliedIndex) {",
+        replace: "if (requester.readIndex < 0) {",
       },
     ],
     why: "A confirmed read is answered from a state that has not been applied that far.",
@@ -143,7 +143,7 @@ export const readMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/core/src/roles.ts",
-        find: "          if (from === state.id) state.outbox.reads.push({ readId, index: none });\n",
+        find: "if (from === state.id) state.outbox.reads.push({ readId, index: none });",
         replace: "",
       },
     ],
@@ -156,8 +156,8 @@ export const readMutants: readonly Mutant[] = [
     patches: [
       {
         file: reads,
-        find: "    if (deadline > state.ticks) break;\n",
-        replace: "    if (deadline > 0) break;\n",
+        find: "if (deadline > state.ticks) break;",
+        replace: "if (deadline > 0) break;",
       },
     ],
     why: "A forwarded read whose answer was lost is waited for as long as its leader leads.",
@@ -187,10 +187,8 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: proposals,
-        find: "    this.#monitor?.proposed(proposal, index);\n    this.#rooms.loop.wake();\n",
-        replace:
-          "    this.settle(proposal, { index, result: new Uint8Array(0) });\n" +
-          "    this.#rooms.loop.wake();\n",
+        find: "this.#monitor?.proposed(proposal, index);",
+        replace: "this.settle(proposal, { index, result: new Uint8Array(0) });",
       },
     ],
     why: "A command counts as done when the leader has appended it.",
@@ -199,13 +197,7 @@ export const writeMutants: readonly Mutant[] = [
     id: "L12-repeated-frame-executed",
     property: "LIN",
     ...whole,
-    patches: [
-      {
-        file: seenRequests,
-        find: "if (this.#recent.has(id) || ",
-        replace: "if (",
-      },
-    ],
+    patches: [{ file: seenRequests, find: "if (this.#recent.has(id) || ", replace: "if (" }],
     why: "A forwarded command that the network delivers twice is proposed twice.",
   },
   {
@@ -244,8 +236,8 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/calls/outcomes.ts",
-        find: '  "closed",\n]);',
-        replace: '  "closed",\n  "leadership_lost",\n  "deadline_exceeded",\n  "stopped",\n]);',
+        find: '"closed",',
+        replace: '"closed",\n  "leadership_lost",\n  "deadline_exceeded",\n  "stopped",',
       },
     ],
     why: "A command whose outcome the leader could not tell is handed over once more.",
@@ -268,13 +260,7 @@ export const writeMutants: readonly Mutant[] = [
     id: "L13-late-command-called-unavailable",
     property: "LIN",
     ...whole,
-    patches: [
-      {
-        file: proposal,
-        find: '"deadline_exceeded",',
-        replace: '"unavailable",',
-      },
-    ],
+    patches: [{ file: proposal, find: '"deadline_exceeded",', replace: '"unavailable",' }],
     why: "A command that is late is called not handed over, and commits after all.",
   },
   {
@@ -284,9 +270,9 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: proposal,
-        find: '      return leaderLoss(place, leader);\n    case "forwarded":',
+        find: 'return leaderLoss(place, leader);\n    case "forwarded":',
         replace:
-          '      return new RaftError("not_leader", "deposed", { leader });\n    case "forwarded":',
+          'return new RaftError("not_leader", "deposed", { leader });\n' + '    case "forwarded":',
       },
     ],
     why: "A leader that was deposed tells its clients that their commands never happened.",
@@ -312,8 +298,8 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/time/deadlines.ts",
-        find: "    const key = Math.ceil((now + timeoutMs) / widthMs) * widthMs;\n",
-        replace: "    const key = Math.ceil((now + 2 * timeoutMs) / widthMs) * widthMs;\n",
+        find: "const key = Math.ceil((now + timeoutMs) / widthMs) * widthMs;",
+        replace: "const key = Math.ceil((now + 2 * timeoutMs) / widthMs) * widthMs;",
       },
     ],
     why: "Calls that get no answer end much later than their callers were promised.",
@@ -325,8 +311,8 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: proposals,
-        find: "    if (retryable.has(result.code)) {\n",
-        replace: '    if (result.code === "busy") {\n',
+        find: "if (retryable.has(result.code)) {",
+        replace: 'if (result.code === "busy") {',
       },
     ],
     why: "A command that another leader would accept fails, with an error that clients should never see.",

@@ -15,13 +15,13 @@ export const compactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: transfer,
-        find: "  const { appliedIndex: index, log, confState } = state;\n",
-        replace: "  const { applyingIndex: index, log, confState } = state;\n",
+        find: "const { appliedIndex: index, log, confState } = state;",
+        replace: "const { applyingIndex: index, log, confState } = state;",
       },
       {
         file: transfer,
-        find: "snapshot.index > appliedIndex) {\n",
-        replace: "snapshot.index > state.applyingIndex) {\n",
+        find: "snapshot.index > appliedIndex) {",
+        replace: "snapshot.index > state.applyingIndex) {",
       },
     ],
     why: "A snapshot claims to hold what the state machine has been handed and has not applied yet.",
@@ -33,8 +33,8 @@ export const compactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: log,
-        find: "    const base = idOf(this.entryAt(index));\n",
-        replace: "    const base = { term: Math.max(1, this.base.term), index };\n",
+        find: "const base = idOf(this.entryAt(index));",
+        replace: "const base = { term: Math.max(1, this.base.term), index };",
       },
     ],
     why: "A log that was compacted takes the term of an older entry for that of the last one it lost.",
@@ -46,8 +46,8 @@ export const compactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: transfer,
-        find: "  log.compact(index);\n",
-        replace: "  log.compact(Math.min(log.persistedIndex, state.commitIndex));\n",
+        find: "log.compact(index);",
+        replace: "log.compact(Math.min(log.persistedIndex, state.commitIndex));",
       },
     ],
     why: "Committed entries are forgotten that no snapshot stands in for.",
@@ -59,10 +59,10 @@ export const compactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: replication,
-        find: "  if (prev.index < state.commitIndex) {\n",
+        find: "if (prev.index < state.commitIndex) {",
         replace:
-          "  if (prev.index < log.base.index) log.restore(prev);\n" +
-          "  else if (prev.index < state.commitIndex) {\n",
+          "if (prev.index < log.base.index) log.restore(prev);\n" +
+          "  else if (prev.index < state.commitIndex) {",
       },
     ],
     why: "An append from before the compacted part begins the log anew from there.",
@@ -74,13 +74,13 @@ export const compactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: replication,
-        find: "  if (prev.index < state.commitIndex) {\n",
-        replace: "  if (prev.index < state.commitIndex && prev.index >= log.base.index) {\n",
+        find: "if (prev.index < state.commitIndex) {",
+        replace: "if (prev.index < state.commitIndex && prev.index >= log.base.index) {",
       },
       {
         file: replication,
-        find: "  if (!log.holds(prev)) {\n",
-        replace: "  if (prev.index >= log.base.index && !log.holds(prev)) {\n",
+        find: "if (!log.holds(prev)) {",
+        replace: "if (prev.index >= log.base.index && !log.holds(prev)) {",
       },
     ],
     why: "An append from before the compacted part is merged with what is there no more.",
@@ -92,8 +92,8 @@ export const compactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/snapshots/writer.ts",
-        find: "      await this.#sync();\n      await this.#closeFile();\n",
-        replace: "      await this.#closeFile();\n",
+        find: "      await this.#sync();",
+        replace: "",
       },
     ],
     why: "A snapshot has its name, and the log begins anew after it, before its content is durable.",
@@ -105,8 +105,8 @@ export const compactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/snapshots/writer.ts",
-        find: "    await syncNames(disk);\n",
-        replace: "    await Promise.resolve();\n",
+        find: "await syncNames(disk);",
+        replace: "await Promise.resolve();",
       },
     ],
     why: "A snapshot counts as stored before its name is sure to last.",
@@ -118,8 +118,8 @@ export const compactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/log/reconcile.ts",
-        find: "  if (hardState.commitIndex < index) return { term, index };\n",
-        replace: "  if (hardState.commitIndex < index) return undefined;\n",
+        find: "if (hardState.commitIndex < index) return { term, index };",
+        replace: "if (hardState.commitIndex < index) return undefined;",
       },
     ],
     why: "A crash between a snapshot and the log's new beginning leaves the two apart for ever.",

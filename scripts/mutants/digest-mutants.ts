@@ -13,8 +13,8 @@ export const digestMutants: readonly Mutant[] = [
     patches: [
       {
         file: digests,
-        find: "  return told.index === own.index && told.term === own.term;\n",
-        replace: "  return told.index >= own.index && told.term === own.term;\n",
+        find: "return told.index === own.index && told.term === own.term;",
+        replace: "return told.index >= own.index && told.term === own.term;",
       },
     ],
     why: "States after different entries are compared, and replicas stop that are right.",
@@ -26,8 +26,8 @@ export const digestMutants: readonly Mutant[] = [
     patches: [
       {
         file: digests,
-        find: "  return told.index === own.index && told.term === own.term;\n",
-        replace: "  return told.index === own.index;\n",
+        find: "return told.index === own.index && told.term === own.term;",
+        replace: "return told.index === own.index;",
       },
     ],
     why: "States after different entries of the same index are compared.",
@@ -40,8 +40,8 @@ export const digestMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/digests/verdict.ts",
-        find: '    if (voteResult(voters, hasAgreed) !== "won") continue;\n',
-        replace: '    if (voteResult(voters, hasAgreed) === "lost") continue;\n',
+        find: 'if (voteResult(voters, hasAgreed) !== "won") continue;',
+        replace: 'if (voteResult(voters, hasAgreed) === "lost") continue;',
       },
     ],
     why: "A digest is believed before a majority has spoken for it, and who is right is called wrong.",
@@ -63,13 +63,7 @@ export const digestMutants: readonly Mutant[] = [
     id: "D15-restored-state-held-to-the-old-one",
     property: "CRASH",
     ...unit,
-    patches: [
-      {
-        file: digests,
-        find: "  onRestored(): void {\n    this.#own = [];\n",
-        replace: "  onRestored(): void {\n    this.#own = [...this.#own];\n",
-      },
-    ],
+    patches: [{ file: digests, find: "this.#own = [];", replace: "this.#own = [...this.#own];" }],
     why: "A replica whose state was replaced stops for what the state before it was.",
   },
   {
@@ -79,8 +73,8 @@ export const digestMutants: readonly Mutant[] = [
     patches: [
       {
         file: digests,
-        find: "    if (wrong.includes(node.id)) this.#stopServing(own, known);\n",
-        replace: "    if (wrong.includes(-node.id)) this.#stopServing(own, known);\n",
+        find: "if (wrong.includes(node.id)) this.#stopServing(own, known);",
+        replace: "if (wrong.includes(-node.id)) this.#stopServing(own, known);",
       },
     ],
     why: "A replica that knows that its state is not the group's goes on to answer.",
@@ -92,8 +86,8 @@ export const digestMutants: readonly Mutant[] = [
     patches: [
       {
         file: digests,
-        find: "    if (this.#own.length > 0 || this.#wasRestored) this.#tell([peer]);\n",
-        replace: "    if (this.#own.length < 0) this.#tell([peer]);\n",
+        find: "if (this.#own.length > 0 || this.#wasRestored) this.#tell([peer]);",
+        replace: "if (this.#own.length < 0) this.#tell([peer]);",
       },
     ],
     why: "Who was not connected when digests were told is not compared before the next ones.",
@@ -105,8 +99,8 @@ export const digestMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/log/open.ts",
-        find: "    if (found.isMarked) {\n",
-        replace: "    if (found.isMarked && found.files.length < 0) {\n",
+        find: "if (found.isMarked) {",
+        replace: "if (found.isMarked && found.files.length < 0) {",
       },
     ],
     why: "A replica whose state was found to be wrong starts again, from a snapshot of it perhaps.",

@@ -43,11 +43,7 @@ export const doubtMutants: readonly Mutant[] = [
     id: "D6-doubt-is-forgotten",
     property: "LC",
     patches: [
-      {
-        file: recovery,
-        find: "    await reserve.lend(() => this.#keepDoubt(disk));\n",
-        replace: "",
-      },
+      { file: recovery, find: "await reserve.lend(() => this.#keepDoubt(disk));", replace: "" },
     ],
     why: "After a second restart, a node no longer knows that it may have lost entries.",
   },
@@ -55,13 +51,7 @@ export const doubtMutants: readonly Mutant[] = [
     ...ofLog,
     id: "D6-close-mark-is-ignored",
     property: "DUR",
-    patches: [
-      {
-        file: recovery,
-        find: "    this.#checkClosed(closed);\n",
-        replace: "",
-      },
-    ],
+    patches: [{ file: recovery, find: "this.#checkClosed(closed);", replace: "" }],
     why: "After a clean stop, damage to the last batch is taken for a torn write.",
   },
 ];

@@ -29,11 +29,7 @@ export const evictionMutants: readonly Mutant[] = [
     property: "SMS",
     ...whole,
     patches: [
-      {
-        file: reader,
-        find: "    return entries.some(isHollow);",
-        replace: "    return isHollow(first);",
-      },
+      { file: reader, find: "return entries.some(isHollow);", replace: "return isHollow(first);" },
     ],
     why: "Hollow commands that follow a no-op are sent and applied as they are.",
   },
@@ -54,7 +50,7 @@ export const evictionMutants: readonly Mutant[] = [
     id: "D13-read-entries-follow-snapshot",
     property: "SMS",
     ...ofReader,
-    patches: [{ file: reader, find: "      if (lane !== this.#applying) return;\n", replace: "" }],
+    patches: [{ file: reader, find: "if (lane !== this.#applying) return;", replace: "" }],
     why: "Entries whose read ends after a snapshot has replaced them are applied on top of it.",
   },
   {
@@ -118,8 +114,8 @@ export const evictionMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/log/wal.ts",
-        find: "      if (!isDiskFull(error) || untilRoom === undefined) {\n",
-        replace: "      if (isDiskFull(error) || untilRoom === undefined) {\n",
+        find: "if (!isDiskFull(error) || untilRoom === undefined) {",
+        replace: "if (isDiskFull(error) || untilRoom === undefined) {",
       },
     ],
     why: "On a copy-on-write file system, a full disk refuses writes to files that are already allocated.",

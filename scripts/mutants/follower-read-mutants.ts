@@ -7,12 +7,12 @@ const scenario = { level: "unit", tests: ["packages/core/test/scenarios.test.ts"
 
 const withoutCommit: Patch = {
   file: reads,
-  find: "  if (!hasCommittedInTerm(state)) return false;\n",
+  find: "if (!hasCommittedInTerm(state)) return false;",
   replace: "",
 };
 const withoutChange: Patch = {
   file: reads,
-  find: "  if (leader.pendingConfIndex > state.appliedIndex) return false;\n",
+  find: "if (leader.pendingConfIndex > state.appliedIndex) return false;",
   replace: "",
 };
 
@@ -124,11 +124,11 @@ export const followerReadMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/calls/reads.ts",
-        find: "    this.#arrived.add(read);\n    this.#rooms.loop.wake();\n",
+        find: "    this.#arrived.add(read);",
         replace:
           '    const [sent] = this.#rooms.node.role === "follower" ? this.#asked : [];\n' +
           "    if (sent) read.readId = sent[0];\n" +
-          "    (sent?.[1].reads ?? this.#arrived).add(read);\n    this.#rooms.loop.wake();\n",
+          "    (sent?.[1].reads ?? this.#arrived).add(read);",
       },
     ],
     why: "A follower's read joins a request that has left, and misses what was committed since its answer.",
@@ -153,8 +153,8 @@ export const followerReadMutants: readonly Mutant[] = [
     patches: [
       {
         file: replication,
-        find: "  if (!log.holds(prev)) {\n",
-        replace: "  if (message.isNotice ? prev.index > log.lastIndex : !log.holds(prev)) {\n",
+        find: "if (!log.holds(prev)) {",
+        replace: "if (message.isNotice ? prev.index > log.lastIndex : !log.holds(prev)) {",
       },
     ],
     why: "A notice commits a tail that has diverged.",

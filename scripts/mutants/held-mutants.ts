@@ -33,7 +33,7 @@ export const heldMutants: readonly Mutant[] = [
     property: "DUR",
     level: "core",
     explored: 11,
-    patches: [{ file: held, find: "      if (held.number > number) break;\n", replace: "" }],
+    patches: [{ file: held, find: "if (held.number > number) break;", replace: "" }],
     why: "The first write that is durable also releases the messages of later writes.",
   },
   {
@@ -48,13 +48,7 @@ export const heldMutants: readonly Mutant[] = [
     id: "R12-held-with-an-older-ready",
     property: "DUR",
     ...simulated,
-    patches: [
-      {
-        file: tracker,
-        find: ", 0, offer.afterPersistCount)",
-        replace: ")",
-      },
-    ],
+    patches: [{ file: tracker, find: ", 0, offer.afterPersistCount)", replace: ")" }],
     why: "Entries that arrive between ready and advance are acknowledged, though that Ready lacks them.",
   },
 ];

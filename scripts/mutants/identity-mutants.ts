@@ -15,8 +15,8 @@ export const identityMutants: readonly Mutant[] = [
     patches: [
       {
         file: peerBook,
-        find: "    if (known !== undefined && sameBytes(known, incarnation)) return undefined;\n",
-        replace: "    if (known !== undefined) return undefined;\n",
+        find: "if (known !== undefined && sameBytes(known, incarnation)) return undefined;",
+        replace: "if (known !== undefined) return undefined;",
       },
     ],
     why: "A node that lost its disk is let in under its old id.",
@@ -29,8 +29,8 @@ export const identityMutants: readonly Mutant[] = [
     patches: [
       {
         file: memberTable,
-        find: "    .map(({ id, address, incarnation }) => ({ id, address, incarnation }));\n",
-        replace: "    .map(({ id, address }) => ({ id, address, incarnation: undefined }));\n",
+        find: ".map(({ id, address, incarnation }) => ({ id, address, incarnation }));",
+        replace: ".map(({ id, address }) => ({ id, address, incarnation: undefined }));",
       },
     ],
     why: "Which log a node came with is forgotten by those who start again, and they let in another.",
@@ -55,11 +55,7 @@ export const identityMutants: readonly Mutant[] = [
     level: "unit",
     tests: ["packages/runtime/test/frames.test.ts"],
     patches: [
-      {
-        file: "packages/runtime/src/loop/inbox.ts",
-        find: '  "install-snapshot",\n',
-        replace: "",
-      },
+      { file: "packages/runtime/src/loop/inbox.ts", find: '"install-snapshot",', replace: "" },
     ],
     why: "A peer tells the core of a snapshot whose state is nowhere.",
   },
@@ -72,8 +68,8 @@ export const identityMutants: readonly Mutant[] = [
     patches: [
       {
         file: memberGoal,
-        find: "  checkNotRemoved(membership, id);\n  if (isMember(confState, id)) {\n",
-        replace: "  if (isMember(confState, id)) {\n",
+        find: "checkNotRemoved(membership, id);\n  if (isMember(confState, id)) {",
+        replace: "if (isMember(confState, id)) {",
       },
     ],
     why: "A node is added under the id of one that was removed.",
@@ -86,8 +82,8 @@ export const identityMutants: readonly Mutant[] = [
     patches: [
       {
         file: memberTable,
-        find: "  const removed = ascending([...table.removed, ...delta.removed]);\n",
-        replace: "  const removed = ascending(delta.removed);\n",
+        find: "const removed = ascending([...table.removed, ...delta.removed]);",
+        replace: "const removed = ascending(delta.removed);",
       },
     ],
     why: "Who was removed is forgotten with the next change, and may come back.",
@@ -99,11 +95,7 @@ export const identityMutants: readonly Mutant[] = [
     level: "unit",
     tests: ["packages/runtime/src/members/table.test.ts"],
     patches: [
-      {
-        file: memberTable,
-        find: "table: afterLeaving(told, left) };",
-        replace: "table: told };",
-      },
+      { file: memberTable, find: "table: afterLeaving(told, left) };", replace: "table: told };" },
     ],
     why: "A node that leaves the configuration is not told so, and its id is free for another.",
   },

@@ -29,10 +29,10 @@ export const leaseMutants: readonly Mutant[] = [
     patches: [
       {
         file: reads,
-        find: "      if (index !== none) this.#cache.note({ began, term, index });\n",
+        find: "if (index !== none) this.#cache.note({ began, term, index });",
         replace:
-          "      const arrived = { ...began, ...this.#cache.moment() };\n" +
-          "      if (index !== none) this.#cache.note({ began: arrived, term, index });\n",
+          "const arrived = { ...began, ...this.#cache.moment() };\n" +
+          "      if (index !== none) this.#cache.note({ began: arrived, term, index });",
       },
     ],
     why: "A lease is counted from the answers to a round, which may be late, and not from its beginning.",
@@ -81,8 +81,8 @@ export const leaseMutants: readonly Mutant[] = [
     patches: [
       {
         file: readIndexCache,
-        find: "    if (Math.abs(this.#clock.wall() - began.wall - passedMs) > partingMsMax) {\n",
-        replace: "    if (passedMs < 0) {\n",
+        find: "if (Math.abs(this.#clock.wall() - began.wall - passedMs) > partingMsMax) {",
+        replace: "if (passedMs < 0) {",
       },
     ],
     why: "A clock that stood still with its machine is believed: what was long ago seems just now.",
@@ -110,8 +110,8 @@ export const leaseMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/core/src/election.ts",
-        find: "  if (options.leaseReads) {\n",
-        replace: "  if (options.leaseReads === undefined) {\n",
+        find: "if (options.leaseReads) {",
+        replace: "if (options.leaseReads === undefined) {",
       },
     ],
     why: "A node that is told to forget its leader votes for another, whose leases count on it.",
@@ -123,7 +123,7 @@ export const leaseMutants: readonly Mutant[] = [
     patches: [
       {
         file: reads,
-        find: "    if (this.#rooms.leadership.own.hasTransferred) return none;\n",
+        find: "if (this.#rooms.leadership.own.hasTransferred) return none;",
         replace: "",
       },
     ],
@@ -137,8 +137,8 @@ export const leaseMutants: readonly Mutant[] = [
     patches: [
       {
         file: leadership,
-        find: "    return this.#transferTerm === ",
-        replace: "    return this.#handover !== undefined && this.#transferTerm === ",
+        find: "return this.#transferTerm === ",
+        replace: "return this.#handover !== undefined && this.#transferTerm === ",
       },
     ],
     why: "A leader that gave up a transfer counts on leases again, though its request may still arrive.",

@@ -19,10 +19,10 @@ export const memberMutants: readonly Mutant[] = [
     patches: [
       {
         file: replication,
-        find: "  const index = committedIndex(state.voters, (id) =>\n",
+        find: "const index = committedIndex(state.voters, (id) =>",
         replace:
-          "  const all = { incoming: new Set([state.id, ...state.peers]), outgoing: new Set() };\n" +
-          "  const index = committedIndex(all, (id) =>\n",
+          "const all = { incoming: new Set([state.id, ...state.peers]), outgoing: new Set() };\n" +
+          "  const index = committedIndex(all, (id) =>",
       },
     ],
     why: "A leader commits what a majority of all members has, learners among them.",
@@ -53,8 +53,8 @@ export const memberMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "  if (!isVoter(voters, id) || term >= termMax) return false;\n",
-        replace: "  if (voters.incoming.size === 0 || term >= termMax) return false;\n",
+        find: "if (!isVoter(voters, id) || term >= termMax) return false;",
+        replace: "if (voters.incoming.size === 0 || term >= termMax) return false;",
       },
     ],
     why: "Learners campaign, and so does who was removed.",
@@ -67,15 +67,15 @@ export const memberMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/core/src/new-state.ts",
-        find: "  configureFromLog(state, startVoters);\n",
+        find: "configureFromLog(state, startVoters);",
         replace:
-          "  configureFromLog(state, startVoters);\n" +
+          "configureFromLog(state, startVoters);\n" +
           "  const { voters, learners } = state.confState;\n" +
           "  if (learners.includes(id)) {\n" +
           "    const confState = { ...state.confState, learners: learners.filter((one) => one !== id) };\n" +
           "    const after = { ...confState, voters: [...voters, id].sort((a, b) => a - b) };\n" +
           "    configure(state, after, state.confIndex);\n" +
-          "  }\n",
+          "  }",
       },
     ],
     why: "A learner that starts again takes itself for a voter.",
@@ -87,10 +87,10 @@ export const memberMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "  return state.vote === candidate || (state.vote === none && leaderOf(state) === none);\n",
+        find: "return state.vote === candidate || (state.vote === none && leaderOf(state) === none);",
         replace:
-          "  if (!isVoter(state.voters, state.id)) return false;\n" +
-          "  return state.vote === candidate || (state.vote === none && leaderOf(state) === none);\n",
+          "if (!isVoter(state.voters, state.id)) return false;\n" +
+          "  return state.vote === candidate || (state.vote === none && leaderOf(state) === none);",
       },
     ],
     why: "A learner refuses its vote, though it may have been promoted without having heard of it.",
@@ -100,13 +100,7 @@ export const memberMutants: readonly Mutant[] = [
     property: "LIVE",
     level: "core",
     explored: 19,
-    patches: [
-      {
-        file: state,
-        find: "  peers.clear();\n",
-        replace: "",
-      },
-    ],
+    patches: [{ file: state, find: "peers.clear();", replace: "" }],
     why: "A leader goes on sending to whoever was removed.",
   },
   {
@@ -116,9 +110,10 @@ export const memberMutants: readonly Mutant[] = [
     patches: [
       {
         file: state,
-        find: "  for (const id of state.peers) {\n",
+        find: "for (const id of state.peers) {",
         replace:
-          "  for (const id of state.peers) {\n    if (confState.learners.includes(id)) continue;\n",
+          "for (const id of state.peers) {\n" +
+          "    if (confState.learners.includes(id)) continue;",
       },
     ],
     why: "A leader stops replicating to learners when the configuration changes.",
@@ -135,10 +130,10 @@ export const memberMutants: readonly Mutant[] = [
       },
       {
         file: state,
-        find: "  const known = new Map(peers);\n",
+        find: "const known = new Map(peers);",
         replace:
-          "  const known = new Map([...(forgotten.get(peers) ?? []), ...peers]);\n" +
-          "  forgotten.set(peers, known);\n",
+          "const known = new Map([...(forgotten.get(peers) ?? []), ...peers]);\n" +
+          "  forgotten.set(peers, known);",
       },
     ],
     why: "Who comes back counts for what it acknowledged before it was removed, perhaps from another disk.",
@@ -151,11 +146,11 @@ export const memberMutants: readonly Mutant[] = [
     patches: [
       {
         file: state,
-        find: "    peers.set(id, known.get(id) ?? newPeer(state.log.lastIndex + 1, true));\n",
+        find: "peers.set(id, known.get(id) ?? newPeer(state.log.lastIndex + 1, true));",
         replace:
-          "    const peer = newPeer(state.log.lastIndex + 1, true);\n" +
+          "const peer = newPeer(state.log.lastIndex + 1, true);\n" +
           "    peer.progress = { ...peer.progress, matchIndex: state.log.lastIndex };\n" +
-          "    peers.set(id, known.get(id) ?? peer);\n",
+          "    peers.set(id, known.get(id) ?? peer);",
       },
     ],
     why: "Who is added counts as if it had the whole log.",
@@ -167,19 +162,19 @@ export const memberMutants: readonly Mutant[] = [
     patches: [
       {
         file: replication,
-        find: "  for (const [to, peer] of state.role.peers) addDueAppends(due, state, to, peer);\n",
+        find: "for (const [to, peer] of state.role.peers) addDueAppends(due, state, to, peer);",
         replace:
-          "  for (const [to, peer] of state.role.peers) {\n" +
+          "for (const [to, peer] of state.role.peers) {\n" +
           '    if (peer.progress.kind === "probe" && peer.progress.awaiting) break;\n' +
           "    addDueAppends(due, state, to, peer);\n" +
-          "  }\n",
+          "  }",
       },
       {
         file: replication,
-        find: "  for (const peer of state.role.peers.values()) {\n",
+        find: "for (const peer of state.role.peers.values()) {",
         replace:
-          "  for (const peer of state.role.peers.values()) {\n" +
-          '    if (peer.progress.kind === "probe" && peer.progress.awaiting) break;\n',
+          "for (const peer of state.role.peers.values()) {\n" +
+          '    if (peer.progress.kind === "probe" && peer.progress.awaiting) break;',
       },
     ],
     why: "A member that does not answer keeps those after it from getting anything.",
@@ -192,7 +187,7 @@ export const memberMutants: readonly Mutant[] = [
     patches: [
       {
         file: membership,
-        find: "  leader.uncommittedBytes += log.bytesBetween(entry.index - 1, entry.index);\n",
+        find: "leader.uncommittedBytes += log.bytesBetween(entry.index - 1, entry.index);",
         replace: "",
       },
     ],
@@ -206,8 +201,8 @@ export const memberMutants: readonly Mutant[] = [
     patches: [
       {
         file: dispatch,
-        find: '    (message.kind === "pre-vote-response" && message.granted)\n',
-        replace: '    message.kind === "pre-vote-response"\n',
+        find: '(message.kind === "pre-vote-response" && message.granted)',
+        replace: 'message.kind === "pre-vote-response"',
       },
     ],
     why: "Who has the longer log is refused for its older term, and never takes up the newer one.",

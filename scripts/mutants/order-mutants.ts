@@ -15,9 +15,7 @@ export const orderMutants: readonly Mutant[] = [
     property: "LIN",
     level: "unit",
     tests: replicaTests,
-    patches: [
-      { file: proposals, find: "    proposal.onRepeat = options[onRepeat];\n", replace: "" },
-    ],
+    patches: [{ file: proposals, find: "proposal.onRepeat = options[onRepeat];", replace: "" }],
     why: "After a crash, a lost command is repeated behind those that the replica still holds.",
   },
   {
@@ -25,7 +23,7 @@ export const orderMutants: readonly Mutant[] = [
     property: "LIN",
     level: "unit",
     tests: replicaTests,
-    patches: [{ file: waiting, find: "    this.#isBlocked ||= blocks;\n", replace: "" }],
+    patches: [{ file: waiting, find: "this.#isBlocked ||= blocks;", replace: "" }],
     why: "A new command is sent while an earlier one waits for room in the network.",
   },
   {
@@ -47,7 +45,7 @@ export const orderMutants: readonly Mutant[] = [
     property: "LIN",
     level: "unit",
     tests: storeTests,
-    patches: [{ file: order, find: "    this.#lastInDoubt = lastPlace;\n", replace: "" }],
+    patches: [{ file: order, find: "this.#lastInDoubt = lastPlace;", replace: "" }],
     why: "A write succeeds although it was repeated after a later one had been applied.",
   },
   {
@@ -69,9 +67,7 @@ export const orderMutants: readonly Mutant[] = [
     property: "LIN",
     level: "unit",
     tests: storeTests,
-    patches: [
-      { file: claim, find: "      if (earlier !== undefined) await earlier;\n", replace: "" },
-    ],
+    patches: [{ file: claim, find: "if (earlier !== undefined) await earlier;", replace: "" }],
     why: "A write that is repeated after the release of its lock takes effect under the next holder.",
   },
 ];

@@ -29,11 +29,7 @@ export const progressMutants: readonly Mutant[] = [
     property: "LIVE",
     ...simulated,
     patches: [
-      {
-        file: replication,
-        find: "      prevIndex: prev.index,\n      hint,\n",
-        replace: "      prevIndex: log.lastIndex,\n      hint,\n",
-      },
+      { file: replication, find: "prevIndex: prev.index,", replace: "prevIndex: log.lastIndex," },
     ],
     why: "A rejection names the end of the follower's log and not what was rejected.",
   },
@@ -57,10 +53,10 @@ export const progressMutants: readonly Mutant[] = [
     patches: [
       {
         file: replication,
-        find: "  const candidate = index < log.base.index ? index : log.lastAtMost(index, term).index;\n",
+        find: "const candidate = index < log.base.index ? index : log.lastAtMost(index, term).index;",
         replace:
-          "  const found = index < log.base.index ? index : log.lastAtMost(index, term).index;\n" +
-          "  const candidate = Math.max(found, log.lastIndex - 3);\n",
+          "const found = index < log.base.index ? index : log.lastAtMost(index, term).index;\n" +
+          "  const candidate = Math.max(found, log.lastIndex - 3);",
       },
       {
         file: progress,
@@ -82,7 +78,7 @@ export const progressMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/core/src/inflights.ts",
-        find: "      this.#bytes -= inflight.bytes;\n",
+        find: "this.#bytes -= inflight.bytes;",
         replace: "",
       },
     ],
@@ -122,7 +118,7 @@ export const progressMutants: readonly Mutant[] = [
     patches: [
       {
         file: replication,
-        find: "  leader.uncommittedBytes -= log.bytesBetween(state.commitIndex, index);\n",
+        find: "leader.uncommittedBytes -= log.bytesBetween(state.commitIndex, index);",
         replace: "",
       },
     ],

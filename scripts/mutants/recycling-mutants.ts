@@ -27,8 +27,8 @@ export const recyclingMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/segments/segment.ts",
-        find: "  return sameBytes(bytes, fillOf(earlier, false)) || ",
-        replace: "  return true || ",
+        find: "return sameBytes(bytes, fillOf(earlier, false)) || ",
+        replace: "return true || ",
       },
     ],
     why: "Rot in a stamp makes its sector look unwritten, and an acknowledged batch is cut off as torn.",

@@ -28,8 +28,8 @@ export const repairMutants: readonly Mutant[] = [
     patches: [
       {
         file: gap,
-        find: "  const first = hardState.commitIndex + 1;\n",
-        replace: "  const first = Math.min(shape.last.index, next.prev.index - 1) + 1;\n",
+        find: "const first = hardState.commitIndex + 1;",
+        replace: "const first = Math.min(shape.last.index, next.prev.index - 1) + 1;",
       },
       {
         file: gap,
@@ -58,13 +58,7 @@ export const repairMutants: readonly Mutant[] = [
     property: "ES",
     level: "unit",
     tests: ["packages/wal/test/repair-limits.test.ts"],
-    patches: [
-      {
-        file: gap,
-        find: "    let isWhole = false;\n    for",
-        replace: "    let isWhole = true;\n    for",
-      },
-    ],
+    patches: [{ file: gap, find: "let isWhole = false;", replace: "let isWhole = true;" }],
     why: "A gap is closed before a torn batch, which goes, and with it the vote that only it still told.",
   },
   {
@@ -76,8 +70,10 @@ export const repairMutants: readonly Mutant[] = [
     patches: [
       {
         file: gap,
-        find: "  await rewriteSegment(disk, next.segment, [rest]);\n  await rewriteSegment(disk, start",
-        replace: "  await rewriteSegment(disk, start",
+        find:
+          "await rewriteSegment(disk, next.segment, [rest]);\n" +
+          "  await rewriteSegment(disk, start",
+        replace: "await rewriteSegment(disk, start",
       },
     ],
     why: "A gap is closed since a batch follows it that was written, but never synced: both are lost.",
@@ -95,13 +91,7 @@ export const repairMutants: readonly Mutant[] = [
     property: "DUR",
     level: "unit",
     tests: ["packages/wal/test/lost-write.test.ts"],
-    patches: [
-      {
-        file: finder,
-        find: '      if (read.kind === "torn") return [];\n',
-        replace: "",
-      },
-    ],
+    patches: [{ file: finder, find: 'if (read.kind === "torn") return [];', replace: "" }],
     why: "A batch gets back what a lost sector took, and the one that began there is cut as torn.",
   },
   {
@@ -112,8 +102,8 @@ export const repairMutants: readonly Mutant[] = [
     patches: [
       {
         file: serveEntries,
-        find: "  if (lastTerm !== none && term !== lastTerm) {\n",
-        replace: "  if (lastTerm !== none && term === none) {\n",
+        find: "if (lastTerm !== none && term !== lastTerm) {",
+        replace: "if (lastTerm !== none && term === none) {",
       },
     ],
     why: "A member gives entries of a history that is not that of the node that asks.",

@@ -26,11 +26,7 @@ export const spotMutants: readonly Mutant[] = [
     level: "unit",
     tests: ["packages/runtime/src/disk/queue.test.ts"],
     patches: [
-      {
-        file: diskQueue,
-        find: "    batch.entries.length = 0;\n    batch.bytes = 0;\n",
-        replace: "",
-      },
+      { file: diskQueue, find: "batch.entries.length = 0;\n    batch.bytes = 0;", replace: "" },
     ],
     why: "What waited for the disk when a snapshot took its place is written behind it.",
   },
@@ -43,8 +39,8 @@ export const spotMutants: readonly Mutant[] = [
     patches: [
       {
         file: diskQueue,
-        find: "      addWork(batch, later);\n",
-        replace: "      addWork(batch, { reset: undefined, entries: later.entries });\n",
+        find: "addWork(batch, later);",
+        replace: "addWork(batch, { reset: undefined, entries: later.entries });",
       },
     ],
     why: "What came while the disk was full is added to what it refused, but for the new beginning.",
@@ -58,8 +54,8 @@ export const spotMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/members/members.ts",
-        find: "    if (confIndex > appliedIndex) return;\n",
-        replace: "    if (confIndex < none) return;\n",
+        find: "if (confIndex > appliedIndex) return;",
+        replace: "if (confIndex < none) return;",
       },
     ],
     why: "A change is taken for the newest, though the core has a snapshot of a later one.",
@@ -73,8 +69,8 @@ export const spotMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/loop/inbox.ts",
-        find: "    if (isMember(this.#rooms.node.confState, from)) return;\n",
-        replace: "    if (isMember(this.#rooms.node.confState, from) || from > 0) return;\n",
+        find: "if (isMember(this.#rooms.node.confState, from)) return;",
+        replace: "if (isMember(this.#rooms.node.confState, from) || from > 0) return;",
       },
     ],
     why: "Commands of a node that was removed are taken, and one that comes late is applied once too often.",

@@ -41,12 +41,12 @@ export const commitMutants: readonly Mutant[] = [
     patches: [
       {
         file: log,
-        find: "    if (fresh === entries.length) return;\n",
+        find: "if (fresh === entries.length) return;",
         replace:
-          "    const end = entries.at(-1)?.index ?? this.lastIndex;\n" +
+          "const end = entries.at(-1)?.index ?? this.lastIndex;\n" +
           "    const isRepeated = fresh === entries.length;\n" +
           "    if (isRepeated && end < this.lastIndex) this.#truncate(end + 1);\n" +
-          "    if (isRepeated) return;\n",
+          "    if (isRepeated) return;",
       },
     ],
     why: "An append that repeats what the log has removes what is behind it, though it was acknowledged.",
@@ -58,15 +58,15 @@ export const commitMutants: readonly Mutant[] = [
     patches: [
       {
         file: log,
-        find: "while (fresh < entries.length && this.holds(at(entries, fresh))) fresh += 1;\n",
+        find: "while (fresh < entries.length && this.holds(at(entries, fresh))) fresh += 1;",
         replace:
           "const isStart = entries[0]?.index === this.firstIndex;\n" +
-          "    while (!isStart && fresh < entries.length && this.holds(at(entries, fresh))) fresh += 1;\n",
+          "    while (!isStart && fresh < entries.length && this.holds(at(entries, fresh))) fresh += 1;",
       },
       {
         file: replication,
-        find: "  if (prev.index < state.commitIndex) {\n",
-        replace: "  if (prev.index > 0 && prev.index < state.commitIndex) {\n",
+        find: "if (prev.index < state.commitIndex) {",
+        replace: "if (prev.index > 0 && prev.index < state.commitIndex) {",
       },
     ],
     why: "An append from the start of the log replaces all of it without a comparison.",
@@ -79,8 +79,8 @@ export const commitMutants: readonly Mutant[] = [
       emptyProbes,
       {
         file: replication,
-        find: "  acknowledge(state, message, matchIndex);\n",
-        replace: "  acknowledge(state, message, log.lastIndex);\n",
+        find: "acknowledge(state, message, matchIndex);",
+        replace: "acknowledge(state, message, log.lastIndex);",
       },
     ],
     why: "A follower acknowledges its whole log, whose tail may be another leader's.",
@@ -105,8 +105,8 @@ export const commitMutants: readonly Mutant[] = [
     patches: [
       {
         file: replication,
-        find: "  if (!log.holds(prev)) {\n",
-        replace: "  if (entries.length > 0 && !log.holds(prev)) {\n",
+        find: "if (!log.holds(prev)) {",
+        replace: "if (entries.length > 0 && !log.holds(prev)) {",
       },
     ],
     why: "An append without entries is acknowledged without a look at what it follows.",
@@ -118,10 +118,10 @@ export const commitMutants: readonly Mutant[] = [
     patches: [
       {
         file: replication,
-        find: "  peer.progress = rejected(peer.progress, message.prevIndex, candidate);\n",
+        find: "peer.progress = rejected(peer.progress, message.prevIndex, candidate);",
         replace:
-          "  const { inflight } = state.options;\n" +
-          "  peer.progress = acked(peer.progress, message.hint.index, log.firstIndex, inflight);\n",
+          "const { inflight } = state.options;\n" +
+          "  peer.progress = acked(peer.progress, message.hint.index, log.firstIndex, inflight);",
       },
     ],
     why: "What a rejection hints at counts as acknowledged.",
@@ -153,12 +153,12 @@ export const commitMutants: readonly Mutant[] = [
       },
       {
         file: replication,
-        find: "  commitTo(state, message.commitIndex);\n",
-        replace: "  commitTo(state, Math.min(message.commitIndex, state.log.lastIndex));\n",
+        find: "commitTo(state, message.commitIndex);",
+        replace: "commitTo(state, Math.min(message.commitIndex, state.log.lastIndex));",
       },
       {
         file: "packages/core/src/validate-message.ts",
-        find: "  validateHeld(state, message);\n",
+        find: "validateHeld(state, message);",
         replace: "",
       },
     ],
@@ -184,10 +184,10 @@ export const commitMutants: readonly Mutant[] = [
     patches: [
       {
         file: quorum,
-        find: "  for (; offset > 0 && at(sorted, offset - 1) < index; offset--) {\n",
+        find: "for (; offset > 0 && at(sorted, offset - 1) < index; offset--) {",
         replace:
-          "  const last = Math.max(1, offset);\n" +
-          "  for (; offset >= last && at(sorted, offset - 1) < index; offset--) {\n",
+          "const last = Math.max(1, offset);\n" +
+          "  for (; offset >= last && at(sorted, offset - 1) < index; offset--) {",
       },
     ],
     why: "Each acknowledgement moves up one place at most, which leaves some of them out of order.",
@@ -213,8 +213,8 @@ export const commitMutants: readonly Mutant[] = [
     patches: [
       {
         file: replication,
-        find: "    id === state.id ? log.persistedIndex :",
-        replace: "    id === state.id ? log.lastIndex :",
+        find: "id === state.id ? log.persistedIndex :",
+        replace: "id === state.id ? log.lastIndex :",
       },
     ],
     why: "A leader counts itself for entries that its own disk does not have yet.",
@@ -226,8 +226,8 @@ export const commitMutants: readonly Mutant[] = [
     patches: [
       {
         file: replication,
-        find: "  state.outbox.messagesAfterPersist.push({ kind, from: id, to, term, matchIndex });\n",
-        replace: "  state.outbox.messages.push({ kind, from: id, to, term, matchIndex });\n",
+        find: "state.outbox.messagesAfterPersist.push({ kind, from: id, to, term, matchIndex });",
+        replace: "state.outbox.messages.push({ kind, from: id, to, term, matchIndex });",
       },
     ],
     why: "A follower acknowledges entries before its disk has them.",
@@ -239,17 +239,17 @@ export const commitMutants: readonly Mutant[] = [
     patches: [
       {
         file: replication,
-        find: "  log.merge(entries);\n",
+        find: "log.merge(entries);",
         replace:
-          "  const isKnown = entries.every((entry) => log.holds(entry));\n  log.merge(entries);\n",
+          "const isKnown = entries.every((entry) => log.holds(entry));\n" + "  log.merge(entries);",
       },
       {
         file: replication,
-        find: "  acknowledge(state, message, matchIndex);\n",
+        find: "acknowledge(state, message, matchIndex);",
         replace:
-          "  acknowledge(state, message, matchIndex);\n" +
+          "acknowledge(state, message, matchIndex);\n" +
           "  const { messages, messagesAfterPersist } = state.outbox;\n" +
-          "  if (isKnown) messages.push(...messagesAfterPersist.splice(-1));\n",
+          "  if (isKnown) messages.push(...messagesAfterPersist.splice(-1));",
       },
     ],
     why: "A repeated append is acknowledged at once, though its first copy is still on the way to the disk.",
@@ -262,7 +262,7 @@ export const commitMutants: readonly Mutant[] = [
     patches: [
       {
         file: log,
-        find: "    for (const write of this.#writes) write.lastIndex = Math.min(write.lastIndex, end);\n",
+        find: "for (const write of this.#writes) write.lastIndex = Math.min(write.lastIndex, end);",
         replace: "",
       },
     ],
@@ -273,13 +273,7 @@ export const commitMutants: readonly Mutant[] = [
     property: "DUR",
     level: "unit",
     tests: ["packages/core/test/scenarios.test.ts"],
-    patches: [
-      {
-        file: log,
-        find: " && this.entryAt(index) === entry;",
-        replace: ";",
-      },
-    ],
+    patches: [{ file: log, find: " && this.entryAt(index) === entry;", replace: ";" }],
     why: "Entries that were overwritten after they were offered for writing count as written.",
   },
   {

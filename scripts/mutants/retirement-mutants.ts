@@ -13,13 +13,7 @@ export const retirementMutants: readonly Mutant[] = [
     id: "M11-removed-leader-stays",
     property: "LIVE",
     ...simulated,
-    patches: [
-      {
-        file: membership,
-        find: '  if (told !== "won") return;\n',
-        replace: "  return;\n",
-      },
-    ],
+    patches: [{ file: membership, find: 'if (told !== "won") return;', replace: "return;" }],
     why: "A leader that was removed goes on sending heartbeats, and takes no commands.",
   },
   {
@@ -29,7 +23,7 @@ export const retirementMutants: readonly Mutant[] = [
     patches: [
       {
         file: membership,
-        find: "      role.retirement = { index: entry.index, toldRounds: new Map() };\n",
+        find: "role.retirement = { index: entry.index, toldRounds: new Map() };",
         replace: "",
       },
     ],
@@ -43,8 +37,8 @@ export const retirementMutants: readonly Mutant[] = [
     patches: [
       {
         file: membership,
-        find: "      role.retirement = { index: entry.index, toldRounds: new Map() };\n",
-        replace: '      becomeFollower(state, state.term, none, "removed");\n',
+        find: "role.retirement = { index: entry.index, toldRounds: new Map() };",
+        replace: 'becomeFollower(state, state.term, none, "removed");',
       },
     ],
     why: "A leader that was removed goes at once, before anybody else knows that the change is committed.",
@@ -57,8 +51,8 @@ export const retirementMutants: readonly Mutant[] = [
     patches: [
       {
         file: membership,
-        find: "  return toldRound !== undefined && peer.confirmedRound >= toldRound;\n",
-        replace: "  return toldRound !== undefined && peer.recentlyActive;\n",
+        find: "return toldRound !== undefined && peer.confirmedRound >= toldRound;",
+        replace: "return toldRound !== undefined && peer.recentlyActive;",
       },
     ],
     why: "A leader that was removed goes once it has told the others, whether or not they heard it.",
@@ -71,8 +65,8 @@ export const retirementMutants: readonly Mutant[] = [
     patches: [
       {
         file: heartbeat,
-        find: "  if (retirement === undefined || commitIndex < retirement.index) return;\n",
-        replace: "  if (retirement === undefined) return;\n",
+        find: "if (retirement === undefined || commitIndex < retirement.index) return;",
+        replace: "if (retirement === undefined) return;",
       },
     ],
     why: "Any heartbeat counts as word of the removal, also one that names an older commit index.",
@@ -99,10 +93,10 @@ export const retirementMutants: readonly Mutant[] = [
     patches: [
       {
         file: membership,
-        find: "  const told = voteResult(state.voters, (id) => {\n",
+        find: "const told = voteResult(state.voters, (id) => {",
         replace:
-          "  const told = voteResult(state.voters, (id) => {\n" +
-          "    if (id === Math.min(...state.voters.incoming)) return true;\n",
+          "const told = voteResult(state.voters, (id) => {\n" +
+          "    if (id === Math.min(...state.voters.incoming)) return true;",
       },
     ],
     why: "A leader that was removed counts itself in the place of one who must know of it.",
@@ -114,8 +108,8 @@ export const retirementMutants: readonly Mutant[] = [
     patches: [
       {
         file: dispatch,
-        find: "  return owesLease(state) || (message.term > state.term && isLoyal(state));\n",
-        replace: "  return owesLease(state);\n",
+        find: "return owesLease(state) || (message.term > state.term && isLoyal(state));",
+        replace: "return owesLease(state);",
       },
     ],
     why: "Whoever hears from a leader still minds candidates: one that was removed deposes each leader.",
@@ -127,9 +121,9 @@ export const retirementMutants: readonly Mutant[] = [
     patches: [
       {
         file: replication,
-        find: "    id === state.id ? log.persistedIndex :",
+        find: "id === state.id ? log.persistedIndex :",
         replace:
-          "    id === state.id ||\n" +
+          "id === state.id ||\n" +
           "    (leader.retirement !== undefined && id === Math.min(...state.voters.incoming))\n" +
           "      ? log.persistedIndex :",
       },
@@ -144,8 +138,8 @@ export const retirementMutants: readonly Mutant[] = [
     patches: [
       {
         file: memberTable,
-        find: "    leaving: [...table.leaving, ...left].sort((a, b) => a.id - b.id),\n",
-        replace: "    leaving: table.leaving,\n",
+        find: "leaving: [...table.leaving, ...left].sort((a, b) => a.id - b.id),",
+        replace: "leaving: table.leaving,",
       },
     ],
     why: "Who was removed is sent away by anyone who knows, while those who have to vote may not know.",
@@ -158,8 +152,8 @@ export const retirementMutants: readonly Mutant[] = [
     patches: [
       {
         file: memberTable,
-        find: "    leaving: table.leaving.filter(({ id }) => !delta.removed.includes(id)),\n",
-        replace: "    leaving: [],\n",
+        find: "leaving: table.leaving.filter(({ id }) => !delta.removed.includes(id)),",
+        replace: "leaving: [],",
       },
     ],
     why: "Who was removed is sent away by the next change, though its leader may not have known.",
@@ -173,7 +167,7 @@ export const retirementMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/core/src/dispatch.ts",
-        find: "      learnCommitted(state, message.committed);\n",
+        find: "learnCommitted(state, message.committed);",
         replace: "",
       },
     ],

@@ -17,8 +17,8 @@ export const sessionMutants: readonly Mutant[] = [
     patches: [
       {
         file: memoryKeeper,
-        find: "        return chained(sessions, inner.save());\n",
-        replace: "        return sessions === undefined ? [] : inner.save();\n",
+        find: "return chained(sessions, inner.save());",
+        replace: "return sessions === undefined ? [] : inner.save();",
       },
     ],
     why: "Snapshots lack the sessions: whoever restores one applies a repeated command again.",
@@ -30,8 +30,8 @@ export const sessionMutants: readonly Mutant[] = [
     patches: [
       {
         file: table,
-        find: "    this.#logTime = logTime;\n",
-        replace: "    this.#logTime = Math.min(logTime, 0);\n",
+        find: "this.#logTime = logTime;",
+        replace: "this.#logTime = Math.min(logTime, 0);",
       },
     ],
     why: "Log time begins anew after a restore: there, sessions live on that expired elsewhere.",
@@ -43,8 +43,8 @@ export const sessionMutants: readonly Mutant[] = [
     patches: [
       {
         file: table,
-        find: "    const isOwn = found.viewCount === this.#viewCount;\n",
-        replace: "    const isOwn = found.viewCount >= 0;\n",
+        find: "const isOwn = found.viewCount === this.#viewCount;",
+        replace: "const isOwn = found.viewCount >= 0;",
       },
     ],
     why: "A snapshot gets results of commands that came after it: those are never applied there.",
@@ -70,8 +70,8 @@ export const sessionMutants: readonly Mutant[] = [
     patches: [
       {
         file: table,
-        find: '    if (kept === undefined) return { kind: "apply" };\n',
-        replace: '    if (kept === undefined || kept.index > 0) return { kind: "apply" };\n',
+        find: 'if (kept === undefined) return { kind: "apply" };',
+        replace: 'if (kept === undefined || kept.index > 0) return { kind: "apply" };',
       },
     ],
     why: "A command is applied as often as it is in the log.",
@@ -80,13 +80,7 @@ export const sessionMutants: readonly Mutant[] = [
     id: "L12-floor-ignored",
     property: "LIN",
     ...whole,
-    patches: [
-      {
-        file: table,
-        find: "    if (sequence < session.floor) return expired;\n",
-        replace: "",
-      },
-    ],
+    patches: [{ file: table, find: "if (sequence < session.floor) return expired;", replace: "" }],
     why: "A command whose result was let go of is applied again when it arrives late.",
   },
   {
@@ -109,8 +103,8 @@ export const sessionMutants: readonly Mutant[] = [
     patches: [
       {
         file: table,
-        find: "    if (stamp > this.#logTime) this.#logTime = stamp;\n",
-        replace: "    this.#logTime = stamp;\n",
+        find: "if (stamp > this.#logTime) this.#logTime = stamp;",
+        replace: "this.#logTime = stamp;",
       },
     ],
     why: "The clock of whoever proposed last decides what has expired, and not the greatest one so far.",
@@ -123,8 +117,8 @@ export const sessionMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/sessions/session.ts",
-        find: "      if (isRepeated) {\n",
-        replace: "      if (isRepeated && identity.id < 0) {\n",
+        find: "if (isRepeated) {",
+        replace: "if (isRepeated && identity.id < 0) {",
       },
     ],
     why: "A command that may have been applied is proposed again in a new session, and applied again.",
@@ -137,8 +131,8 @@ export const sessionMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/sessions/sequence-window.ts",
-        find: "    return first ?? this.#next;\n",
-        replace: "    return first === undefined ? this.#next : this.#next - 1;\n",
+        find: "return first ?? this.#next;",
+        replace: "return first === undefined ? this.#next : this.#next - 1;",
       },
     ],
     why: "A session lets go of results that it still waits for.",
@@ -148,13 +142,7 @@ export const sessionMutants: readonly Mutant[] = [
     property: "LIN",
     level: "unit",
     tests: crashTests,
-    patches: [
-      {
-        file: durableKeeper,
-        find: "      this.#isCurrent = false;\n      return snapshots",
-        replace: "      return snapshots",
-      },
-    ],
+    patches: [{ file: durableKeeper, find: "      this.#isCurrent = false;", replace: "" }],
     why: "A database that was restored keeps its earlier sessions, and applies a repeated command again.",
   },
   {
@@ -204,8 +192,8 @@ export const sessionMutants: readonly Mutant[] = [
     patches: [
       {
         file: durableKeeper,
-        find: "    this.#isCurrent = false;\n    const admitted",
-        replace: "    const admitted",
+        find: "this.#isCurrent = false;\n    const admitted",
+        replace: "const admitted",
       },
     ],
     why: "The sessions in memory keep a batch whose transaction has failed.",

@@ -15,11 +15,12 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: transfer,
-        find: "    state.commitIndex = snapshot.index;\n  }\n",
+        find: "state.commitIndex = snapshot.index;",
         replace:
-          "    state.commitIndex = snapshot.index;\n" +
+          "state.commitIndex = snapshot.index;\n" +
           "  } else if (snapshot.index < log.base.index) {\n" +
-          "    restore(state, snapshot);\n    state.commitIndex = snapshot.index;\n  }\n",
+          "    restore(state, snapshot);\n" +
+          "    state.commitIndex = snapshot.index;",
       },
     ],
     why: "A late snapshot that is older than the one at hand takes the place of the log.",
@@ -32,17 +33,17 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: transfer,
-        find: "  if (snapshot.index > state.commitIndex) {\n",
-        replace: "  if (snapshot.index >= state.appliedIndex) {\n",
+        find: "if (snapshot.index > state.commitIndex) {",
+        replace: "if (snapshot.index >= state.appliedIndex) {",
       },
       {
         file: transfer,
         find:
-          "    if (!log.holds(snapshot)) restore(state, snapshot);\n" +
-          "    state.commitIndex = snapshot.index;\n",
+          "if (!log.holds(snapshot)) restore(state, snapshot);\n" +
+          "    state.commitIndex = snapshot.index;",
         replace:
-          "    restore(state, snapshot);\n" +
-          "    state.commitIndex = Math.max(state.commitIndex, snapshot.index);\n",
+          "restore(state, snapshot);\n" +
+          "    state.commitIndex = Math.max(state.commitIndex, snapshot.index);",
       },
     ],
     why: "A snapshot of what is committed already, and not yet applied, cuts the log behind it.",
@@ -55,8 +56,8 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: transfer,
-        find: "    if (!log.holds(snapshot)) restore(state, snapshot);\n",
-        replace: "    if (log.lastIndex < snapshot.index) restore(state, snapshot);\n",
+        find: "if (!log.holds(snapshot)) restore(state, snapshot);",
+        replace: "if (log.lastIndex < snapshot.index) restore(state, snapshot);",
       },
     ],
     why: "A log that reaches a snapshot's index keeps its own entry there, of whatever term.",
@@ -69,8 +70,8 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: transfer,
-        find: "    if (!log.holds(snapshot)) restore(state, snapshot);\n",
-        replace: "    restore(state, snapshot);\n",
+        find: "if (!log.holds(snapshot)) restore(state, snapshot);",
+        replace: "restore(state, snapshot);",
       },
     ],
     why: "A snapshot of the log's beginning drops all of it, and with it what was acknowledged.",
@@ -83,7 +84,7 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: transfer,
-        find: "  configure(state, snapshot.confState, snapshot.index);\n",
+        find: "configure(state, snapshot.confState, snapshot.index);",
         replace: "",
       },
     ],
@@ -98,12 +99,12 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: tracker,
-        find: "    this.#noteApplying(offer.committedIndex);\n",
+        find: "this.#noteApplying(offer.committedIndex);",
         replace:
-          '    const changes = given.committed.filter(({ kind }) => kind === "conf-change");\n' +
+          'const changes = given.committed.filter(({ kind }) => kind === "conf-change");\n' +
           "    const all = [...state.applyingChanges, ...changes];\n" +
           "    this.#noteApplying(offer.committedIndex);\n" +
-          "    state.applyingChanges = all;\n",
+          "    state.applyingChanges = all;",
       },
     ],
     why: "A change that was offered before a snapshot took its place takes effect after it.",
@@ -114,13 +115,7 @@ export const snapshotMutants: readonly Mutant[] = [
     property: "LC",
     level: "unit",
     tests: ["packages/sim/test/regressions.test.ts"],
-    patches: [
-      {
-        file: transfer,
-        find: "  state.applyingChanges = [];\n",
-        replace: "",
-      },
-    ],
+    patches: [{ file: transfer, find: "state.applyingChanges = [];", replace: "" }],
     why: "A change that was being applied when a snapshot took its place takes effect after it.",
   },
   {
@@ -130,10 +125,10 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: tracker,
-        find: "      state.applyingIndex = offer.snapshot.index;\n",
+        find: "state.applyingIndex = offer.snapshot.index;",
         replace:
-          "      state.applyingIndex = offer.snapshot.index;\n" +
-          "      state.appliedIndex = offer.snapshot.index;\n",
+          "state.applyingIndex = offer.snapshot.index;\n" +
+          "      state.appliedIndex = offer.snapshot.index;",
       },
     ],
     why: "A snapshot counts as applied when it is handed out, before the state machine has it.",
@@ -146,8 +141,8 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: tracker,
-        find: "      if (state.restoring === offer.snapshot) state.restoring = undefined;\n",
-        replace: "      state.restoring = undefined;\n",
+        find: "if (state.restoring === offer.snapshot) state.restoring = undefined;",
+        replace: "state.restoring = undefined;",
       },
     ],
     why: "A snapshot that came while an older one was handed out is never handed out itself.",
@@ -159,10 +154,10 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: transfer,
-        find: "  return { index, term, confState };\n",
+        find: "return { index, term, confState };",
         replace:
-          "  const earlier = state.snapshot?.confState ?? confState;\n" +
-          "  return { index, term, confState: earlier.voters.length > 0 ? earlier : confState };\n",
+          "const earlier = state.snapshot?.confState ?? confState;\n" +
+          "  return { index, term, confState: earlier.voters.length > 0 ? earlier : confState };",
       },
     ],
     why: "A second snapshot has the configuration of the first, whatever changed since.",
@@ -200,11 +195,11 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: transfer,
-        find: "  const { snapshot } = message;\n",
+        find: "const { snapshot } = message;",
         replace:
-          "  const { snapshot } = message;\n" +
+          "const { snapshot } = message;\n" +
           "  const { voters, learners } = snapshot.confState;\n" +
-          "  if (!voters.includes(state.id) && !learners.includes(state.id)) return;\n",
+          "  if (!voters.includes(state.id) && !learners.includes(state.id)) return;",
       },
     ],
     why: "A voter that is on its way out refuses the snapshot, though its vote may still be needed.",
@@ -216,8 +211,8 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: progress,
-        find: '  if (progress.kind !== "snapshot") return progress;\n',
-        replace: '  if (progress.kind !== "snapshot" || !ok) return progress;\n',
+        find: 'if (progress.kind !== "snapshot") return progress;',
+        replace: 'if (progress.kind !== "snapshot" || !ok) return progress;',
       },
     ],
     why: "A leader waits for ever for a snapshot that was given up.",
@@ -229,8 +224,8 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: progress,
-        find: '  return { kind: "probe", matchIndex, nextIndex, awaiting: true };\n',
-        replace: "  return { ...progress, nextIndex };\n",
+        find: 'return { kind: "probe", matchIndex, nextIndex, awaiting: true };',
+        replace: "return { ...progress, nextIndex };",
       },
     ],
     why: "A leader stays with a snapshot that has arrived, until its follower says so by itself.",
@@ -243,9 +238,8 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: progress,
-        find: '  return { kind: "probe", matchIndex, nextIndex, awaiting: true };\n',
-        replace:
-          '  return { kind: "probe", matchIndex: nextIndex - 1, nextIndex, awaiting: true };\n',
+        find: 'return { kind: "probe", matchIndex, nextIndex, awaiting: true };',
+        replace: 'return { kind: "probe", matchIndex: nextIndex - 1, nextIndex, awaiting: true };',
       },
     ],
     why: "What a snapshot holds counts as acknowledged once its state is said to have arrived.",
@@ -259,8 +253,8 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: transfer,
-        find: "    matchIndex: state.commitIndex,\n",
-        replace: "    matchIndex: log.lastIndex,\n",
+        find: "matchIndex: state.commitIndex,",
+        replace: "matchIndex: log.lastIndex,",
       },
     ],
     why: "Who takes a snapshot acknowledges its whole log, whose tail may be another leader's.",
@@ -273,8 +267,8 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: transfer,
-        find: "  state.outbox.messagesAfterPersist.push({\n",
-        replace: "  state.outbox.messages.push({\n",
+        find: "state.outbox.messagesAfterPersist.push({",
+        replace: "state.outbox.messages.push({",
       },
     ],
     why: "A snapshot is acknowledged before the disk knows of it, and perhaps of the term.",
@@ -286,8 +280,8 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: tracker,
-        find: "  if (state.restoring !== undefined || !hasApplicable(state)) return [];\n",
-        replace: "  if (!hasApplicable(state)) return [];\n",
+        find: "if (state.restoring !== undefined || !hasApplicable(state)) return [];",
+        replace: "if (!hasApplicable(state)) return [];",
       },
     ],
     why: "Entries are to be applied while the snapshot before them is not handed out yet.",
@@ -299,8 +293,8 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: transfer,
-        find: "  if (log.holds(snapshot) && snapshot.index > (state.snapshot?.index ?? none)) {\n",
-        replace: "  if (snapshot.index < none) {\n",
+        find: "if (log.holds(snapshot) && snapshot.index > (state.snapshot?.index ?? none)) {",
+        replace: "if (snapshot.index < none) {",
       },
     ],
     why: "A node that began anew from a snapshot has none to send when it leads.",
@@ -313,7 +307,7 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/disk/backups.ts",
-        find: '      this.#pin = "overtaken";\n',
+        find: 'this.#pin = "overtaken";',
         replace: "",
       },
     ],

@@ -28,8 +28,8 @@ export const restartMutants: readonly Mutant[] = [
     patches: [
       {
         file: tracker,
-        find: "    state.applyingIndex = lastIndex;\n",
-        replace: "    state.applyingIndex = lastIndex;\n    state.appliedIndex = lastIndex;\n",
+        find: "state.applyingIndex = lastIndex;",
+        replace: "state.applyingIndex = lastIndex;\n    state.appliedIndex = lastIndex;",
       },
     ],
     why: "Entries count as applied when they are handed out, before the state machine has them.",
@@ -55,8 +55,8 @@ export const restartMutants: readonly Mutant[] = [
     patches: [
       {
         file: newState,
-        find: "    commitIndex: Math.max(hardState.commitIndex, appliedIndex),\n",
-        replace: "    commitIndex: hardState.commitIndex,\n",
+        find: "commitIndex: Math.max(hardState.commitIndex, appliedIndex),",
+        replace: "commitIndex: hardState.commitIndex,",
       },
     ],
     why: "A state machine that outlived the stored commit index is ahead of what counts as committed.",
@@ -68,8 +68,8 @@ export const restartMutants: readonly Mutant[] = [
     patches: [
       {
         file: tracker,
-        find: "    const entries = state.log.unhanded();\n",
-        replace: "    const entries = hardState === undefined ? state.log.unhanded() : [];\n",
+        find: "const entries = state.log.unhanded();",
+        replace: "const entries = hardState === undefined ? state.log.unhanded() : [];",
       },
       {
         file: tracker,
@@ -87,7 +87,7 @@ export const restartMutants: readonly Mutant[] = [
     patches: [
       {
         file: log,
-        find: "    this.#persistedIndex = Math.min(this.#persistedIndex, end);\n",
+        find: "this.#persistedIndex = Math.min(this.#persistedIndex, end);",
         replace: "",
       },
     ],
@@ -101,8 +101,8 @@ export const restartMutants: readonly Mutant[] = [
     patches: [
       {
         file: log,
-        find: "    this.#handedIndex = Math.min(this.#handedIndex, end);\n",
-        replace: "    this.#handedIndex = Math.min(this.#handedIndex, this.lastIndex + 1);\n",
+        find: "this.#handedIndex = Math.min(this.#handedIndex, end);",
+        replace: "this.#handedIndex = Math.min(this.#handedIndex, this.lastIndex + 1);",
       },
     ],
     why: "The first entry that replaces others is never written.",
@@ -119,7 +119,7 @@ export const logMutants: readonly Mutant[] = [
     patches: [
       {
         file: reader,
-        find: '      if (torn) return { kind: "torn", offset, resume, header };\n',
+        find: 'if (torn) return { kind: "torn", offset, resume, header };',
         replace: "",
       },
     ],
@@ -149,8 +149,8 @@ export const logMutants: readonly Mutant[] = [
     patches: [
       {
         file: recovery,
-        find: '    if (read.kind === "end") return;\n    const later',
-        replace: "    if (read.offset >= 0) return;\n    const later",
+        find: 'if (read.kind === "end") return;',
+        replace: "if (read.offset >= 0) return;",
       },
     ],
     why: "A damaged batch in the middle of the log cuts off what follows it, acknowledged or not.",
@@ -205,8 +205,8 @@ export const logMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/segments/file.ts",
-        find: "subarray(head.length)]);\n  await file.sync();\n",
-        replace: "subarray(head.length)]);\n  await file.sync().catch(() => file.sync());\n",
+        find: "subarray(head.length)]);\n  await file.sync();",
+        replace: "subarray(head.length)]);\n  await file.sync().catch(() => file.sync());",
       },
     ],
     why: "A new segment whose sync has failed is synced again, and not written anew.",
@@ -217,11 +217,7 @@ export const logMutants: readonly Mutant[] = [
     level: "unit",
     tests: [diskErrors],
     patches: [
-      {
-        file: wal,
-        find: "      if (this.#hasUnsyncedRemoval) await this.#syncRemoval();\n",
-        replace: "",
-      },
+      { file: wal, find: "if (this.#hasUnsyncedRemoval) await this.#syncRemoval();", replace: "" },
     ],
     why: "The next segment is removed although the last removal is not durable, so a crash leaves a hole.",
   },
@@ -263,13 +259,13 @@ export const logMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/log/replay.ts",
-        find: "    this.#entries.length = keptCount;\n",
-        replace: "    const tail = this.#entries.splice(keptCount).slice(entries.length);\n",
+        find: "this.#entries.length = keptCount;",
+        replace: "const tail = this.#entries.splice(keptCount).slice(entries.length);",
       },
       {
         file: "packages/wal/src/log/replay.ts",
-        find: "      this.#count(entry, 1);\n    }\n",
-        replace: "      this.#count(entry, 1);\n    }\n    this.#entries.push(...tail);\n",
+        find: "this.#count(entry, 1);\n    }",
+        replace: "this.#count(entry, 1);\n    }\n    this.#entries.push(...tail);",
       },
     ],
     why: "Behind a shorter log that replaced a longer one, the old tail is read again.",
@@ -282,7 +278,7 @@ export const logMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/core/src/validate-message.ts",
-        find: "  validateHeld(state, message);\n",
+        find: "validateHeld(state, message);",
         replace: "",
       },
     ],
@@ -293,13 +289,7 @@ export const logMutants: readonly Mutant[] = [
     property: "LM",
     level: "unit",
     tests: ["packages/runtime/src/disk/queue.test.ts"],
-    patches: [
-      {
-        file: diskQueue,
-        find: "    batch.entries.length = kept;\n",
-        replace: "",
-      },
-    ],
+    patches: [{ file: diskQueue, find: "batch.entries.length = kept;", replace: "" }],
     why: "Entries that were replaced while they waited for the disk are written all the same.",
   },
   {
@@ -310,14 +300,12 @@ export const logMutants: readonly Mutant[] = [
     patches: [
       {
         file: diskQueue,
-        find: "    batch.number = ready.number;\n    hold(batch, ready.messagesAfterPersist);\n  }\n",
-        replace:
-          "    batch.number = ready.number;\n" +
-          "    this.#rooms.loop.onPersisted(ready.number, ready.messagesAfterPersist);\n  }\n",
+        find: "hold(batch, ready.messagesAfterPersist);",
+        replace: "this.#rooms.loop.onPersisted(ready.number, ready.messagesAfterPersist);",
       },
       {
         file: diskQueue,
-        find: "    this.#rooms.loop.onPersisted(batch.number, batch.messages);\n",
+        find: "this.#rooms.loop.onPersisted(batch.number, batch.messages);",
         replace: "",
       },
     ],
@@ -331,9 +319,10 @@ export const logMutants: readonly Mutant[] = [
     patches: [
       {
         file: loop,
-        find: "    disk.queue.accept(ready);\n",
+        find: "disk.queue.accept(ready);",
         replace:
-          "    network.frameSender.add(ready.messagesAfterPersist);\n    disk.queue.accept(ready);\n",
+          "network.frameSender.add(ready.messagesAfterPersist);\n" +
+          "    disk.queue.accept(ready);",
       },
     ],
     why: "The runtime sends votes and acknowledgements before the disk has what they promise.",
@@ -345,8 +334,8 @@ export const logMutants: readonly Mutant[] = [
     patches: [
       {
         file: diskQueue,
-        find: "    const batch = this.#queued ?? this.#writing;\n",
-        replace: "    const batch = this.#queued;\n",
+        find: "const batch = this.#queued ?? this.#writing;",
+        replace: "const batch = this.#queued;",
       },
     ],
     why: "A Ready without entries is reported durable while an earlier one is still being written.",
@@ -359,8 +348,8 @@ export const logMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/segments/batch.ts",
-        find: "  setUint64(view, 48, batch.hardState.vote);\n",
-        replace: "  setUint64(view, 48, batch.entries.length > 0 ? batch.hardState.vote : 0);\n",
+        find: "setUint64(view, 48, batch.hardState.vote);",
+        replace: "setUint64(view, 48, batch.entries.length > 0 ? batch.hardState.vote : 0);",
       },
     ],
     why: "A batch without entries stores the term and not the vote.",

@@ -16,8 +16,8 @@ export const streamMutants: readonly Mutant[] = [
     patches: [
       {
         file: receiver,
-        find: "    } else if (snapshot.index <= node.commitIndex) {\n",
-        replace: "    } else if (snapshot.index <= none) {\n",
+        find: "} else if (snapshot.index <= node.commitIndex) {",
+        replace: "} else if (snapshot.index <= none) {",
       },
     ],
     why: "A snapshot of what is committed here already is received and taken for one to be restored.",
@@ -32,11 +32,7 @@ export const streamMutants: readonly Mutant[] = [
         find: "if (chunk.offset > this.#takenBytes) {",
         replace: "if (chunk.offset < 0) {",
       },
-      {
-        file: incoming,
-        find: "    if (known > chunk.data.length) return;\n",
-        replace: "",
-      },
+      { file: incoming, find: "if (known > chunk.data.length) return;", replace: "" },
       {
         file: incoming,
         find: "known === 0 ? chunk.data : chunk.data.subarray(known);",
@@ -67,8 +63,8 @@ export const streamMutants: readonly Mutant[] = [
     patches: [
       {
         file: incoming,
-        find: "    if (writer.checksum !== chunk.checksum) {\n",
-        replace: "    if (writer.checksum < 0) {\n",
+        find: "if (writer.checksum !== chunk.checksum) {",
+        replace: "if (writer.checksum < 0) {",
       },
     ],
     why: "A snapshot that was damaged on its way is taken for good.",
@@ -92,13 +88,7 @@ export const streamMutants: readonly Mutant[] = [
     property: "CRASH",
     level: "unit",
     tests: ["packages/runtime/test/snapshot-receiver.test.ts"],
-    patches: [
-      {
-        file: receiver,
-        find: "    if (streamId === none) return;\n",
-        replace: "",
-      },
-    ],
+    patches: [{ file: receiver, find: "if (streamId === none) return;", replace: "" }],
     why: "A write that ends after its stream was refused is told to nobody, and that stops the node.",
   },
   {
@@ -109,8 +99,8 @@ export const streamMutants: readonly Mutant[] = [
     patches: [
       {
         file: receiver,
-        find: "    } else if (this.#installing !== undefined) {\n",
-        replace: "    } else if (this.#installing !== undefined && this.#isStopped) {\n",
+        find: "} else if (this.#installing !== undefined) {",
+        replace: "} else if (this.#installing !== undefined && this.#isStopped) {",
       },
     ],
     why: "A snapshot is received while the one before it is still being restored.",
@@ -119,13 +109,7 @@ export const streamMutants: readonly Mutant[] = [
     id: "S8-failure-not-reported",
     property: "LIVE",
     ...whole,
-    patches: [
-      {
-        file: sender,
-        find: "      this.#report(peer, term, false);\n",
-        replace: "",
-      },
-    ],
+    patches: [{ file: sender, find: "this.#report(peer, term, false);", replace: "" }],
     why: "The core is not told of a snapshot that was given up, and waits for its end.",
   },
   {
@@ -137,11 +121,11 @@ export const streamMutants: readonly Mutant[] = [
       {
         file: sender,
         find:
-          "      this.#rooms.state.interrupt({\n" +
+          "this.#rooms.state.interrupt({\n" +
           "        run: () => this.#pin(peer, isWanted).then(resolve, reject),\n" +
           '        onStopped: () => reject(new RaftError("closed", "the replica was closed")),\n' +
-          "      });\n",
-        replace: "      this.#pin(peer, isWanted).then(resolve, reject);\n",
+          "      });",
+        replace: "this.#pin(peer, isWanted).then(resolve, reject);",
       },
     ],
     why: "A state is pinned for a follower while a command is being applied to it.",

@@ -17,8 +17,8 @@ export const transferMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/core/src/new-state.ts",
-        find: "    leaderHeardAt: 0,\n",
-        replace: "    leaderHeardAt: -complete.electionTimeoutTicks,\n",
+        find: "leaderHeardAt: 0,",
+        replace: "leaderHeardAt: -complete.electionTimeoutTicks,",
       },
     ],
     why: "A node that starts again votes at once, though it may have confirmed a lease just before.",
@@ -27,13 +27,7 @@ export const transferMutants: readonly Mutant[] = [
     id: "L5-promise-not-renewed",
     property: "LIN",
     ...simulated,
-    patches: [
-      {
-        file: dispatch,
-        find: "  state.leaderHeardAt = state.ticks;\n",
-        replace: "",
-      },
-    ],
+    patches: [{ file: dispatch, find: "state.leaderHeardAt = state.ticks;", replace: "" }],
     why: "Word from the leader does not renew the promise that its leases count on.",
   },
   {
@@ -43,8 +37,8 @@ export const transferMutants: readonly Mutant[] = [
     patches: [
       {
         file: dispatch,
-        find: "  return owesLease(state) || (message.term > state.term && isLoyal(state));\n",
-        replace: "  return message.term > state.term && (owesLease(state) || isLoyal(state));\n",
+        find: "return owesLease(state) || (message.term > state.term && isLoyal(state));",
+        replace: "return message.term > state.term && (owesLease(state) || isLoyal(state));",
       },
     ],
     why: "A node that owes a lease, and has come to the term of a candidate otherwise, votes for it.",
@@ -67,13 +61,7 @@ export const transferMutants: readonly Mutant[] = [
     property: "LIN",
     level: "unit",
     tests: ["packages/core/src/leadership-transfer.test.ts"],
-    patches: [
-      {
-        file: transfer,
-        find: "  role.transferBegun = true;\n",
-        replace: "",
-      },
-    ],
+    patches: [{ file: transfer, find: "role.transferBegun = true;", replace: "" }],
     why: "A leader that gave up a transfer counts on leases, though its request may still arrive.",
   },
   {
@@ -81,11 +69,7 @@ export const transferMutants: readonly Mutant[] = [
     property: "LIVE",
     ...simulated,
     patches: [
-      {
-        file: replication,
-        find: "  if (transfer !== undefined) {\n",
-        replace: "  if (term < 0) {\n",
-      },
+      { file: replication, find: "if (transfer !== undefined) {", replace: "if (term < 0) {" },
     ],
     why: "A leader that hands over goes on taking commands, and its successor never catches up.",
   },
@@ -96,8 +80,8 @@ export const transferMutants: readonly Mutant[] = [
     patches: [
       {
         file: transfer,
-        find: "  if (transfer.elapsedTicks >= state.options.electionTimeoutTicks) endTransfer(",
-        replace: "  if (transfer.elapsedTicks < 0) endTransfer(",
+        find: "if (transfer.elapsedTicks >= state.options.electionTimeoutTicks) endTransfer(",
+        replace: "if (transfer.elapsedTicks < 0) endTransfer(",
       },
     ],
     why: "A transfer to a node that is gone blocks commands for ever.",
@@ -109,8 +93,8 @@ export const transferMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "  if (mayCampaign(state)) campaignForReal(state, true);\n",
-        replace: "  if (mayCampaign(state)) campaign(state);\n",
+        find: "if (mayCampaign(state)) campaignForReal(state, true);",
+        replace: "if (mayCampaign(state)) campaign(state);",
       },
     ],
     why: "Who is asked to take over asks around first, among those who are loyal to the present leader.",
@@ -122,8 +106,8 @@ export const transferMutants: readonly Mutant[] = [
     patches: [
       {
         file: dispatch,
-        find: "  if (!isVoteRequest(message) || isTransfer(message)) return false;\n",
-        replace: "  if (!isVoteRequest(message)) return false;\n",
+        find: "if (!isVoteRequest(message) || isTransfer(message)) return false;",
+        replace: "if (!isVoteRequest(message)) return false;",
       },
     ],
     why: "Those who are loyal to the present leader drop the request of the one that it wants.",

@@ -45,7 +45,7 @@ export const voteMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "  if (term !== state.term || vote !== state.id) return;\n",
+        find: "if (term !== state.term || vote !== state.id) return;",
         replace: "",
       },
     ],
@@ -71,8 +71,8 @@ export const voteMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/core/src/new-state.ts",
-        find: "    term: hardState.term,\n    vote: hardState.vote,\n",
-        replace: "    term: log.last.term,\n    vote: 0,\n",
+        find: "term: hardState.term,\n    vote: hardState.vote,",
+        replace: "term: log.last.term,\n    vote: 0,",
       },
     ],
     why: "A node that starts again takes its term from its log, and has voted for nobody.",
@@ -108,8 +108,8 @@ export const voteMutants: readonly Mutant[] = [
     patches: [
       {
         file: roles,
-        find: "  if (term > state.term) {\n    state.term = term;\n    state.vote = none;\n  }\n",
-        replace: "  state.term = term;\n  state.vote = none;\n",
+        find: "if (term > state.term) {\n    state.term = term;\n    state.vote = none;\n  }",
+        replace: "state.term = term;\n  state.vote = none;",
       },
     ],
     why: "Stepping down clears the vote, also within the term in which it was given.",
@@ -121,9 +121,8 @@ export const voteMutants: readonly Mutant[] = [
     patches: [
       {
         file: dispatch,
-        find: "  if (!follows) becomeFollower(state, state.term, leader);\n",
-        replace:
-          "  if (!follows) becomeFollower(state, state.term, leader);\n  state.vote = none;\n",
+        find: "if (!follows) becomeFollower(state, state.term, leader);",
+        replace: "if (!follows) becomeFollower(state, state.term, leader);\n  state.vote = none;",
       },
     ],
     why: "Every word from the leader clears the vote.",
@@ -142,7 +141,7 @@ export const voteMutants: readonly Mutant[] = [
       },
       {
         file: roles,
-        find: '  assert(state.vote === none || state.vote === candidate, "one vote in a term (§5.2)");\n',
+        find: 'assert(state.vote === none || state.vote === candidate, "one vote in a term (§5.2)");',
         replace: "",
       },
     ],
@@ -155,11 +154,11 @@ export const voteMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "  if (!votes.has(answer.from)) votes.set(answer.from, answer.granted);\n",
+        find: "if (!votes.has(answer.from)) votes.set(answer.from, answer.granted);",
         replace:
-          "  let slot = answer.from;\n" +
+          "let slot = answer.from;\n" +
           "  while (votes.has(slot) && slot < 7) slot += 1;\n" +
-          "  votes.set(slot, answer.granted);\n",
+          "  votes.set(slot, answer.granted);",
       },
     ],
     why: "A vote that the network delivers twice counts twice.",
@@ -185,11 +184,11 @@ export const voteMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "  state.role.votes.set(state.id, true);\n",
+        find: "state.role.votes.set(state.id, true);",
         replace:
-          "  const { votes } = state.role;\n" +
+          "const { votes } = state.role;\n" +
           "  const free = [state.id, ...state.peers].find((id) => votes.get(id) !== true);\n" +
-          "  votes.set(free ?? state.id, true);\n",
+          "  votes.set(free ?? state.id, true);",
       },
     ],
     why: "Each time the disk reports, the candidate's own vote counts once more.",
@@ -228,10 +227,10 @@ export const voteMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/core/src/reads.ts",
-        find: "    if (round > confirmed || index > state.commitIndex) break;\n",
+        find: "if (round > confirmed || index > state.commitIndex) break;",
         replace:
-          "    const rounds = Array.from(leader.peers.values(), (peer) => peer.confirmedRound);\n" +
-          "    if (round > Math.max(confirmed, ...rounds)) break;\n",
+          "const rounds = Array.from(leader.peers.values(), (peer) => peer.confirmedRound);\n" +
+          "    if (round > Math.max(confirmed, ...rounds)) break;",
       },
     ],
     why: "One follower confirms a round of reads, however many voters there are.",
@@ -244,11 +243,11 @@ export const voteMutants: readonly Mutant[] = [
       {
         file: "packages/core/src/entry.ts",
         find:
-          "  if (candidate.term !== own.term) return candidate.term > own.term;\n" +
-          "  return candidate.index >= own.index;\n",
+          "if (candidate.term !== own.term) return candidate.term > own.term;\n" +
+          "  return candidate.index >= own.index;",
         replace:
-          "  if (candidate.index !== own.index) return candidate.index > own.index;\n" +
-          "  return candidate.term >= own.term;\n",
+          "if (candidate.index !== own.index) return candidate.index > own.index;\n" +
+          "  return candidate.term >= own.term;",
       },
     ],
     why: "Logs are compared by length before term: an old tail beats a committed entry.",
@@ -262,9 +261,9 @@ export const voteMutants: readonly Mutant[] = [
       {
         file: "packages/core/src/entry.ts",
         find:
-          "  if (candidate.term !== own.term) return candidate.term > own.term;\n" +
-          "  return candidate.index >= own.index;\n",
-        replace: "  return true;\n",
+          "if (candidate.term !== own.term) return candidate.term > own.term;\n" +
+          "  return candidate.index >= own.index;",
+        replace: "return true;",
       },
     ],
     why: "Votes and pre-votes go to whoever asks, whatever its log lacks.",
@@ -294,16 +293,16 @@ export const voteMutants: readonly Mutant[] = [
         file: election,
         find:
           "function otherVoters({ id, voters }: RaftState): NodeId[] {\n" +
-          "  return allVoters(voters).filter((voter) => voter !== id);\n",
-        replace: "function otherVoters({ peers }: RaftState): NodeId[] {\n  return [...peers];\n",
+          "  return allVoters(voters).filter((voter) => voter !== id);",
+        replace: "function otherVoters({ peers }: RaftState): NodeId[] {\n  return [...peers];",
       },
       {
         file: election,
-        find: '  if (result === "won") becomeLeader(state);\n',
+        find: 'if (result === "won") becomeLeader(state);',
         replace:
-          "  const grantedCount = [...votes.values()].filter((granted) => granted).length;\n" +
+          "const grantedCount = [...votes.values()].filter((granted) => granted).length;\n" +
           '  const isMost = 2 * grantedCount > state.voters.incoming.size && result !== "lost";\n' +
-          '  if (result === "won" || isMost) becomeLeader(state);\n',
+          '  if (result === "won" || isMost) becomeLeader(state);',
       },
     ],
     why: "A candidate asks all members and counts whoever grants: the votes of learners too.",

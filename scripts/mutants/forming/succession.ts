@@ -102,7 +102,8 @@ export const successionMutants: readonly Mutant[] = [
     patches: [
       patch(
         "founding",
-        '  await backups?.watcher.poll();\n  if (!parts.isRunning()) return "it is shutting down";',
+        "await backups?.watcher.poll();\n" +
+          '  if (!parts.isRunning()) return "it is shutting down";',
         "",
       ),
     ],

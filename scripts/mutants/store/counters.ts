@@ -63,9 +63,10 @@ export const counterMutants: readonly Mutant[] = [
     patches: [
       {
         file: update,
-        find: "    if (outcome === undefined) return undefined;",
+        find: "if (outcome === undefined) return undefined;",
         replace:
-          "    if (failure) throw failure.error;\n    if (outcome === undefined) return undefined;",
+          "if (failure) throw failure.error;\n" +
+          "    if (outcome === undefined) return undefined;",
       },
     ],
     why: "An update fails because its function has refused a value that was never written.",

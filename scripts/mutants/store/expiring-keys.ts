@@ -66,7 +66,7 @@ export const expiringKeyMutants: readonly Mutant[] = [
     id: "K48-reading-outlasts-its-command",
     ...early,
     ...simulated,
-    patches: [{ file: applier, find: "    this.#timeMs = Infinity;\n", replace: "" }],
+    patches: [{ file: applier, find: "this.#timeMs = Infinity;", replace: "" }],
     why: "A key counts from the reading of an earlier entry.",
   },
   {

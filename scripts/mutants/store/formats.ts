@@ -19,13 +19,7 @@ export const formatMutants: readonly Mutant[] = [
     id: "K25-minority-switches-the-format",
     property: "CRASH",
     ...guarded,
-    patches: [
-      {
-        file: snapshotter,
-        find: "formatMax, ofMajority,",
-        replace: "formatMax,",
-      },
-    ],
+    patches: [{ file: snapshotter, find: "formatMax, ofMajority,", replace: "formatMax," }],
     why: "A new group switches with fewer answers than a majority.",
   },
   {

@@ -44,7 +44,7 @@ export const transactionMutants: readonly Mutant[] = [
     id: "K1-nested-writes-not-compared",
     property: "LIN",
     ...simulated,
-    patches: [{ file: rules, find: "        writes.push(write);", replace: "" }],
+    patches: [{ file: rules, find: "writes.push(write);", replace: "" }],
     why: "A nested transaction may write what the outer one writes.",
   },
   {
@@ -64,13 +64,7 @@ export const transactionMutants: readonly Mutant[] = [
     id: "K1-two-puts-taken",
     property: "LIN",
     ...simulated,
-    patches: [
-      {
-        file: rules,
-        find: "putKeys.has(key) ||",
-        replace: "",
-      },
-    ],
+    patches: [{ file: rules, find: "putKeys.has(key) ||", replace: "" }],
     why: "A transaction may put a key twice.",
   },
   {

@@ -73,11 +73,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     ...group,
     property: "AVAIL",
     patches: [
-      {
-        file: `${runtime}/snapshots/sender.ts`,
-        find: "members.isWitness(peer)",
-        replace: "false",
-      },
+      { file: `${runtime}/snapshots/sender.ts`, find: "members.isWitness(peer)", replace: "false" },
     ],
     why: "The whole state goes to a machine that has no room for it.",
   },
@@ -203,11 +199,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     ...simulated,
     property: "LIN",
     patches: [
-      {
-        file: `${runtime}/options/call.ts`,
-        find: " && node.term === ifTerm",
-        replace: "",
-      },
+      { file: `${runtime}/options/call.ts`, find: " && node.term === ifTerm", replace: "" },
     ],
     why: "A command for one term of a leader takes effect in its next one.",
   },
