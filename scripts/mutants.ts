@@ -4,7 +4,14 @@ import { Campaign } from "./mutants/campaign.ts";
 import { catalogue } from "./mutants/catalogue.ts";
 import { type Mutant, rowsOf } from "./mutants/mutant.ts";
 import { type MutantOptions, parseOptions, usage } from "./mutants/options.ts";
-import { isAlarming, lineOf, type Outcomes, outcomeOf, summaryOf } from "./mutants/outcome.ts";
+import {
+  isAlarming,
+  lineOf,
+  type Outcomes,
+  outcomeOf,
+  staleRecordNotice,
+  summaryOf,
+} from "./mutants/outcome.ts";
 import { pageOf, pagePath } from "./mutants/page.ts";
 import { formatRecord, parseRecord, recordPath } from "./mutants/record.ts";
 import { subjects } from "./mutants/rows.ts";
@@ -28,7 +35,10 @@ async function main(args: readonly string[]): Promise<number> {
     return 2;
   }
   const chosen = catalogue.filter(options.isChosen);
-  const outcomes = await run(chosen, options);
+  const recorded = parseRecord(readFileSync(join(root, recordPath), "utf8"));
+  const outcomes = await run(chosen, recorded, options);
+  const notice = staleRecordNotice(recorded, outcomes);
+  if (notice !== undefined && !options.write) console.error(notice);
   const results = chosen.map((mutant) => {
     const { id, property, level } = mutant;
     return { id, rows: rowsOf(mutant), property, level, ...outcomeOf(mutant, outcomes) };
@@ -38,8 +48,12 @@ async function main(args: readonly string[]): Promise<number> {
 }
 
 /** Runs the `chosen` mutants, and returns the record with their new outcomes. */
-async function run(chosen: readonly Mutant[], options: MutantOptions): Promise<Outcomes> {
-  const outcomes = parseRecord(readFileSync(join(root, recordPath), "utf8"));
+async function run(
+  chosen: readonly Mutant[],
+  recorded: Outcomes,
+  options: MutantOptions,
+): Promise<Outcomes> {
+  const outcomes = new Map(recorded);
   const mutants = chosen.filter(
     ({ id }) => !options.resume || outcomes.get(id)?.status !== "caught",
   );

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Mutant, Property } from "./mutant.ts";
-import { isAlarming, lineOf, type Outcome, summaryOf } from "./outcome.ts";
+import { isAlarming, lineOf, type Outcome, staleRecordNotice, summaryOf } from "./outcome.ts";
 
 const mutant = (property: Property): Mutant => ({
   id: "E1-early",
@@ -36,4 +36,18 @@ test("lineOf gives the status, and what caught the mutant", () => {
 
 test("summaryOf counts statuses", () => {
   expect(summaryOf([survived, caught, caught])).toBe("3 mutants: 2 caught, 1 survived");
+});
+
+test("staleRecordNotice names the mutants whose seed or test is not the recorded one", () => {
+  const recorded = new Map([
+    ["E1-early", caught],
+    ["E1-rare", caught],
+  ]);
+  const outcomes = new Map([
+    ...recorded,
+    ["E1-rare", { ...caught, witness: "4" }],
+    ["E1-new", caught],
+  ]);
+  expect(staleRecordNotice(recorded, recorded)).toBeUndefined();
+  expect(staleRecordNotice(recorded, outcomes)).toMatch(/--write --only E1-rare,E1-new$/);
 });

@@ -52,3 +52,11 @@ export function summaryOf(outcomes: readonly Outcome[]): string {
   });
   return `${outcomes.length} mutants: ${parts.join(", ")}`;
 }
+
+/** Names the mutants that only a search has caught, which takes long. Undefined if there are none. */
+export function staleRecordNotice(recorded: Outcomes, outcomes: Outcomes): string | undefined {
+  const stale = [...outcomes].filter(([id, { witness }]) => witness !== recorded.get(id)?.witness);
+  if (stale.length === 0) return undefined;
+  const ids = stale.map(([id]) => id).join();
+  return `The record is out of date. To update it: npm run mutants -- --write --only ${ids}`;
+}
