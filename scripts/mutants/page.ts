@@ -29,27 +29,48 @@ npm run mutants -- --write            # also record the outcomes, and update thi
 npm run mutants -- --write --resume   # only those that the record does not have as caught
 \`\`\`
 
+| option | effect |
+|---|---|
+| \`--jobs N\` | runs N mutants at a time; the default is 2 |
+| \`--seeds N\` | gives up a search after N seeds |
+| \`--after-test\` | trusts that the recorded tests and the exhaustive searches pass without a mutant |
+| \`--statistics\` | searches once from each of the seeds ${starts.join(", ")}, which takes hours |
+| \`--json\` | prints the outcomes as JSON |
+
+## Which bugs have a mutant
+
+A bug has a mutant if it loses or corrupts data, breaks a guarantee, lets somebody in, or ends a process.
+That includes a bug that leaves a group without a leader for good, and one that costs a group without disks
+its majority. A bug also has a mutant if only a seed catches it, since nothing else shows that the simulator
+still finds it.
+
+A bug that harms only speed, availability or a warning needs a test, and no mutant. A mutant quotes source, so
+somebody has to mend it whenever that source changes. For the same reason, a patch should quote only the
+expression or statement that it changes, without its indentation. The quote must occur once in its file.
+
+## How a mutant is run
+
 A mutant is *caught* if one seed of the simulator, or one of the tests that it names, fails with the mutant
 and passes without it. That shows that the bug can be detected, and not how soon a random campaign meets it.
+
+The simulator or the test file is bundled with the mutant's patches, and runs in a new process. Tests run at
+their long size. A test file that calls \`vi.mock\` cannot be bundled, and so cannot catch a mutant.
 
 A run first tries the seed or the test that caught the mutant last time. If that passes, it searches: through
 all test files that the mutant names, or through up to ${defaultSeedCountMax} seeds, beginning with those
 that catch other mutants. Mutants of access control have the level \`users\`, and get only the
 seeds that have users. Those of the level \`witness\` get the seeds of
-[groups with a witness](simulator.md#witnesses).
+[groups with a witness](simulator.md#witnesses). Searches are slow, and changes to the product alter what a
+seed does. So a run that had to search ends with the command that brings the record up to date.
 
 The command fails if a mutant survives. The exception is a mutant for the simulator that only harms
 liveness or availability, since the simulator demands progress only of a healed cluster, within a generous
 time. The command also fails if a mutant is *broken*: it does not run, or the unmodified code fails the same
 seed or test.
 
-| option | effect |
-|---|---|
-| \`--jobs N\` | runs N mutants at a time; the default is 2 |
-| \`--seeds N\` | gives up a search after N seeds |
-| \`--after-test\` | trusts that the recorded tests pass without a mutant, as after \`npm run test:all\` |
-| \`--statistics\` | searches once from each of the seeds ${starts.join(", ")}, which takes hours |
-| \`--json\` | prints the outcomes as JSON |`;
+\`npm test\` runs only a sample of the mutants. It checks that every patch still applies, and that every test
+which the record or a pitfall names is still defined. It reads the titles of tests from the text of their
+files, so it cannot tell whether a table of cases still has a certain row.`;
 
 /** The page in the documentation that sums up which deliberate bugs are caught, and by what. */
 export function pageOf(
