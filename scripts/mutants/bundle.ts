@@ -6,8 +6,11 @@ import type { Patch } from "./mutant.ts";
 import { readSource, sourcePathOf } from "./packages.ts";
 import { patchedFiles } from "./patch.ts";
 
-/** Matches the names of packages from outside this repository, and of the modules of Node.js. */
-const foreign = /^(?!@quorate\/)(?:node:|@?[\w-]+(?:\/|$))/;
+/**
+ * Matches the names of the modules of Node.js, and of packages from outside this repository. The exception is
+ * the package of the bundler's own helpers, which code with `using` needs, and which is not installed.
+ */
+const foreign = /^(?!@quorate\/|@oxc-project\/runtime)(?:node:|@?[\w-]+(?:\/|$))/;
 
 /** A test finds its data by the place of its source file, which the bundle must therefore keep. */
 const sourcePlaces: Plugin = {
