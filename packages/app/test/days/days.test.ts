@@ -1,12 +1,11 @@
 // @module-tag long
 import { hash } from "node:crypto";
 import { expect, test } from "vitest";
-import { sampled, sized } from "../../../../scripts/suite/effort.ts";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { demandFault } from "../../../../scripts/suite/expected-failures.ts";
 import { knownFaults } from "../../../../scripts/suite/known-faults.ts";
 import { checkDay, dayOf, describeViolations, namedDays } from "./check.ts";
 import { drawDay } from "./draw.ts";
-import { admissionDays } from "./named.ts";
 
 /** Small days of replicas, sessions and stores. They are so fast that no release has to be loaded. */
 const seeds = [13, 23, 41, 401];
@@ -40,7 +39,9 @@ const mended: readonly (readonly [string, number])[] = [
 
 const faults = knownFaults.filter((fault) => "days" in fault);
 
-const names = sized(sampled(Object.keys(admissionDays), 2), Object.keys(namedDays));
+/** These two named days are short enough for `npm test`. */
+const shortNames = ["short-timeouts-at-a-database", "first-import-with-slow-syncs"];
+const names = sized(shortNames, Object.keys(namedDays));
 const keys = [...seeds, ...names].filter((key) => !faults.some(({ days }) => days.includes(key)));
 
 test.for(keys)("day %s shows no harm", async (key) => {
