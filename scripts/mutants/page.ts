@@ -68,7 +68,7 @@ liveness or availability, since the simulator demands progress only of a healed 
 time. The command also fails if a mutant is *broken*: it does not run, or the unmodified code fails the same
 seed or test.
 
-\`npm test\` runs only a sample of the mutants. It checks that every patch still applies, and that every test
+\`npm test\` runs no mutants. It checks that every patch still applies, and that every test
 which the record or a pitfall names is still defined. It reads the titles of tests from the text of their
 files, so it cannot tell whether a table of cases still has a certain row.`;
 
