@@ -126,10 +126,10 @@ const faults: Record<string, (group: NetworkGroup, leader: number) => Promise<()
   },
 };
 
-test.concurrent.for(["replica", "store"] as const)(
+test.for(["replica", "store"] as const)(
   "a %s stays linearizable and does useful work under delay, loss, overload and kills",
-  async (system, context) => {
-    const group = await NetworkGroup.start(testProcesses(context), { system });
+  async (system) => {
+    const group = await NetworkGroup.start(testProcesses(), { system });
     group.machines.setAllLinks(link);
     const callers = new Callers(group);
     for (const [name, cause] of Object.entries(faults)) {
