@@ -272,7 +272,7 @@ export const writeMutants: readonly Mutant[] = [
         file: proposal,
         find: 'return leaderLoss(place, leader);\n    case "forwarded":',
         replace:
-          'return new RaftError("not_leader", "deposed", { leader });\n' + '    case "forwarded":',
+          'return new RaftError("not_leader", "deposed", { leader });\n    case "forwarded":',
       },
     ],
     why: "A leader that was deposed tells its clients that their commands never happened.",

@@ -241,7 +241,7 @@ export const commitMutants: readonly Mutant[] = [
         file: replication,
         find: "log.merge(entries);",
         replace:
-          "const isKnown = entries.every((entry) => log.holds(entry));\n" + "  log.merge(entries);",
+          "const isKnown = entries.every((entry) => log.holds(entry));\n  log.merge(entries);",
       },
       {
         file: replication,
