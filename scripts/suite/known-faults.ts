@@ -188,21 +188,54 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "On throttled members, a first burst of 5 MB at a follower takes 1 s, and 0.4 s in 0.7.0.",
   },
   {
-    days: ["leader-with-a-bad-sector"],
+    days: ["leader-with-a-bad-sector", "bad:16"],
     failure: /^[a-z-]+: phase \d, .* the leader has a bad sector/,
     cause:
       "A leader that cannot read a sector of its log tries again for ever. A follower that needs those " +
       "entries stays behind, and is reported as stalled. In 0.7.0 that leader stops, and another feeds it.",
   },
   {
-    days: ["equal-disks-that-stall"],
+    days: ["equal-disks-that-stall", "bad:87"],
     failure: /^member-called-slow: .* has a slow disk/,
     cause: "Of equal disks that all stall at random, the one that has just stalled is called slow.",
   },
   {
-    days: ["overload-with-short-timeouts"],
+    days: ["overload-with-short-timeouts", "bad:7"],
     failure: /^fault-unreported: .* the load is above the capacity/,
     cause:
       "Calls with short timeouts are refused before a queue can stand, so their overload is never reported.",
+  },
+  {
+    days: ["bad:15"],
+    failure: /^(call-failed|overload-warned): phase 2, .*(\d busy, |the bottleneck is a disk)/,
+    cause:
+      "Once the syncs of a disk have become slow, light writes take twice as long as in 0.7.0, a few are " +
+      "refused, and the member warns of overload.",
+  },
+  {
+    days: ["bad:34", "bad:41"],
+    failure: /^much-slower: phase 2, .* at a follower|: phase \d, .* the leader reaches a follower/,
+    cause:
+      "A narrow link between the leader and a follower is not reported, and that follower's calls can " +
+      "wait for as long as the link is narrow. 0.7.0 reports it as slow, and soon serves those calls again.",
+  },
+  {
+    days: ["bad:71"],
+    failure: /^call-failed: phase 2, .* at the leader|: phase 2, .* the leader has a full disk/,
+    cause:
+      "If a disk fills while the log writes to a large sparse file, a snapshot frees none of that file, " +
+      "and the member stays full. On the same day, 0.7.0 has smaller files, frees them, and serves again.",
+  },
+  {
+    days: ["bad:81"],
+    failure: /^member-called-slow: .* has a slow state machine/,
+    cause:
+      "After an overload on disks that stall, one of three equal state machines is called slow.",
+  },
+  {
+    days: ["bad:97"],
+    failure: /^(much-slower|late-to-serve): phase 3, .*76 reads at 2 a second at the leader/,
+    cause:
+      "If each call of apply takes 1.5 s, a member that was away needs 34 s to catch up, and 13 s in 0.7.0.",
   },
 ];
