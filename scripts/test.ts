@@ -6,6 +6,12 @@ import { isWithin, partOf, type Project } from "./suite/projects.ts";
 import { readTree } from "./tree.ts";
 import { runVitest } from "./vitest-run.ts";
 
+/**
+ * The tests of these folders are left to whichever lane is free, so that both lanes end at about the same
+ * time. They run little of the code that the others do, so a second process compiles little again.
+ */
+const apart = ["packages/wal", "packages/wire"];
+
 // `npm test`: all tests, or those of some packages, and the checks beside them.
 process.exitCode = await main(process.argv.slice(2));
 
@@ -36,18 +42,18 @@ async function run({ stages, paths }: Choice): Promise<Tally> {
     ({ path }) => isTest.test(path) && paths.some((each) => isWithin(path, each)),
   );
   const progress = new Progress("test files and checks", files.length + stages.length);
-  const testsOf = (name: Project): Stage[] => {
-    const part = partOf(paths, name);
-    return part.length === 0 ? [] : [{ name, run: () => runVitest(part, progress) }];
-  };
+  const testsOf = (name: string, part: readonly string[]): Stage[] =>
+    part.length === 0 ? [] : [{ name, run: () => runVitest(part, progress) }];
+  const late = partOf(paths, "pure").filter((path) => apart.some((each) => isWithin(path, each)));
   const inOrder = (some: Iterable<Stage>): Promise<Tally> =>
     runStages(some, (line) => progress.print(line));
   const all = counted(stages, progress);
   const built = inOrder(all.filter(({ name }) => name === "build"));
-  const others = all.filter(({ name }) => name !== "build").values();
+  const others = [...all.filter(({ name }) => name !== "build"), ...testsOf("log", late)].values();
   const lane = async (project: Project): Promise<Tally> => {
     if (project === "real") await built;
-    const tests = await inOrder(testsOf(project));
+    const own = partOf(paths, project).filter((path) => !late.includes(path));
+    const tests = await inOrder(testsOf(project, own));
     await built;
     return totalOf([tests, await inOrder(others)]);
   };
