@@ -97,6 +97,11 @@ test("a steady load may take one write time more than a release allows, and a bu
   expect(await namesOf(burst, callsOf(201), 100)).toEqual(["much-slower"]);
 });
 
+test("a burst of reads must succeed, but its time is not compared", async () => {
+  expect(await namesOf({ ...burst, isRead: true }, callsOf(201), 100)).toEqual([]);
+  expect(await namesOf({ ...burst, isRead: true }, refused, 100)).toEqual(["call-failed"]);
+});
+
 test("only the calls of one caller have an order", async () => {
   expect(await namesOf(steady, callsOf(10, { position: 0 }), 10)).toEqual(["out-of-order"]);
   expect(await namesOf(steady, callsOf(10, { position: 0, caller: "other" }), 10)).toEqual([]);

@@ -59,9 +59,12 @@ async function judgeLoad(trial: Trial, place: number, tally: Tally): Promise<Vio
     const theirs = at(released, place);
     // A release that has failed one load may have served another only for that reason.
     if (!isServed(load, theirs) || !isWhole(phase, released)) continue;
-    if (isBehindBurst(day, phase, load) && !fits(load, theirs, 1 / 4)) continue;
+    if (isBehindBurst(day, phase, load) && !isServedAsBurst(load, theirs)) continue;
+    // The reads of a burst share one round, and chance decides how much of a call of apply that waits for.
     const isTelling =
-      load.kind === "burst" || Math.min(tally.served.length, theirs.served.length) >= meanCountMin;
+      load.kind === "burst"
+        ? load.isRead !== true
+        : Math.min(tally.served.length, theirs.served.length) >= meanCountMin;
     const isSlow = isTelling && !theirs.hasMetStall && isSlowerThan(timeOf(load, theirs));
     const hasFailed = failedBeside(tally, theirs) > 0;
     if (!hasFailed && !isSlow) continue;
@@ -75,11 +78,16 @@ async function judgeLoad(trial: Trial, place: number, tally: Tally): Promise<Vio
 
 /** Whether a release has served `load` with so much time to spare that no call of it may fail. */
 function isServed(load: Load, tally: Tally): boolean {
-  // The calls that a stall has exempted may have been the slowest ones.
-  if (load.kind !== "steady" && tally.exemptCount > 0) return false;
+  if (tally.served.length === 0) return false;
+  if (load.kind === "burst") return isServedAsBurst(load, tally);
   // Waiting callers all begin at once, so their first calls are a burst.
-  if (load.kind === "loop" && tally.firstMs > load.timeoutMs / 4) return false;
-  return tally.served.length > 0 && fits(load, tally, load.kind === "burst" ? 1 / 4 : 3 / 4);
+  const beganSlowly = tally.exemptCount > 0 || tally.firstMs > load.timeoutMs / 4;
+  return !(load.kind === "loop" && beganSlowly) && fits(load, tally, 3 / 4);
+}
+
+/** The calls that a stall has exempted may have been the slowest ones. */
+function isServedAsBurst(load: Load, tally: Tally): boolean {
+  return tally.exemptCount === 0 && fits(load, tally, 1 / 4);
 }
 
 /** The calls of a member keep their order, so those that come during a burst there are part of it. */
