@@ -2,9 +2,17 @@ import type { Mutant } from "./mutant.ts";
 
 const reads = "packages/runtime/src/calls/reads.ts";
 const readIndexCache = "packages/runtime/src/calls/read-index-cache.ts";
+const lease = "packages/runtime/src/calls/lease.ts";
+const promises = "packages/runtime/src/network/vote-promises.ts";
+const hostedGroup = "packages/host/src/copies/hosted-group.ts";
 const readLease = "packages/runtime/src/options/read-lease.ts";
 const leadership = "packages/runtime/src/leadership/leadership.ts";
 const whole = { level: "whole", explored: false } as const;
+const ofPromises = {
+  property: "LIN",
+  level: "unit",
+  tests: ["packages/runtime/test/lease-promises.test.ts"],
+} as const;
 
 /** Bugs in lease reads, and in what a node concludes about the past from its clocks. */
 export const leaseMutants: readonly Mutant[] = [
@@ -14,9 +22,9 @@ export const leaseMutants: readonly Mutant[] = [
     ...whole,
     patches: [
       {
-        file: reads,
-        find: "fact.term !== node.term || fact.ageMs >= this.#leaseMs) return none;",
-        replace: "fact.term !== node.term) return none;",
+        file: lease,
+        find: "return ageMs < lengthMs ?",
+        replace: "return ageMs < Infinity ?",
       },
     ],
     why: "A leader that was confirmed once counts on its lease for as long as it takes itself for one.",
@@ -29,10 +37,8 @@ export const leaseMutants: readonly Mutant[] = [
     patches: [
       {
         file: reads,
-        find: "if (index !== none) this.#cache.note({ began, term, index });",
-        replace:
-          "const arrived = { ...began, ...this.#cache.moment() };\n" +
-          "      if (index !== none) this.#cache.note({ began: arrived, term, index });",
+        find: "onConfirmed(leaseStart);",
+        replace: "onConfirmed({ ...leaseStart, began: this.#cache.moment() });",
       },
     ],
     why: "A lease is counted from the answers to a round, which may be late, and not from its beginning.",
@@ -67,8 +73,8 @@ export const leaseMutants: readonly Mutant[] = [
       },
       {
         file: readIndexCache,
-        find: "ageMs: passedMs / (1 - driftMax)",
-        replace: "ageMs: passedMs / (1 - 0 * driftMax)",
+        find: "return passedMs / (1 - driftMax)",
+        replace: "return passedMs / (1 - 0 * driftMax)",
       },
     ],
     why: "Nothing is allowed for clocks that are slow, or fast.",
@@ -93,14 +99,67 @@ export const leaseMutants: readonly Mutant[] = [
     property: "LIN",
     level: "unit",
     tests: ["packages/runtime/test/lease-reads.test.ts"],
+    patches: [{ file: lease, find: "start.term !== term", replace: "start.term > term" }],
+    why: "A new leader counts on what it learned in an older term, before it knows what is committed.",
+  },
+  {
+    id: "L5-promise-ignored",
+    property: "LIN",
+    ...whole,
     patches: [
       {
-        file: reads,
-        find: "if (fact === undefined || fact.term !== node.term || ",
-        replace: "if (fact === undefined || ",
+        file: promises,
+        find: "{ round: readRound, promiseMs }",
+        replace: "{ round: readRound, promiseMs: this.ownMs }",
       },
     ],
-    why: "A new leader counts on what it learned in an older term, before it knows what is committed.",
+    why: "A leader takes every voter to have its own election timeout, and leases.",
+  },
+  {
+    id: "L5-no-promise-unsaid",
+    ...ofPromises,
+    patches: [{ file: promises, find: " || message.term <= this.#askedTerm", replace: "" }],
+    why: "A voter without leases says nothing, so it is trusted like one of an earlier release.",
+  },
+  {
+    id: "L5-promise-for-an-earlier-round",
+    ...ofPromises,
+    patches: [
+      {
+        file: promises,
+        find: "confirmation.round > round",
+        replace: "confirmation.round >= round",
+      },
+    ],
+    why: "A promise that was given before a read began counts from the beginning of that read.",
+  },
+  {
+    id: "L5-promise-of-an-earlier-term",
+    ...ofPromises,
+    patches: [{ file: promises, find: "this.#confirmations.clear();", replace: "" }],
+    why: "The answers of an earlier term pass for answers to the rounds of this one.",
+  },
+  {
+    id: "L5-lease-across-changes",
+    ...ofPromises,
+    patches: [
+      {
+        file: lease,
+        find: "start.confIndex !== confIndex",
+        replace: "start.confIndex > confIndex",
+      },
+    ],
+    why: "A lease outlasts two changes of members, after which voters that promised nothing can elect a leader.",
+  },
+  {
+    id: "L5-copy-lost-while-promised",
+    property: "LIN",
+    level: "unit",
+    tests: ["packages/host/test/removal.test.ts"],
+    patches: [
+      { file: hostedGroup, find: "if (waitMs > 0) void", replace: "if (waitMs === Infinity) void" },
+    ],
+    why: "A group's name is freed while its old leader still has a lease from a copy that has stopped.",
   },
   {
     id: "L5-forgotten-while-promised",

@@ -131,6 +131,12 @@ export interface Heartbeat extends Envelope {
    * without reading it.
    */
   readonly context?: Uint8Array;
+  /**
+   * The sender's own promise, which also asks for that of the receiver. See `HeartbeatResponse.promiseMs`.
+   *
+   * @internal
+   */
+  readonly promiseMs?: number;
 }
 
 /** Answers a heartbeat and, by echoing its round, confirms that the leader has not been deposed. */
@@ -143,6 +149,13 @@ export interface HeartbeatResponse extends Envelope {
   readonly readRound: number;
   /** The `context` of the heartbeat. */
   readonly context?: Uint8Array;
+  /**
+   * For how many milliseconds after the heartbeat the sender withholds its vote. The core has no clock, so
+   * only replicas write and read this field.
+   *
+   * @internal
+   */
+  readonly promiseMs?: number;
 }
 
 /** A follower forwards commands to the leader. `term` is 0: the message belongs to no term. */

@@ -43,9 +43,9 @@ export interface RaftOptions {
   /**
    * Whether leaders may answer reads without asking the other nodes, relying on a promise (thesis
    * §6.4.1): a node that has heard from a leader, or has just started, grants no vote for
-   * `electionTimeoutTicks`, unless the leader itself asked for the election. Must be the same on
-   * every node, and needs `checkQuorum`. The core only keeps the promise; the lease is up to the
-   * driver, which has a clock.
+   * `electionTimeoutTicks`, unless the leader itself asked for the election. Needs `checkQuorum`.
+   * The core only keeps the promise; the lease is up to the driver, which has a clock. A replica asks the
+   * others what they promise. A driver of your own must give every node the same options.
    *
    * @default false
    */

@@ -11,6 +11,7 @@ export type Section =
   | "calls-fail-because-there-is-no-leader"
   | "a-member-is-unreachable-or-falls-behind"
   | "one-member-is-slow"
+  | "members-have-different-timeouts"
   | "one-more-failure-would-stop-the-group"
   | "calls-are-slow-time-out-or-are-refused-as-busy"
   | "a-call-is-rejected"

@@ -66,6 +66,57 @@ longTest("a leader that is cut off answers no lease read once its group is remov
   await expect(cluster.done(read)).rejects.toBeInstanceOf(RaftError);
 });
 
+/** The limits of a group whose leases last for more than two seconds. */
+const longLeases = { raft: { leaseReads: true, electionTimeoutTicks: 30 } };
+
+/** Host 4 runs its copy of "a" without leases. Host 3 leads it, is cut off, and has a lease from host 5. */
+async function withUnequalLeases() {
+  const cluster = await Cluster.start(5, { groups: () => ({ ...words, ...longLeases }) });
+  await cluster.stop(4);
+  await cluster.start(4, { groups: () => words });
+  const options = { ...words, ...longLeases, hosts: [3, 4, 5] };
+  const old = await cluster.done(cluster.node(3).replica("a", options));
+  await cluster.done(old.transferLeadership(3));
+  await cluster.done(old.propose("old"));
+  await cluster.run(500);
+  await cluster.done(old.read(undefined));
+  await cluster.run(50);
+  for (const other of [1, 2, 4, 5]) cluster.hub.cut(3, other);
+  const read = () => cluster.done(old.read(undefined, { consistency: "lease", timeoutMs: 100 }));
+  await read();
+  return { cluster, read };
+}
+
+test("a removal outlasts a lease that is longer than the removing host's own", async () => {
+  const { cluster, read } = await withUnequalLeases();
+  await cluster.done(cluster.node(4).remove("a"));
+  await expect(read()).rejects.toBeInstanceOf(RaftError);
+});
+
+test.for([
+  { option: "groups", options: { groups: () => ({ ...words, ...longLeases }) } },
+  { option: "limits", options: { groups: () => undefined, limits: longLeases } },
+])("a removal outlasts a lease that a host's $option allowed before it restarted", async (row) => {
+  const { cluster, read } = await withUnequalLeases();
+  const removal = cluster.node(4).remove("a", { timeoutMs: 30_000 });
+  // The host has stored that the group is retired, so its next process never opens the copy.
+  await cluster.until(() => cluster.copyCounts.at(-1) === 0);
+  await cluster.stop(5);
+  await cluster.start(5, row.options);
+  await cluster.done(removal);
+  await expect(read()).rejects.toBeInstanceOf(RaftError);
+});
+
+test("hosts that have restarted remove a group that the program has dropped without waiting", async () => {
+  const { cluster } = await withGroup();
+  for (const id of [3, 4, 5]) {
+    await cluster.stop(id);
+    await cluster.start(id, { groups: () => undefined });
+  }
+  await cluster.done(cluster.node(4).remove("a", { timeoutMs: 5000 }));
+  expect(cluster.copyCounts).toEqual([0, 0, 0, 0, 0]);
+});
+
 longTest("a removal does not wait for copies to give up the repair of their logs", async () => {
   const cluster = await Cluster.start(3, { groups: () => words });
   const old = await cluster.done(cluster.node(2).replica("a", { ...words, hosts: [2, 3] }));

@@ -5,6 +5,7 @@ import {
   type Entry,
   type EntryId,
   type Heartbeat,
+  type HeartbeatResponse,
   isSafe,
   type Message,
   newEntry,
@@ -127,14 +128,9 @@ export function toRaftpb(message: Message): OutgoingMessage {
     case "timeout-now":
       return pack(message, types.timeoutNow, {});
     case "heartbeat":
-      return pack(message, types.heartbeat, {
-        commit: message.commitIndex,
-        context: message.context ?? contextOf(message.readRound),
-      });
+      return pack(message, types.heartbeat, heartbeatOf(message, message.commitIndex));
     case "heartbeat-response":
-      return pack(message, types.heartbeatResp, {
-        context: message.context ?? contextOf(message.readRound),
-      });
+      return pack(message, types.heartbeatResp, heartbeatOf(message, none));
     case "propose":
       return pack(message, types.prop, proposalOf(message));
     case "read-index":
@@ -201,6 +197,22 @@ function readNameOf({ readId, context }: ReadIndex | ReadIndexResponse): Uint8Ar
   return context ?? encodeUint64(readId);
 }
 
+/** A promise of 0 is not the same as none, so `index` has one more than the promise. */
+function heartbeatOf(
+  { promiseMs, readRound, context }: Heartbeat | HeartbeatResponse,
+  commit: number,
+): Body {
+  const index = promiseMs === undefined ? 0 : promiseMs + 1;
+  return { index, commit, context: context ?? contextOf(readRound) };
+}
+
+function withPromise<Kind extends Heartbeat | HeartbeatResponse>(
+  { index }: RaftpbMessage,
+  message: Kind,
+): Kind {
+  return index === 0 ? message : { promiseMs: index - 1, ...message };
+}
+
 function contextOf(readRound: number): Uint8Array | undefined {
   return readRound === none ? undefined : encodeUint64(readRound);
 }
@@ -232,16 +244,16 @@ export function fromRaftpb(raw: RaftpbMessage): Message {
     case messageTypes.timeoutNow:
       return { kind: "timeout-now", from, to, term };
     case messageTypes.heartbeat:
-      return {
+      return withPromise(raw, {
         kind: "heartbeat",
         from,
         to,
         term,
         commitIndex: raw.commit,
         ...readRoundOf(raw),
-      };
+      });
     case messageTypes.heartbeatResp:
-      return { kind: "heartbeat-response", from, to, term, ...readRoundOf(raw) };
+      return withPromise(raw, { kind: "heartbeat-response", from, to, term, ...readRoundOf(raw) });
     case messageTypes.prop:
       return { kind: "propose", from, to, term, ...fromProp(raw) };
     case messageTypes.readIndex:

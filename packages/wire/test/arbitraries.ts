@@ -125,6 +125,7 @@ const foreign = fc.oneof(
   fc.uint8Array({ minLength: 9, maxLength: 20 }),
   fc.constantFrom(new Uint8Array(8), Uint8Array.of(1, 0, 0, 0, 0, 0, 0, 0)),
 );
+const promiseMs = fc.nat();
 const zero = fc.constant(0);
 
 export const messagesByKind: {
@@ -175,10 +176,12 @@ export const messagesByKind: {
   "transfer-leader": fc.record(kind("transfer-leader")),
   heartbeat: fc.oneof(
     fc.record({ ...kind("heartbeat"), commitIndex: numbers, readRound: numbers }),
+    fc.record({ ...kind("heartbeat"), commitIndex: numbers, readRound: numbers, promiseMs }),
     fc.record({ ...kind("heartbeat"), commitIndex: numbers, readRound: zero, context: foreign }),
   ),
   "heartbeat-response": fc.oneof(
     fc.record({ ...kind("heartbeat-response"), readRound: numbers }),
+    fc.record({ ...kind("heartbeat-response"), readRound: numbers, promiseMs }),
     fc.record({ ...kind("heartbeat-response"), readRound: zero, context: foreign }),
   ),
   propose: fc.oneof(

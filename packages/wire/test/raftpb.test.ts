@@ -117,11 +117,16 @@ function libraryBody(message: Message): Record<string, unknown> & { type: bigint
     case "heartbeat":
       return {
         type: 8n,
+        index: libraryPromise(message.promiseMs),
         commit: BigInt(message.commitIndex),
         ...libraryContext(message.readRound, message.context),
       };
     case "heartbeat-response":
-      return { type: 9n, ...libraryContext(message.readRound, message.context) };
+      return {
+        type: 9n,
+        index: libraryPromise(message.promiseMs),
+        ...libraryContext(message.readRound, message.context),
+      };
     case "read-index":
     case "read-index-response":
       return libraryRead(message);
@@ -189,6 +194,10 @@ function libraryConfChange(
 function libraryCommitted(committed: EntryId | undefined): { logTerm?: bigint; index?: bigint } {
   if (committed === undefined) return {};
   return { logTerm: BigInt(committed.term), index: BigInt(committed.index) };
+}
+
+function libraryPromise(promiseMs: number | undefined): bigint {
+  return promiseMs === undefined ? 0n : BigInt(promiseMs) + 1n;
 }
 
 function libraryContext(readRound: number, context?: Uint8Array): { context?: Uint8Array } {

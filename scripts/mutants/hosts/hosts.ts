@@ -106,7 +106,7 @@ export const hostMutants: readonly Mutant[] = [
     id: "H7-lease-outlasts-removal",
     property: "LIN",
     ...overlaps,
-    patches: [patch("open/removals", "if (!leaseReads) return 0;", "return 0;")],
+    patches: [patch("copies/copies", "if (!leaseReads) return 0;", "return 0;")],
     why: "A leader that is cut off answers lease reads from the old state after its group was removed.",
   },
   {

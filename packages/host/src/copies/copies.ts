@@ -1,5 +1,6 @@
 import { RaftError, shown } from "@quorate/core";
 import { StopSignal } from "@quorate/runtime";
+import type { GroupLimits } from "../api/host.ts";
 import type { GroupId } from "../api/ids.ts";
 import { copyOn, groupIdsOf, type NameRecord } from "../catalog/state.ts";
 import { transferCountMax } from "../placement/leader-return.ts";
@@ -20,7 +21,8 @@ export type CopiesDeps = Omit<
   | "onGone"
   | "isAlive"
   | "returnWaitMs"
->;
+  | "leaseMsMax"
+> & { readonly tickMs: number };
 
 /**
  * How many directories are created, opened or removed at a time. The more, the more calls share a turn of the
@@ -33,6 +35,20 @@ const diskWorkCountMax = 64;
 export const waitTimeouts = 10;
 /** How long a copy that has no log yet waits for the program before it makes room for one elsewhere. */
 const newWaitTimeouts = 2;
+
+/**
+ * For how long a lease may rest on a copy with these `limits` after the copy has stopped, in milliseconds.
+ * If they are not known, the copy may have had any, so the wait is a long one.
+ */
+export function leaseMsMaxOf(
+  limits: GroupLimits | undefined,
+  { tickMs, electionMs }: Pick<CopiesDeps, "tickMs" | "electionMs">,
+): number {
+  if (limits === undefined) return waitTimeouts * electionMs;
+  const { leaseReads = false, electionTimeoutTicks } = limits.raft ?? {};
+  if (!leaseReads) return 0;
+  return electionTimeoutTicks === undefined ? electionMs : electionTimeoutTicks * tickMs;
+}
 
 /** The groups that a host has to do with: it has a copy, or its program has asked for them. */
 export class Copies {
@@ -57,6 +73,7 @@ export class Copies {
       waiting: new Map(),
       isAlive: (id) => links.isAlive(id),
       returnWaitMs: (id) => links.returnWaitMs(id),
+      leaseMsMax: (limits) => leaseMsMaxOf(limits, deps),
       onGone: ({ id }) => this.#groups.delete(id),
     };
     let wasCurrent = false;

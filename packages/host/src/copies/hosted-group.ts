@@ -64,6 +64,10 @@ export interface GroupDeps extends OpenCopyDeps {
   readonly waiting: Map<HostedGroup, number>;
   /** What the option `groups` says. May throw. */
   definitionOf(named: NameRecord): Definition | undefined;
+  /** What the options `groups` and `limits` say about a group's limits. Undefined if `groups` fails. */
+  limitsOf(named: NameRecord): GroupLimits | undefined;
+  /** For how long a lease may rest on a copy after it has stopped, in milliseconds. */
+  leaseMsMax(limits: GroupLimits | undefined): number;
   readonly onCopyFailed: CopyFailureListener | undefined;
   /** Nothing is left of `group` on this host. */
   onGone(group: HostedGroup): void;
@@ -102,8 +106,10 @@ export class HostedGroup implements GroupPlace {
   #isUnfit = false;
   #isDue = false;
   #working: Promise<void> | undefined;
-  /** Whether a directory that could not be removed waits for the next attempt. */
+  /** Whether a step that had to wait is due again after a pause. */
   #isPausing = false;
+  /** Since when no copy of this group has run here. An earlier process may have run one just before. */
+  #stoppedMs: number;
   /** The name that the program uses; undefined if this host has only ever seen the group's directory. */
   #givenName: string | undefined;
   /** Set while the work on a removed group goes on. It lets a new group of the same name begin. */
@@ -114,6 +120,7 @@ export class HostedGroup implements GroupPlace {
     this.id = id;
     this.#deps = deps;
     this.name = `#${id}`;
+    this.#stoppedMs = deps.clock.now();
   }
 
   /** What the catalog says; undefined once the group is retired or removed. */
@@ -264,9 +271,23 @@ export class HostedGroup implements GroupPlace {
       await turns.take(() => this.#remove(node));
     }
     const retired = isRetiredHere() ? catalog.state.groups.get(this.id) : undefined;
-    const own = retired && copyOn(retired, host);
+    if (retired === undefined) return;
+    const own = copyOn(retired, host);
     if (own?.state !== "ready" || directories.nodesOf(this.id).includes(own.node)) return;
-    void catalog.submit({ kind: "lost", group: this.id, node: own.node });
+    this.#reportLost(retired, own.node);
+  }
+
+  /**
+   * Tells the catalog that the copy here is lost, but only once no lease can rest on its last answer. That
+   * report may free the group's name, and no other host knows what the copy has promised. Like any
+   * replica that restarts, the host takes an earlier process to have had the options of this one.
+   */
+  #reportLost({ named }: GroupRecord, node: NodeId): void {
+    const { catalog, clock } = this.#deps;
+    const limits = this.definition?.limits ?? this.#deps.limitsOf(named);
+    const waitMs = this.#stoppedMs + this.#deps.leaseMsMax(limits) - clock.now();
+    if (waitMs > 0) void this.#reviewLater(waitMs);
+    else void catalog.submit({ kind: "lost", group: this.id, node });
   }
 
   /** Ends the copy here. `node` is the next one. */
@@ -276,6 +297,7 @@ export class HostedGroup implements GroupPlace {
     if (open !== undefined) {
       this.#tell();
       await open.close();
+      this.#stoppedMs = this.#deps.clock.now();
     }
     this.#release((open?.replica.status().commitIndex ?? none) !== none);
     this.#node = node;
@@ -313,7 +335,7 @@ export class HostedGroup implements GroupPlace {
         const message = `host ${host} has lost its copy of ${groups}, and asks the others for a new one`;
         return new RaftError("log_lost", `${message}: check its disk`);
       });
-      void catalog.submit({ kind: "lost", group: this.id, node });
+      this.#reportLost(record, node);
       return;
     }
     const setup = await this.#setup(record, definition, disk, false);
@@ -365,7 +387,7 @@ export class HostedGroup implements GroupPlace {
     if (signal.aborted) return;
     await directories.remove(this.id, node).catch(async (cause: unknown) => {
       const mayPass = isPassingDiskError(cause);
-      if (mayPass) void this.#reviewLater();
+      if (mayPass) void this.#reviewLater(removalRetryMs);
       const when = mayPass ? "later" : "at its next start";
       const message =
         `host ${host} could not remove its directory ${directoryOf(this.id, node)}, which is no longer ` +
@@ -376,11 +398,11 @@ export class HostedGroup implements GroupPlace {
     });
   }
 
-  async #reviewLater(): Promise<void> {
+  async #reviewLater(pauseMs: number): Promise<void> {
     if (this.#isPausing) return;
     const { clock, signal } = this.#deps;
     this.#isPausing = true;
-    await new Scope(clock, signal).sleep(removalRetryMs, { keepAlive: false });
+    await new Scope(clock, signal).sleep(pauseMs, { keepAlive: false });
     this.#isPausing = false;
     if (!signal.aborted) await this.review();
   }

@@ -112,6 +112,8 @@ export function causeOf(finding: Finding): string {
 
 /** The hosts that tell one cause from another. In other findings, the peers differ from group to group. */
 function peersOf({ code, peers }: Finding): readonly NodeId[] | undefined {
-  if (code === "member_slow") return peers?.map(hostOf).toSorted((a, b) => a - b);
+  if (code === "member_slow" || code === "timing_differs") {
+    return peers?.map(hostOf).toSorted((a, b) => a - b);
+  }
   return ofPeer.has(code) || ofProcess.has(code) ? peers?.map(hostOf) : undefined;
 }

@@ -1,3 +1,4 @@
+import { ignoreError } from "@quorate/core";
 import {
   type Context,
   currentContext,
@@ -72,6 +73,18 @@ export class Definitions {
       checkObject(options);
       return this.of(options, isShards);
     });
+  }
+
+  /**
+   * The limits that this host's options give to the group `name`. Undefined if the option `groups` fails.
+   */
+  limitsNamed(name: string, isShards: boolean): GroupLimits | undefined {
+    try {
+      return this.named(name, isShards)?.limits ?? this.#limitsOf({});
+    } catch (error) {
+      ignoreError(error);
+      return undefined;
+    }
   }
 
   #limitsOf(own: GroupLimits): GroupLimits {

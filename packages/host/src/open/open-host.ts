@@ -60,12 +60,14 @@ export async function openHost(options: OpenHostOptions): Promise<Host> {
   const common = { id, clock, electionMs, links, catalog, warnings, journals: new Journals(clock) };
   const copies = new Copies({
     ...common,
+    tickMs,
     clusterId,
     random,
     directories,
     memory: new SharedMemory(memoryBytesMax),
     onCopyFailed: options.onCopyFailed,
     definitionOf: ({ name, count }) => definitions.named(name, count > 0),
+    limitsOf: ({ name, count }) => definitions.limitsNamed(name, count > 0),
   });
   const removals = new Removals({ ...common, copies, tickMs });
   const router = new Router(links, options);

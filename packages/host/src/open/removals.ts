@@ -5,7 +5,7 @@ import type { Requests } from "../api/ports.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { hasLostMajority, isRetired } from "../catalog/retirement.ts";
 import { copyOn, type CopyRecord, groupIdsOf, type NameRecord } from "../catalog/state.ts";
-import { type Copies, waitTimeouts } from "../copies/copies.ts";
+import { type Copies, leaseMsMaxOf, waitTimeouts } from "../copies/copies.ts";
 import type { HostWarnings } from "../copies/warnings.ts";
 import { encodeRouted } from "../routing/codec.ts";
 
@@ -140,19 +140,17 @@ export class Removals {
 
   /** How long the name stays taken after its groups have stopped committing, in milliseconds. */
   #graceMs(removal: Removal): number {
-    const { id: host, catalog, copies, electionMs, tickMs } = this.#deps;
+    const { id: host, catalog, copies, electionMs } = this.#deps;
     // A host that is being removed may only seem silent, since this host has just started.
     if (this.#majoritiesLeft(removal).length > 0) return 2 * electionMs;
     const groups = groupIdsOf(removal.named).flatMap((id) => catalog.state.groups.get(id) ?? []);
     if (!groups.some((group) => group.copies.some(({ state }) => state === "ready"))) return 0;
-    // A copy that has not stopped may lead, and answer reads until its lease has run out. Only the hosts
-    // of the copies must agree on the options of leases, so those of any other host prove nothing.
+    // A copy that has not stopped may lead, and answer reads until its lease has run out. Hosts of 0.8.0 and
+    // older report their copies as lost without waiting for that. They are trusted to have the options of
+    // this host's copy. The options of a host without a copy prove nothing.
     const own = groups.filter((group) => copyOn(group, host) !== undefined);
     const limits = own.map(({ id }) => copies.find(id)?.definition?.limits).find(Boolean);
-    if (limits === undefined) return waitTimeouts * electionMs;
-    const { leaseReads = false, electionTimeoutTicks } = limits.raft ?? {};
-    if (!leaseReads) return 0;
-    return electionTimeoutTicks === undefined ? electionMs : electionTimeoutTicks * tickMs;
+    return leaseMsMaxOf(limits, this.#deps);
   }
 
   /** Finds out whether `host` has confirmed nothing because it runs Quorate 0.3.0. */

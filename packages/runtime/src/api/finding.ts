@@ -68,6 +68,7 @@ export const findingCodes = [
   "peer_stalled",
   "instance_silent",
   "member_slow",
+  "timing_differs",
   // What the next loss would cost a group with a witness, one that forms itself, or the groups on hosts.
   "witness_log_grows",
   "no_spare_voter",

@@ -84,6 +84,23 @@ export interface PeerContact {
    * @internal
    */
   readonly unacknowledgedBytes?: number;
+  /**
+   * Present only on a leader, if the peer withholds its vote for another time than the leader would.
+   *
+   * @internal
+   */
+  readonly timing?: TimingDifference;
+}
+
+/**
+ * For how many milliseconds after a heartbeat a member and its leader withhold their votes: 0 without
+ * `leaseReads`.
+ */
+export interface TimingDifference {
+  readonly promiseMs: number;
+  readonly ownPromiseMs: number;
+  /** For how long this leader has seen the difference. */
+  readonly forMs: number;
 }
 
 /** One election, as seen by the node that started it. */

@@ -13,7 +13,7 @@ import {
   word,
 } from "@quorate/wire";
 import type { FormingStatus } from "./forming.ts";
-import type { MemberChangeWait, PeerContact } from "./observations.ts";
+import type { MemberChangeWait, PeerContact, TimingDifference } from "./observations.ts";
 import type { HandoverNews, SlowMember } from "./slowness.ts";
 import type { ReplicaStatus, WitnessTrouble } from "./status.ts";
 
@@ -101,6 +101,9 @@ const peers: Field<"peers"> = shortListOf(
     isNarrow: optional(oneOf(true)),
     stalledMs: figure,
     unacknowledgedBytes: optional(whole),
+    timing: optional(
+      objectOf<TimingDifference>({ promiseMs: figure, ownPromiseMs: figure, forMs: figure }),
+    ),
   }),
 );
 

@@ -15,8 +15,8 @@ test("ReadIndexCache is as old as a slow clock may hide, and as two clocks may d
   expect(evidence.newest()).toBeUndefined();
   const began = evidence.moment();
   clock.advance(90);
-  evidence.note({ began, term: 3, index: 7 });
-  expect(evidence.newest()).toEqual({ term: 3, index: 7, ageMs: 90 / 0.9 + 50 });
+  evidence.note({ began, index: 7 });
+  expect(evidence.newest()).toEqual({ index: 7, ageMs: 90 / 0.9 + 50 });
 });
 
 test("ReadIndexCache keeps the newest fact, in whatever order they are confirmed", () => {
@@ -24,8 +24,8 @@ test("ReadIndexCache keeps the newest fact, in whatever order they are confirmed
   const first = evidence.moment();
   clock.advance(10);
   const second = evidence.moment();
-  evidence.note({ began: second, term: 1, index: 2 });
-  evidence.note({ began: first, term: 1, index: 1 });
+  evidence.note({ began: second, index: 2 });
+  evidence.note({ began: first, index: 1 });
   expect(evidence.newest()?.index).toBe(2);
 });
 
@@ -35,29 +35,29 @@ test.each([
 ])("ReadIndexCache is void after %s", (_, ms) => {
   const { clock, evidence } = newBench();
   const began = evidence.moment();
-  evidence.note({ began, term: 1, index: 1 });
+  evidence.note({ began, index: 1 });
   clock.setWall(ms);
   expect(evidence.newest()).toBeUndefined();
   // Even if the clocks agree again later, and for what began before.
   clock.setWall(-ms);
   expect(evidence.newest()).toBeUndefined();
   clock.advance(1);
-  evidence.note({ began, term: 1, index: 1 });
+  evidence.note({ began, index: 1 });
   expect(evidence.newest()).toBeUndefined();
-  evidence.note({ began: evidence.moment(), term: 1, index: 2 });
+  evidence.note({ began: evidence.moment(), index: 2 });
   expect(evidence.newest()?.index).toBe(2);
 });
 
 test.each([25, -25])("ReadIndexCache stands clocks that differ by %d ms", (ms) => {
   const { clock, evidence } = newBench();
-  evidence.note({ began: evidence.moment(), term: 1, index: 1 });
+  evidence.note({ began: evidence.moment(), index: 1 });
   clock.setWall(ms);
   expect(evidence.newest()?.index).toBe(1);
 });
 
 test("ReadIndexCache sums up short suspensions", () => {
   const { clock, evidence } = newBench();
-  evidence.note({ began: evidence.moment(), term: 1, index: 1 });
+  evidence.note({ began: evidence.moment(), index: 1 });
   clock.suspend(20);
   expect(evidence.newest()).toBeDefined();
   clock.suspend(20);
@@ -67,12 +67,12 @@ test("ReadIndexCache sums up short suspensions", () => {
 test("ReadIndexCache is void after a pause, also what was asked for before it", () => {
   const { clock, evidence } = newBench();
   const began = evidence.moment();
-  evidence.note({ began, term: 1, index: 1 });
+  evidence.note({ began, index: 1 });
   clock.advance(1);
   evidence.onPause();
   expect(evidence.newest()).toBeUndefined();
-  evidence.note({ began, term: 1, index: 2 });
+  evidence.note({ began, index: 2 });
   expect(evidence.newest()).toBeUndefined();
-  evidence.note({ began: evidence.moment(), term: 1, index: 3 });
+  evidence.note({ began: evidence.moment(), index: 3 });
   expect(evidence.newest()?.index).toBe(3);
 });

@@ -1,4 +1,4 @@
-import type { LogIndex, Term } from "@quorate/core";
+import type { LogIndex } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { ClockTrust } from "../options/read-lease.ts";
 
@@ -14,15 +14,12 @@ export interface Moment {
 export interface Fact {
   /** When it was requested, at the latest. */
   readonly began: Moment;
-  /** The term of this node at that time. */
-  readonly term: Term;
   /** A state that has been applied up to here contains every write acknowledged before `began`. */
   readonly index: LogIndex;
 }
 
 /** The latest fact, and an upper bound for its age. */
 export interface AgedFact {
-  readonly term: Term;
   readonly index: LogIndex;
   /** At most this much true time has passed since `began`, in milliseconds. */
   readonly ageMs: number;
@@ -71,13 +68,20 @@ export class ReadIndexCache {
   /** The latest fact, if there is one and the clocks can bound its age. */
   newest(): AgedFact | undefined {
     if (this.#fact === undefined) return undefined;
-    const { began, term, index } = this.#fact;
+    const { began, index } = this.#fact;
+    const ageMs = this.ageMsOf(began);
+    return ageMs === Infinity ? undefined : { index, ageMs };
+  }
+
+  /** At most this much true time has passed since `began`. Infinite if the clocks cannot tell. */
+  ageMsOf(began: Moment): number {
+    if (began.era !== this.#era) return Infinity;
     const { driftMax, partingMsMax } = this.#trust;
     const passedMs = this.#clock.now() - began.now;
     if (Math.abs(this.#clock.wall() - began.wall - passedMs) > partingMsMax) {
       this.onPause();
-      return undefined;
+      return Infinity;
     }
-    return { term, index, ageMs: passedMs / (1 - driftMax) + 2 * partingMsMax };
+    return passedMs / (1 - driftMax) + 2 * partingMsMax;
   }
 }

@@ -12,9 +12,10 @@ import type { RoomsWith } from "../base/rooms.ts";
 import { abortedUntouched, listen } from "../options/abort-signal.ts";
 import type { Requester } from "../state/apply-queue.ts";
 import type { DeadlineKey, Expiring } from "../time/deadlines.ts";
+import { Lease, type LeaseStart } from "./lease.ts";
 import { ReadIndexCache, type Moment } from "./read-index-cache.ts";
 import type { Timer } from "../api/ports.ts";
-import { clockTrustOf, leaseMsOf } from "../options/read-lease.ts";
+import { clockTrustOf } from "../options/read-lease.ts";
 import { type ReadDemand, readDemandOf } from "../options/read.ts";
 import type { AbortSignalLike, Answered, ReadOptions } from "../api/replica.ts";
 import { retrying, routinely } from "../time/routine.ts";
@@ -22,7 +23,7 @@ import { type Context, currentContext } from "../time/context.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 import type { CoreOf } from "../api/core.ts";
 
-type UsedRooms = RoomsWith<"state" | "peers" | "leadership", CoreOf<"calls">>;
+type UsedRooms = RoomsWith<"network" | "state" | "peers" | "leadership", CoreOf<"calls">>;
 
 /** A read that waits for its answer. */
 class Read implements Requester<unknown, unknown>, Expiring {
@@ -85,6 +86,8 @@ const overdueCountMax = 1024;
 interface PendingReadIndex {
   readonly began: Moment;
   readonly term: Term;
+  /** Present only on a leader with `leaseReads`. */
+  readonly leaseStart: LeaseStart | undefined;
   /** The reads that share it; empty if it was requested to renew the evidence. */
   readonly reads: Set<Read>;
 }
@@ -111,8 +114,8 @@ export class Reads {
   readonly outcomes: { answered: number; failed: number } = { answered: 0, failed: 0 };
   readonly #rooms: UsedRooms;
   readonly #cache: ReadIndexCache;
-  /** How old evidence may be before another leader is possible; without leases, no age is young enough. */
-  readonly #leaseMs: number;
+  /** Present only with `leaseReads`. */
+  readonly #lease: Lease | undefined;
   readonly #pending = new Set<Read>();
   #arrived = new Set<Read>();
   readonly #asked = new Map<ReadId, PendingReadIndex>();
@@ -128,7 +131,7 @@ export class Reads {
     const { options } = rooms;
     this.#rooms = rooms;
     this.#cache = new ReadIndexCache(rooms.clock, clockTrustOf(options));
-    this.#leaseMs = options.leaseReads ? leaseMsOf(options) : 0;
+    this.#lease = options.leaseReads ? new Lease(rooms, this.#cache) : undefined;
   }
 
   get count(): number {
@@ -183,7 +186,8 @@ export class Reads {
       return;
     }
     for (const read of this.#arrived) read.readId = readId;
-    this.#asked.set(readId, { began, term: node.term, reads: this.#arrived });
+    const leaseStart = this.#lease?.startAt(began);
+    this.#asked.set(readId, { began, term: node.term, leaseStart, reads: this.#arrived });
     this.#arrived = new Set();
   }
 
@@ -194,8 +198,9 @@ export class Reads {
       const question = this.#asked.get(readId);
       if (question === undefined) continue;
       this.#asked.delete(readId);
-      const { began, term, reads } = question;
-      if (index !== none) this.#cache.note({ began, term, index });
+      const { began, leaseStart, reads } = question;
+      if (index !== none) this.#cache.note({ began, index });
+      if (index !== none && leaseStart !== undefined) this.#lease?.onConfirmed(leaseStart);
       for (const read of reads) {
         if (index === none) this.#arrived.add(read);
         else this.#await(read, index);
@@ -211,6 +216,7 @@ export class Reads {
   onMessage(message: Message): void {
     if (message.kind === "read-index") this.#wasAsked = true;
     else if (message.kind === "read-index-response") this.#onResponse(message);
+    else if (message.kind === "heartbeat-response") this.#lease?.onAnswer(message.readRound);
   }
 
   /**
@@ -225,13 +231,13 @@ export class Reads {
   /**
    * Uses a leader's answer to a request that the core has given up, as it does after an election timeout. If
    * every answer took that long, no read would succeed otherwise. The answer covers only the writes before
-   * its own request, so it serves no later read, and is evidence for the time and term of that request.
+   * its own request, so it serves no later read, and is evidence for the time of that request.
    */
   #onResponse({ readId, term, index }: ReadIndexResponse): void {
     const late = this.#overdue.get(readId);
     if (late === undefined || late.term !== term || index === none) return;
     this.#overdue.delete(readId);
-    this.#cache.note({ began: late.began, term: late.term, index });
+    this.#cache.note({ began: late.began, index });
     for (const read of late.reads) {
       const lacksIndex =
         this.#arrived.delete(read) || this.#asked.get(read.readId)?.reads.delete(read) === true;
@@ -324,14 +330,11 @@ export class Reads {
    * The term in which this node certainly is the leader, and the only one to acknowledge writes, or `none`.
    */
   #leaseTerm(): Term {
-    const { node } = this.#rooms;
-    if (node.role !== "leader") return none;
-    const fact = this.#cache.newest();
-    // A read index of the current term also proves that the leader has committed an entry in that term (§8).
-    if (fact === undefined || fact.term !== node.term || fact.ageMs >= this.#leaseMs) return none;
+    const lease = this.#lease?.held();
+    if (lease === undefined) return none;
     if (this.#rooms.leadership.own.hasTransferred) return none;
-    this.#renewAfter(fact.ageMs, this.#leaseMs);
-    return fact.term;
+    this.#renewAfter(lease.ageMs, lease.lengthMs);
+    return this.#rooms.node.term;
   }
 
   /**

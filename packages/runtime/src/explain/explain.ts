@@ -9,6 +9,7 @@ import { explainOrigins } from "./origin.ts";
 import { explainOverload } from "./overload.ts";
 import { explainLinks, explainPeers, explainWork } from "./peers.ts";
 import { explainSlowness } from "./slowness.ts";
+import { explainTiming } from "./timing.ts";
 import { explainWitness } from "./witness.ts";
 import { type Finding, ranked } from "../api/finding.ts";
 
@@ -42,6 +43,7 @@ export function explain(given: ReplicaStatus): readonly Finding[] {
       ? [...explainOrigins(status), ...explainLeader(status), ...explainPeers(status)]
       : explainForming({ ...status, forming })),
     ...explainSlowness(status),
+    ...explainTiming(status),
     ...explainWitness(status),
     ...explainWork(status),
   ];

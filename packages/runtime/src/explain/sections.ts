@@ -61,6 +61,7 @@ const findings: readonly (readonly [Section, ...FindingCode[]])[] = [
     "witness_log_grows",
   ],
   ["one-member-is-slow", "member_slow"],
+  ["members-have-different-timeouts", "timing_differs"],
   ["one-more-failure-would-stop-the-group", "no_spare_voter", "voters_not_spread"],
   ["a-job-did-not-run", "job_damaged", "job_unscheduled", "job_overdue", "job_paused"],
   ["a-job-fails-or-hangs", "job_stuck", "job_failing", "job_lost"],

@@ -150,7 +150,7 @@ export class Inbox {
     if (withFrames.has(message.kind)) {
       throw new RaftError("invalid_message", `${message.kind} comes in frames of its own`);
     }
-    const { state, calls, members, leadership, observer } = this.#rooms;
+    const { network, state, calls, members, leadership, observer } = this.#rooms;
     const witness = this.#rooms.witnesses.own;
     // A silent leader starts no reads. The sender will repeat its request.
     if (message.kind === "read-index" && this.#rooms.loop.isSilent()) return;
@@ -163,6 +163,7 @@ export class Inbox {
     witness?.onMessage(message);
     observer.onMessage(message);
     leadership.own.onMessage(message);
+    network.promises.onMessage(message);
     calls.reads.onMessage(message);
     this.#schedule?.onMessage?.(message);
   }

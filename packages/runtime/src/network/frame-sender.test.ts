@@ -3,6 +3,7 @@ import { BatchFramer, decodeBatch, decodeFrame } from "@quorate/wire";
 import { expect, test } from "vitest";
 import { fakeRooms } from "../../test/fake-rooms.ts";
 import { FrameSender } from "./frame-sender.ts";
+import { VotePromises } from "./vote-promises.ts";
 import type { Network } from "../api/ports.ts";
 
 function newBench(
@@ -35,7 +36,7 @@ function newBench(
     leadership: { onSent() {} },
     observer: { onSent() {} },
   });
-  const frameSender = new FrameSender(rooms, new BatchFramer());
+  const frameSender = new FrameSender(rooms, new BatchFramer(), new VotePromises(rooms));
   return { frameSender, frames, unreachable };
 }
 

@@ -4,6 +4,7 @@ import type { RoomsWith } from "../base/rooms.ts";
 import type { CoreOf } from "../api/core.ts";
 import { smallFrameBytesMax } from "./overtaking.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
+import type { VotePromises } from "./vote-promises.ts";
 
 /**
  * The maximum size of the entries in one frame, in bytes, not counting its first message. Small enough that
@@ -39,6 +40,7 @@ type UsedRooms = RoomsWith<"members" | "witnesses" | "leadership" | "observer", 
 export class FrameSender {
   readonly #rooms: UsedRooms;
   readonly #framer: BatchFramer;
+  readonly #promises: VotePromises;
   /**
    * For each peer, the latest message that could not be sent to it and is worth sending late: a heartbeat
    * since the last tick, or a request for a vote or its answer.
@@ -52,9 +54,10 @@ export class FrameSender {
     return members.isFutile(message) || witnesses.own?.withholds(message) === true;
   };
 
-  constructor(rooms: UsedRooms, framer: BatchFramer) {
+  constructor(rooms: UsedRooms, framer: BatchFramer, promises: VotePromises) {
     this.#rooms = rooms;
     this.#framer = framer;
+    this.#promises = promises;
   }
 
   /** How many messages the network has accepted. */
@@ -65,7 +68,8 @@ export class FrameSender {
   /** Adds messages, in order, to the next frames. */
   add(all: readonly Message[]): void {
     if (all.length === 0) return;
-    const messages = all.some(this.#isFutile) ? this.#withoutFutile(all) : all;
+    const useful = all.some(this.#isFutile) ? this.#withoutFutile(all) : all;
+    const messages = this.#promises.stated(useful);
     this.#rooms.observer.onSent(messages);
     this.#rooms.leadership.onSent(messages);
     for (let offset = 0; offset < messages.length; offset++) this.#queue(at(messages, offset));

@@ -8,6 +8,7 @@ import { FrameSender } from "./frame-sender.ts";
 import { pieceFormOf } from "./paced.ts";
 import { ProbeFilter } from "./probe-filter.ts";
 import { withShortProbes } from "./short-probes.ts";
+import { VotePromises } from "./vote-promises.ts";
 
 type UsedRooms = RoomsWith<"members" | "witnesses" | "leadership" | "observer", CoreOf<"network">>;
 
@@ -15,6 +16,7 @@ type UsedRooms = RoomsWith<"members" | "witnesses" | "leadership" | "observer", 
 export class NetworkParts {
   readonly frameSender: FrameSender;
   readonly contacts: Contacts;
+  readonly promises: VotePromises;
   readonly #rooms: UsedRooms;
   readonly #probes: ProbeFilter;
   /** Present only in a group that forms itself. */
@@ -24,7 +26,8 @@ export class NetworkParts {
     const { options, node, runs } = rooms;
     const { clock, network, electionTimeoutTicks, instance, liveness } = options;
     const framer = new BatchFramer(runs, liveness === undefined ? pieceFormOf(network) : undefined);
-    this.frameSender = new FrameSender(rooms, framer);
+    this.promises = new VotePromises(rooms);
+    this.frameSender = new FrameSender(rooms, framer, this.promises);
     this.contacts = new Contacts(clock);
     this.#rooms = rooms;
     this.#probes = new ProbeFilter(node, electionTimeoutTicks);

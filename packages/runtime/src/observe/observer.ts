@@ -142,6 +142,10 @@ export class Observer {
         return unacknowledgedBytes < largeMessageBytes
           ? contact
           : { ...contact, unacknowledgedBytes };
+      })
+      .map((contact) => {
+        const timing = this.#rooms.network.promises.differenceOf(contact.id);
+        return timing === undefined ? contact : { ...contact, timing };
       });
   }
 

@@ -11,7 +11,7 @@ export interface ClockTrust {
   readonly partingMsMax: number;
 }
 
-/** What the length of a lease depends on. The first three must be the same on every node. */
+/** The options of one node that decide how long a lease may rest on that node. */
 export interface LeaseTerms {
   readonly tickMs: number;
   readonly electionTimeoutTicks: Ticks;
@@ -22,15 +22,13 @@ export interface LeaseTerms {
 }
 
 /**
- * The length of a lease, in milliseconds of true time: for this long after the start of a round of
- * heartbeats that a majority answered, no other leader can have been elected, unless this one asked for it
- * (thesis §6.4.1). Zero or less if the election timeout is too short for a lease.
+ * The promise of a node with `leaseReads`, in milliseconds of true time: for this long after a heartbeat it
+ * neither votes nor campaigns, unless the leader asks for that (thesis §6.4.1). Zero or less if the election
+ * timeout is too short for a lease.
  *
- * With `leaseReads`, a node that heard from a leader grants no vote before it has counted E =
- * `electionTimeoutTicks` ticks since then, whatever it learns meanwhile, and even if it is restarted. No
- * leader can get a majority without one of the nodes that answered, so the question is when the first of
- * these may have counted E ticks. Say that it received the heartbeat at h, which is after the round began,
- * and counts by its own clock:
+ * Such a node grants no vote before it has counted E = `electionTimeoutTicks` ticks since it heard from a
+ * leader, whatever it learns meanwhile, and even if it is restarted with the same options. Say that it
+ * received the heartbeat at h, and counts by its own clock:
  *
  * - Ticks that were due before h may be counted after it: at most C = `tickCatchUpMax` of them, because a
  *   late ticker skips the rest.
@@ -43,11 +41,16 @@ export interface LeaseTerms {
  * make it longer. Errors of the leader's own clock are included in the age of its evidence: see
  * `ReadIndexCache`.
  *
- * Configuration changes do not shorten it. A majority that confirmed a round under one configuration shares
- * a node with every majority of the next one. A node that uses the configuration after that has the entry
- * that introduced it. This leader proposed that entry only after it had applied the next configuration, and
- * so after the round began. The node has therefore heard from this leader since then, and campaigns no
- * sooner than E ticks later.
+ * Nodes may have different options, so each states its promise in its answers. If every node of a majority
+ * has promised at least P in its answer to a round or to a later one, then no other leader is elected within
+ * P after the start of that round, since it would need the vote of one of them. A leader that is a voter
+ * counts itself, because it gives up its lease before it votes.
+ *
+ * That majority shares a node with every majority of the same configuration, and of the one before or after
+ * it. A candidate whose configuration is two or more steps older lacks a committed entry, and cannot win. A
+ * configuration that is two steps newer needs an entry that this leader proposes only once it has applied
+ * the next one. So a lease ends when the leader applies a change of members, and the nodes that have not
+ * answered need not promise anything.
  *
  * A leadership transfer invalidates all of this: others vote at once for the node that was asked to
  * campaign, and the request may arrive late, after the transfer was given up. So after starting a transfer,

@@ -4,6 +4,7 @@ import { nameWholeFailure } from "./checks/failure.ts";
 import { withShareOfDefaults } from "./plan/defaults.ts";
 import { drawPartitionPlan, drawPartitionRates, hasOnlyPartitions } from "./plan/partitions.ts";
 import { drawFaultRates, drawWholePlan, type FaultRates, type WholePlan } from "./plan/plan.ts";
+import { withUnequalTiming } from "./plan/timing.ts";
 import { runWhole, type WholeRun } from "./run.ts";
 import { labelsOf, parseWholeScenario, printWholeScenario } from "./decisions/scenario.ts";
 import { explainFailure } from "./scripted/simulation.ts";
@@ -58,7 +59,11 @@ function withSetup<T>(plan: WholePlan, use: <Query, Answer>(setup: Setup<Query, 
 /** The plan that `simulateWhole` runs for a seed. */
 export function planOf(seed: number, service: WholeService = "registers"): WholePlan {
   const drawRegisters = hasOnlyPartitions(seed) ? drawPartitionPlan : drawWholePlan;
-  const plan = withShareOfDefaults(service === "store" ? drawStorePlan(seed) : drawRegisters(seed));
+  const plan = withShareOfDefaults(
+    service === "store"
+      ? withUnequalTiming(drawStorePlan(seed), 1)
+      : withUnequalTiming(drawRegisters(seed), 2),
+  );
   return { ...plan, keepsOrder: seed % 13 === 10 ? 1 : 0 };
 }
 

@@ -1,6 +1,8 @@
 import { type NodeId, SeededRandom } from "@quorate/core";
 import type { MemoryDisk, UnsyncedPart } from "@quorate/wal/testing";
 import type { CrashKind, TrapKind, TrappedCall } from "../decisions/decision.ts";
+import { electionMsOf } from "../plan/plan.ts";
+import { type Timing, timingOf } from "../plan/timing.ts";
 import { scatter } from "../ports/scatter.ts";
 import { transferUsOf } from "../ports/send-queue.ts";
 import { SkewedClock, trueRatePerMille, usualRateOf } from "../ports/skewed-clock.ts";
@@ -23,6 +25,7 @@ export interface Boot {
   readonly clock: SkewedClock;
   readonly random: SeededRandom;
   readonly diskDeps: DiskDeps;
+  readonly timing: Timing;
 }
 
 /** What one crash leaves behind. */
@@ -41,6 +44,10 @@ export abstract class Computer {
   readonly #world: ComputerWorld;
   #runCount = 0;
   #crashCount = 0;
+  /** The timing of the latest process. */
+  #timing: Timing | undefined;
+  /** When the latest process has crashed, if it has. */
+  #crashedAt: Microseconds | undefined;
   /** How many calls of the disk were made amid `diskErrors`. */
   #exposedCount = 0;
   /** A trap that springs once the current call has taken effect. */
@@ -176,6 +183,7 @@ export abstract class Computer {
     const life: Life = { node: this.id, isAlive: true, isPaused: false };
     return {
       life,
+      timing: this.#nextTiming(run),
       clock: new SkewedClock(timeline, life, plan.deferUs, this.clockRatePerMille),
       random: new SeededRandom(plan.seed, 1000 * this.id + run),
       diskDeps: {
@@ -191,6 +199,7 @@ export abstract class Computer {
   crashed(how: CrashKind, survivePerMille: number): Crash {
     const { plan, coverage, timeline } = this.#world;
     const keys = [plan.seed, this.id, ++this.#crashCount];
+    this.#crashedAt = timeline.now;
     this.traps.length = 0;
     const survives = (...part: readonly number[]): boolean =>
       scatter(1000, ...keys, ...part) < survivePerMille;
@@ -207,6 +216,17 @@ export abstract class Computer {
       survives,
       leftOf: (memory) => (how === "kill" ? memory.afterKill() : memory.afterPowerLoss(isLeft)),
     };
+  }
+
+  /** As the manual demands, a node gets other options only after it was down for its election timeout. */
+  #nextTiming(run: number): Timing {
+    const { plan, timeline } = this.#world;
+    const downUs = timeline.now - (this.#crashedAt ?? timeline.now);
+    this.#crashedAt = undefined;
+    if (this.#timing === undefined || downUs >= electionMsOf(this.#timing) * usPerMs) {
+      this.#timing = timingOf(plan, this.id, run);
+    }
+    return this.#timing;
   }
 
   #latency(call: DiskCall, run: number, number: number): Microseconds {

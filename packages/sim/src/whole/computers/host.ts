@@ -78,7 +78,7 @@ export class Host<Query, Answer> extends Computer {
     if (this.rotCase !== undefined) this.rotCase.isRefused = false;
     const { plan, timeline, network, coverage } = this.#world;
     const { id } = this;
-    const { life, clock, random, diskDeps } = this.boot();
+    const { life, clock, random, diskDeps, timing } = this.boot();
     const disk = new TimedDisk(this.#memory, timeline, life, {
       ...diskDeps,
       reading: (name, read) => this.#reads.read(process, name, read),
@@ -93,8 +93,9 @@ export class Host<Query, Answer> extends Computer {
     this.#process = process;
     coverage.count(this.#memory.bytes === 0 ? "start-on-empty-disk" : "start-on-log");
     const program = this.#world.isWitness(id) ? undefined : this.#world.newProgram(life, clock);
+    const founders = this.damage === "apart" ? [id] : this.#world.founders;
     const options: Omit<WitnessOptions, "witness"> = {
-      ...replicaOptionsOf(plan, id, this.damage === "apart" ? [id] : this.#world.founders),
+      ...replicaOptionsOf({ ...plan, ...timing }, id, founders),
       disk,
       network: network.network(life),
       buffers: network.buffers,

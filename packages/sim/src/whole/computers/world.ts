@@ -5,15 +5,13 @@ import type { DiskCall } from "../ports/timed-disk.ts";
 import type { Life, Timeline } from "../ports/timeline.ts";
 import type { WholeCoverage } from "../plan/coverage.ts";
 import type { WholePlan } from "../plan/plan.ts";
+import type { TimingPlan } from "../plan/timing.ts";
 import type { SkewedClock } from "../ports/skewed-clock.ts";
 import type { Program } from "./process.ts";
 
 /** What a computer needs from its world. */
 export interface ComputerWorld {
-  readonly plan: Pick<
-    WholePlan,
-    "seed" | "deferUs" | "diskUsMax" | "leaseReads" | "clockDriftPerMille"
-  >;
+  readonly plan: Pick<WholePlan, keyof TimingPlan | "deferUs" | "diskUsMax" | "clockDriftPerMille">;
   readonly timeline: Timeline;
   readonly coverage: WholeCoverage;
   diskCalled(node: NodeId, call: DiskCall, name: string): void;

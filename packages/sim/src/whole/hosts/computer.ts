@@ -130,7 +130,7 @@ export class HostComputer extends Computer {
     const world = this.#world;
     const { plan, timeline, founders } = world;
     const boot = this.boot();
-    const { life, clock, random } = boot;
+    const { life, clock, random, timing } = boot;
     const disks = new TimedDisks(this.directories, timeline, boot, (error) => world.broken(error));
     const waiting = { host: undefined, program: undefined, isClosing: false };
     const process: HostProcess = { life, clock, disks, diskFailed: false, ...waiting };
@@ -145,8 +145,8 @@ export class HostComputer extends Computer {
       addresses: new Map(join ? [] : founders.map((id) => [id, addressOf(id)])),
       address: addressOf(this.id),
       ...(!hasDefaults(plan) && {
-        tickMs: plan.tickMs,
-        limits: { ...limitsOf(plan), flightRecorderBytes: 0 },
+        tickMs: timing.tickMs,
+        limits: { ...limitsOf({ ...plan, ...timing }), flightRecorderBytes: 0 },
       }),
       groups: world.clusterPlan.knowsAllNames
         ? (name) => ({ stateMachine: world.machinesOf(name, life) })

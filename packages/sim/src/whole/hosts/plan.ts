@@ -24,6 +24,7 @@ import {
   operationNames,
   type WholePlan,
 } from "../plan/plan.ts";
+import { withUnequalTiming } from "../plan/timing.ts";
 
 /** What the program asks for under one name. */
 export interface Wish {
@@ -118,9 +119,11 @@ export function calmClusterPlan(wishes: readonly Wish[], given: Partial<WholePla
 /** Checks the plan of a scenario. */
 export function hostsPlanShape(): Shape<HostsPlan> {
   return objectOf<HostsPlan>({
-    whole: objectWith<WholePlan>(
-      Object.fromEntries(Object.keys(calmWholePlan).map((name) => [name, figure])),
-    ),
+    whole: objectWith<WholePlan>({
+      ...Object.fromEntries(Object.keys(calmWholePlan).map((name) => [name, figure])),
+      // Scenarios of 0.8.0 and older lack this.
+      unequalTiming: optional(figure),
+    }),
     rates: objectOf<FaultRates>({
       profile: word,
       faults: listOf(oneOf(...faultNames)),
@@ -158,7 +161,7 @@ export function hostsPlanShape(): Shape<HostsPlan> {
 /** The plan of a seed. */
 export function drawHostsPlan(seed: number): HostsPlan {
   const draw = new Draw(seed, 60);
-  const drawn = drawWholePlan(seed);
+  const drawn = withUnequalTiming(drawWholePlan(seed), 1);
   const overlapDraw = new Draw(seed, 69);
   const overlaps = [drawOverlap(overlapDraw), drawOverlap(overlapDraw)];
   // With fewer than five hosts, two that are cut off leave the catalog without a majority.

@@ -13,6 +13,7 @@ export function defaultOptions(): Partial<WholePlan> {
     preVote: 1,
     checkQuorum: 1,
     leaseReads: 0,
+    unequalTiming: 0,
     earlyElections: 1,
     clockDriftPerMille: 100,
     callTimeoutMs: 5000,

@@ -28,6 +28,13 @@ export interface WholePlan extends StorePlan {
   readonly checkQuorum: number;
   /** 1 if reads may rely on leases and clocks; clock errors then stay within the limits. */
   readonly leaseReads: number;
+  /**
+   * 1 if some processes have shorter election timeouts than the plan's, and 2 if some nodes also run without
+   * `leaseReads`.
+   *
+   * @internal
+   */
+  readonly unequalTiming?: number | undefined;
   /** 1 if leaders reported as gone are replaced at once, where `preVote` and `checkQuorum` allow it. */
   readonly earlyElections: number;
   readonly clockDriftPerMille: number;
@@ -381,6 +388,7 @@ export const calmWholePlan: WholePlan = {
   preVote: 1,
   checkQuorum: 1,
   leaseReads: 0,
+  unequalTiming: 0,
   earlyElections: 0,
   clockDriftPerMille: 100,
   callTimeoutMs: 500,

@@ -26,7 +26,7 @@ import type { EventLoop } from "./thread/event-loop.ts";
 import { linksBetween, type Sides } from "./thread/links.ts";
 
 /** The process that opens a store, and receives what the library reports. */
-interface StoreOwner extends Omit<Boot, "diskDeps">, MemberOwner {
+interface StoreOwner extends Omit<Boot, "diskDeps" | "timing">, MemberOwner {
   readonly number: number;
   readonly setup: Setup;
   readonly draw: Draw;

@@ -1,6 +1,7 @@
 import { flag, listOf, objectOf, oneOf, optional, whole } from "@quorate/wire";
 import { Draw } from "../../engine/draw.ts";
 import { calmWholePlan, drawWholePlan, type WholePlan } from "../plan/plan.ts";
+import { withUnequalTiming } from "../plan/timing.ts";
 import type { PlanFormat } from "../scripted/scenario.ts";
 
 /** What keeps followers from getting entries. In a group of five, two members may lag at once. */
@@ -125,7 +126,9 @@ function drawEpisode(draw: Draw): WitnessEpisode {
 /** The world of `plan`. Its members drop all that they may, every few entries. */
 export function wholePlanOf(plan: WitnessPlan): WholePlan {
   const { seed } = plan;
-  const drawn = plan.drawsOptions ? drawWholePlan(seed) : { ...calmWholePlan, earlyElections: 1 };
+  const drawn = plan.drawsOptions
+    ? withUnequalTiming(drawWholePlan(seed), 2)
+    : { ...calmWholePlan, earlyElections: 1 };
   return {
     ...drawn,
     seed,

@@ -16,6 +16,7 @@ import { Deadline, refusalDefect } from "../checkers/settlement.ts";
 import { type Life, type Timeline, usPerMs } from "../ports/timeline.ts";
 import type { WholeCoverage } from "../plan/coverage.ts";
 import type { WholePlan } from "../plan/plan.ts";
+import { hasLeases } from "../plan/timing.ts";
 
 /** Where a call goes. */
 export interface Callee<Query, Answer> extends Pick<Computer, "life" | "clock" | "isPaused"> {
@@ -99,7 +100,7 @@ export class Callers<Query, Answer> {
     const { client, node, number } = request;
     const { app, plan, timeline, coverage } = this.#world;
     const call =
-      given?.call ?? this.#prepared(request, trusted(plan, callOf(app, plan.seed, number)));
+      given?.call ?? this.#prepared(request, trusted(plan, node, callOf(app, plan.seed, number)));
     const seesOwn = call.kind === "read" && call.seesOwn === true;
     const record: CallRecord<Query, Answer> = {
       client,
@@ -234,9 +235,9 @@ export class Callers<Query, Answer> {
   }
 }
 
-/** The call without what relies on clocks, unless the clocks of this plan are reliable. */
-function trusted<Query>({ leaseReads }: WholePlan, call: AppCall<Query>): AppCall<Query> {
-  if (leaseReads === 1 || call.kind === "write") return call;
+/** The call without what relies on clocks, unless `node` has leases, and so its clock is reliable. */
+function trusted<Query>(plan: WholePlan, node: NodeId, call: AppCall<Query>): AppCall<Query> {
+  if (hasLeases(plan, node) || call.kind === "write") return call;
   const { stalenessMsMax: _, ...unbounded } = call;
   return call.consistency === "lease" ? { ...unbounded, consistency: "linearizable" } : unbounded;
 }

@@ -1,0 +1,40 @@
+// In some runs with leases, the processes of a group do not agree on the options that leases depend on.
+import type { NodeId } from "@quorate/core";
+import { Draw } from "../../engine/draw.ts";
+import type { WholePlan } from "./plan.ts";
+
+/** The options in which the processes of one run can differ. */
+export type Timing = Pick<WholePlan, "tickMs" | "electionTimeoutTicks" | "leaseReads">;
+
+/** What decides the timing of a process. */
+export type TimingPlan = Timing & Pick<WholePlan, "seed" | "unequalTiming">;
+
+/** The fewest ticks in an election timeout that leave time for a lease. */
+const timeoutTicksMin = 4;
+
+/**
+ * Returns `plan` with unequal timing, if it has leases and its seed draws that. `most` is the highest value
+ * of `unequalTiming` that the run's clients can deal with.
+ */
+export function withUnequalTiming(plan: WholePlan, most: 1 | 2): WholePlan {
+  const unequalTiming = Math.min(most, new Draw(plan.seed, 28).pick([0, 0, 0, 1, 1, 2]));
+  if (plan.leaseReads === 0 || unequalTiming === 0) return plan;
+  // The heartbeats of any leader must be frequent enough for the follower with the shortest timeout.
+  return { ...plan, unequalTiming, heartbeatTicks: 1 };
+}
+
+/** Whether node `id` has `leaseReads`. That stays so for the whole run, so that its clients can know it. */
+export function hasLeases({ seed, leaseReads, unequalTiming }: TimingPlan, id: NodeId): boolean {
+  return leaseReads === 1 && (unequalTiming !== 2 || new Draw(seed, 86_000_000 + id).below(3) > 0);
+}
+
+/** The timing that the operator wants for process number `run` of node `id`. No timeout exceeds the plan's. */
+export function timingOf(plan: TimingPlan, id: NodeId, run: number): Timing {
+  const { seed, tickMs, electionTimeoutTicks, unequalTiming = 0 } = plan;
+  const planned = { tickMs, electionTimeoutTicks, leaseReads: Number(hasLeases(plan, id)) };
+  const choice = unequalTiming === 0 ? 0 : new Draw(seed, 87_000_000 + 1000 * id + run).below(4);
+  if (choice < 2) return planned;
+  if (choice === 2) return { ...planned, tickMs: tickMs / 2 };
+  const halfTicks = Math.max(timeoutTicksMin, Math.floor(electionTimeoutTicks / 2));
+  return { ...planned, electionTimeoutTicks: halfTicks };
+}
