@@ -66,9 +66,8 @@ const decoders: Readonly<Record<DecoderOf<typeof wire>, Target>> = {
     encode: (receipt) => framePieceReceipt(receipt).slice(1),
   }),
   decodeWrappedPiece: target(decodeWrappedPiece, [
-    wire.decodeFrame(framePiece(7, 2, [Uint8Array.of(1, 2)], "raft-frames")).payload,
-    wire.decodeFrame(framePieceReceipt({ streamId: 7, number: 2, received: 1 }, "raft-frames"))
-      .payload,
+    wire.decodeFrame(framePiece(7, 2, [Uint8Array.of(1, 2)], "calls")).payload,
+    wire.decodeFrame(framePieceReceipt({ streamId: 7, number: 2, received: 1 }, "calls")).payload,
   ]),
   decodeRefusal: target(wire.decodeRefusal, payloads.refusal, { encode: wire.encodeRefusal }),
   decodeForward: target(wire.decodeForward, payloads.forward, { encode: wire.encodeForward }),

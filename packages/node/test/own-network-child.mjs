@@ -1,7 +1,8 @@
 // This is one replica with default options, whose state is the number of its commands. It runs on a network
-// of its own, which knows only the frames of 0.6.0. Its argument has its options as JSON. It answers each
-// message, which names one of `calls`.
+// of its own, which knows only the frames of 0.6.0, and decodes some. Its argument has its options as JSON. It
+// answers each message, which names one of `calls`.
 import { NodeClock, NodeRandom, openNodeDisk, openReplica, TcpNetwork } from "quorate";
+import { decodeBatch, decodeCall, decodeFrame } from "quorate/wire";
 
 const { id, addresses, dataDir } = JSON.parse(process.argv[2]);
 const all = new Map(addresses.map((address, place) => [place + 1, address]));
@@ -13,12 +14,19 @@ let refusedCount = 0;
 let firstForward;
 let count = 0;
 
+function isKnown(frame) {
+  if (frame[3] > lastKnownType) return false;
+  const { type, payload } = decodeFrame(frame);
+  if (type === "call") return decodeCall(payload).method > 0;
+  return type !== "raft" || decodeBatch(payload).length > 0;
+}
+
 const network = {
   open: (receiver, incarnation) => tcp.open(receiver, incarnation),
   send(to, chunks) {
     const frame = Buffer.concat(chunks);
     if (frame[3] === forwardType) firstForward ??= { to, frame };
-    if (frame[3] <= lastKnownType) return tcp.send(to, [frame]);
+    if (isKnown(frame)) return tcp.send(to, [frame]);
     refusedCount++;
     return true;
   },

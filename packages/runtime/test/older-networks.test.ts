@@ -19,7 +19,7 @@ async function onOlderNetworks(way: OlderNetworks["way"]) {
 }
 
 test.for(["drops the frame", "ends the connection"] as const)(
-  "a network that %s at a type that 0.6.0 lacks carries large commands without a pause",
+  "a network that %s at what 0.6.0 never sent carries large commands without a pause",
   async (way) => {
     const { cluster, older } = await onOlderNetworks(way);
     for (const member of cluster.nodes) {

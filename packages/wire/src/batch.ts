@@ -14,17 +14,22 @@ const batchFieldMax = 1;
 const tagTakesPieces = 0x10;
 const announcementBytes = 2;
 
-/** The forms of pieces, in the order of their numbers in that field, which begin at 1. */
-const pieceForms: readonly PieceForm[] = ["own-frames", "raft-frames"];
+/** The forms of pieces, by their numbers in that field. Only version 0.8.0 has the form with the number 2. */
+const pieceForms: readonly (PieceForm | undefined)[] = [
+  undefined,
+  "own-frames",
+  undefined,
+  "calls",
+];
 
 /** The bytes with which a payload announces that its sender takes pieces in `form`. */
 export function announcementOf(form: PieceForm): readonly number[] {
-  return [tagTakesPieces, pieceForms.indexOf(form) + 1];
+  return [tagTakesPieces, pieceForms.indexOf(form)];
 }
 
 /** The form in which the sender of a `raft` frame with this payload takes pieces, if it takes any. */
 export function announcedPieceForm(payload: Uint8Array): PieceForm | undefined {
-  return payload[0] === tagTakesPieces ? pieceForms[(payload[1] ?? 0) - 1] : undefined;
+  return payload[0] === tagTakesPieces ? pieceForms[payload[1] ?? 0] : undefined;
 }
 
 /** The number of MsgApp, which follows the first tag of its message. */

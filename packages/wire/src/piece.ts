@@ -1,16 +1,17 @@
 // The frames in which large frames travel. See section 14 of `FORMAT.md`.
+import { decodeCall } from "./call.ts";
 import { bytesOf, encodeFrame, type Frame } from "./frame.ts";
-import { malformed, ProtoReader, varintBytes, writeField } from "./protobuf.ts";
+import { malformed, varintBytes, writeField } from "./protobuf.ts";
 import { decodeRecord, encodeRecord } from "./record.ts";
 
 /** The largest frame that may travel in pieces, in bytes. */
 export const splitFrameBytesMax: number = 64 * 1024 * 1024;
 
 /**
- * How pieces and receipts travel: in frames of their own types, or inside `raft` frames, for a network that
- * may not know those types.
+ * How pieces and receipts travel: in frames of their own types, or as calls, for a network that may not know
+ * those types. Such a network may decode any frame, but the payload of a call means nothing to it.
  */
-export type PieceForm = "own-frames" | "raft-frames";
+export type PieceForm = "own-frames" | "calls";
 
 /** A part of a stream of frames. */
 export interface Piece {
@@ -31,8 +32,11 @@ export interface PieceReceipt {
 
 const tagData = 0x1a;
 
-/** The fields of `MessageBatch` that hold a piece or a receipt. */
-const batchTags = { piece: 0x1a, "piece-receipt": 0x22 } as const;
+/** The field `payload` of a `Call`. */
+const tagCallPayload = 0x12;
+
+/** The methods of the calls that hold a piece or a receipt. A replica numbers its own methods from 1. */
+const pieceMethods = { piece: 126, "piece-receipt": 127 } as const;
 
 /** Returns the frame of a piece whose data is `chunks` in a row. The chunks are not copied. */
 export function framePiece(
@@ -71,24 +75,24 @@ export function decodePieceReceipt(payload: Uint8Array): PieceReceipt {
 }
 
 /**
- * Returns the piece or receipt that the `raft` frame with `payload` carries, as a frame of its own type, or
- * undefined if it carries neither. The result is a view of the payload. Throws `malformed`.
+ * Returns the piece or receipt that the `call` frame with the payload `call` carries, as a frame of its own
+ * type, or undefined if it carries neither. The result is a view of `call`. Throws `malformed`.
  */
-export function decodeWrappedPiece(payload: Uint8Array): Frame | undefined {
-  const tag = payload[0];
-  if (tag !== batchTags.piece && tag !== batchTags["piece-receipt"]) return undefined;
-  const reader = new ProtoReader(payload);
-  reader.tag();
-  return { type: tag === batchTags.piece ? "piece" : "piece-receipt", payload: reader.bytes() };
+export function decodeWrappedPiece(call: Uint8Array): Frame | undefined {
+  const { method, payload } = decodeCall(call);
+  if (method === pieceMethods.piece) return { type: "piece", payload };
+  return method === pieceMethods["piece-receipt"] ? { type: "piece-receipt", payload } : undefined;
 }
 
 function frameIn(
   form: PieceForm,
-  type: keyof typeof batchTags,
+  type: keyof typeof pieceMethods,
   payload: readonly Uint8Array[],
 ): Uint8Array[] {
   if (form === "own-frames") return encodeFrame(type, payload);
-  return encodeFrame("raft", fieldOf(batchTags[type], payload));
+  // `encodeCall` would need the payload in one chunk. Nobody waits for an answer, so the timeout is the least.
+  const timeoutAndMethod = encodeRecord([undefined, undefined, 1, pieceMethods[type]]);
+  return encodeFrame("call", [...fieldOf(tagCallPayload, payload), ...timeoutAndMethod]);
 }
 
 /** Returns the field with `tag` whose bytes are `chunks` in a row. The chunks are not copied. */

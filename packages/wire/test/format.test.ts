@@ -292,11 +292,11 @@ const examples: Record<string, Example> = {
         data: Uint8Array.of(0x51, 0x46),
       }),
   },
-  "piece-in-batch": {
-    encoded: () => decodeFrame(framePiece(7, 1, [], "raft-frames")).payload,
+  "piece-in-call": {
+    encoded: () => decodeFrame(framePiece(7, 1, [], "calls")).payload,
     check: (bytes) => {
       expect(decodeWrappedPiece(bytes)).toEqual(decodeFrame(framePiece(7, 1, [])));
-      expect(decodeBatch(bytes)).toEqual([]);
+      expect(decodeCall(bytes)).toMatchObject({ requestId: 0, method: 126, timeoutMs: 1 });
     },
   },
   "piece-receipt": {

@@ -156,7 +156,7 @@ export interface Network {
   setHost?(): void;
   /**
    * Whether the network carries frames of the types `piece` and `piece-receipt`. A user's network may know
-   * only older types, so pieces otherwise travel inside `raft` frames.
+   * only older types, so pieces otherwise travel inside `call` frames.
    *
    * @internal
    */

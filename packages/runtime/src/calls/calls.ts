@@ -24,7 +24,7 @@ export const callCountMax = 1024;
 /** The most time that a forwarded call leaves for its answer to travel, in milliseconds. */
 const answerMsMax = 250;
 
-/** The numbers of the methods, as used in the network protocol. */
+/** The numbers of the methods, as used in the network protocol. Pieces of frames have 126 and 127. */
 export const methods = {
   changeMembers: 1,
   transferLeadership: 2,

@@ -4,6 +4,7 @@ import {
   crc32c,
   decodeForward,
   decodeFrame,
+  encodeBatch,
   encodeForward,
   encodeFrame,
   type Frame,
@@ -320,8 +321,8 @@ test("a network that has never carried a piece is given whole frames from then o
 test.for([
   ["own-frames", true, "piece"],
   ["own-frames", false, "snapshot-offer"],
-  ["raft-frames", true, "raft"],
-  ["raft-frames", false, "raft"],
+  ["calls", true, "call"],
+  ["calls", false, "call"],
 ] as const)(
   "a peer that asks for %s, where carriesPieces is %s, is sent %s frames",
   ([announced, carriesPieces, type]) => {
@@ -338,10 +339,18 @@ test.for([
   },
 );
 
-test("a raft frame whose piece is cut short is left for the replica to refuse", () => {
-  const pair = new Pair("raft-frames", false);
-  const { payload } = decodeFrame(framePiece(9, 1, [block.subarray(0, 50)], "raft-frames"));
-  pair.receivers.get(2)?.onFrame(1, { type: "raft", payload: payload.subarray(0, 30) });
+test("a peer of 0.8.0 that asks for pieces inside raft frames is sent whole frames", () => {
+  const pair = new Pair("calls", false);
+  pair.hear(encodeFrame("raft", [Uint8Array.of(0x10, 0x02), ...encodeBatch([heartbeat])]));
+  pair.sender.send(2, frameOf(400_000));
+  pair.run(100);
+  expect([pair.carried, pair.sizes]).toEqual([["snapshot-offer"], [400_000]]);
+});
+
+test("a call whose piece is cut short is left for the replica to refuse", () => {
+  const pair = new Pair("calls", false);
+  const { payload } = decodeFrame(framePiece(9, 1, [block.subarray(0, 50)], "calls"));
+  pair.receivers.get(2)?.onFrame(1, { type: "call", payload: payload.subarray(0, 30) });
   expect(pair.sizes).toEqual([30]);
 });
 

@@ -30,7 +30,7 @@ const guestCountMax = 4;
 
 /** The form in which a replica on `network` asks its peers to send their pieces. */
 export function pieceFormOf(network: Network): PieceForm {
-  return network.carriesPieces?.() === true ? "own-frames" : "raft-frames";
+  return network.carriesPieces?.() === true ? "own-frames" : "calls";
 }
 
 /**
@@ -166,9 +166,9 @@ export class PacedNetwork extends WrappedNetwork {
   #take(from: NodeId, arrived: Frame): readonly Frame[] | undefined {
     let frame: Frame | undefined = arrived;
     try {
-      if (arrived.type === "raft") frame = decodeWrappedPiece(arrived.payload);
+      if (arrived.type === "call") frame = decodeWrappedPiece(arrived.payload);
       if (frame?.type === "piece") {
-        return this.#onPiece(from, frame.payload, frame === arrived ? "own-frames" : "raft-frames");
+        return this.#onPiece(from, frame.payload, frame === arrived ? "own-frames" : "calls");
       }
       if (frame?.type !== "piece-receipt") return undefined;
       const receipt = decodePieceReceipt(frame.payload);
@@ -177,7 +177,7 @@ export class PacedNetwork extends WrappedNetwork {
       return [];
     } catch (error) {
       expected(error);
-      this.#readers.delete(from);
+      if (frame?.type === "piece") this.#readers.delete(from);
       return [frame ?? arrived];
     }
   }
