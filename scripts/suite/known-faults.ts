@@ -67,14 +67,6 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "Hosts use only 0.6 of a link of 2 Mbit/s with round trips of 300 ms, if a follower floods it.",
   },
   {
-    service: "hosts",
-    seeds: [802_571_398_755],
-    failure: /contract: host 2 closed, and left 1 timers, and 0 files/,
-    cause:
-      "A write that is refused with `busy` just before its host closes is rejected up to 10 ms after " +
-      "`close()` has resolved, because closing does not end the timer of `Refusals`.",
-  },
-  {
     days: [4114],
     subject: "admission",
     failure: /^much-slower: phase 2, 5 calls of 1000000 bytes/,

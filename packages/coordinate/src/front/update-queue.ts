@@ -92,8 +92,10 @@ export class UpdateQueue {
     const [first] = this.#updates;
     this.#updates.delete(update);
     const [next] = this.#updates;
-    if (next === undefined) this.#all.queues.delete(this.#key);
-    else if (next !== first) next.give("first");
+    if (next === undefined) {
+      this.#all.queues.delete(this.#key);
+      this.#refusals?.flush();
+    } else if (next !== first) next.give("first");
   }
 
   /** The group has refused a series, and would do so for any key. */

@@ -98,6 +98,7 @@ export class KeyClaims {
     connection.onClose(async () => {
       const error = new RaftError("closed", "the store is closed");
       closer.abort(error);
+      this.#refusals?.flush();
       for (const wait of this.#waiting.all()) wait.abort(() => error);
       await connection.scope().within(windDownMs, allEnded(this.#working.all()));
       await this.#leases.revokeAll();
@@ -160,7 +161,7 @@ export class KeyClaims {
     const refusal = checkCallOptions({ signal, timeoutMs: limitMs });
     if (refusal !== undefined) throw refusal;
     checkInteger("ttlMs", request.ttlMs, ttlMsMin);
-    if (this.#waiting.size >= waitingCountMax) {
+    if (this.#waiting.size >= waitingCountMax && !this.closing.aborted) {
       const reason = `${waitingCountMax} calls wait for locks: try again later`;
       this.#refusals ??= new Refusals(platform.clock, () => new RaftError("busy", reason));
       return this.#refusals.next();

@@ -312,6 +312,7 @@ export class Handle implements Replica<unknown, unknown> {
     if (this.#isLeading) {
       for (const event of lastEventsOfLeader(this.#route.term)) this.#onEvent(event);
     }
+    this.#refusals?.flush();
     this.#queue?.fail(this.#refusal());
     for (const search of this.#searches) search.stop(this.#refusal());
     for (const watcher of [...this.#watchers]) watcher();

@@ -234,3 +234,15 @@ test("after an outage, calls do not go on starting when they are about to expire
   expect(outcomes.slice(-300)).toEqual(Array.from({ length: 300 }, () => "ok"));
   expect(outcomes.filter((code) => code === "deadline_exceeded").length).toBeLessThan(50);
 });
+
+test.for<[string, (queue: CallQueue) => void]>([
+  ["fails", (queue) => queue.fail(new RaftError("closed", "a test"))],
+  ["is flushed", (queue) => queue.flush()],
+])("a queue that %s delays no refusal", async ([, end]) => {
+  const { time, queue } = served(10);
+  void queue.runNow(2 ** 31, () => new Promise(() => {}));
+  const refused = queue.refusal(1, 5000, false);
+  end(queue);
+  expect(time.clock.timerCount).toBe(0);
+  await expect(refused).rejects.toMatchObject({ code: "busy" });
+});

@@ -162,6 +162,7 @@ export class CallQueue {
 
   /** Starts every call that waits and still has time, whether or not the window has room for it. */
   flush(): void {
+    this.#refusals.flush();
     for (const waiter of this.#queue.waiting.byOrigin().flat()) this.#start(waiter);
   }
 
@@ -175,6 +176,7 @@ export class CallQueue {
 
   /** Rejects every call that waits with `error`. */
   fail(error: unknown): void {
+    this.#refusals.flush();
     for (const waiter of this.#queue.waiting.byOrigin().flat()) this.#refuse(waiter, error);
   }
 

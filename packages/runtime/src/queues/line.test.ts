@@ -64,3 +64,13 @@ test("a line that has stopped lets no later call wait", async () => {
   line.stop(new RaftError("closed", "the end"));
   await expect(line.turn(line.enter(), scope)).rejects.toThrow("the end");
 });
+
+test("a line that has become empty delays no refusal", async () => {
+  const { clock, line, scope } = newLine();
+  const places = Array.from({ length: 65_537 }, () => line.enter());
+  for (const place of places) line.hold(place);
+  const refused = line.turn(line.enter(), scope);
+  for (const place of places) line.release(place);
+  expect(clock.timerCount).toBe(0);
+  await expect(refused).rejects.toMatchObject({ code: "busy" });
+});

@@ -71,6 +71,7 @@ export class Line {
     const offset = this.#held.indexOf(place);
     if (offset < 0) return;
     this.#held.splice(offset, 1);
+    if (this.#held.length === 0) this.#refusals?.flush();
     this.#waiters?.get(place)?.notify();
     this.#waiters?.delete(place);
     if (offset === 0) this.#waiters?.get(this.#held[0] ?? 0)?.notify();

@@ -21,6 +21,15 @@ export class SequenceWindow {
     return first ?? this.#next;
   }
 
+  /**
+   * Whether all commands have ended.
+   *
+   * @internal
+   */
+  get isEmpty(): boolean {
+    return this.#pending.size === 0;
+  }
+
   /** Returns the next number, which is in use until `end`; undefined if too many have not ended. */
   begin(): number | undefined {
     if (this.#next - this.floor >= sessionResultCountMax) return undefined;

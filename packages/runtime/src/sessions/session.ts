@@ -340,6 +340,7 @@ export class ReplicaSession implements Submitter {
       return undefined;
     } finally {
       identity.window.end(sequence);
+      if (identity.window.isEmpty) this.#refusals.flush();
     }
   }
 

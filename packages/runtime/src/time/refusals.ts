@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import type { Clock } from "../api/ports.ts";
+import type { Clock, Timer } from "../api/ports.ts";
 
 /** How long a refusal is delayed at most, in milliseconds. */
 const delayMs = 10;
@@ -16,11 +16,15 @@ export function overloadError(): RaftError {
 /**
  * Refuses calls in bulk. All calls within a few milliseconds share one error, one timer and one promise.
  * The delay also keeps a caller that retries in a loop from starving the event loop.
+ *
+ * The owner must call `flush` when it closes, or whenever its last call has ended, so that no timer is left.
  */
 export class Refusals {
   readonly #clock: Pick<Clock, "setTimer">;
   readonly #makeError: () => Error;
   #next: Promise<never> | undefined;
+  #reject: ((error: Error) => void) | undefined;
+  #timer: Timer | undefined;
 
   constructor(clock: Pick<Clock, "setTimer">, makeError: () => Error = overloadError) {
     this.#clock = clock;
@@ -30,10 +34,15 @@ export class Refusals {
   /** Returns a promise that rejects shortly. */
   next(): Promise<never> {
     return (this.#next ??= new Promise((_, reject) => {
-      this.#clock.setTimer(delayMs, () => {
-        this.#next = undefined;
-        reject(this.#makeError());
-      });
+      this.#reject = reject;
+      this.#timer = this.#clock.setTimer(delayMs, () => this.flush());
     }));
+  }
+
+  /** Rejects the calls whose refusal is still delayed. */
+  flush(): void {
+    this.#timer?.cancel();
+    this.#reject?.(this.#makeError());
+    this.#next = this.#reject = this.#timer = undefined;
   }
 }

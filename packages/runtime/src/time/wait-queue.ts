@@ -42,7 +42,10 @@ export class WaitQueue {
     };
     const waiter = { check, reject };
     this.#waiters.add(waiter);
-    return () => void this.#waiters.delete(waiter);
+    return () => {
+      this.#waiters.delete(waiter);
+      if (this.count === 0) this.#refusals?.flush();
+    };
   }
 
   /** Has the first `count` waiters check their conditions, by default all of them. */

@@ -32,3 +32,7 @@ test("a host does not blame its disk for a pause of its process", async () => {
 test("a host may warn of snapshots that fail on a full disk", async () => {
   await expect(hostsSimulation().simulate(557_710_046_085)).resolves.toBeDefined();
 });
+
+test("a host that closes just after it has refused a write leaves no timer", async () => {
+  await expect(hostsSimulation().simulate(802_571_398_755)).resolves.toBeDefined();
+});
