@@ -1,6 +1,5 @@
 import {
   assert,
-  checkFlag,
   confStateOf,
   joiningSnapshot,
   type LogIndex,
@@ -115,11 +114,9 @@ export async function openReplica<Query, Answer>(
   return openLocked(complete, options);
 }
 
-/** Whether `options`, which may come from JavaScript, ask for a witness. Throws `invalid_options`. */
+/** Whether `options`, which may come from JavaScript, ask for a witness. Only `true` does. */
 export function isForWitness(options: object): options is { readonly witness: boolean } {
-  const witness: unknown = Reflect.get(options, "witness");
-  if (witness !== undefined) checkFlag("witness", witness);
-  return witness === true;
+  return Reflect.get(options, "witness") === true;
 }
 
 function openLocked<Query, Answer>(
