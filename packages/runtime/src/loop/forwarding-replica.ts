@@ -15,6 +15,16 @@ import type { ReplicaStatus } from "../api/status.ts";
 import { backUpTo } from "../disk/backups.ts";
 
 /**
+ * Gives `prototype` the members of `base` that it does not override. Programs bind the methods of a replica
+ * by listing its direct prototype, where they have always been.
+ */
+export function copyInherited(prototype: object, base: object): void {
+  for (const [name, member] of Object.entries(Object.getOwnPropertyDescriptors(base))) {
+    if (!Object.hasOwn(prototype, name)) Object.defineProperty(prototype, name, member);
+  }
+}
+
+/**
  * A replica that passes everything on to another one. A wrapper extends it, and overrides what it does
  * differently. The compiler demands the optional members of `Replica` here too, so no wrapper can lose one.
  */
@@ -26,6 +36,7 @@ export abstract class ForwardingReplica<Query, Answer> implements Required<Repli
 
   /** A wrapper whose replica changes passes none, and calls `forwardTo` before it is used. */
   constructor(replica?: Replica<Query, Answer>) {
+    copyInherited(new.target.prototype, ForwardingReplica.prototype);
     if (replica === undefined) return;
     this.#replica = replica;
     // Functions such as `lifeOf` find what they need under registered symbols.
