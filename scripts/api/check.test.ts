@@ -65,12 +65,14 @@ const cases = [
     "declare function open(): Promise<{ a: 1 }>;",
     "declare function open(): Promise<{ a: 1; b: 1 }>;",
     "mock open",
+    "wrap open",
   ],
   ["declare class Pool { get(): 1 | 2; }", "declare class Pool { get(): 1; }", "mock Pool"],
   ["declare function known(): 1 | 2;", "declare function known(): 1;"],
   ["declare function more(): { a: 1 };", "declare function more(): { a: 1; b?: 1 };"],
   ["declare function g(a: 1 | 2): void;", "declare function g(a: 1): void;", "use g", "pass g"],
-  ["declare function h(a: 1): Port;", "declare function h(a: 1 | 2, b?: 1): Port;"],
+  ["declare function h(a: 1): Port;", "declare function h(a: 1, b?: 1): Port;"],
+  ["declare function start(a: 1): 1;", "declare function start(a: 1 | 2): 1;", "wrap start"],
   [
     "declare class New { constructor(a: 1 | 2) }",
     "declare class New { constructor(a: 1) }",
@@ -96,6 +98,7 @@ const cases = [
   [
     "declare function wrap<T>(a: T[]): T;",
     "declare function wrap<T>(a: Set<T>): T;\ndeclare function wrap<T>(a: T[]): T;",
+    "wrap wrap",
     "pass wrap",
   ],
   [
@@ -132,6 +135,7 @@ longTest("breaksOf names each declaration that no longer fits, and no other", as
     grown: { "0.9.0": ["Fake"], "1.0.0": ["Result"] },
     narrowed: { "1.0.0": ["known"] },
     breaks: { "1.0.0": ["Known.a"] },
+    widened: { "1.0.0": ["wide"] },
     overloaded: { "1.0.0": ["excused"] },
     ambiguous: [],
   });
@@ -164,6 +168,10 @@ longTest("breaksOf names what has become ambiguous between two entries of a rele
 test("no overload is excused for the programs of 0.5.0 or later, and no further ambiguity", () => {
   expect(Object.keys(exceptions.overloaded).toSorted().at(-1)).toBe("0.4.0");
   expect(exceptions.ambiguous).toHaveLength(3);
+});
+
+test("no wider parameter is excused for the programs of 0.8.0, or of any later release", () => {
+  expect(Object.keys(exceptions.widened).toSorted().at(-1)).toBe("0.7.0");
 });
 
 test("no break is excused for the programs of 0.3.0, or of any later release", () => {

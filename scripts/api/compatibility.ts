@@ -9,11 +9,13 @@ import { childrenOf, idOf, parseDeclarations, referencesIn } from "./syntax.ts";
 
 // A program of a release names types, and gets today's. So each released declaration is compared with
 // today's after the published names in it have been led to today's as well. A change then shows once, at the
-// declaration that has changed. The compiler checks five things:
+// declaration that has changed. The compiler checks six things:
 // - read: a value of today's type fits where the released type was expected;
 // - write: what fitted the released type, an implementation or options, fits today's;
 // - use: today's function, class or constant fits where the released one was used;
 // - mock: what a released function, or a method of a class, returned fits what it returns today;
+// - wrap: a wrapper or a fake that was written for `typeof f` still has that type. A wider parameter breaks
+//   that: the wrapper does not expect the new arguments;
 // - pass: a function or method that is passed on, as in `list.map(f)`, gives the types that it gave. An added
 //   overload breaks that: the compiler then sees only the last signature, without its type parameters.
 
@@ -25,6 +27,8 @@ export interface Exceptions {
   readonly grown: Readonly<Record<string, readonly string[]>>;
   /** By version, the functions and classes whose results have become narrower since. */
   readonly narrowed: Readonly<Record<string, readonly string[]>>;
+  /** By version, the functions whose parameters have become wider since. */
+  readonly widened: Readonly<Record<string, readonly string[]>>;
   /** By version, what does not fit: `Name`, or `Name.member`. */
   readonly breaks: Readonly<Record<string, readonly string[]>>;
   /** By version, the functions that have gained an overload since, and lose types when they are passed on. */
@@ -130,6 +134,7 @@ function compare(
     growing: exceptions.growing,
     grown: exceptions.grown[version] ?? [],
     narrowed: exceptions.narrowed[version] ?? [],
+    widened: exceptions.widened[version] ?? [],
     overloaded: exceptions.overloaded[version] ?? [],
     breaks: exceptions.breaks[version] ?? [],
   };
@@ -149,6 +154,7 @@ function compare(
     "type Members<List> = List extends readonly (infer Member)[] ? Member : List;",
     "type Lost<Old, Now> = Old extends unknown ? [Extract<Now, Old>] extends [never] ? Old : never : never;",
     "type MockedResult<Value> = Value extends (...args: any) => infer Result ? Result : unknown;",
+    "type Wrapper<Value> = Value extends (...args: any) => unknown ? Value : unknown;",
     "type MockedResults<Owner> = { [Name in keyof Owner]?: MockedResult<Owner[Name]> };",
     "declare function passedOn<Args extends readonly unknown[], Result>(",
     "  f: (...args: Args) => Result): (...args: Args) => Result;",
@@ -187,7 +193,9 @@ function checksOf(
 
   if (statement.type === "VariableDeclaration" || statement.type === "TSDeclareFunction") {
     const types = [`typeof ${old}`, `typeof ${now}`] as const;
-    return [read("use", ...types), ...mock("MockedResult", ...types)];
+    const wrap = fits("wrap", `Wrapper<${types[0]}>`, `Wrapper<${types[1]}>`);
+    const isExcused = [rules.widened, rules.narrowed].some((names) => names.includes(old));
+    return [read("use", ...types), ...mock("MockedResult", ...types), ...(isExcused ? [] : [wrap])];
   }
   const isClass = statement.type === "ClassDeclaration";
   const all = ("typeParameters" in statement && statement.typeParameters?.params) || [];

@@ -3,6 +3,9 @@ import type { Exceptions } from "./compatibility.ts";
 /** The functions that have returned a store since 0.2.0. */
 const storeMakers = ["connectStore", "defaultStore", "openStore", "storeOver"];
 
+/** The functions that have taken the options of a witness since 0.8.0. */
+const replicaMakers = ["openReplica", "startReplica"];
+
 /**
  * How today's declarations may differ from those of the releases. Anything else fails `npm run check`.
  * All lists but `growing` record where two releases contradict each other, and nothing new joins them.
@@ -39,6 +42,24 @@ export const exceptions: Exceptions = {
     "0.2.0": [...storeMakers, "parseWholeScenario"],
     "0.3.0": [...storeMakers, "parseWholeScenario", "testGroup"],
     "0.4.0": [...storeMakers, "fakeStore", "fastifyLimitStore", "nestLimitStore", "testGroup"],
+  },
+  // Later programs pass the new arguments, and their wrappers tell those apart from the old ones, as in
+  // programs/0.8.0/wrappers.mts. docs/guides/upgrade.md has the remedy.
+  widened: {
+    "0.1.0": [...replicaMakers, "exactlyOnce", "restoreSnapshot"],
+    "0.2.0": [
+      ...replicaMakers,
+      "encodeQuestion",
+      "encodeStoreCommand",
+      "exactlyOnce",
+      "partOf",
+      "restoreSnapshot",
+    ],
+    "0.3.0": [...replicaMakers, "encodeQuestion", "encodeStoreCommand", "exactlyOnce"],
+    "0.4.0": [...replicaMakers, "encodeQuestion", "exactlyOnce"],
+    "0.5.0": [...replicaMakers, "exactlyOnce"],
+    "0.6.0": replicaMakers,
+    "0.7.0": replicaMakers,
   },
   // Later programs need both signatures. docs/guides/upgrade.md has the remedy.
   overloaded: {
