@@ -65,6 +65,24 @@ longTest(
 );
 
 longTest(
+  "a broken process that is the first to claim leaves retries and slots to another",
+  async () => {
+    const { start } = await machine(2);
+    const broken = start("scheduler.mjs", {}, "200", "fails");
+    const sound = start("scheduler.mjs", {}, "0");
+    const slotsOf = ({ output }: typeof sound, kind: string): number[] =>
+      [...output.matchAll(new RegExp(`${kind} (\\d+)`, "g"))].map((match) => Number(match[1]));
+    await until("the other retries a failed slot, and then runs the next three", () =>
+      slotsOf(broken, "report").some(
+        (slot) =>
+          slotsOf(sound, "retry").includes(slot) &&
+          [1000, 2000, 3000].every((ms) => slotsOf(sound, "report").includes(slot + ms)),
+      ),
+    );
+  },
+);
+
+longTest(
   "a client runs jobs too, and the data of a group of one is refused to a larger one",
   async () => {
     const { port, url, addresses, start, numbers } = await machine(1);

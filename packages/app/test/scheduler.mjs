@@ -1,4 +1,5 @@
-// Schedules a job by a clock that is ahead by the argument. After SIGUSR2, a run never ends.
+// Schedules a job by a clock that is ahead by the argument. After SIGUSR2, a run never ends. With a
+// second argument, every run fails.
 import { schedule } from "quorate";
 
 const now = Date.now;
@@ -8,6 +9,7 @@ process.on("SIGUSR2", () => (hangs = true));
 
 function work({ slot, attempt }) {
   process.stdout.write(`${attempt === 1 ? "report" : "retry"} ${slot}${hangs ? " hangs" : ""}\n`);
+  if (process.argv[3] !== undefined) throw new Error("no database");
   return hangs ? new Promise(() => {}) : "done";
 }
 

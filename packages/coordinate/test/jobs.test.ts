@@ -2,7 +2,8 @@
 import { RaftError } from "@quorate/core";
 import { expect, test, vi } from "vitest";
 import { longTest, sampled } from "../../../scripts/suite/effort.ts";
-import { forever, world, year } from "./job-world.ts";
+import type { JobOptions } from "../src/jobs/job.ts";
+import { forever, type JobWorld, world, year } from "./job-world.ts";
 
 const clockOffsets = [
   [0, 0, 0],
@@ -131,6 +132,55 @@ test("failures and timeouts are retried and recorded, even if onError fails too"
   expect(errors).toEqual(["Error: no logger", "Error: no logger"]);
   expect(await members.done(store.jobs())).toMatchObject([
     { name: "é/job", nextSlot: 2000, processes: ["p0"], last: { attempt: 3, result: { rows: 3 } } },
+  ]);
+});
+
+/** Starts `count` processes. Those in `broken` fail every run, and the earlier a process, the sooner it claims. */
+async function withBroken(count: number, broken: Set<number>, options: JobOptions) {
+  const all: JobWorld = await world({ onError() {}, ...options }, () => {
+    if (broken.has(all.runs.at(-1)?.by ?? 0)) throw new Error("no database");
+  });
+  const processes = Array.from({ length: count }, (_, by) =>
+    Object.assign(all.start(), { callMs: 20 * by }),
+  );
+  return { ...all, processes };
+}
+
+test.for(sampled([200, 0], 1))(
+  "a retry after %i ms goes to a process that has not just failed",
+  async (retryDelayMs) => {
+    const { runs, until } = await withBroken(3, new Set([0, 1]), { retries: 2, retryDelayMs });
+    await until(12.9);
+    expect(runs.filter(({ by }) => by === 2)).toHaveLength(12);
+  },
+);
+
+longTest("a broken process takes few slots, and takes them again once it is well", async () => {
+  const broken = new Set([0]);
+  const { runs, until } = await withBroken(2, broken, {});
+  await until(13.5);
+  broken.clear();
+  await until(25.5);
+  const slots = runs.filter(({ by }) => by === 0).map(({ slot }) => slot / 1000);
+  expect([slots, runs.length]).toEqual([[1, 12, 23, 24, 25], 25]);
+});
+
+longTest("a job that fails everywhere goes round, and starts no later for that", async () => {
+  const { runs, until } = await withBroken(3, new Set([0, 1, 2]), {});
+  await until(6.5);
+  expect(runs.map(({ by }) => by)).toEqual([0, 1, 2, 0, 1, 2]);
+  expect(Math.max(...runs.map(({ at, slot }) => at - slot))).toBeLessThan(250);
+});
+
+test("a process that has failed still runs the job in time if no other does", async () => {
+  const options = { ttlMs: 60_000, lateMsMax: 1000 };
+  const { runs, until, processes, seconds } = await withBroken(2, new Set([0]), options);
+  await until(1.5);
+  for (const other of processes.slice(1)) other.isCut = true;
+  await until(4.9);
+  expect([seconds(), runs.map(({ by }) => by)]).toEqual([
+    [1, 2, 3, 4],
+    [0, 0, 0, 0],
   ]);
 });
 

@@ -30,6 +30,15 @@ export function historyWith(
   return all.slice(0, attemptCountMax);
 }
 
+/**
+ * Returns how many attempts have ended since the latest one of `process`, if that one has failed or was lost.
+ * Returns infinity if it has succeeded, or if the history has no attempt of that process.
+ */
+export function countSinceFailure(history: readonly PastAttempt[], process: string): number {
+  const count = history.findIndex((past) => past[2] === process);
+  return count < 0 || history[count]?.[4] === "succeeded" ? Infinity : count;
+}
+
 /** Converts an entry of the history to the form that users see. */
 export function attemptOfPast(past: PastAttempt): JobAttempt {
   const [slot, attempt, process, lateMs, outcome, rest = {}] = past;

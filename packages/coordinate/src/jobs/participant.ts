@@ -7,6 +7,7 @@ import type { JobCache } from "./cache.ts";
 import type { JobCaches } from "./caches.ts";
 import { Decider } from "./decider.ts";
 import { skipToGroupStart } from "./group-start.ts";
+import { HeadStart } from "./head-start.ts";
 import { isOutdated } from "./heartbeats.ts";
 import type { JobLease } from "./lease.ts";
 import { ending, firstState, idOf, isSameSchedule, type JobMove } from "./moves.ts";
@@ -109,6 +110,7 @@ export class JobParticipant {
   readonly #deps: ParticipantDeps;
   readonly #job: JobSettings;
   readonly #runs: LocalRuns;
+  readonly #headStart: HeadStart;
   readonly #writes: WriteCycle<Plan>;
   #phase: Phase = "new";
   #decider: Decider | undefined;
@@ -128,6 +130,7 @@ export class JobParticipant {
     this.lease = lease;
     this.#deps = deps;
     this.#job = job;
+    this.#headStart = new HeadStart(job);
     this.#writes = new WriteCycle(deps.platform.clock, job.ttlMs / 10);
     this.#runs = new LocalRuns(deps.platform, job, this.#report, () => {
       this.#awaitStop();
@@ -386,9 +389,12 @@ export class JobParticipant {
     { others, now, time }: Situation,
   ): JobMove | undefined {
     const job = this.#job;
+    const headStart = this.#headStart;
+    const staying = others.filter(({ isLeaving }) => isLeaving !== true);
+    headStart.update(state, staying);
     const failed = state.open.filter(({ outcome }) => outcome !== "running");
     const since = (claim: SlotClaim): number => this.#failedAt?.get(idOf(claim)) ?? now;
-    const dueAt = (claim: SlotClaim): number => since(claim) + job.retryDelayMs;
+    const dueAt = (claim: SlotClaim): number => since(claim) + job.retryDelayMs + headStart.ms;
     this.#failedAt =
       failed.length > 0 ? new Map(failed.map((one) => [idOf(one), since(one)])) : undefined;
     const move = decider.decide({
@@ -396,7 +402,7 @@ export class JobParticipant {
       state,
       own,
       lease: own.lease,
-      others: others.filter(({ isLeaving }) => isLeaving !== true),
+      others: staying,
       living: new Set([own, ...others].map(({ lease }) => lease)),
       retriable: failed.filter((claim) => dueAt(claim) <= now),
       revision: this.#cache.revision,
@@ -404,7 +410,9 @@ export class JobParticipant {
       time,
     });
     this.wakeAt = Math.min(decider.wakeAt, ...failed.map(dueAt).filter((at) => at > now));
-    return move;
+    if (move === undefined || !headStart.holds(state, move, now, time)) return move;
+    this.wakeAt = Math.min(this.wakeAt, headStart.endsAt);
+    return undefined;
   }
 
   #wakeFor({ state, others, time }: Situation): void {
