@@ -22,14 +22,14 @@ function newWorker(): FileWorker {
 }
 
 const thread = (): RetriedThread => new RetriedThread(new ManualClock(), newWorker);
-const threads = { log: thread(), data: thread(), backup: thread() };
+const threads = { log: thread(), bulk: thread(), data: thread(), backup: thread() };
 
 async function callsOf(kind: keyof typeof threads): Promise<FileCalls> {
   return (await threads[kind].started()) ?? expect.unreachable("the thread starts");
 }
 
 beforeAll(async () => {
-  await Promise.all([callsOf("log"), callsOf("data"), callsOf("backup")]);
+  await Promise.all([callsOf("log"), callsOf("bulk"), callsOf("data"), callsOf("backup")]);
   useFileThreads(threads);
 });
 
@@ -82,26 +82,73 @@ test.for(["1", "0"])(
   },
 );
 
-test("an append does not wait for a call of another file, or of a backup directory", async () => {
+/** Does `work` while the threads of `kinds` are in a call that does not end. */
+async function whileHanging(
+  kinds: readonly (keyof typeof threads)[],
+  work: () => Promise<void>,
+): Promise<void> {
   needs("a POSIX shell");
-  const path = await temporaryDirectory();
-  const wal = await open(await openNodeDisk(join(path, "data")), 256 * 1024);
-  await append(wal, 10);
   // To open a pipe takes until somebody opens its other end.
-  const pipe = join(path, "pipe");
+  const pipe = join(await temporaryDirectory(), "pipe");
   execFileSync("mkfifo", [pipe]);
-  const hanging = (["data", "backup"] as const).map(async (kind) => {
-    const calls = await callsOf(kind);
+  const hanging = (await Promise.all(kinds.map(callsOf))).map(async (calls) => {
     await called(calls, "close", [await called(calls, "open", [pipe, "r", 0])]);
   });
-  try {
-    for (const length of [10, 20_000, 10]) await append(wal, length);
-    expect(wal.lastIndex).toBe(4);
-  } finally {
+  let ending: Promise<void> | undefined;
+  const release = async (): Promise<void> => {
     const writer = fs.openSync(pipe, "r+");
     await Promise.all(hanging);
     fs.closeSync(writer);
-  }
+  };
+  onTestFinished(() => (ending ??= release()));
+  await work();
+  await (ending ??= release());
+}
+
+test("an append does not wait for a call of another file, or of a backup directory", async () => {
+  const wal = await open(await openNodeDisk(await temporaryDirectory()), 256 * 1024);
+  await append(wal, 10);
+  await whileHanging(["bulk", "data", "backup"], async () => {
+    for (const length of [10, 20_000, 10]) await append(wal, length);
+  });
+  expect(wal.lastIndex).toBe(4);
+  await wal.close();
+});
+
+test("the first append after a start moves its segment to the log's thread", async () => {
+  const disk = await openNodeDisk(await temporaryDirectory());
+  const first = await open(disk, 256 * 1024);
+  await append(first, 10);
+  await first.close();
+  const wal = await open(disk, 256 * 1024);
+  await whileHanging(["bulk", "data"], () => append(wal, 10));
+  expect(await wal.read(1)).toHaveLength(2);
+  await wal.close();
+});
+
+test("the log begins new segments while a snapshot or a read hangs", async () => {
+  const wal = await open(await openNodeDisk(await temporaryDirectory()), 16 * 1024);
+  await whileHanging(["bulk"], async () => {
+    for (let count = 0; count < 4; count++) await append(wal, 10_000);
+  });
+  expect(wal.lastIndex).toBe(4);
+  await wal.close();
+});
+
+test("reads of old entries and snapshots wait neither for an append nor for a new segment", async () => {
+  const disk = await openNodeDisk(await temporaryDirectory());
+  const wal = await open(disk, 16 * 1024);
+  for (let count = 0; count < 3; count++) await append(wal, 10_000);
+  await whileHanging(["log", "data"], async () => {
+    for (const index of [1, 3]) expect(await wal.read(index)).toMatchObject([{ index }]);
+    const name = "0000000000000001.snap";
+    const file = await disk.create(`${name}.tmp`);
+    await file.write(0, [Buffer.from("state")]);
+    await file.sync();
+    await file.close();
+    await disk.rename(`${name}.tmp`, name);
+    await disk.remove(name);
+  });
   await wal.close();
 });
 

@@ -9,7 +9,15 @@ import { systemCode } from "../system/system-code.ts";
 import { despiteReaders } from "./busy-files.ts";
 import { DenoWriter } from "./deno-writer.ts";
 import { DirectWriter, fillPieceBytes, repeated, takesDirectWrites } from "./direct.ts";
-import { called, dataCalls, type FileCalls, ownCalls, poolCalls, poolWatch } from "./file-calls.ts";
+import {
+  called,
+  callsOfFile,
+  dataCalls,
+  type FileCalls,
+  ownCalls,
+  poolCalls,
+  poolWatch,
+} from "./file-calls.ts";
 import { SegmentFile } from "./segment-file.ts";
 
 /**
@@ -76,13 +84,13 @@ export class NodeDisk implements Disk {
   async rename(from: string, to: string): Promise<void> {
     const [source, target] = [this.#path(from), this.#path(to)];
     return changeName(`rename ${source} to ${target}`, () =>
-      called(dataCalls(), "rename", [source, target]),
+      called(callsOfFile(from), "rename", [source, target]),
     );
   }
 
   async remove(name: string): Promise<void> {
     const path = this.#path(name);
-    return changeName(`remove ${path}`, () => called(dataCalls(), "unlink", [path]));
+    return changeName(`remove ${path}`, () => called(callsOfFile(name), "unlink", [path]));
   }
 
   syncDirectory(): Promise<void> {
@@ -110,12 +118,14 @@ export class NodeDisk implements Disk {
 
   async #open(name: string, flags: string, verb: string): Promise<DiskFile> {
     const path = this.#path(name);
-    const file = await this.#openOn(dataCalls(), path, flags, verb);
-    const logCalls = parseFileName(name)?.kind === "wal" ? await ownCalls("log") : undefined;
-    // If this fails, as for want of descriptors, the first handle takes the appends too.
-    const appending =
-      logCalls && (await this.#openOn(logCalls, path, "r+", verb).catch(ignoreError));
-    return appending === undefined ? file : new SegmentFile(file, appending);
+    const file = await this.#openOn(callsOfFile(name), path, flags, verb);
+    const parsed = parseFileName(name);
+    const logCalls = parsed?.kind === "wal" ? await ownCalls("log") : undefined;
+    if (logCalls === undefined) return file;
+    const segment = new SegmentFile(file, () => this.#openOn(logCalls, path, "r+", verb));
+    // A temporary file has another name by the time of its first batch.
+    if (parsed?.isTemporary === true) await segment.openForAppends();
+    return segment;
   }
 
   /** Like `openFile`, for a file that batches are appended to. */

@@ -2,6 +2,7 @@
 // application can fill that pool, for example by hashing passwords. So the thread of a store has threads of
 // its own for files: see docs/internals/thread.md.
 import fs from "node:fs";
+import { parseFileName } from "@quorate/wal";
 import { PoolWatch } from "./pool-watch.ts";
 
 /** What is used of `fs.Stats`. */
@@ -99,7 +100,9 @@ export interface FileThread {
 export interface FileThreads {
   /** For the appends to the log. */
   readonly log: FileThread;
-  /** For all else in the data directory, such as snapshots and the preparation of segments. */
+  /** For snapshots, and for reading old entries. */
+  readonly bulk: FileThread;
+  /** For all else in the data directory, such as the reserve and the preparation of segments. */
   readonly data: FileThread;
   /** For a backup directory, whose mount may hang. */
   readonly backup: FileThread;
@@ -118,6 +121,13 @@ export function useFileThreads(threads: FileThreads | undefined): void {
  */
 export function dataCalls(): FileCalls {
   return ownThreads?.data.current() ?? poolCalls;
+}
+
+/** Like `dataCalls`, for the file `name`. The temporary file of a segment is being prepared for the log. */
+export function callsOfFile(name: string): FileCalls {
+  const parsed = parseFileName(name);
+  const isBulk = parsed !== undefined && (parsed.kind === "snap" || !parsed.isTemporary);
+  return (isBulk ? ownThreads?.bulk.current() : undefined) ?? dataCalls();
 }
 
 /** Resolves with the calls of the thread for a kind of work once that runs, if there is such a thread. */

@@ -1,19 +1,29 @@
-import { ignoreError } from "@quorate/core";
+import { ignoreError, orElse } from "@quorate/core";
 import type { DiskFile } from "@quorate/runtime";
 
 /**
- * A segment of the log that is open on two threads. It is prepared, or read, on the one for all other files.
- * With its first batch it moves to the log's thread for good, where no snapshot is ever ahead of an append.
+ * A segment of the log, which is prepared or read on another thread than the log's. With its first batch it
+ * moves to the log's thread for good, where no snapshot is ever ahead of an append. A segment that is only
+ * read is never opened there, so a read waits for no append.
  */
 export class SegmentFile implements Required<DiskFile> {
   #file: Required<DiskFile>;
-  readonly #appending: Required<DiskFile>;
+  /** Opens the handle on the log's thread. Undefined once that has been tried. */
+  #open: (() => Promise<Required<DiskFile>>) | undefined;
+  #appending: Required<DiskFile> | undefined;
   /** Set once the first handle is being closed. */
   #leaving: Promise<void> | undefined;
 
-  constructor(preparing: Required<DiskFile>, appending: Required<DiskFile>) {
-    this.#file = preparing;
-    this.#appending = appending;
+  constructor(first: Required<DiskFile>, open: () => Promise<Required<DiskFile>>) {
+    this.#file = first;
+    this.#open = open;
+  }
+
+  /** Opens the second handle. If that fails, as for want of descriptors, the first takes the appends too. */
+  async openForAppends(): Promise<void> {
+    const open = this.#open;
+    this.#open = undefined;
+    this.#appending ??= await open?.().catch(orElse(undefined));
   }
 
   size(): Promise<number> {
@@ -30,7 +40,10 @@ export class SegmentFile implements Required<DiskFile> {
 
   /** Only a batch comes with `fill`. */
   writeSynced(offset: number, chunks: readonly Uint8Array[], fill?: Uint8Array): Promise<void> {
-    if (fill !== undefined && this.#leaving === undefined) {
+    if (fill !== undefined && this.#open !== undefined) {
+      return this.openForAppends().then(() => this.writeSynced(offset, chunks, fill));
+    }
+    if (fill !== undefined && this.#appending !== undefined && this.#leaving === undefined) {
       // All that was written through the first handle is either durable, or synced through the second.
       this.#leaving = this.#file.close().catch(ignoreError);
       this.#file = this.#appending;
@@ -39,7 +52,7 @@ export class SegmentFile implements Required<DiskFile> {
   }
 
   memoryFor(offset: number, length: number): Uint8Array | undefined {
-    return this.#appending.memoryFor(offset, length);
+    return (this.#appending ?? this.#file).memoryFor(offset, length);
   }
 
   fillSynced(offset: number, length: number, fill: Uint8Array): Promise<void> {
@@ -57,7 +70,7 @@ export class SegmentFile implements Required<DiskFile> {
   /** The log's thread goes first, since it takes long to close the last handle of a removed file. */
   async close(): Promise<void> {
     try {
-      await this.#appending.close();
+      await this.#appending?.close();
     } finally {
       await (this.#leaving ?? this.#file.close());
     }

@@ -17,7 +17,7 @@ const retryMs = 10_000;
 export function leaveThreadPool(clock: Clock, startsNow: boolean): void {
   if (isDeno()) return;
   const thread = (): FileThread => new RetriedThread(clock);
-  const threads = { log: thread(), data: thread(), backup: thread() };
+  const threads = { log: thread(), bulk: thread(), data: thread(), backup: thread() };
   useFileThreads(threads);
   if (startsNow) threads.log.current();
 }
