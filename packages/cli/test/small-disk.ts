@@ -5,6 +5,7 @@ import { promisify } from "node:util";
 import type { Subprocess } from "../../../scripts/processes/group.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { needs } from "../../../scripts/suite/needs.ts";
+import { until } from "../../node/test/until.ts";
 
 const exec = promisify(execFile);
 
@@ -67,6 +68,18 @@ export class SmallDisk {
   async enlarge(bytes: number): Promise<void> {
     const [command = "", ...words] = this.within;
     await exec(command, [...words, "mount", "-o", `remount,size=${bytes}`, this.path]);
+  }
+
+  /** Leaves no room, like `fill`, but without the memory that the files of others would take. */
+  async shrinkToFit(): Promise<void> {
+    // The system refuses a size that files have outgrown meanwhile.
+    await until("the disk has shrunk", async () => {
+      const { blocks, bfree, bsize } = await statfs(this.#outside("."));
+      return this.enlarge((blocks - bfree) * bsize).then(
+        () => true,
+        () => false,
+      );
+    });
   }
 
   /** A file on the disk as seen from here. */

@@ -330,3 +330,23 @@ test("a write on a full disk does not wait for ever for a state machine with its
   expect(member.replica.status().state).toBe("full");
   await cluster.close();
 });
+
+test("an idle member whose reserve has been used up frees its sparse segment, and takes writes again", async () => {
+  const memory = new MemoryDisk({ capacityBytes: 2 ** 30 });
+  const disk = Object.assign(new HoldingDisk(memory), { freeBytes: () => memory.freeBytes() });
+  // Only segments without a given length are sparse.
+  const cluster = new Cluster(1, { segmentBytes: undefined as never, reserveBytes: 65_536 });
+  const member = await cluster.start(1, memory, { disk, stateMachine: new LastCommand() });
+  await cluster.untilLed();
+  await cluster.write(member, "x".repeat(400_000));
+  await cluster.write(member, "last");
+  await cluster.done(member.replica.snapshot());
+  await cluster.done(member.rooms.snapshots.compactor.compactAll());
+  await cluster.done(member.rooms.reserve.giveUp());
+  memory.capacityBytes = memory.bytes + 40_000;
+  await cluster.within(10_000, () => kinds(member).includes("disk-recovered"));
+  expect(await cluster.write(member, "more")).toBe("more");
+  const again = await cluster.start(1, await cluster.crash(1), { stateMachine: new LastCommand() });
+  expect(await cluster.read(again)).toEqual(["more"]);
+  await cluster.close();
+});

@@ -10,6 +10,7 @@ import { SmallDisk } from "../small-disk.ts";
 const mebi = 1024 * 1024;
 const diskBytes = 16 * mebi;
 const value = Buffer.alloc(60_000, "v");
+const shortSegments: Readonly<Record<string, string>> = { "--segment-bytes": String(mebi) };
 
 /** One node of a group on a small disk, through all its lives. */
 class Node {
@@ -19,7 +20,13 @@ class Node {
   readonly #commandLine: readonly string[];
   readonly #lives: Subprocess[] = [];
 
-  constructor(disk: SmallDisk, id: number, members: string, http: string) {
+  constructor(
+    disk: SmallDisk,
+    id: number,
+    members: string,
+    http: string,
+    segments = shortSegments,
+  ) {
     this.#disk = disk;
     this.url = `http://${http}`;
     this.client = new Client({ endpoints: [this.url], timeoutMs: 30_000 });
@@ -29,7 +36,7 @@ class Node {
       "--http": http,
       "--data-dir": join(disk.path, `node-${id}`),
       "--tick-ms": "50",
-      "--segment-bytes": String(mebi),
+      ...segments,
       "--reserve-bytes": String(2 * mebi),
       "--log-format": "json",
     };
@@ -89,10 +96,13 @@ class Node {
 }
 
 /** A group of one, which runs. */
-async function alone(): Promise<{ disk: SmallDisk; node: Node }> {
-  const disk = await SmallDisk.mount(diskBytes);
+async function alone(
+  bytes = diskBytes,
+  segments = shortSegments,
+): Promise<{ disk: SmallDisk; node: Node }> {
+  const disk = await SmallDisk.mount(bytes);
   const [peer, http] = await freePorts(2);
-  const node = new Node(disk, 1, `1=127.0.0.1:${peer}`, `127.0.0.1:${http}`);
+  const node = new Node(disk, 1, `1=127.0.0.1:${peer}`, `127.0.0.1:${http}`, segments);
   node.start();
   await until("the node serves", async () => (await node.status())?.role === "leader");
   return { disk, node };
@@ -220,4 +230,16 @@ test("a group goes on without the one whose disk is full, and has it back", asyn
   await full.untilState("running");
   await full.client.put("after", value);
   expect(await full.has("after")).toBe(true);
+});
+
+test("a large disk that fills while the log writes to a sparse file gets room from that file", async () => {
+  const { disk, node } = await alone(1024 * mebi, {});
+  for (let number = 0; number < 90; number++) expect(await node.put("a")).toBeUndefined();
+  await disk.shrinkToFit();
+  for (let number = 0; number < 300; number++) {
+    await until("a put succeeds", async () => (await node.put("a")) === undefined);
+  }
+  await node.kill();
+  node.start();
+  expect(await node.has("a")).toBe(true);
 });

@@ -11,7 +11,7 @@ import { isSilent } from "./silence.ts";
 
 type Extent = "some" | "urgent" | "all";
 
-type UsedRooms = RoomsWith<"snapshots" | "leadership">;
+type UsedRooms = RoomsWith<"snapshots" | "disk" | "leadership">;
 
 /** How long a write waits for a snapshot without progress, as a multiple of the time between attempts. */
 const waitCount = 10;
@@ -323,6 +323,8 @@ export class DiskGuard {
   #tryRecovery(): void {
     if (this.#isStopped || !this.#isFull) return;
     this.#armTimer();
+    // The log leaves its segment only with an append, and none may come while proposals are refused.
+    if (this.#rooms.log.isLeavingSparse) this.#rooms.disk.queue.writeEmpty();
     // A waiting write retries by itself, and makes room first.
     if (!this.#isWaiting) this.#work(() => this.#recover());
   }

@@ -6,6 +6,7 @@ import {
   type EntryId,
   type HardState,
   type Message,
+  none,
   RaftError,
   type Ready,
   totalEntryBytes,
@@ -17,7 +18,7 @@ type UsedRooms = RoomsWith<"disk" | "instrumentation">;
 
 /** Readys that become durable together. */
 interface Batch {
-  /** The number of the last one. */
+  /** The number of the last one. It is `none` while a batch of `writeEmpty` has no Ready. */
   number: number;
   /** The entry after which the log starts again, if it does. */
   reset: EntryId | undefined;
@@ -82,8 +83,7 @@ export class DiskQueue {
   accept(ready: Ready): void {
     if (ready.hardState !== undefined) this.#hardState = ready.hardState;
     if (ready.entries.length > 0 || ready.mustSync) {
-      const { number } = ready;
-      this.#queued ??= { number, reset: undefined, entries: [], messages: [], bytes: 0 };
+      this.#queued ??= newBatch(ready.number);
       addWork(this.#queued, { reset: ready.snapshot, entries: ready.entries });
     }
     const batch = this.#queued ?? this.#writing;
@@ -101,6 +101,12 @@ export class DiskQueue {
     this.#write();
   }
 
+  /** Gives the log an append without content, unless another one is due. */
+  writeEmpty(): void {
+    if (this.#stopped || this.#queued !== undefined || this.#writing !== undefined) return;
+    this.#begin(newBatch(none), undefined);
+  }
+
   /** Writes nothing more. Resolves when the current write, if any, is over. */
   async stop(): Promise<void> {
     this.#stopped = true;
@@ -114,6 +120,10 @@ export class DiskQueue {
     const hardState = this.#hardState;
     this.#queued = undefined;
     this.#hardState = undefined;
+    this.#begin(batch, hardState);
+  }
+
+  #begin(batch: Batch, hardState: HardState | undefined): void {
     this.#writing = batch;
     this.#writingHardState = hardState;
     const { entries, reset } = batch;
@@ -132,7 +142,8 @@ export class DiskQueue {
     assert(batch !== undefined, "a write that ends was begun");
     this.#writing = undefined;
     this.#full = false;
-    this.#rooms.loop.onPersisted(batch.number, batch.messages);
+    if (batch.number === none) this.#rooms.loop.wake();
+    else this.#rooms.loop.onPersisted(batch.number, batch.messages);
   }
 
   #onRefused(error: unknown): void {
@@ -163,6 +174,10 @@ export class DiskQueue {
   #tryAgain(): void {
     if (!this.#stopped) this.#write();
   }
+}
+
+function newBatch(number: number): Batch {
+  return { number, reset: undefined, entries: [], messages: [], bytes: 0 };
 }
 
 /** Adds work to the next write. If the log starts again, earlier entries are no longer written. */

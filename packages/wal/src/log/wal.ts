@@ -138,6 +138,18 @@ export class Wal {
     return this.#next.isShortOfRoom;
   }
 
+  /**
+   * Whether the next append begins a short segment if it can, even an append without content. That is so if
+   * the disk is full and the last segment is sparse. Each batch in that file would take more of the room that
+   * the reserve has left, and no compaction could free any of it.
+   * @internal
+   */
+  get isLeavingSparse(): boolean {
+    if (this.#reserve.isWhole) return false;
+    const last = lastOf(this.#segments);
+    return last?.header.isSparse === true && last.lowest !== undefined;
+  }
+
   /** How far the log is committed, according to itself or to the newest snapshot. */
   get committedIndex(): LogIndex {
     const hardState = this.#hardState;
@@ -195,16 +207,19 @@ export class Wal {
       return;
     }
     const { entries, hardState, reset, records } = append;
-    if (entries.length === 0 && hardState === undefined && reset === undefined) return;
+    const isEmpty = entries.length === 0 && hardState === undefined && reset === undefined;
     this.#isAppending = true;
     // The usual append waits once, here: every further asynchronous function allocates half a kilobyte.
     try {
-      let next: OpenSegment | undefined;
+      let next = this.isLeavingSparse
+        ? await this.#next.takeIfPossible(entries, records)
+        : undefined;
+      if (isEmpty && next === undefined) return;
       let segment = lastOf(this.#segments);
       let length = segment === undefined ? 0 : batchBytesIn(segment.header, entries, records);
       this.#next.onBatch(length);
-      if (segment === undefined || !hasRoom(segment, length) || this.#next.replaces(segment)) {
-        next = await this.#takeNext(append, options);
+      if (next !== undefined || segment === undefined || !this.#takes(segment, length)) {
+        next ??= await this.#takeNext(append, options);
         segment = next.segment;
         length = batchBytesIn(segment.header, entries, records);
       }
@@ -412,6 +427,11 @@ export class Wal {
       "only a commit index may wait for a later sync",
     );
     this.#hardState = hardState;
+  }
+
+  /** Whether a batch of `length` bytes goes into `segment`, which is the last. */
+  #takes(segment: Segment, length: number): boolean {
+    return hasRoom(segment, length) && !this.#next.replaces(segment);
   }
 
   /** The segment for a batch that the last one does not take. */

@@ -1,6 +1,6 @@
 import { AssertionError, type Entry, ignoreError, isDiskFull } from "@quorate/core";
 import type { Disk, DiskFile } from "../files/disk.ts";
-import { isPassingDiskError } from "../files/failure.ts";
+import { ignorePassingDiskError, isPassingDiskError } from "../files/failure.ts";
 import type { WalIdentity } from "../files/header.ts";
 import type { Lifecycle } from "../files/lifecycle.ts";
 import { temporaryName } from "../files/name.ts";
@@ -156,6 +156,19 @@ export class NextSegment {
       throw error;
     } finally {
       this.#isMaking = false;
+    }
+  }
+
+  /** Like `take` on a full disk, for a batch that can do without. Resolves with undefined if it has to. */
+  async takeIfPossible(
+    entries: readonly Entry[],
+    records: readonly Uint8Array[] | undefined,
+  ): Promise<OpenSegment | undefined> {
+    this.#isShortOfRoom = true;
+    try {
+      return await this.take(entries, records, true);
+    } catch (error) {
+      return isDiskFull(error) ? undefined : ignorePassingDiskError(error);
     }
   }
 
