@@ -268,3 +268,22 @@ test("a local read does not see the first small batch of a replay", async () => 
   await cluster.until(() => read.isSettled);
   expect(read.value.answer.length).toBeGreaterThanOrEqual(100);
 });
+
+test("a backlog beyond `applyBytesMax` is not applied in long and short calls by turns", async () => {
+  const cluster = await Cluster.ready(3, { raft: { applyBytesMax: 2000 } });
+  const { leader } = cluster;
+  const { journal } = at(cluster.followers, 0);
+  await endings(cluster, 100, () => cluster.propose(leader, "x"));
+  journal.holdsApplies = true;
+  await cluster.write(leader, "x");
+  await cluster.until(() => journal.applyingCount > 0);
+  await endings(cluster, 200, () => cluster.propose(leader, "x".repeat(100)));
+  journal.batches.length = 0;
+  while (journal.commands.length < 301) {
+    await cluster.run(100);
+    journal.release();
+    await cluster.settle();
+  }
+  expect(Math.min(...journal.batches.slice(1, -1))).toBeGreaterThan(10);
+  await cluster.close();
+});

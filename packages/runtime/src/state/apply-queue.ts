@@ -324,7 +324,8 @@ export class ApplyQueue<Query, Answer> {
     this.#onApplied(entries, commands, results);
     // Under load another apply is always waiting, so queries would never run unless they went first.
     this.#askReady();
-    this.run();
+    const step = lastOf(this.#steps);
+    if (step?.kind !== "apply" || this.#pace?.waitsForMore(step.entries) !== true) this.run();
   }
 
   #onApplied(

@@ -103,3 +103,27 @@ test("calls grow again after lone slow commands", () => {
   for (let call = 0; call < 3; call++) size.onCall(size.countMax, 1500, false);
   expect(size.countMax).toBeGreaterThan(100);
 });
+
+test.each([2, 3, 6])(
+  "calls grow again soon after %i calls that each met a slow command",
+  (slowCount) => {
+    const size = new BatchSize(50);
+    size.onCall(1, 1500, false);
+    for (let call = 0; call < slowCount; call++)
+      size.onCall(Math.min(4, size.countMax), 3500, false);
+    for (let call = 0; call < slowCount; call++) size.onCall(size.countMax, 1500, false);
+    expect(size.countMax).toBeGreaterThan(100);
+  },
+);
+
+test("commands that are all slow come in calls of two at intervals that double", () => {
+  const size = new BatchSize(50);
+  const pairs: number[] = [];
+  size.onCall(1, 1500, false);
+  size.onCall(4, 6000, false);
+  for (let call = 0; call < 50; call++) {
+    if (size.countMax > 1) pairs.push(call);
+    size.onCall(size.countMax, 1500 * size.countMax, false);
+  }
+  expect(pairs).toEqual([0, 1, 3, 7, 15, 31, 47]);
+});

@@ -30,6 +30,8 @@ export class BatchSize implements ApplyCosts {
   /** The first call has one command, which gives the model its base. */
   #countMax = 1;
   #fullCount = 0;
+  /** How many calls of two commands in a row have led to a limit of 1. */
+  #pairCount = 0;
   /** How many calls in a row have stalled. */
   #stallCount = 0;
   #workShare = 1;
@@ -62,6 +64,12 @@ export class BatchSize implements ApplyCosts {
     if (!this.wasStall) this.#observe(count, ms);
     const fitting = Math.floor(hasBlocked ? this.#blockingCount() : this.#awaitedCount());
     this.#workShare = cost.isSteep ? 1 - cost.fixedMs / (cost.fixedMs + fitting * cost.unitMs) : 1;
+    // A call of two that shows costly commands may also have met a slow one. Unless calls block, it does
+    // little harm to try two again: at once, and then at intervals that double.
+    if (fitting > 1) this.#pairCount = 0;
+    else if (count === 2 && !hasBlocked) {
+      this.#fullCount = Math.max(0, fullCountMax - 2 ** this.#pairCount++);
+    }
     const isDue = this.#fullCount === fullCountMax - 1;
     // One slow command can make all seem costly, and calls of one command would never show otherwise. So
     // the limit falls to 1 only after a full call of two.

@@ -1,3 +1,4 @@
+import { at, type Entry } from "@quorate/core";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { Timer } from "../api/ports.ts";
 import { BatchSize } from "./batch-size.ts";
@@ -75,6 +76,19 @@ export class ApplyPace {
     if (count === 1) return count;
     if (this.#rooms.clock.now() - this.#appliedAt > idleMs) this.batchSize.onIdle();
     return Math.min(count, this.batchSize.countMax);
+  }
+
+  /**
+   * Whether the next call is left to a pump, which this asks for. That is so if more than the `queued` entries
+   * can be applied, which the core has held back for `applyBytesMax`. A call with only the queued ones might
+   * take as long as one with all of them.
+   */
+  waitsForMore(queued: readonly Entry[]): boolean {
+    const { node, loop } = this.#rooms;
+    const { index } = at(queued, queued.length - 1);
+    if (node.commitIndex <= index || node.status().persistedIndex <= index) return false;
+    loop.wake();
+    return true;
   }
 
   /** A call of `apply`, or a series of queries, begins. */
