@@ -100,6 +100,20 @@ export const witnessLogMutants: readonly Mutant[] = [
     why: "A witness with a full disk makes room as a member does.",
   },
   {
+    id: "M19-bad-sector-drops-more",
+    level: "unit",
+    tests: ["packages/runtime/test/bad-sector.test.ts"],
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/snapshots/snapshotter.ts`,
+        find: "if (this.compactor.droppableIndex(index) < index) return;",
+        replace: "",
+      },
+    ],
+    why: "A witness that leads drops entries which it cannot read, although a member with state lacks them.",
+  },
+  {
     id: "M19-restart-reads-less",
     ...simulated,
     property: "DUR",

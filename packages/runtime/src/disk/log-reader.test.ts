@@ -188,7 +188,7 @@ test("only a few calls wait for entries", async () => {
   fetch();
 });
 
-test.each(["EMFILE", "EIO"])("%s loses appends, and delays other reads", async (code) => {
+test.each(["EMFILE", "EIO"])("%s loses appends, fails calls, and delays applies", async (code) => {
   const { reader, reads, told, entries, append, finish } = newRig();
   const cause = Object.assign(new Error(code), { code });
   const refuse = () => Promise.reject(new RaftError("storage_failed", "cannot open", { cause }));
@@ -197,11 +197,11 @@ test.each(["EMFILE", "EIO"])("%s loses appends, and delays other reads", async (
   reader.fetch(entries(5, 6), (whole) => told.push(`fetch ${whole?.length}`));
   for (let count = 0; count < 3; count++) await finish(refuse);
   reader.holdsCommitted(entries(3, 3));
-  expect([told, reads]).toEqual([[], []]);
+  expect([told.splice(0), reads]).toEqual([["fetch undefined"], []]);
   expect(reader.needsTicks).toBe(true);
   reader.onTicks();
   reader.sendable([append(1, 2)]);
   while (reads.length > 0) await finish();
-  expect(told).toEqual(["apply 1,2", "apply 3", "fetch 2", "send 1,2"]);
+  expect(told).toEqual(["apply 1,2", "apply 3", "send 1,2"]);
   expect(reader.needsTicks).toBe(false);
 });

@@ -17,11 +17,10 @@ import { isPassingDiskError } from "@quorate/wal";
 import type { CoreOf } from "../api/core.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { BackgroundTask } from "../api/background.ts";
-import { failureOf } from "../api/failure.ts";
 import { LogMeter } from "../state/log-meter.ts";
 import { LazyMap, LazySet } from "../time/lazy-collections.ts";
 
-type UsedRooms = RoomsWith<"network" | "state" | "snapshots", CoreOf<"disk">>;
+type UsedRooms = RoomsWith<"network" | "state" | "snapshots" | "borrower", CoreOf<"disk">>;
 
 /** Work for one follower or for the state machine that waits for the disk, in order. */
 interface Lane<Work> {
@@ -31,6 +30,15 @@ interface Lane<Work> {
   ahead: readonly Entry[];
   /** Whether a read has ended since the last tick. */
   wasUsed: boolean;
+}
+
+/** What becomes of one attempt to replace hollow entries. One of the functions is called in a later event. */
+interface Filling {
+  /** Whether other members are asked for entries that the disk keeps failing to read. */
+  readonly mayBorrow: boolean;
+  /** Takes the entries, or undefined if the disk no longer has them all. */
+  readonly onRead: (whole: readonly Entry[] | undefined) => void;
+  readonly onPassingError: () => void;
 }
 
 /** The tail is shortened in steps of this share of it. */
@@ -55,6 +63,9 @@ export const fetchCountMax = 8;
  * Only committed entries are evicted, so what is read is right whatever has happened meanwhile. To the
  * protocol, an append that waits here is delayed, and one that is dropped here is lost. The core limits the
  * lanes: that of a follower by what may be in flight, and the other by `applyBytesMax`.
+ *
+ * A read that fails is repeated. If it keeps failing, as at a bad sector, each further attempt also borrows
+ * the entries from another member. If no member has them, a follower is sent a snapshot in their place.
  */
 export class LogReader {
   readonly #rooms: UsedRooms;
@@ -70,6 +81,8 @@ export class LogReader {
   readonly #reads = new LazySet<Promise<void>>();
   /** The reads that met a transient error, and begin again at the next tick. */
   readonly #retries: (() => void)[] = [];
+  /** The entry whose read has failed last. Reads of other entries do not show that the fault is gone. */
+  #failedIndex: LogIndex = none;
   #fetchCount = 0;
   #isStopped = false;
 
@@ -129,18 +142,20 @@ export class LogReader {
   }
 
   /**
-   * Calls `then` with `entries`, none of them hollow, or with undefined if the disk no longer has them all.
-   * It is not called if the disk fails. Throws `busy` if too many such calls wait.
+   * Calls `then` with `entries`, none of them hollow, or with undefined if the disk does not give them all.
+   * It is not called if that stops the replica. Throws `busy` if too many such calls wait.
    */
   fetch(entries: readonly Entry[], then: (whole: readonly Entry[] | undefined) => void): void {
     if (this.#fetchCount >= fetchCountMax) {
       throw new RaftError("busy", `${this.#fetchCount} calls are waiting for entries of the log`);
     }
     this.#fetchCount++;
-    this.#fill(entries, newLane(), (whole) => {
+    const onRead = (whole?: readonly Entry[]): void => {
       this.#fetchCount--;
       then(whole);
-    });
+    };
+    // The caller asks again, or asks another member. To wait here would use up the calls at a bad sector.
+    this.#fill(entries, newLane(), { mayBorrow: false, onRead, onPassingError: onRead });
   }
 
   /** Repeats the reads that met a transient error, and drops what was read ahead for lanes that are idle. */
@@ -196,7 +211,7 @@ export class LogReader {
   #sendNext(lane: Lane<AppendEntries>): void {
     const [append] = lane.waiting;
     if (append === undefined) return;
-    const send = (entries: readonly Entry[] | undefined): void => {
+    const onRead = (entries: readonly Entry[] | undefined): void => {
       const { node, loop, network, snapshots } = this.#rooms;
       const { role, term } = node;
       lane.waiting.shift();
@@ -212,14 +227,20 @@ export class LogReader {
       if (role !== "leader") lane.waiting = [];
       this.#sendNext(lane);
     };
-    // After a transient error, the appends are lost, and the core sends them again.
-    this.#fill(append.entries, lane, send, () => (lane.waiting = []));
+    const onPassingError = (): void => {
+      const { node, background, snapshots } = this.#rooms;
+      // The appends are lost, and the core sends them again.
+      lane.waiting = [];
+      if (!background.keepsFailing("read-log")) return;
+      snapshots.snapshotter.replaceEntries(Math.min(endOf(append), node.evictedIndex));
+    };
+    this.#fill(append.entries, lane, { mayBorrow: true, onRead, onPassingError });
   }
 
   #applyNext(lane: Lane<readonly Entry[]>): void {
     const [committed] = lane.waiting;
     if (committed === undefined) return;
-    this.#fill(committed, lane, (entries) => {
+    const onRead = (entries: readonly Entry[] | undefined): void => {
       if (lane !== this.#applying) return;
       if (entries === undefined) {
         // A snapshot from the leader has replaced these entries. The lane stands still until `onInstall`.
@@ -231,42 +252,38 @@ export class LogReader {
       this.#applyNext(lane);
       this.#rooms.state.queue.push(entries);
       this.#rooms.loop.wake();
-    });
+    };
+    const onPassingError = (): void => {
+      if (lane === this.#applying) this.#retries.push(() => this.#applyNext(lane));
+    };
+    this.#fill(committed, lane, { mayBorrow: true, onRead, onPassingError });
   }
 
-  /**
-   * Replaces the hollow ones among `entries`, and calls `then` in a later event. After a transient error, it
-   * calls `onPassingError` instead, which by default tries again at the next tick.
-   */
-  #fill(
-    entries: readonly Entry[],
-    lane: Lane<unknown>,
-    then: (whole: readonly Entry[] | undefined) => void,
-    onPassingError = (): void => void this.#retries.push(() => this.#fill(entries, lane, then)),
-  ): void {
+  /** Replaces the hollow ones among `entries`. */
+  #fill(entries: readonly Entry[], lane: Lane<unknown>, filling: Filling): void {
+    const { mayBorrow, onRead, onPassingError } = filling;
     const end = (work: () => void): void => {
       this.#reads.delete(read);
       lane.wasUsed = true;
       if (!this.#isStopped) this.#rooms.loop.resume(work);
     };
-    const read: Promise<void> = this.#filled(entries, lane).then(
-      (whole) => {
-        this.#task.clear();
-        end(() => then(whole));
-      },
-      (error: unknown) => {
-        this.#task.fail(failureOf("storage_failed", error));
+    const read: Promise<void> = this.#filled(entries, lane, mayBorrow).then(
+      (whole) => end(() => onRead(whole)),
+      (error: unknown) =>
         end(
           isPassingDiskError(error)
             ? onPassingError
             : () => this.#rooms.loop.onStorageFailed(error),
-        );
-      },
+        ),
     );
     this.#reads.add(read);
   }
 
-  async #filled(entries: readonly Entry[], lane: Lane<unknown>): Promise<Entry[] | undefined> {
+  async #filled(
+    entries: readonly Entry[],
+    lane: Lane<unknown>,
+    mayBorrow: boolean,
+  ): Promise<Entry[] | undefined> {
     const whole: Entry[] = [];
     for (const entry of entries) {
       if (!isHollow(entry)) {
@@ -277,13 +294,36 @@ export class LogReader {
         if (this.#isStopped) return undefined;
         // What is not evicted yet may still be replaced, so it must not be kept for later.
         const { evictedIndex } = this.#rooms.node;
-        const read = await this.#rooms.log.read(entry.index);
+        const read = await this.#read(entry.index, mayBorrow ? entries : nothing);
         if (read === undefined) return undefined;
         lane.ahead = read.slice(0, Math.max(1, evictedIndex + 1 - entry.index));
       }
       whole.push(checked(find(lane.ahead, entry.index), entry));
     }
     return whole;
+  }
+
+  /** Reads from `index` on. If that keeps failing, borrows the hollow rest of the successive `borrowable`. */
+  async #read(
+    index: LogIndex,
+    borrowable: readonly Entry[],
+  ): Promise<readonly Entry[] | undefined> {
+    const { log, background, borrower } = this.#rooms;
+    try {
+      const read = await log.read(index);
+      if (find(read ?? nothing, this.#failedIndex) !== undefined) this.#task.clear();
+      return read;
+    } catch (error) {
+      if (!isPassingDiskError(error)) throw error;
+      this.#failedIndex = index;
+      this.#task.fail(error);
+      if (borrowable.length === 0 || !background.keepsFailing("read-log")) throw error;
+      const start = index - at(borrowable, 0).index;
+      const end = borrowable.findLastIndex(isHollow) + 1;
+      const lent = await borrower.borrow(borrowable.slice(start, end));
+      if (lent === undefined) throw error;
+      return lent;
+    }
   }
 }
 
@@ -328,10 +368,14 @@ function find(entries: readonly Entry[], index: LogIndex): Entry | undefined {
   return entries[index - (entries[0]?.index ?? index)];
 }
 
+/** Whether `found` has all that is known of the entry at its index, which may be hollow. */
+export function isEntryOf({ term, kind, data }: Entry, found: Entry): boolean {
+  return found.term === term && found.kind === kind && found.data.length === data.length;
+}
+
 /** Returns `read` if it is the entry that `hollow` stands for. Throws `corrupt` otherwise. */
 function checked(read: Entry | undefined, hollow: Entry): Entry {
-  const { term, index, data } = hollow;
-  const isSame = read?.term === term && read.kind === "command" && read.data.length === data.length;
-  if (isSame) return read;
+  if (read !== undefined && isEntryOf(hollow, read)) return read;
+  const { term, index } = hollow;
   throw new RaftError("corrupt", `the log on the disk has another entry than ${term}/${index}`);
 }

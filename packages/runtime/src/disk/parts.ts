@@ -8,7 +8,7 @@ import { LogReader } from "./log-reader.ts";
 import { DiskQueue } from "./queue.ts";
 
 type UsedRooms = RoomsWith<
-  "network" | "state" | "snapshots" | "disk" | "leadership" | "instrumentation",
+  "network" | "state" | "snapshots" | "borrower" | "disk" | "leadership" | "instrumentation",
   CoreOf<"disk">
 >;
 

@@ -37,7 +37,11 @@ const diskRemedy =
 
 const ofDisks = {
   "compact-log": ["compact its log", "The log grows until it can.", diskRemedy],
-  "read-log": ["read its log", "Old entries are neither sent nor applied.", diskRemedy],
+  "read-log": [
+    "read its log",
+    "It asks other members for those entries, and cannot start again while they are unreadable.",
+    diskRemedy,
+  ],
   "write-log": ["create the next file of its log", "It stores nothing until it can.", diskRemedy],
   "keep-reserve": ["adjust its reserve of disk space", "A full disk may stay full.", diskRemedy],
   "read-snapshot": ["read the snapshot that it has received", "It applies nothing.", diskRemedy],

@@ -20,6 +20,7 @@ import { Observer } from "../observe/observer.ts";
 import { RoleMonitor } from "../observe/role-monitor.ts";
 import { SessionSupport } from "../sessions/support.ts";
 import { SnapshotParts } from "../snapshots/parts.ts";
+import { EntryBorrower } from "../start/borrow-entries.ts";
 import { entriesMethod } from "../start/serve-entries.ts";
 import { appliedMachineOf } from "../state/lent-commands.ts";
 import { StateParts } from "../state/parts.ts";
@@ -57,6 +58,7 @@ export class Rooms {
   readonly state: StateParts;
   readonly peers: PeerCalls;
   readonly snapshots: SnapshotParts;
+  readonly borrower: EntryBorrower;
   readonly disk: DiskParts;
   readonly calls: CallParts;
   /** Present only for typed state. */
@@ -93,6 +95,7 @@ export class Rooms {
     this.state = new StateParts(this, this.backups.guard(this.sessions.surviving(measured)));
     this.peers = new PeerCalls(this);
     this.snapshots = new SnapshotParts(this, read);
+    this.borrower = new EntryBorrower(this);
     this.disk = new DiskParts(this);
     this.calls = new CallParts(this);
     const registry = registryOf(options.stateMachine);

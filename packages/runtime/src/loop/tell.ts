@@ -66,6 +66,7 @@ export async function stopRooms(
   rooms.network.contacts.clear();
   rooms.calls.stop(untouched, pending);
   rooms.leadership.stop(pending);
+  rooms.borrower.stop();
   // The parts that wait for their turn at the state machine stop first, so that the apply queue
   // can finish.
   const { bootstrap, digests, snapshots, backups, disk, state } = rooms;

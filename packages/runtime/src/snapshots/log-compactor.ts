@@ -64,13 +64,16 @@ export class LogCompactor {
     this.#meter.reset(index);
   }
 
-  /** Removes everything that the latest snapshot allows to remove. */
-  compact(): void {
+  /**
+   * Removes everything that the latest snapshot allows to remove. The entries up to `leastIndex`, which that
+   * snapshot must cover, go even if followers need them.
+   */
+  compact(leastIndex: LogIndex = none): void {
     const { node, store } = this.#rooms;
     const snapshot = store.newest?.snapshot;
     if (this.#isStopped || snapshot === undefined || snapshot.index === none) return;
     if (snapshot.index > node.appliedIndex) return;
-    const index = this.#compactionIndex(this.droppableIndex(snapshot.index));
+    const index = Math.max(leastIndex, this.#compactionIndex(this.droppableIndex(snapshot.index)));
     node.compact(snapshot, index);
     this.#meter.forget(index);
     this.#nextIndex = index;

@@ -9,6 +9,7 @@ import {
   RaftError,
   type Term,
 } from "@quorate/core";
+import { isPassingDiskError } from "@quorate/wal";
 import type { SnapshotReceipt } from "@quorate/wire";
 import { randomUint52 } from "../base/random.ts";
 import type { RoomsWith } from "../base/rooms.ts";
@@ -219,8 +220,13 @@ export class SnapshotSender {
       this.#report(peer, term, false);
     });
     this.#pauses.set(peer, pause);
-    // A damaged snapshot is of no use to anybody, so a new one is taken to replace it.
-    if (failure.code === "corrupt") this.#rooms.snapshots.snapshotter.need();
+    // A damaged or unreadable snapshot is of no use to anybody, so a new one is taken to replace it.
+    const { snapshotter } = this.#rooms.snapshots;
+    const isUnreadable =
+      ending.kind === "given-up" &&
+      isPassingDiskError(failure) &&
+      this.#rooms.background.keepsFailing("send-snapshot", peer);
+    if (failure.code === "corrupt" || (isUnreadable && !snapshotter.isBusy)) snapshotter.need();
     this.#rooms.events.emit({ kind: "snapshot-given-up", peer, error: failure });
   }
 

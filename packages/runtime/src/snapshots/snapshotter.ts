@@ -164,6 +164,20 @@ export class Snapshotter {
   }
 
   /**
+   * The entries up to `index` cannot be sent, so followers that need them are to get a snapshot. Drops them
+   * if the newest snapshot covers them. Otherwise it takes a snapshot, and a later call drops them, unless
+   * they have become readable meanwhile.
+   */
+  replaceEntries(index: LogIndex): void {
+    const { store, loop } = this.#rooms;
+    if (this.compactor.droppableIndex(index) < index) return;
+    if (index <= (store.newest?.snapshot.index ?? none)) {
+      this.compactor.compact(index);
+      loop.wake();
+    } else if (!this.#isBusy && index <= (this.#point()?.index ?? none)) this.need();
+  }
+
+  /**
    * Makes room on a disk that is almost full: compacts the log behind the latest snapshot. If that frees
    * nothing, or `all` must go, takes a new one and does so again. For `some` room, the entries that
    * followers need stay; an `urgent` call gives those up as well. Resolves with whether it could, and never

@@ -11,10 +11,10 @@ import type { RoomsWith } from "../base/rooms.ts";
 import { type SnapshotSource, spareExtraBytes } from "./source.ts";
 import type { SnapshotThrottle, ThrottleTicket } from "./throttle.ts";
 
-/** How a stream ended: either the follower has the snapshot, or there is a reason why it was given up. */
+/** How a stream ended: the follower has the snapshot, the follower has refused it, or the sender gave up. */
 export type StreamEnding =
   | { readonly kind: "installed" }
-  | { readonly kind: "given-up"; readonly error: unknown };
+  | { readonly kind: "given-up" | "refused"; readonly error: unknown };
 
 /** What a stream needs of its sender. */
 interface StreamOwner {
@@ -136,7 +136,7 @@ export class SnapshotStream {
         this.#end({ kind: "installed" });
         break;
       case "refused":
-        this.#giveUp(new RaftError(receipt.code, receipt.message));
+        this.#end({ kind: "refused", error: new RaftError(receipt.code, receipt.message) });
         break;
       default:
         this.#onReceived(receipt.received);

@@ -1,4 +1,4 @@
-import { at, type Entry, type NodeId, none, RaftError } from "@quorate/core";
+import { at, type Entry, type NodeId, none, RaftError, totalEntryBytes } from "@quorate/core";
 import type { Damage, MissingEntries } from "@quorate/wal";
 import { decodeCallResult } from "@quorate/wire";
 import type { Mended } from "../api/repair.ts";
@@ -21,8 +21,9 @@ export interface EntryFetcherDeps {
 /** The number of nodes whose last answers are remembered. */
 const answerCountMax = 32;
 
-/** How long a member has to answer, and how long to wait before asking it again. */
-const answerMs = 2_000;
+/** How long a member has to answer, in milliseconds. */
+export const answerMs = 2_000;
+/** How long to wait before asking a member again. */
 const pauseMs = 500;
 /** How many bytes to accept from one member for one damaged place: no batch of a log is larger. */
 const fetchedBytesMax = 2 ** 30;
@@ -117,13 +118,9 @@ export class EntryFetcher {
     let bytes = 0;
     try {
       for (let first = missing.first; first <= missing.last;) {
-        const answer = await this.#ask(peer, encodeEntriesRequest({ ...missing, first }), deadline);
-        bytes += answer.length;
+        const received = await this.#ask(peer, { ...missing, first }, deadline);
+        bytes += totalEntryBytes(received);
         if (bytes > fetchedBytesMax) throw new RaftError("malformed", "it returned too much");
-        const received = decodeEntriesResponse(answer);
-        if (!areConsecutive(received, first, missing.last)) {
-          throw new RaftError("malformed", "it returned entries that were not requested");
-        }
         for (const entry of received) entries.push(entry);
         first += received.length;
       }
@@ -135,24 +132,16 @@ export class EntryFetcher {
     return entries;
   }
 
-  async #ask(peer: NodeId, payload: Uint8Array, deadline: number): Promise<Uint8Array> {
+  async #ask(peer: NodeId, missing: MissingEntries, deadline: number): Promise<Entry[]> {
     // A member that does not answer must leave time to ask others, which may not even be connected yet.
     const timeoutMs = Math.min(answerMs, Math.ceil((deadline - this.#clock.now()) / 2));
     if (timeoutMs <= 0) {
       throw new RaftError("unavailable", "time ran out before it had returned everything");
     }
-    const call = { method: methods.entries, payload, timeoutMs };
-    const answer = await this.#scope.within<Uint8Array>(timeoutMs, (resolve, reject) => {
-      const asker = { onAnswer: replyTo(resolve, reject), onLost: reject };
-      const requestId = this.#requests.ask(peer, call, asker);
-      if (requestId === none) reject(new RaftError("unavailable", "it cannot be reached"));
-      return () => this.#requests.remove(peer, requestId);
-    });
-    if (answer !== undefined) return answer;
-    const reason = this.#scope.isRunning
-      ? `it did not answer within ${Math.round(timeoutMs)} ms`
-      : "nobody is waiting for it any longer";
-    throw new RaftError("unavailable", reason);
+    return askForEntries(
+      { requests: this.#requests, scope: this.#scope, peer, timeoutMs },
+      missing,
+    );
   }
 
   /**
@@ -161,6 +150,40 @@ export class EntryFetcher {
   #note(peer: NodeId, text: string): void {
     setLatest(this.#answers, peer, text, answerCountMax);
   }
+}
+
+/** Whom to ask for entries, and how. The end of `scope` ends the wait. */
+interface Asking {
+  readonly requests: PeerRequests;
+  readonly scope: Scope;
+  readonly peer: NodeId;
+  readonly timeoutMs: number;
+}
+
+/**
+ * Makes one call for `missing`, and resolves with the first of those entries, at least one. Rejects with the
+ * peer's error, `unavailable` or `malformed`.
+ */
+export async function askForEntries(
+  { requests, scope, peer, timeoutMs }: Asking,
+  missing: MissingEntries,
+): Promise<Entry[]> {
+  const call = { method: methods.entries, payload: encodeEntriesRequest(missing), timeoutMs };
+  const answer = await scope.within<Uint8Array>(timeoutMs, (resolve, reject) => {
+    const asker = { onAnswer: replyTo(resolve, reject), onLost: reject };
+    const requestId = requests.ask(peer, call, asker);
+    if (requestId === none) reject(new RaftError("unavailable", "it cannot be reached"));
+    return () => requests.remove(peer, requestId);
+  });
+  if (answer === undefined) {
+    const reason = scope.isRunning
+      ? `it did not answer within ${Math.round(timeoutMs)} ms`
+      : "nobody is waiting for it any longer";
+    throw new RaftError("unavailable", reason);
+  }
+  const received = decodeEntriesResponse(answer);
+  if (areConsecutive(received, missing.first, missing.last)) return received;
+  throw new RaftError("malformed", "it returned entries that were not requested");
 }
 
 function areConsecutive(entries: readonly Entry[], first: number, last: number): boolean {

@@ -56,8 +56,8 @@ export function decodeEntriesRequest(payload: Uint8Array): MissingEntries {
 
 /**
  * The method with which any member provides entries of the log of `node`; `reader` reads those that are
- * evicted. The method fails with `log_lost` if the log does not have them, and with `busy` if too many such
- * calls wait for the disk.
+ * evicted. The method fails with `log_lost` if the log does not have them or cannot read them, and with
+ * `busy` if too many such calls wait for the disk.
  */
 export function entriesMethod(
   node: Pick<RaftNode, "entries">,
@@ -69,7 +69,7 @@ export function entriesMethod(
     const answer = (whole: readonly Entry[] | undefined): void => {
       if (!isAwaited) return;
       if (whole !== undefined) reply(encodeEntriesResponse(whole));
-      else reply(new RaftError("log_lost", "the entries are no longer in this log"));
+      else reply(new RaftError("log_lost", "the entries cannot be read from this log"));
     };
     if (entries.some(isHollow)) reader.fetch(entries, answer);
     else answer(entries);

@@ -33,7 +33,7 @@ const rules: { readonly [Name in TaskName]?: Rule } = {
   "keep-reserve": { ...local, forgetMs: 60_000 },
   "record-founders": { ...local, forgetMs: 60_000 },
   "write-instance-state": { ...local, forgetMs: 60_000 },
-  "read-log": { ...local, forgetMs: 10_000 },
+  "read-log": { ...local, forgetMs: 60_000 },
   // One attempt at these may last a minute.
   "move-copy": { ...proposing, afterCount: 2, forgetMs: Infinity },
   "change-members": { ...proposing, forgetMs: 120_000 },
@@ -86,7 +86,7 @@ export class BackgroundTasks implements Background {
   }
 
   task(name: TaskName, peer?: NodeId): BackgroundTask {
-    const key = peer === undefined ? name : `${name} ${peer}`;
+    const key = keyOf(name, peer);
     return {
       fail: (error: RaftError, retryMs = 0, isWanted?: () => boolean) => {
         const lastAt = this.#clock.now();
@@ -135,11 +135,15 @@ export class BackgroundTasks implements Background {
     };
     for (const wait of this.#waits) if (wait.countedMs >= wait.limitMs) add(wait.key, wait, 0);
     for (const [key, failures] of this.#failures) {
-      const { name, count, beganAt, lastAt } = failures;
-      const { afterCount, afterMs } = ruleOf(name);
-      if (count >= afterCount && lastAt - beganAt >= afterMs) add(key, failures, count);
+      if (areLasting(failures)) add(key, failures, failures.count);
     }
     return found.size === 0 ? undefined : [...found.values()];
+  }
+
+  /** Whether the task, which has just failed, has done so often and long enough to be listed as failing. */
+  keepsFailing(name: TaskName, peer?: NodeId): boolean {
+    const failures = this.#failures.get(keyOf(name, peer));
+    return failures !== undefined && areLasting(failures);
   }
 
   /** Counts the time of the waits, at every tick. For copies without ticks, their host polls `failing`. */
@@ -173,6 +177,15 @@ export class BackgroundTasks implements Background {
       this.#isSweeping = false;
     }
   }
+}
+
+function keyOf(name: TaskName, peer: NodeId | undefined): string {
+  return peer === undefined ? name : `${name} ${peer}`;
+}
+
+function areLasting({ name, count, beganAt, lastAt }: Failures): boolean {
+  const { afterCount, afterMs } = ruleOf(name);
+  return count >= afterCount && lastAt - beganAt >= afterMs;
 }
 
 function ruleOf(name: TaskName): Rule {
