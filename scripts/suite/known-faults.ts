@@ -180,13 +180,6 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "On throttled members, a first burst of 5 MB at a follower takes 1 s, and 0.4 s in 0.7.0.",
   },
   {
-    days: ["leader-with-a-bad-sector", "bad:16"],
-    failure: /^[a-z-]+: phase \d, .* the leader has a bad sector/,
-    cause:
-      "A leader that cannot read a sector of its log tries again for ever. A follower that needs those " +
-      "entries stays behind, and is reported as stalled. In 0.7.0 that leader stops, and another feeds it.",
-  },
-  {
     days: ["equal-disks-that-stall", "bad:87"],
     failure: /^member-called-slow: .* has a slow disk/,
     cause: "Of equal disks that all stall at random, the one that has just stalled is called slow.",
@@ -213,21 +206,15 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
   },
   {
     days: ["bad:71"],
-    failure: /^call-failed: phase 2, .* at the leader|: phase 2, .* the leader has a full disk/,
+    failure: /^call-failed: phase 2, .* at the leader, .*, \d disk_full, /,
     cause:
-      "If a disk fills while the log writes to a large sparse file, a snapshot frees none of that file, " +
-      "and the member stays full. On the same day, 0.7.0 has smaller files, frees them, and serves again.",
+      "If a disk fills while the log writes to a sparse file, a new file and a second snapshot must free it. " +
+      "With syncs of 300 ms, the member refuses writes for 6 s, and for 3 s in 0.7.0.",
   },
   {
     days: ["bad:81"],
     failure: /^member-called-slow: .* has a slow state machine/,
     cause:
       "After an overload on disks that stall, one of three equal state machines is called slow.",
-  },
-  {
-    days: ["bad:97"],
-    failure: /^(much-slower|late-to-serve): phase 3, .*76 reads at 2 a second at the leader/,
-    cause:
-      "If each call of apply takes 1.5 s, a member that was away needs 34 s to catch up, and 13 s in 0.7.0.",
   },
 ];

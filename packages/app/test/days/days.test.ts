@@ -11,8 +11,10 @@ import { drawDay } from "./draw.ts";
 const seeds = [13, 23, 41, 401];
 
 /** Days on which an earlier rule did harm. Each is named after its fault. */
-const mended: readonly (readonly [string, number])[] = [
+const mended: readonly (readonly [string, number | string])[] = [
   ["a young log on slow syncs does not outgrow its files", 1674],
+  ["a bad sector at the leader does not keep a follower behind", "bad:16"],
+  ["a member that was away catches up in a few slow calls of apply", "bad:97"],
   ["a steady load does not wait long behind a burst at another member", 1740],
   ["a slope from two commands does not hold back hundreds", 1805],
   ["a small command that meets a stall says nothing about a larger one", 3133],
@@ -54,7 +56,7 @@ test("the seeds in lists go on drawing the same days", () => {
   expect(hash("sha1", JSON.stringify(days))).toBe("8b4f445ca7480ebe5f4d4421c8832d302ce7fe46");
 });
 
-test.for(sized([], mended))("%s (day %d)", async ([, key]) => {
+test.for(sized([], mended))("%s (day %s)", async ([, key]) => {
   const { violations } = await checkDay(dayOf(key));
   expect(describeViolations(violations)).toEqual([]);
 });
