@@ -1,3 +1,4 @@
+import { setTimeout as delay } from "node:timers/promises";
 import { at } from "@quorate/core";
 import { beforeEach, expect, test, vi } from "vitest";
 import { until } from "../../packages/node/test/until.ts";
@@ -71,6 +72,23 @@ test.concurrent("a warning names a follower whose disk is slow, and the leader s
     group.processOf(1).printed(/Node 3 has a slow disk: .* \d{3,} ms, compared with/, waitMsMax),
   );
   expect(failuresOf(calls)).toEqual({});
+  expect(await group.term()).toBe(term);
+});
+
+test.concurrent("disks that stall in turn are not called slow, and the leader stays", async (context) => {
+  const group = await NetworkGroup.start(testProcesses(context), { system: "replica" });
+  await makeLeader(group, 1);
+  const term = await group.term();
+  await callDuring(group, group.running, async () => {
+    // Each disk stalls six times, and so in each of four periods in a row.
+    for (const id of [1, 2, 3].flatMap((each) => Array.from({ length: 6 }, () => each))) {
+      group.machines.setDisk(id, { syncMs: 1200 });
+      await delay(500);
+      group.machines.setDisk(id, {});
+      await delay(3500);
+    }
+  });
+  expect(group.processOf(1).stderr).not.toContain("has a slow disk");
   expect(await group.term()).toBe(term);
 });
 

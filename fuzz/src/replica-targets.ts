@@ -146,7 +146,7 @@ const decoders: Readonly<Record<DecoderOf<typeof replica>, Target>> = {
   decodeHealthReport: target(decodeHealthReport, [
     encodeHealth({
       disk: { lowMs: 300, highMs: 310 },
-      apply: { lowMs: 0, highMs: 0 },
+      apply: { lowMs: 9, highMs: 9, steadyMs: 0, watchedMs: 9000, stallCount: 2, stalledMs: 900 },
       loop: { lowMs: 1, highMs: 4 },
       links: [{ id: 2, lowMs: 2, highMs: 3, distanceMs: 2, reachedMs: 9000, silentMs: 40 }],
       unconnected: [3],

@@ -180,11 +180,6 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "On throttled members, a first burst of 5 MB at a follower takes 1 s, and 0.4 s in 0.7.0.",
   },
   {
-    days: ["equal-disks-that-stall", "bad:87"],
-    failure: /^member-called-slow: .* has a slow disk/,
-    cause: "Of equal disks that all stall at random, the one that has just stalled is called slow.",
-  },
-  {
     days: ["overload-with-short-timeouts", "bad:7"],
     failure: /^fault-unreported: .* the load is above the capacity/,
     cause:
@@ -210,11 +205,5 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     cause:
       "If a disk fills while the log writes to a sparse file, a new file and a second snapshot must free it. " +
       "With syncs of 300 ms, the member refuses writes for 6 s, and for 3 s in 0.7.0.",
-  },
-  {
-    days: ["bad:81"],
-    failure: /^member-called-slow: .* has a slow state machine/,
-    cause:
-      "After an overload on disks that stall, one of three equal state machines is called slow.",
   },
 ];

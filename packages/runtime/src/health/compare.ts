@@ -3,10 +3,7 @@ import { type NodeId, quorum } from "@quorate/core";
 import type { Bottleneck } from "../api/observations.ts";
 import type { SlowMember } from "../api/slowness.ts";
 import type { HealthReport, LinkReport } from "./messages.ts";
-
-/** A difference matters if it is at least this factor, and this many milliseconds. */
-const gainFactor = 3;
-const gainMsMin = 50;
+import { areWorse, isMuchLess } from "./stalls.ts";
 
 /** A voter, with its report unless it has not answered or runs 0.6.0 or older. */
 export interface Voter {
@@ -41,10 +38,8 @@ export interface WriteTimes {
   readonly farthestMs: number;
 }
 
-/** Whether `ms` is so much less than `thanMs` that the difference matters. */
-export function isMuchLess(ms: number, thanMs: number): boolean {
-  return thanMs >= gainFactor * ms && thanMs - ms >= gainMsMin;
-}
+/** What a voter measures by itself. */
+type Part = "disk" | "apply" | "loop";
 
 /** What `voter` reports about its link to `id`. */
 export function linkOf({ health }: Voter, id: NodeId): LinkReport | undefined {
@@ -63,19 +58,19 @@ export function writeTimesOf(
   unknownAs: "fast" | "slow",
 ): WriteTimes {
   const others = othersOf(voter, voters);
-  const tripMs = (other: Voter): number => roundTripMs(voter, other, bound, excuse);
-  const partMs = ({ health }: Voter, part: "disk" | "apply"): number =>
-    health?.[part].isUnknown === true && unknownAs === "slow"
-      ? Math.max(...voters.reached.map((one) => one.health?.[part][bound] ?? 0))
-      : (health?.[part][bound] ?? 0);
-  const diskMs = (one: Voter): number => partMs(one, "disk");
+  const tripMs = (other: Voter): number => roundTripMs(voter, other, voters, bound, excuse);
+  const knownMs = (one: Voter, part: Part): number =>
+    one.health?.[part].isUnknown === true && unknownAs === "slow"
+      ? Math.max(...voters.reached.map((each) => partMs(each, part, voters, bound)))
+      : partMs(one, part, voters, bound);
+  const diskMs = (one: Voter): number => knownMs(one, "disk");
   const majorityMs = ofMajority(
     others.map((other) => tripMs(other) + diskMs(other)),
     voters,
   );
-  const loopMs = excuse === "load" ? 0 : (voter.health?.loop[bound] ?? 0);
+  const loopMs = excuse === "load" ? 0 : partMs(voter, "loop", voters, bound);
   // A leader applies only what its own disk has. A late loop is already part of the other times.
-  const ownMs = Math.max(diskMs(voter), majorityMs, loopMs) + partMs(voter, "apply");
+  const ownMs = Math.max(diskMs(voter), majorityMs, loopMs) + knownMs(voter, "apply");
   const trips = others.map(tripMs);
   return {
     ownMs,
@@ -161,7 +156,7 @@ function slowLinkOf(
   isSuspect: boolean,
 ): SlowMember | undefined {
   const tripMs = (from: Voter, to: Voter, bound: Bound): number =>
-    roundTripMs(from, to, bound, "nothing");
+    roundTripMs(from, to, voters, bound, "nothing");
   const third = voters.reached.find(
     (c) =>
       linkOf(a, c.id) !== undefined &&
@@ -194,23 +189,49 @@ function timeOf(
 ): number {
   switch (cause) {
     case "disk":
-      return voter.health?.disk[bound] ?? 0;
+      return partMs(voter, "disk", voters, bound);
     case "state-machine":
-      return voter.health?.apply[bound] ?? 0;
+      return partMs(voter, "apply", voters, bound);
     case "processor":
-      return excuse === "load" ? 0 : (voter.health?.loop[bound] ?? 0);
+      return excuse === "load" ? 0 : partMs(voter, "loop", voters, bound);
     case "network":
       return ofMajority(
-        linkedOf(voter, voters).map((other) => roundTripMs(voter, other, bound, excuse)),
+        linkedOf(voter, voters).map((other) => roundTripMs(voter, other, voters, bound, excuse)),
         voters,
       );
   }
 }
 
-function roundTripMs(from: Voter, to: Voter, bound: Bound, excuse: Excuse): number {
+/** Stalls count in a `lowMs` only if chance cannot explain them. */
+function partMs(voter: Voter, part: Part, voters: Voters, bound: Bound): number {
+  const figure = voter.health?.[part];
+  if (figure === undefined) return 0;
+  if (bound === "highMs" || !mayStallByChance(voter, part, voters)) return figure[bound];
+  return figure.steadyMs ?? figure.lowMs;
+}
+
+/** Whether the stalls of a voter are like those of most other voters, or too few to tell. */
+function mayStallByChance(voter: Voter, part: Part, voters: Voters): boolean {
+  const own = voter.health?.[part];
+  if (own?.watchedMs === undefined) return false;
+  const others = othersOf(voter, voters)
+    .flatMap(({ health }) => health?.[part] ?? [])
+    .filter(({ isUnknown }) => isUnknown !== true);
+  return 2 * others.filter((other) => areWorse(own, other)).length < others.length;
+}
+
+function roundTripMs(from: Voter, to: Voter, voters: Voters, bound: Bound, excuse: Excuse): number {
   const link = linkOf(from, to.id) ?? linkOf(to, from.id);
   if (link === undefined || excuse === "load") return 0;
-  return Math.max(0, link[bound] - (excuse === "distance" ? link.distanceMs : 0));
+  // A pause of an event loop delays its round trips. If the pause is not held against it, neither are they.
+  const isExplainedBy = (end: Voter): boolean => {
+    const { lowMs = 0, steadyMs = lowMs, highMs = 0 } = end.health?.loop ?? {};
+    const hasPaused = isMuchLess(steadyMs, highMs) && link.lowMs <= delayCountMax * highMs;
+    return hasPaused && mayStallByChance(end, "loop", voters);
+  };
+  const isExplained = bound === "lowMs" && [from, to].some(isExplainedBy);
+  const ms = isExplained ? Math.min(link.lowMs, link.distanceMs) : link[bound];
+  return Math.max(0, ms - (excuse === "distance" ? link.distanceMs : 0));
 }
 
 function othersOf(voter: Voter, { reached }: Voters): readonly Voter[] {

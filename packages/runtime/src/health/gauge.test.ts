@@ -39,6 +39,26 @@ test("a stall weighs as much as it lasts, although it is only one measurement", 
   expect(gauge.figure(20_000).lowMs).toBeGreaterThan(200);
 });
 
+const stalling = [...Array.from({ length: 48 }, () => 2), 900, 300];
+
+test.each([
+  ["steady slowness", [[2], [300], [300], [300], [300]], 300, 1],
+  ["a stall in each period", [stalling, stalling, stalling], 2, 3],
+])("stalls are told apart, given %s", (_, periods, steadyMs, stallCount) => {
+  const figure = gaugeOf(periods).partFigure(periods.length * periodMs);
+  expect([figure.steadyMs ?? figure.lowMs, figure.stallCount]).toEqual([steadyMs, stallCount]);
+});
+
+test("three lone measurements do not show steady slowness, but more do", () => {
+  const gauge = new Gauge();
+  const steadyTimes = Array.from({ length: 8 }, (_, place) => {
+    gauge.add(500, place * periodMs);
+    const { lowMs, steadyMs = lowMs } = gauge.partFigure((place + 1) * periodMs);
+    return steadyMs;
+  });
+  expect(steadyTimes).toEqual([0, 0, 0, 0, 0, 0, 500, 500]);
+});
+
 test("a time that was not measured lately is unknown", () => {
   const gauge = gaugeOf([[300], [300], [300]]);
   expect(gauge.figure(3 * periodMs + memoryMs)).toEqual({ lowMs: 300, highMs: 300 });

@@ -1,10 +1,14 @@
 import { Durations } from "../time/durations.ts";
+import { isMuchLess, StallMeter, type Stalls } from "./stalls.ts";
 
 /** The length of a period, in milliseconds. */
 export const periodMs = 5000;
 
 /** How many periods make a figure. */
 const periodCount = 3;
+
+/** How many periods are kept. Even lone measurements in so many periods stand for `spanMsMin`. */
+const keptCount = 10;
 
 /** The quantile that is used. Lost packets delay only some round trips, so a median would hide them. */
 const share = 0.9;
@@ -28,6 +32,12 @@ export interface Figure {
   readonly isUnknown?: boolean | undefined;
 }
 
+/** A figure that tells stalls from steady slowness. */
+export interface PartFigure extends Figure, Stalls {
+  /** What is left of `lowMs` without the stalls, if that is less. */
+  readonly steadyMs?: number | undefined;
+}
+
 /** The figure of something that was not measured lately. */
 export const noFigure: Figure = { lowMs: 0, highMs: 0, isUnknown: true };
 
@@ -39,6 +49,9 @@ export const spanMsMin: number = 2 * periodMs;
 
 interface Period {
   readonly ms: number;
+  /** The time without the stalls. If most measurements were long, that is no stall. */
+  readonly steadyMs: number;
+  readonly spanMs: number;
   readonly shortestMs: number;
   readonly sampleCount: number;
 }
@@ -59,10 +72,17 @@ export class Gauge {
   #addedAt = -Infinity;
   #endsAt = -Infinity;
   #beganAt: number | undefined;
+  /** The median of the latest period that has ended, or else the shortest measurement. */
+  #usualMs = Infinity;
+  /** How many measurements of the open period have met a stall, and whether the latest one has. */
+  #stalledCount = 0;
+  #isStalled = false;
+  #stalls: StallMeter | undefined;
 
   /** `beganAt` is the time of the first measurement, if the earlier ones were too short to be added. */
   constructor(beganAt?: number) {
     this.#beganAt = beganAt;
+    if (beganAt !== undefined) this.#stalls = new StallMeter(beganAt);
   }
 
   add(ms: number, now: number): void {
@@ -76,11 +96,19 @@ export class Gauge {
     this.#spanMs += spanMs;
     this.#weightedSum += spanMs * ms;
     this.#addedAt = now;
+    if (this.#periods.length === 0) this.#usualMs = Math.min(this.#usualMs, ms);
+    const isStalled = isMuchLess(this.#usualMs, ms);
+    this.#stalls ??= new StallMeter(now);
+    if (isStalled) {
+      this.#stalledCount++;
+      this.#stalls.add(ms, !this.#isStalled, now);
+    }
+    this.#isStalled = isStalled;
   }
 
   figure(now: number): Figure {
     this.#endPeriod(now);
-    const times = this.#periods.map(({ ms }) => ms);
+    const times = this.#periods.slice(-periodCount).map(({ ms }) => ms);
     if (times.length === 0 && this.#open === undefined) return noFigure;
     const meanMs = times.reduce((sum, ms) => sum + ms / times.length, 0);
     const figure = {
@@ -89,6 +117,12 @@ export class Gauge {
     };
     const isTooNew = this.#addedAt - (this.#beganAt ?? now) < spanMsMin;
     return isTooNew ? { isUnknown: true, ...figure } : figure;
+  }
+
+  partFigure(now: number): PartFigure {
+    const figure = { ...this.figure(now), ...this.#stalls?.stalls(now) };
+    const steadyMs = this.#steadyMs();
+    return steadyMs < figure.lowMs ? { steadyMs, ...figure } : figure;
   }
 
   /** The time in the latest period. It shows a change sooner than the figure does. */
@@ -105,7 +139,19 @@ export class Gauge {
   fixedMs(now: number): number {
     this.#endPeriod(now);
     const openMs = this.#periods.length > 0 ? 0 : (this.#open?.quantile(0) ?? 0);
-    return Math.round(Math.max(openMs, ...this.#periods.map(({ shortestMs }) => shortestMs)));
+    const times = this.#periods.slice(-periodCount).map(({ shortestMs }) => shortestMs);
+    return Math.round(Math.max(openMs, ...times));
+  }
+
+  /** A few measurements may all have met stalls, so under a very light load, more periods must agree. */
+  #steadyMs(): number {
+    let [ms, spanMs] = [Infinity, 0];
+    for (const [place, period] of this.#periods.toReversed().entries()) {
+      ms = Math.min(ms, period.steadyMs);
+      spanMs += period.spanMs;
+      if (place + 1 >= periodCount && spanMs >= spanMsMin) return Math.round(ms);
+    }
+    return 0;
   }
 
   #openMs(): number {
@@ -117,11 +163,23 @@ export class Gauge {
     if (now < this.#endsAt) return;
     const open = this.#open;
     if (open !== undefined) {
-      const ended = { ms: this.#openMs(), shortestMs: open.quantile(0), sampleCount: open.count };
-      this.#periods = [...this.#periods, ended].slice(-periodCount);
+      const ms = this.#openMs();
+      const steadyShare = Math.max(0.5, share * (1 - this.#stalledCount / open.count));
+      const ended = {
+        ms,
+        steadyMs: this.#stalledCount === 0 ? ms : open.quantile(steadyShare),
+        spanMs: this.#spanMs,
+        shortestMs: open.quantile(0),
+        sampleCount: open.count,
+      };
+      this.#periods = [...this.#periods, ended].slice(-keptCount);
+      this.#usualMs = open.quantile(0.5);
       this.#open = undefined;
-      this.#spanMs = this.#weightedSum = 0;
+      this.#spanMs = this.#weightedSum = this.#stalledCount = 0;
     }
-    if (now - this.#endsAt > memoryMs) this.#periods = [];
+    if (now - this.#endsAt <= memoryMs || this.#periods.length === 0) return;
+    this.#periods = [];
+    this.#usualMs = Infinity;
+    this.#stalls = undefined;
   }
 }

@@ -13,7 +13,7 @@ import {
 } from "@quorate/wire";
 import type { HandoverNews, SlowMember } from "../api/slowness.ts";
 import { handoverShape, shortListOf, slowMembersShape } from "../api/status-shape.ts";
-import type { Figure } from "./gauge.ts";
+import type { Figure, PartFigure } from "./gauge.ts";
 
 /** The round trips to a member that has lately answered. */
 export interface LinkReport extends Figure {
@@ -28,9 +28,9 @@ export interface LinkReport extends Figure {
 /** How a voter fares. */
 export interface HealthReport {
   /** The time of a write to the log, of a call of `apply`, and by which ticks are late. */
-  readonly disk: Figure;
-  readonly apply: Figure;
-  readonly loop: Figure;
+  readonly disk: PartFigure;
+  readonly apply: PartFigure;
+  readonly loop: PartFigure;
   readonly links: readonly LinkReport[];
   /** The members to which the voter has no connection. */
   readonly unconnected: readonly NodeId[];
@@ -65,10 +65,14 @@ export interface HealthQuestion {
 }
 
 const ids = shortListOf(whole);
-const figureShape: Shape<Figure> = objectOf({
+const figureShape: Shape<PartFigure> = objectOf({
   lowMs: figure,
   highMs: figure,
   isUnknown: optional(flag),
+  steadyMs: optional(figure),
+  watchedMs: optional(figure),
+  stallCount: optional(whole),
+  stalledMs: optional(figure),
 });
 
 const reportShape: Shape<HealthReport> = objectOf({

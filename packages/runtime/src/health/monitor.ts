@@ -11,10 +11,11 @@ import { smallFrameBytesMax } from "../network/overtaking.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import { DiskMonitor } from "../disk/monitor.ts";
 import { EventLoopMonitor } from "./event-loop-monitor.ts";
-import { type Figure, Gauge, memoryMs, noFigure, spanMsMin, periodMs } from "./gauge.ts";
+import { Gauge, memoryMs, noFigure, type PartFigure, spanMsMin, periodMs } from "./gauge.ts";
 import { encodeHealth, type HealthReport } from "./messages.ts";
 import { ProcessHealth } from "./process.ts";
 import { hasChanged, notableMs } from "./schedule.ts";
+import { StallMeter } from "./stalls.ts";
 
 /** How many election timeouts a write may take before the disk counts as stuck. */
 const stuckTimeouts = 4;
@@ -24,9 +25,6 @@ const lagTimeouts = 30;
 
 /** A node is loaded once commands have had to wait for this long, in milliseconds. */
 const loadedMsMin = 3000;
-
-/** The figure of calls that were too short to measure. */
-const fast: Figure = { lowMs: 0, highMs: 0 };
 
 type UsedRooms = RoomsWith<"network" | "state" | "peers" | "snapshots" | "calls">;
 
@@ -84,7 +82,7 @@ export class HealthMonitor {
     const now = clock.now();
     const peers = membersOf(node.confState).filter((id) => id !== node.id);
     return {
-      disk: this.process.disk.figure(now),
+      disk: this.process.disk.partFigure(now),
       apply: this.#applyFigure(now),
       loop: this.process.loopFigure(now),
       links: peers
@@ -159,10 +157,12 @@ export class HealthMonitor {
     if (this.#rooms.options.hostHealth !== undefined) this.#tell(id, this.#toldMs);
   }
 
-  #applyFigure(now: number): Figure {
-    if (this.#apply !== undefined) return this.#apply.figure(now);
-    const isTooNew = this.#appliedAt - (this.#firstAppliedAt ?? now) < spanMsMin;
-    return isTooNew || now - this.#appliedAt > memoryMs ? noFigure : fast;
+  #applyFigure(now: number): PartFigure {
+    if (this.#apply !== undefined) return this.#apply.partFigure(now);
+    const firstAt = this.#firstAppliedAt ?? now;
+    if (this.#appliedAt - firstAt < spanMsMin || now - this.#appliedAt > memoryMs) return noFigure;
+    // All calls were too short to measure.
+    return { lowMs: 0, highMs: 0, ...new StallMeter(firstAt).stalls(now) };
   }
 
   get #toldMs(): number {

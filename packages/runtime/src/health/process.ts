@@ -1,6 +1,6 @@
 import type { NodeId, Ticks } from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
-import { type Figure, Gauge, memoryMs, periodMs } from "./gauge.ts";
+import { Gauge, memoryMs, type PartFigure, periodMs } from "./gauge.ts";
 import type { LinkReport } from "./messages.ts";
 import { ReturnWaits } from "./waits.ts";
 
@@ -114,8 +114,8 @@ export class ProcessHealth {
    * The delay of the event loop. Round trips are remembered from the last survey, so the samples between
    * ticks, which may explain them, are too. Later ticks alone would hide those samples.
    */
-  loopFigure(now: number): Figure {
-    const figure = this.loop.figure(now);
+  loopFigure(now: number): PartFigure {
+    const figure = this.loop.partFigure(now);
     const sampledMs = this.#sampledLoop?.figure(now).highMs ?? 0;
     return sampledMs > figure.highMs ? { ...figure, highMs: sampledMs } : figure;
   }

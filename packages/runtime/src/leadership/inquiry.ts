@@ -7,6 +7,7 @@ import {
   type Term,
   type Ticks,
 } from "@quorate/core";
+import type { Bottleneck } from "../api/observations.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { ApplyAnswer } from "../calls/peer-reports.ts";
 import { findSlowMembers, type Voters } from "../health/compare.ts";
@@ -16,6 +17,7 @@ import { decodeHealthReport, encodeHealth, type HealthReport } from "../health/m
 import type { HealthMonitor } from "../health/monitor.ts";
 import { reachMsOf } from "../health/process.ts";
 import { SurveySchedule } from "../health/schedule.ts";
+import { isMuchLess } from "../health/stalls.ts";
 import { idleLearnerTimeouts, isOneOfMany } from "../time/idle.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 import type { LeadershipHistory } from "./history.ts";
@@ -242,10 +244,15 @@ export class Inquiry {
     );
     this.#clearedAt = isAnyCleared ? Math.min(this.#clearedAt, now) : Infinity;
     if (!isAnyCleared || now - this.#clearedAt >= periodMs) this.#history.setSlow(slow);
-    // Only doubts about links and event loops prolong a survey. Disks and state machines are timed by writes.
-    const isInDoubt =
-      findSlowMembers(voters, false, (_, cause) => cause === "network" || cause === "processor")
-        .length > slow.length;
+    // A disk or a state machine is timed by writes. It prolongs a survey only if it has stalled in each
+    // period, while its stalls are still too few to tell.
+    const isDoubted = (id: NodeId, cause: Bottleneck): boolean => {
+      if (cause === "network" || cause === "processor") return true;
+      const { health } = voters.reached.find((one) => one.id === id) ?? {};
+      const { lowMs = 0, steadyMs = lowMs } = health?.[cause === "disk" ? "disk" : "apply"] ?? {};
+      return isMuchLess(steadyMs, lowMs);
+    };
+    const isInDoubt = findSlowMembers(voters, false, isDoubted).length > slow.length;
     if (isInDoubt) this.#schedule.prolong();
     if (isAnyCleared || slow.length !== before.length) this.#schedule.run(periodMs);
   }

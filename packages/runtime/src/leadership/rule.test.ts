@@ -1,7 +1,7 @@
 import { at, type NodeId } from "@quorate/core";
 import { expect, test } from "vitest";
 import { findSlowMembers } from "../health/compare.ts";
-import { type Figure, noFigure } from "../health/gauge.ts";
+import { type Figure, noFigure, type PartFigure } from "../health/gauge.ts";
 import type { HealthReport, LinkReport } from "../health/messages.ts";
 import { chooseLeader, hasHelped } from "./rule.ts";
 import type { Follower, Situation } from "./situation.ts";
@@ -20,6 +20,21 @@ const ms = (lowMs: number, highMs = lowMs): Figure => ({ lowMs, highMs });
 const far = (distanceMs: number): Link => ({ ...ms(distanceMs), distanceMs });
 const lossy = ms(200, 400);
 const slowDisk = { disk: ms(300) };
+/** A part that has stalled for a second `count` times, and in each of the last periods if `lowMs` says so. */
+const stalled = (count: number, lowMs = 2, watchedMs = 300_000): PartFigure => ({
+  ...ms(lowMs),
+  steadyMs: 2,
+  watchedMs,
+  stallCount: count,
+  stalledMs: 1000 * count,
+});
+const disks = (first: PartFigure, others: PartFigure): Scene => ({
+  nodes: { 1: { disk: first }, 2: { disk: others }, 3: { disk: others } },
+});
+const pausing: Scene = {
+  nodes: { 1: { loop: stalled(15, 200) }, 2: { loop: stalled(15) }, 3: { loop: stalled(15) } },
+  links: { 1: ms(500) },
+};
 const blocks = (applyMs: number) => ({ apply: ms(applyMs), loop: ms(0.9 * applyMs) });
 const blocked = { 1: blocks(100), 2: blocks(100), 3: blocks(350) };
 const young = { loop: noFigure };
@@ -112,6 +127,18 @@ test.each<Row>([
   ["that link may be full", { links: { "1-2": far(200) }, loadedMs: 90_000 }, "stays"],
   ["a follower loses packets", { links: { "1-2": ms(900), 2: ms(200) } }, "stays"],
   ["it was slow in one period", { nodes: { 1: { disk: ms(2, 900) } } }, "stays"],
+  ["only its disk keeps stalling", disks(stalled(12, 200), stalled(0)), "slow 2,3"],
+  ["it has stalled too seldom to tell", disks(stalled(11, 200), stalled(0)), "stays"],
+  ["the other disks have stalled earlier", disks(stalled(30, 200), stalled(10)), "stays"],
+  ["its disk stalls far more often", disks(stalled(50, 200), stalled(10)), "slow 2,3"],
+  ["the others have just restarted", disks(stalled(30, 200), stalled(0, 2, 20_000)), "stays"],
+  ["it stalls beside voters of 0.8.0", disks(stalled(12, 200), ms(2)), "slow 2,3"],
+  [
+    "its disk is steadily slow beside disks that stall",
+    disks({ ...stalled(1, 300), steadyMs: 300 }, stalled(30)),
+    "slow 2,3",
+  ],
+  ["it pauses as often as the others", pausing, "stays"],
   ["the gain is below 50 ms", { nodes: { 1: { disk: ms(45) } } }, "stays"],
   ["the gain is below three times", { ...badDisk, links: { all: far(120) } }, "stays"],
   ["all are equally far apart", { links: { all: far(150) } }, "stays"],
@@ -314,6 +341,9 @@ test.each<Row>([
     { nodes: { 1: { priority: 1 } }, links: { 3: far(150) } },
     "",
   ],
+  ["one disk that keeps stalling", disks(stalled(12, 200), stalled(0)), "1 disk 200 2"],
+  ["equal disks that stall", disks(stalled(20, 200), stalled(10)), ""],
+  ["equal processes that pause, and delay their links", pausing, ""],
   ["one slow period", { nodes: { 2: { disk: ms(2, 300) } } }, ""],
   ["applies that block all event loops", { nodes: blocked }, "3 state-machine 350 100"],
   ["no known event loop", { nodes: { 1: young, 2: young, 3: { ...young, ...slowDisk } } }, ""],

@@ -5,12 +5,12 @@ import {
   boundOf,
   commonDelayMs,
   type Excuse,
-  isMuchLess,
   linkOf,
   type Voter,
   type WriteTimes,
   writeTimesOf,
 } from "../health/compare.ts";
+import { isMuchLess } from "../health/stalls.ts";
 import type { Follower, Situation, Wish } from "./situation.ts";
 
 /** An event loop lags if it was late this often. A single delay may be a pause that does not recur. */

@@ -1,0 +1,75 @@
+/** A difference matters if it is at least this factor, and this many milliseconds. */
+const gainFactor = 3;
+const gainMsMin = 50;
+
+/** The weight of a stall falls to 1/e in this many milliseconds. */
+const fadingMs = 300_000;
+
+/**
+ * Chance can give one of equal voters this many stalls more than its share. Of two such voters, a given one
+ * gets twelve in a row once in 4096 times.
+ */
+const chanceCount = 12;
+
+/** Whether `ms` is so much less than `thanMs` that the difference matters. */
+export function isMuchLess(ms: number, thanMs: number): boolean {
+  return thanMs >= gainFactor * ms && thanMs - ms >= gainMsMin;
+}
+
+/** The stalls of the last few minutes. A *stall* is a run of measurements that are much longer than usual. */
+export interface Stalls {
+  /** For how long they were watched for, in milliseconds. Versions up to 0.8.0 do not watch for them. */
+  readonly watchedMs?: number | undefined;
+  /** How many there were, and how long they took together. Both are left out if there were none. */
+  readonly stallCount?: number | undefined;
+  readonly stalledMs?: number | undefined;
+}
+
+/**
+ * Whether the first stalls are so much worse than `other` that chance cannot explain it. Only the time counts
+ * in which both were watched for, so a voter that has just restarted does not make the others look bad.
+ */
+export function areWorse(
+  { watchedMs = 0, stallCount = 0, stalledMs = 0 }: Stalls,
+  other: Stalls,
+): boolean {
+  const otherWatchedMs = other.watchedMs ?? watchedMs;
+  const count = stallCount * Math.min(1, otherWatchedMs / watchedMs);
+  const leastShare = ((1 - chanceCount / count) * stalledMs) / watchedMs;
+  const otherShare = (other.stalledMs ?? 0) / otherWatchedMs;
+  return count >= chanceCount && leastShare >= gainFactor * otherShare;
+}
+
+/** Adds up stalls, and lets the older ones fade. */
+export class StallMeter {
+  readonly #beganAt: number;
+  #count = 0;
+  #stalledMs = 0;
+  #fadedAt: number;
+
+  constructor(beganAt: number) {
+    this.#beganAt = this.#fadedAt = beganAt;
+  }
+
+  /** A measurement of `ms` has met a stall. It `isNew` unless the measurement before has met it too. */
+  add(ms: number, isNew: boolean, now: number): void {
+    this.#fade(now);
+    this.#count += Number(isNew);
+    this.#stalledMs += ms;
+  }
+
+  stalls(now: number): Stalls {
+    this.#fade(now);
+    const watchedMs = Math.round(fadingMs * (1 - Math.exp((this.#beganAt - now) / fadingMs)));
+    const stallCount = Math.round(this.#count);
+    if (stallCount === 0) return { watchedMs };
+    return { watchedMs, stallCount, stalledMs: Math.round(this.#stalledMs) };
+  }
+
+  #fade(now: number): void {
+    const share = Math.exp((this.#fadedAt - now) / fadingMs);
+    this.#count *= share;
+    this.#stalledMs *= share;
+    this.#fadedAt = now;
+  }
+}
