@@ -1,4 +1,5 @@
 import { expect, test, type TestContext } from "vitest";
+import { until } from "../../packages/node/test/until.ts";
 import { testProcesses } from "../../scripts/processes/of-test.ts";
 import { NetworkGroup } from "../src/network/group.ts";
 import { type Overload, runOverload } from "../src/network/overload.ts";
@@ -27,6 +28,21 @@ test.concurrent("a store whose follower overloads a link keeps its rate, and ref
 
 test.concurrent("a leader that overloads its links keeps its rate, and refuses the rest", (context) =>
   keepsItsRate(context, "replica", { bottleneck: link, place: "leader", factor: 2 }));
+
+test.concurrent.for(["replica", "store"] as const)(
+  "a %s warns of an overload although its callers have short timeouts",
+  async (system, context) => {
+    const group = await NetworkGroup.start(testProcesses(context), { system });
+    const leader = await group.leader();
+    group.machines.setAllLinks({ megabitsPerSecond: link.megabitsPerSecond });
+    const load = { call: "write", bytes: 16_384, perSecond: 80, timeoutMs: 250 } as const;
+    const hasWarned = async (): Promise<boolean> => {
+      await group.ask(leader, "load", { ...load, ms: 25_000 });
+      return group.processOf(leader).stderr.includes("Commands have been arriving faster");
+    };
+    await until("the leader warns", hasWarned, 120_000);
+  },
+);
 
 // These disks carry six times as much as the links, so this group runs by itself.
 test("a leader that overloads the disks keeps its rate, and refuses the rest", (context) =>

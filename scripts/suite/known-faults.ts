@@ -180,12 +180,6 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "On throttled members, a first burst of 5 MB at a follower takes 1 s, and 0.4 s in 0.7.0.",
   },
   {
-    days: ["overload-with-short-timeouts", "bad:7"],
-    failure: /^fault-unreported: .* the load is above the capacity/,
-    cause:
-      "Calls with short timeouts are refused before a queue can stand, so their overload is never reported.",
-  },
-  {
     days: ["bad:15"],
     failure: /^(call-failed|overload-warned): phase 2, .*(\d busy, |the bottleneck is a disk)/,
     cause:

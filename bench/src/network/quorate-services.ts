@@ -44,7 +44,8 @@ export async function storeService(launch: Launch): Promise<Service> {
     "the store has a thread unless it is to have none",
   );
   return {
-    write: (key, value, bytes) => store.put(`registers/${key}`, padded(value, bytes)),
+    write: (key, value, bytes, timeoutMs) =>
+      store.put(`registers/${key}`, padded(value, bytes), optionsOf(timeoutMs)),
     async read(key) {
       const entry = await store.get(`registers/${key}`);
       return entry === undefined ? null : Number.parseInt(String(entry.value), 10);
@@ -65,15 +66,19 @@ function load(library: string | undefined): Promise<typeof Library> {
   return import(library ?? "@quorate/app");
 }
 
+function optionsOf(timeoutMs: number | undefined): { readonly timeoutMs: number } | undefined {
+  return timeoutMs === undefined ? undefined : { timeoutMs };
+}
+
 /** Spreads the registers over the groups of `replicas`. */
 function serviceOf(replicas: readonly Library.Replica<number, number | null>[]): Service {
   const replicaOf = (key: number) => at(replicas, key % replicas.length);
   return {
-    write(key, value, bytes) {
+    write(key, value, bytes, timeoutMs) {
       const command = Buffer.allocUnsafe(bytes).fill(0);
       command.writeUint32BE(key, 0);
       command.writeUint32BE(value, 4);
-      return replicaOf(key).propose(command);
+      return replicaOf(key).propose(command, optionsOf(timeoutMs));
     },
     read: async (key) => (await replicaOf(key).read(key)).answer,
     ...leadershipOf(() => replicas),

@@ -33,8 +33,8 @@ export interface Standing {
 
 /** Numbered registers, as each system offers them. A write that had no effect has that `outcome`. */
 export interface Service {
-  /** Pads the value to `bytes`. */
-  write(key: number, value: number, bytes: number): Promise<unknown>;
+  /** Pads the value to `bytes`. Only Quorate takes a `timeoutMs`. */
+  write(key: number, value: number, bytes: number, timeoutMs?: number): Promise<unknown>;
   /** The read is linearizable. A register that was never written holds null. */
   read(key: number): Promise<number | null>;
   standing(): Promise<Standing>;

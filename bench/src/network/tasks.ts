@@ -6,7 +6,7 @@ import type { Service, Standing } from "./service.ts";
 
 /** Calls for some time: from `clients` that each wait for their answer, or at a rate without waiting. */
 export type Load = { readonly ms: number } & (
-  | { readonly call: "write"; readonly bytes: number }
+  | { readonly call: "write"; readonly bytes: number; readonly timeoutMs?: number }
   | { readonly call: "read" }
 ) &
   ({ readonly clients: number } | { readonly perSecond: number });
@@ -146,7 +146,9 @@ async function tallyOf(service: Service, load: Load): Promise<Tally> {
   const call = (): Promise<void> => {
     const key = loadKeyMin + (callCount++ % loadKeyCount);
     const called =
-      load.call === "read" ? service.read(key) : service.write(key, callCount, load.bytes);
+      load.call === "read"
+        ? service.read(key)
+        : service.write(key, callCount, load.bytes, load.timeoutMs);
     return called.then(onSuccess);
   };
   const times = await ("clients" in load

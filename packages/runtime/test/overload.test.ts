@@ -95,6 +95,29 @@ longTest(
   },
 );
 
+longTest("an overload of callers with a short timeout is reported, until it is gone", async () => {
+  const cluster = await slowGroup();
+  const { replica } = cluster.leader;
+  for (let step = 0; step < 400; step++) {
+    burst(cluster, cluster.leader, 2, "x", 200);
+    await cluster.run(20);
+    if (step >= 250) expect(replica.status().overload?.bottleneck).toBe("state-machine");
+  }
+  await cluster.run(1500);
+  expect(explain(replica.status())).toEqual([]);
+});
+
+longTest("timeouts that are too short even for an idle group are no overload", async () => {
+  const cluster = await slowGroup({}, () => 100);
+  const calls: Watched<Applied>[] = [];
+  for (let step = 0; step < 300; step++) {
+    calls.push(...burst(cluster, cluster.leader, 4, "x", 50));
+    await cluster.run(20);
+    expect(cluster.leader.replica.status().overload).toBeUndefined();
+  }
+  expect(await endings(cluster, calls)).not.toContain("resolved");
+});
+
 test("callers with a short timeout get at most one unknown outcome for 50 successes", async () => {
   const cluster = await slowGroup();
   const calls: Watched<Applied>[] = [];

@@ -90,8 +90,8 @@ export class MemberConnection<Request> {
     this.#activities = new Activities(ports.clock);
     if (ports.isStandIn === true) this.#activities.end();
     this.#holds = new RemoteHolds(link, ports.clock);
-    this.#writes = new WriteQueue(ports.clock, ports.callTimeoutMs, () =>
-      link.remote<ReplicaProtocol>().notify("noteOverload", []),
+    this.#writes = new WriteQueue(ports.clock, ports.callTimeoutMs, (refusingMs) =>
+      link.remote<ReplicaProtocol>().notify("noteOverload", [refusingMs]),
     );
     this.#stopping = ports.newAbortController();
     this.#events = new Events(

@@ -187,7 +187,7 @@ export interface ReplicaProtocol {
   planMembers(wish: MemberWish, ifIndex: LogIndex | undefined): MemberPlan;
   /** A question. */
   forgetLeader(): NodeId;
-  noteOverload(): void;
+  noteOverload(refusingMs: number | undefined): void;
 }
 
 /** The facts that change seldom and are read often. They arrive before any answer that reflects them. */

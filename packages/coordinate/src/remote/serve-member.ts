@@ -97,7 +97,7 @@ function serveReplica(link: Link, { replica, callTimeoutMs }: RunningMember): vo
   link.serve<ReplicaProtocol>({
     propose: ([count, command, sent], call) =>
       inGroup(count).propose(command, writeOptions(sent, call, callTimeoutMs)),
-    noteOverload: () => replica.noteOverload?.(),
+    noteOverload: ([refusingMs]) => replica.noteOverload?.(refusingMs),
     readKey: ([count, query, sent], call) => {
       const fitsAnyGroup = (sent?.atLeast ?? none) === none;
       return (fitsAnyGroup ? replica : inGroup(count)).read(query, servedOptions(sent, call));

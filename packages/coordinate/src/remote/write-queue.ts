@@ -32,13 +32,13 @@ export class WriteQueue {
   #state: "open" | "bursting" | "full" | "flushed" = "open";
   #overloadedAt = -Infinity;
 
-  constructor(clock: Clock, callTimeoutMs: number | undefined, onOverload: () => void) {
+  constructor(clock: Clock, callTimeoutMs: number | undefined, onOverload: (refusingMs?: number) => void) {
     this.#clock = clock;
     this.#callTimeoutMs = callTimeoutMs ?? 5000;
     this.#queue = new CallQueue(clock, {
-      onOverload: () => {
-        this.#overloadedAt = clock.now();
-        onOverload();
+      onOverload: (refusingMs) => {
+        if (refusingMs === undefined) this.#overloadedAt = clock.now();
+        onOverload(refusingMs);
       },
     });
   }

@@ -90,6 +90,11 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     return this.#queue.load;
   }
 
+  /** For how long many commands have been refused for lack of time, here or in a queue in front. */
+  get refusingMs(): number {
+    return this.#queue.refusals.refusingMs(this.#rooms.clock.now());
+  }
+
   /** Returns the commands in flight under the present leader. A new leader or term begins a new window. */
   ensureWindow(): CommandWindow {
     const { leader, term } = this.#rooms.node;
@@ -222,14 +227,22 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     return (this.#busy = new RaftError("busy", `${earlier} are waiting for ${cause}`));
   }
 
+  /** Ends `command`, which cannot be held any longer. */
+  giveUp(command: Command): void {
+    if (this.#lack === "time") this.#queue.onRefused(command, this.#rooms.clock.now());
+    this.#holder.settle(command, this.delay());
+  }
+
   /** `command` has run out of time after it was appended or forwarded. */
   onExpired({ timeoutMs }: Command): void {
     this.#queue.load.onExpired(timeoutMs);
   }
 
-  /** A queue in front of the replica is overloaded. */
-  onOverloadAhead(): void {
-    this.#queue.load.onOverloadAhead(this.#rooms.clock.now(), this.ensureWindow());
+  /** A queue in front of the replica is overloaded, or has kept refusing commands for `refusingMs`. */
+  onOverloadAhead(refusingMs?: number): void {
+    const now = this.#rooms.clock.now();
+    if (refusingMs === undefined) this.#queue.load.onOverloadAhead(now, this.ensureWindow());
+    else this.#queue.refusals.onRefusedAhead(refusingMs, now);
   }
 
   /** Ends the open flight, because its commands share one time of entry, and the next may come later. */
@@ -317,7 +330,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   /** Refuses a late command, unless it frees memory, or may use the rest of its time to wait for a leader. */
   refuse(command: Command): boolean {
     if (this.#rooms.node.leader === none || this.#freeing.has(command)) return false;
-    this.#holder.settle(command, this.delay());
+    this.giveUp(command);
     return true;
   }
 

@@ -193,7 +193,7 @@ export type Bottleneck = (typeof bottlenecks)[number];
 /** An overload, as one replica sees it. */
 export interface Overload {
   readonly bottleneck: Bottleneck;
-  /** For how long commands have had to wait. */
+  /** For how long commands have had to wait, or many of them have been refused. */
   readonly forMs: number;
 }
 

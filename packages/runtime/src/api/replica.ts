@@ -274,9 +274,10 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
   readonly mayBeStrained?: boolean;
   /**
    * Tells the replica that commands pile up in a queue in front of it, so that it reports an overload. The
-   * effect lasts for half a second. @internal
+   * effect lasts for half a second. With `refusingMs`, that queue has kept refusing many commands for so
+   * long, which affects only the report. @internal
    */
-  noteOverload?(): void;
+  noteOverload?(refusingMs?: number): void;
   /**
    * Hands the leadership to `to` if this replica leads, and that voter is sound. Resolves in either case.
    * @internal

@@ -73,7 +73,7 @@ export class Proposals {
     const { node } = this.#rooms;
     const bytes = this.#rooms.observer.unacknowledgedBytes;
     if (proposal.place !== waiting) this.admission.onExpired(proposal);
-    if (this.admission.delete(proposal)) this.settle(proposal, this.admission.delay());
+    if (this.admission.delete(proposal)) this.admission.giveUp(proposal);
     else this.settle(proposal, expiryOf(proposal, node, this.admission.refusal(), bytes));
   };
 

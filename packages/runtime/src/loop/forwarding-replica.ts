@@ -90,8 +90,8 @@ export abstract class ForwardingReplica<Query, Answer> implements Required<Repli
     return this.#replica.waitsForLeader?.();
   }
 
-  noteOverload(): void {
-    this.#replica.noteOverload?.();
+  noteOverload(refusingMs?: number): void {
+    this.#replica.noteOverload?.(refusingMs);
   }
 
   status(): ReplicaStatus {

@@ -107,8 +107,8 @@ export class RunningReplica implements Replica<unknown, unknown> {
     );
   }
 
-  noteOverload(): void {
-    this.#rooms.calls.admission.onOverloadAhead();
+  noteOverload(refusingMs?: number): void {
+    this.#rooms.calls.admission.onOverloadAhead(refusingMs);
   }
 
   flightRecord(): Uint8Array | undefined {

@@ -3,7 +3,7 @@ import type { RoomsWith } from "../base/rooms.ts";
 import type { Bottleneck, Overload } from "../api/observations.ts";
 import type { ApplyReport } from "../calls/peer-reports.ts";
 
-/** For how long commands must have waited before other members are asked, and an overload is reported. */
+/** For how long an overload must have lasted before other members are asked, and before it is reported. */
 const askedMsMin = 500;
 const reportedMsMin = 3000;
 
@@ -48,9 +48,9 @@ export class BottleneckMonitor {
 
   get overload(): Overload | undefined {
     const { bottleneck } = this;
-    const { waitingMs: forMs, isDraining } = this.#rooms.calls.admission.load;
-    if (bottleneck === undefined || forMs <= reportedMsMin || isDraining) return undefined;
-    return { bottleneck, forMs };
+    const { load, refusingMs } = this.#rooms.calls.admission;
+    const forMs = Math.max(load.isDraining ? 0 : load.waitingMs, refusingMs);
+    return bottleneck === undefined || forMs <= reportedMsMin ? undefined : { bottleneck, forMs };
   }
 
   /** For how long this leader has been holding commands back because of its state machine. */
@@ -62,10 +62,15 @@ export class BottleneckMonitor {
 
   onTicks(lateMs: number): void {
     const { node } = this.#rooms;
-    const { admission } = this.#rooms.calls;
     this.#ownLateMs += tickWeight * (lateMs - this.#ownLateMs);
-    if (admission.load.waitingMs === 0 || node.leader === none) this.#average = undefined;
+    if (this.#loadedMs === 0 || node.leader === none) this.#average = undefined;
     else this.#sample();
+  }
+
+  /** For how long commands have been waiting, or being refused. */
+  get #loadedMs(): number {
+    const { load, refusingMs } = this.#rooms.calls.admission;
+    return Math.max(load.waitingMs, refusingMs);
   }
 
   get #delayMs(): number {
@@ -111,9 +116,9 @@ export class BottleneckMonitor {
   }
 
   #reportOf(id: NodeId): ApplyReport | undefined {
-    const { node, clock, peers, calls } = this.#rooms;
+    const { node, clock, peers } = this.#rooms;
     if (id === node.id) return peers.reports.own();
-    if (calls.admission.load.waitingMs <= askedMsMin) return undefined;
+    if (this.#loadedMs <= askedMsMin) return undefined;
     return peers.reports.poll(id, clock.now() - answerMsMax)?.report;
   }
 }

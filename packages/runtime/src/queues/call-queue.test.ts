@@ -71,6 +71,15 @@ test("an overload is served at the full rate, in order and in time, and the rest
   expect((await time.done(call())).tookMs).toBeLessThanOrEqual(30);
 });
 
+test("a queue that keeps refusing calls with a short timeout says for how long", async () => {
+  const onOverload = vi.fn<(refusingMs?: number) => void>();
+  const { caller, offer } = served(20, 0, { onOverload });
+  caller.timeoutMs = 150;
+  await offer(100, 5000);
+  const times = onOverload.mock.calls.map(([refusingMs = 0]) => refusingMs);
+  expect(Math.max(...times)).toBeGreaterThan(3000);
+});
+
 longTest("an overload of calls with a long timeout is over within five seconds too", async () => {
   const { time, caller, call, offer } = served(20);
   caller.timeoutMs = 10_000;

@@ -34,8 +34,11 @@ export interface CallQueueOptions {
   readonly path?: SharedPath;
   /** Replaces `faultOf`, for calls whose errors are of another class than `RaftError`. */
   readonly faultOf?: typeof faultOf;
-  /** Called ten times a second while the queue is overloaded, and does not drain. */
-  readonly onOverload?: () => void;
+  /**
+   * Called ten times a second while the queue is overloaded, and does not drain. While it keeps refusing
+   * many calls, it is also called that often with the time for which it has.
+   */
+  readonly onOverload?: (refusingMs?: number) => void;
 }
 
 interface Waiter extends Queued {
@@ -63,6 +66,7 @@ export class CallQueue {
   #answeredAt = -Infinity;
   #pauseCount = 0;
   #notedAt = -Infinity;
+  #refusalsNotedAt = -Infinity;
   /** The longest timeout of a call that this overload has refused on arrival. */
   #refusedMs = 0;
   /** The error that all calls which run out of time share, until the queue is empty. */
@@ -151,6 +155,7 @@ export class CallQueue {
       this.#refusedMs = Math.max(this.#refusedMs, timeoutMs);
     }
     load.onArrived(weight);
+    this.#onRefused({ timeoutMs, weight });
     return this.#refusals.next();
   }
 
@@ -264,6 +269,16 @@ export class CallQueue {
       this.#expiry = isSilent ? silenceError() : overloadError();
     }
     this.#refuse(waiter, this.#expiry);
+    this.#onRefused(waiter);
+  }
+
+  #onRefused(call: Pick<Queued, "timeoutMs" | "weight">): void {
+    const now = this.#clock.now();
+    this.#queue.onRefused(call, now);
+    const refusingMs = this.#queue.refusals.refusingMs(now);
+    if (refusingMs === 0 || now - this.#refusalsNotedAt < noteMs) return;
+    this.#refusalsNotedAt = now;
+    this.#options.onOverload?.(refusingMs);
   }
 
   #refuse(waiter: Waiter, error: unknown): void {

@@ -1,6 +1,8 @@
 import { none } from "@quorate/core";
+import { fixedSpread } from "./cost-model.ts";
 import { type InLane, Lanes } from "./lanes.ts";
 import { Load } from "./load.ts";
+import { RefusalMeter } from "./refusal-meter.ts";
 import { type Flight, CommandWindow, type CommandWindowOptions } from "./command-window.ts";
 
 /** A waiting command needs this share of its timeout as a margin, in case it takes longer than others. */
@@ -40,6 +42,7 @@ export interface QueueOwner<Command> {
 export class CommandQueue<Command extends Queued> {
   readonly waiting: Lanes<Command> = new Lanes();
   readonly load: Load = new Load();
+  readonly refusals: RefusalMeter = new RefusalMeter();
   readonly #owner: QueueOwner<Command>;
   #window: CommandWindow;
 
@@ -62,12 +65,20 @@ export class CommandQueue<Command extends Queued> {
     const endsStall = this.#isStalled(now);
     const weight = this.#window.serveUpTo(position, now);
     if (weight > 0) this.load.onServed(weight, now, endsStall);
+    this.refusals.onServed(weight, now);
     if (this.load.state !== "calm" && this.waiting.count === 0) this.update(false, now);
   }
 
   serve(flight: Flight, now: number): void {
     this.load.onServed(flight.weight, now, this.#isStalled(now));
+    this.refusals.onServed(flight.weight, now);
     this.#window.serve(flight, now);
+  }
+
+  /** A command was refused for lack of time. That shows a load only if an idle group would serve it. */
+  onRefused({ timeoutMs, weight }: Pick<Queued, "timeoutMs" | "weight">, now: number): void {
+    const idleMs = fixedSpread * this.#window.leastDelayMs(weight);
+    if (timeoutMs > idleMs) this.refusals.onRefused(weight, now);
   }
 
   /** Brings the state up to date. `isWaiting` says whether commands wait for room in the window. */

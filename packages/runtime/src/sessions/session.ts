@@ -116,7 +116,7 @@ interface InternalOptions {
   /** How many commands may be in flight. Further ones wait. */
   readonly flyingCountMax?: number;
   /** Called while those commands wait for long, or are refused. */
-  readonly onOverload?: () => void;
+  readonly onOverload?: (refusingMs?: number) => void;
 }
 
 /** How one command of the library's own session differs from another. */

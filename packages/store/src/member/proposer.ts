@@ -34,7 +34,7 @@ export class MemberSession extends ReplicaSession {
 
   constructor(group: Group, views: Views) {
     const { replica, life, clock, timeoutMs } = group;
-    const onOverload = (): void => replica.noteOverload?.();
+    const onOverload = (refusingMs?: number): void => replica.noteOverload?.(refusingMs);
     super(replica, life, { clock, timeoutMs }, { isOwn: true, flyingCountMax, onOverload });
     this.#group = group;
     this.#views = views;
