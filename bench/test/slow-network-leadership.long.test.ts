@@ -75,6 +75,20 @@ test.concurrent("a warning names a follower whose disk is slow, and the leader s
   expect(await group.term()).toBe(term);
 });
 
+test.concurrent("a follower whose link cannot carry the log gets another leader, and a warning names the link", async (context) => {
+  const group = await NetworkGroup.start(testProcesses(context), { system: "replica" });
+  await makeLeader(group, 1);
+  // The writes need three times this rate.
+  group.machines.setLink(1, 2, { megabitsPerSecond: 1 });
+  const load = { call: "write", bytes: 20_000, perSecond: 20, ms: 40_000 } as const;
+  const loading = group.ask(3, "load", load);
+  await untilReplaced(group, 1);
+  await callDuring(group, [2], untilCallsAreFast);
+  await group.processOf(3).printed(/The link between node 1 and node 2 is slow/, waitMsMax);
+  expect(await loading).toMatchObject({ failedCount: 0 });
+  expect(await group.leader()).toBe(3);
+});
+
 test.concurrent("disks that stall in turn are not called slow, and the leader stays", async (context) => {
   const group = await NetworkGroup.start(testProcesses(context), { system: "replica" });
   await makeLeader(group, 1);

@@ -187,11 +187,11 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "refused, and the member warns of overload.",
   },
   {
-    days: ["bad:34", "bad:41"],
-    failure: /^much-slower: phase 2, .* at a follower|: phase \d, .* the leader reaches a follower/,
+    days: ["bad:41"],
+    failure: /^fault-unreported: phase 3, .* the leader reaches a follower/,
     cause:
-      "A narrow link between the leader and a follower is not reported, and that follower's calls can " +
-      "wait for as long as the link is narrow. 0.7.0 reports it as slow, and soon serves those calls again.",
+      "A narrow link is not reported while its follower keeps up and sends large commands over it, since " +
+      "those would slow an equal link too. 0.7.0 reports it as slow. The calls take about as long in both.",
   },
   {
     days: ["bad:71"],

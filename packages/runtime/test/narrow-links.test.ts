@@ -2,7 +2,7 @@
 import { at } from "@quorate/core";
 import { expect, test } from "vitest";
 import { longTest, sampled } from "../../../scripts/suite/effort.ts";
-import { Cluster, type ClusterOptions } from "./cluster.ts";
+import { Cluster, type ClusterOptions, type Watched } from "./cluster.ts";
 import { NarrowLinks } from "./narrow-link.ts";
 
 /** At `rate`, this command takes four election timeouts to cross a link. */
@@ -94,6 +94,47 @@ longTest(
     });
     expect(follower.events).toEqual([]);
     expect(links.sentBytes).toBeLessThan(2_100_000);
+  },
+);
+
+longTest("a follower whose link cannot carry the log gets another leader", async () => {
+  const { cluster, links, leader, follower } = await narrow();
+  const ends = [leader.id, follower.id];
+  links.bytesPerMs = (from, to) => (ends.includes(from) && ends.includes(to) ? rate / 4 : Infinity);
+  for (let step = 0; step < 120; step++) {
+    cluster.propose(leader, "x".repeat(20_000));
+    await cluster.run(100);
+  }
+  expect(ends).not.toContain(cluster.leader.id);
+  expect(cluster.leader.replica.status().slowMembers).toMatchObject([
+    { id: Math.min(...ends), cause: "network", peer: Math.max(...ends) },
+  ]);
+  const read = cluster.ask(follower);
+  await cluster.run(500);
+  expect(read.code).toBe("resolved");
+});
+
+longTest.for(["catches up", "has waiting callers", "makes bursts"] as const)(
+  "one of equal links is not called slow if its follower %s",
+  async (cause) => {
+    const { cluster, leader, follower } = await narrow();
+    const { term } = leader.replica.status();
+    const text = "x".repeat(8000);
+    if (cause === "catches up") cluster.hub.isolate(follower.id);
+    let calls: readonly Watched<unknown>[] = [];
+    for (let step = 0; step < 800; step++) {
+      calls = calls.filter(({ isSettled }) => !isSettled);
+      if (cause === "catches up") {
+        if (step === 200) cluster.hub.rejoin(follower.id);
+        cluster.propose(leader, text);
+      } else if (cause === "has waiting callers" || step % 40 === 0) {
+        const length = 8 - calls.length;
+        calls = [...calls, ...Array.from({ length }, () => cluster.propose(follower, text))];
+      }
+      await cluster.run(50);
+      const status = leader.replica.status();
+      expect([status.term, status.slowMembers ?? []]).toEqual([term, []]);
+    }
   },
 );
 

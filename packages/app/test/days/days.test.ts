@@ -21,6 +21,7 @@ const mended: readonly (readonly [string, number | string])[] = [
   ["a disk that stalls like the others is not called slow", "bad:87"],
   ["the large calls of apply after a stall of the disk are no slowness", "bad:81"],
   ["an overload of calls with a short timeout is reported", "bad:7"],
+  ["a follower whose link cannot carry the log gets another leader", "bad:34"],
   ["a quota explains the round trips of an earlier survey too", 3155],
   ["one slow command does not make each later call of apply take one", 3290],
   ["the first call of a restarted state machine is no yardstick", 4032],

@@ -100,7 +100,7 @@ function aboutLink(
     message:
       `The link between ${ends} is slow: a round trip takes ${ms} ms, compared with ` +
       `${usual(othersMs)} on the other links. While one of the two leads, calls at the other are slow.`,
-    remedy: "Check that link for delay and lost packets.",
+    remedy: "Check that link for delay, lost packets and a lack of bandwidth.",
     peers,
   };
 }

@@ -10,6 +10,8 @@ export interface Voter {
   readonly id: NodeId;
   readonly priority: number;
   readonly health: HealthReport | undefined;
+  /** Whether this voter falls ever further behind, while frames wait for the leader's link to it. */
+  readonly isFallingBehind?: boolean | undefined;
 }
 
 /** The voters of a group, as its leader sees them. */
@@ -128,7 +130,36 @@ export function findSlowMembers(
         (peer) => slowLinkOf(voter, peer, voters, isSuspect(voter.id, "network", peer.id)) ?? [],
       ),
   );
-  return [...slow, ...links];
+  const narrow = isLeaderLoaded ? sound.flatMap((voter) => narrowLinkOf(voter, voters) ?? []) : [];
+  return [...slow, ...links, ...narrow];
+}
+
+/**
+ * Whether `behind` falls behind for its link to the leader alone, so that `third` might feed it. If the
+ * leader's link to `third` has a queue too, the load is the cause. If the link between these two has one,
+ * `behind` is. That link is idle, so only a handover can show its rate.
+ */
+export function mayFeed(third: Voter, behind: Voter, { leader }: Voters): boolean {
+  const [full, busy, idle] = [
+    linkOf(leader, behind.id),
+    linkOf(leader, third.id),
+    linkOf(third, behind.id),
+  ];
+  if (full === undefined || busy === undefined || idle === undefined) return false;
+  // On a link that stays full, a queue passes for distance. So only what both other links have is left out.
+  const distanceMs = Math.min(busy.distanceMs, idle.distanceMs);
+  return isMuchLess(Math.max(busy.highMs, idle.highMs) - distanceMs, full.highMs - distanceMs);
+}
+
+/** No load excuses a link that cannot carry the entries which the leader's other links do carry. */
+function narrowLinkOf(voter: Voter, voters: Voters): SlowMember | undefined {
+  if (voter.isFallingBehind !== true) return undefined;
+  const third = voters.reached.find((one) => mayFeed(one, voter, voters));
+  if (third === undefined) return undefined;
+  const { leader } = voters;
+  const tripMs = (to: Voter): number => roundTripMs(leader, to, voters, "highMs", "nothing");
+  const [id, peer] = [Math.min(leader.id, voter.id), Math.max(leader.id, voter.id)];
+  return { id, cause: "network", peer, ms: tripMs(voter), othersMs: tripMs(third) };
 }
 
 /** The bound for a voter that is judged. Those with which it is compared always count with `highMs`. */

@@ -8,9 +8,14 @@ import {
   none,
   type Ticks,
 } from "@quorate/core";
-import type { Clock } from "../api/ports.ts";
-import type { ProcessHealth } from "./process.ts";
-import type { CoreView } from "../api/core.ts";
+import type { RoomsWith } from "../base/rooms.ts";
+import { smallFrameBytesMax } from "../network/overtaking.ts";
+import { type ProcessHealth, reachMsOf } from "./process.ts";
+
+/** A voter falls behind if its backlog has grown in so many spans in a row. A burst fills only one. */
+const growthCountMin = 2;
+
+type UsedRooms = RoomsWith<"snapshots" | "calls">;
 
 /**
  * An append or a round of reads whose acknowledgement is timed. The number that does not apply is infinite.
@@ -21,27 +26,36 @@ interface Timed {
   readonly sentAt: number;
 }
 
+/** A span of `reachMsOf`, in which the leader compares what it appends with what a full link carries. */
+interface Span {
+  ticks: Ticks;
+  /** The sum of the appended and the queued bytes at which the backlog would be as large as at the start. */
+  evenBytes: number;
+  /** In how many spans before this one the backlog has grown without a break. */
+  readonly growthCount: number;
+}
+
 interface Follower {
   silentTicks: Ticks;
   confirmedRound: number;
   /** "due" if the next message that asks for an acknowledgement is to be timed. */
   timed: Timed | "due" | undefined;
+  /** Present while entries wait for its link. */
+  span: Span | undefined;
 }
 
 /**
- * What a leader learns about its followers from the messages that it sends anyway: which are silent, and how
- * long voters take to acknowledge. At most one message to each voter is timed in a tick.
+ * What a leader learns about its followers from the messages that it sends anyway: which are silent, which
+ * fall behind, and how long voters take to acknowledge. At most one message to each voter is timed in a tick.
  */
 export class FollowerMonitor {
-  readonly #node: CoreView;
-  readonly #clock: Clock;
+  readonly #rooms: UsedRooms;
   readonly #process: ProcessHealth;
   #followers = new Map<NodeId, Follower>();
   #confState: ConfState | undefined;
 
-  constructor(node: CoreView, clock: Clock, process: ProcessHealth) {
-    this.#node = node;
-    this.#clock = clock;
+  constructor(rooms: UsedRooms, process: ProcessHealth) {
+    this.#rooms = rooms;
     this.#process = process;
   }
 
@@ -50,25 +64,39 @@ export class FollowerMonitor {
     return this.#followers.get(id)?.silentTicks ?? 0;
   }
 
+  /**
+   * Whether the link to the voter `id` stays full, and carries less than the log grows. A voter that catches
+   * up fills its link too, but its backlog shrinks.
+   */
+  isFallingBehind(id: NodeId): boolean {
+    return (this.#followers.get(id)?.span?.growthCount ?? 0) >= growthCountMin;
+  }
+
   onTicks(count: Ticks): void {
-    const { confState } = this.#node;
+    const { confState } = this.#rooms.node;
     if (confState !== this.#confState) this.#follow(confState);
     for (const [id, follower] of this.#followers) {
       follower.silentTicks += count;
-      if (confState.voters.includes(id)) follower.timed ??= "due";
+      const isVoter = confState.voters.includes(id);
+      if (isVoter) follower.timed ??= "due";
+      follower.span = isVoter && this.#isFull(id) ? this.#spanAfter(count, id, follower) : undefined;
     }
   }
 
   onSent(messages: readonly Message[]): void {
+    const { clock } = this.#rooms;
     for (let offset = 0; offset < messages.length; offset++) {
       const message = at(messages, offset);
       const follower = this.#followers.get(message.to);
+      if (follower?.span !== undefined && message.kind === "append-entries") {
+        for (const { data } of message.entries) follower.span.evenBytes += data.length;
+      }
       if (follower?.timed !== "due") continue;
       if (message.kind === "append-entries" && message.entries.length > 0) {
         const index = message.prev.index + message.entries.length;
-        follower.timed = { index, round: Infinity, sentAt: this.#clock.now() };
+        follower.timed = { index, round: Infinity, sentAt: clock.now() };
       } else if (message.kind === "heartbeat" && message.readRound > follower.confirmedRound) {
-        follower.timed = { index: Infinity, round: message.readRound, sentAt: this.#clock.now() };
+        follower.timed = { index: Infinity, round: message.readRound, sentAt: clock.now() };
       }
     }
   }
@@ -89,7 +117,7 @@ export class FollowerMonitor {
     follower.confirmedRound = Math.max(follower.confirmedRound, round);
     const { timed } = follower;
     if (typeof timed !== "object" || (index < timed.index && round < timed.round)) return;
-    const now = this.#clock.now();
+    const now = this.#rooms.clock.now();
     this.#process.acknowledgementsOf(id).add(now - timed.sentAt, now);
     follower.timed = undefined;
   }
@@ -100,15 +128,37 @@ export class FollowerMonitor {
     if (follower !== undefined) follower.timed = undefined;
   }
 
+  /** Whether entries wait for the link to `id`, although it answers. A host's groups share their links. */
+  #isFull(id: NodeId): boolean {
+    const { options, snapshots } = this.#rooms;
+    return (
+      options.hostHealth === undefined &&
+      options.network.queuedBytes(id) > smallFrameBytesMax &&
+      this.silentTicks(id) * options.tickMs < reachMsOf(options) &&
+      !snapshots.sender.sending.some(({ peer }) => peer === id)
+    );
+  }
+
+  /** The span of the voter `id` after `count` more ticks with a full link. */
+  #spanAfter(count: Ticks, id: NodeId, { span }: Follower): Span {
+    const { options, calls } = this.#rooms;
+    const evenBytes = calls.proposals.appendedBytes + options.network.queuedBytes(id);
+    if (span === undefined) return { ticks: 0, evenBytes, growthCount: 0 };
+    span.ticks += count;
+    if (span.ticks * options.tickMs < reachMsOf(options)) return span;
+    const hasGrown = evenBytes - span.evenBytes > smallFrameBytesMax;
+    return { ticks: 0, evenBytes, growthCount: hasGrown ? span.growthCount + 1 : 0 };
+  }
+
   #follow(confState: ConfState): void {
     const before = this.#followers;
     this.#confState = confState;
     this.#followers = new Map();
     for (const id of membersOf(confState)) {
-      if (id === this.#node.id) continue;
+      if (id === this.#rooms.node.id) continue;
       this.#followers.set(
         id,
-        before.get(id) ?? { silentTicks: 0, confirmedRound: none, timed: undefined },
+        before.get(id) ?? { silentTicks: 0, confirmedRound: none, timed: undefined, span: undefined },
       );
     }
   }

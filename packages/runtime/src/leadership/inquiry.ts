@@ -27,7 +27,7 @@ import type { Follower, Situation } from "./situation.ts";
 /** The most unreachable members that one question names. */
 const lostCountMax = 8;
 
-type UsedRooms = RoomsWith<"network" | "peers" | "members">;
+type UsedRooms = RoomsWith<"network" | "peers" | "snapshots" | "calls" | "members">;
 
 /** The part of a situation that the leader does not get from its followers. */
 export type Occasion = Partial<Pick<Situation, "wish" | "apply" | "isPriorityDue">>;
@@ -67,9 +67,9 @@ export class Inquiry {
   #wasChosen = false;
 
   constructor(rooms: UsedRooms, health: HealthMonitor, history: LeadershipHistory) {
-    const { node, clock } = rooms;
+    const { node } = rooms;
     this.term = node.term;
-    this.followers = new FollowerMonitor(node, clock, health.process);
+    this.followers = new FollowerMonitor(rooms, health.process);
     this.#rooms = rooms;
     this.#health = health;
     this.#history = history;
@@ -100,6 +100,10 @@ export class Inquiry {
     this.#ticks += count;
     const isLookDue = this.#ticks >= options.electionTimeoutTicks;
     if (isLookDue) this.#look();
+    // So few acknowledgements may cross a link which is far too narrow that their times start no survey.
+    if (node.confState.voters.some((id) => this.followers.isFallingBehind(id))) {
+      this.#schedule.run(periodMs);
+    }
     if (this.isSurveying && this.#health.isLoaded()) this.#health.process.onLoaded();
     if (this.isSurveying || needsReports) {
       const isReportDue = clock.now() - this.#askedAt >= reachMsOf(options) / 3;
@@ -322,6 +326,7 @@ export class Inquiry {
       id,
       priority: rooms.members.priorityOf(id),
       health: answer?.health,
+      isFallingBehind: this.followers.isFallingBehind(id),
       role: rooms.members.isWitness(id) ? "witness" : role,
       isReached: this.#isReached(id),
       silentMs: this.followers.silentTicks(id) * this.#rooms.options.tickMs,

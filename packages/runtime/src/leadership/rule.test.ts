@@ -112,7 +112,20 @@ type Row = [string, Scene, string];
 const badDisk = { nodes: { 1: slowDisk } };
 const distant = { links: { 1: far(150) } };
 
+const outrun = (links: Record<string, Link> = {}, third = {}): Scene => ({
+  nodes: { 2: { isFallingBehind: true }, 3: third },
+  links: { "1-2": ms(2, 250), ...links },
+  loadedMs: 9000,
+});
+
 test.each<Row>([
+  ["a follower falls behind on its link", outrun(), "slow 3"],
+  ["that follower answers all voters late", outrun({ "2-3": ms(2, 250) }), "stays"],
+  ["the link to the third voter is full too", outrun({ "1-3": far(200) }), "stays"],
+  ["it falls behind, and all are far apart", outrun({ all: far(150), "1-2": far(350) }), "slow 3"],
+  ["the voter that could feed it is slow", outrun({}, { apply: ms(900) }), "stays"],
+  ["it falls behind, but handovers have not helped", { ...outrun(), isBackingOff: true }, "stays"],
+  ["it falls behind, but the option is off", { ...outrun(), handOverWhenSlow: false }, "stays"],
   ["all are sound", {}, "stays"],
   ["its disk is slow", badDisk, "slow 2,3"],
   ["its state machine is slow", { nodes: { 1: { apply: ms(200) } } }, "slow 2,3"],
@@ -335,6 +348,9 @@ test.each<Row>([
     "2 disk 150 2",
   ],
   ["one slow link", { links: { "2-3": far(200) } }, "2 network 3 200 2"],
+  ["a full link on which a follower keeps up", { ...outrun(), nodes: {} }, ""],
+  ["full links on one of which a follower falls behind", outrun({ "1-3": far(200) }), ""],
+  ["a link on which a follower falls behind", outrun(), "1 network 2 250 2"],
   ["equal regions", { links: { all: far(150) } }, ""],
   [
     "a distant voter of lower priority",

@@ -6,6 +6,7 @@ import {
   commonDelayMs,
   type Excuse,
   linkOf,
+  mayFeed,
   type Voter,
   type WriteTimes,
   writeTimesOf,
@@ -45,6 +46,7 @@ const reasons: readonly (readonly [HandoverReason, (situation: Situation) => Fol
   ["state-machine", withBetterStateMachine],
   ["unreachable", withWiderReach],
   ["slow", withFasterWrites],
+  ["slow", withFreeLink],
   ["priority", withHigherPriority],
 ];
 
@@ -166,6 +168,19 @@ function withFasterWrites(situation: Situation): Followers {
     }
     return excuses.every((excuse) => isFaster(situation, one, leader, excuse));
   });
+}
+
+/** A voter that falls behind on its link to this leader may be able to follow another. */
+function withFreeLink(situation: Situation): Followers {
+  const { voters, slow, isBackingOff } = situation;
+  const behind = voters.reached.filter(({ isFallingBehind }) => isFallingBehind === true);
+  if (behind.length === 0 || isBackingOff) return [];
+  return alternativesOf(situation).filter(
+    (one) =>
+      behind.every((other) => mayFeed(one, other, voters)) &&
+      !slow.includes(one.id) &&
+      !isFaster(situation, voters.leader, one, "nothing"),
+  );
 }
 
 function withHigherPriority(situation: Situation): Followers {
