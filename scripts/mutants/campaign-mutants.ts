@@ -105,8 +105,8 @@ export const campaignMutants: readonly Mutant[] = [
     patches: [
       {
         file: election,
-        find: "const givesWay = message.from < state.id || !isUpToDate(state.log.last, message.last);",
-        replace: "const givesWay = true;",
+        find: 'state.role.kind === "pre-candidate" && givesWay(state, message)',
+        replace: 'state.role.kind === "pre-candidate"',
       },
     ],
     why: "Of two who ask for pre-votes at the same time both give way, and nobody is elected.",

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { newEntry, origin } from "./entry.ts";
 import type { Term, Ticks } from "./ids.ts";
-import type { Message } from "./message.ts";
+import type { Message, RequestVote } from "./message.ts";
 import type { RaftOptions } from "./options.ts";
 import { RaftNode } from "./raft-node.ts";
 
@@ -34,7 +34,7 @@ function vote(from: number, term: Term, granted = true): Message {
   return { kind: "request-vote-response", from, to: 1, term, granted };
 }
 
-function request(from: number, term: Term): Message {
+function request(from: number, term: Term): RequestVote {
   return { kind: "request-vote", from, to: 1, term, last: origin };
 }
 
@@ -94,6 +94,47 @@ test("a candidate allows three times as long as a vote has taken", () => {
   pass(node, 9);
   node.step(vote(3, 1));
   expectTimeoutFrom(node, 27);
+});
+
+test("after a split vote, the better candidate waits only the configured timeout, and the other one longer", () => {
+  const better = candidate(20);
+  better.step(request(2, 1));
+  expectTimeoutFrom(better, timeout);
+
+  const worse = candidate(20);
+  worse.step({ ...request(2, 1), last: { term: 1, index: 1 } });
+  expectTimeoutFrom(worse, 60);
+});
+
+test.each([
+  [2, 3],
+  [3, 2],
+])("a candidate that has a better rival does not go first, if %i asks before %i", (...rivals) => {
+  const node = candidate(20);
+  for (const from of rivals) {
+    node.step({ ...request(from, 1), last: from === 2 ? { term: 1, index: 1 } : origin });
+  }
+  expectTimeoutFrom(node, 60);
+});
+
+test("a node goes first in three terms, and then waits out its longer timeout once", () => {
+  const node = candidate(0);
+  pass(node, 9);
+  node.step(vote(3, 1));
+  for (const least of [timeout, timeout, timeout, 27, timeout]) {
+    node.step(request(2, node.term));
+    expectTimeoutFrom(node, least);
+    passTimeout(node);
+    expectTimeoutFrom(node, 27);
+  }
+});
+
+test("a node from an image of 0.8.0 never goes first, so that its flight record replays", () => {
+  const image = candidate(20).image();
+  const backoff = image.backoff && { ...image.backoff, rank: undefined };
+  const node = RaftNode.fromImage({ ...image, backoff });
+  node.step(request(2, 1));
+  expectTimeoutFrom(node, 60);
 });
 
 test("a rival's late request counts only if its refusal has overtaken it", () => {

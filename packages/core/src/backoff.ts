@@ -3,6 +3,10 @@
 // the next. So a node without a leader waits longer between its campaigns once it has seen that votes take
 // long. Silence shows nothing of the kind, so a partition changes no timer.
 //
+// A node learns that its disk has recovered only from the next sync. If all nodes waited after a failed
+// election, there would be none for long. So the best of the rivals in an election goes first: it waits only
+// the configured timeout, and the longer timeouts of the others leave it the time to win.
+//
 // Only the timer for campaigns grows. The wait for a silent leader, loyalty, leases and the quorum check go
 // by `options.electionTimeoutTicks`.
 import { mustSync } from "./hard-state.ts";
@@ -17,6 +21,7 @@ export const noBackoff: Backoff = {
   syncTicks: 0,
   endedTerms: undefined,
   refusals: new Map(),
+  rank: { term: none, isFirst: false, firstCount: 0 },
 };
 
 /**
@@ -30,6 +35,12 @@ const syncsPerElection = 3;
  * its node from campaigning for minutes more.
  */
 const syncGrowthMax = 8;
+
+/**
+ * In how many terms a node may go first before it has to wait out a longer timeout. Going first cuts an
+ * election short. Without a limit, a fast rival could provoke that in every term, and no slow vote would count.
+ */
+const firstCountMax = 3;
 
 /** Draws the timeout of the election timer from [T, 2T), and adds this node's delay (§5.2). */
 export function drawElectionTimeout(state: RaftState): void {
@@ -45,7 +56,8 @@ export function tickBackoff(state: RaftState): void {
   if (leaderOf(state) !== none) {
     // A new leader may be deposed at once, by a candidate whose later term was still being synced. If the
     // nodes had forgotten by then how slow votes are, the same would happen to the next leader.
-    if (backoff !== noBackoff && hasCommittedInTerm(state)) state.backoff = noBackoff;
+    if (backoff === noBackoff || !hasCommittedInTerm(state)) return;
+    state.backoff = backoff.rank === undefined ? { ...noBackoff, rank: undefined } : noBackoff;
     return;
   }
   const before = leastTimeoutOf(state);
@@ -65,7 +77,7 @@ export function noteSynced(state: RaftState): void {
   const { backoff } = state;
   if (backoff === undefined || backoff.syncTicks + backoff.forSyncTicks === 0) return;
   const before = leastTimeoutOf(state);
-  const forSyncTicks = Math.min(before, syncsPerElection * backoff.syncTicks);
+  const forSyncTicks = Math.min(slowTimeoutOf(state), syncsPerElection * backoff.syncTicks);
   state.backoff = { ...backoff, forSyncTicks, syncTicks: 0 };
   if (leastTimeoutOf(state) < before) drawElectionTimeout(state);
 }
@@ -74,8 +86,25 @@ export function noteSynced(state: RaftState): void {
 export function noteTimeout(state: RaftState): void {
   const { backoff, term } = state;
   if (backoff === undefined || leaderOf(state) !== none || term === none) return;
+  // A node that goes first has not tried whether its longer timeout is enough.
+  if (goesFirst(state)) return;
   const endedTerms = { first: backoff.endedTerms?.first ?? term, last: term };
-  state.backoff = { ...backoff, endedTerms };
+  state.backoff = { ...backoff, endedTerms, rank: backoff.rank && noBackoff.rank };
+}
+
+/**
+ * A candidate of this term has asked for a vote. `isAhead` says that this node refuses it, and is the better
+ * of the two. The node goes first while that holds for all candidates of the term.
+ */
+export function noteCandidate(state: RaftState, isAhead: boolean): void {
+  const { backoff, term } = state;
+  if (backoff?.rank === undefined || leaderOf(state) !== none) return;
+  const { rank } = backoff;
+  if (isAhead && (rank.term === term || rank.firstCount >= firstCountMax)) return;
+  const before = leastTimeoutOf(state);
+  const firstCount = rank.firstCount + (isAhead ? 1 : 0);
+  state.backoff = { ...backoff, rank: { term, isFirst: isAhead, firstCount } };
+  if (leastTimeoutOf(state) !== before) drawElectionTimeout(state);
 }
 
 /** Looks at a real vote, or at a request for one, for signs that the sender's disk is slow. */
@@ -91,7 +120,7 @@ export function noteVote(state: RaftState, message: RequestVote | RequestVoteRes
   // refusal needs no sync. If it has overtaken the request, the request has waited for the disk.
   if (message.kind === "request-vote" && term > (backoff.refusals.get(from) ?? none)) return;
   const needed = timeoutForVote(state, backoff, term);
-  if (needed <= leastTimeoutOf(state)) return;
+  if (needed <= slowTimeoutOf(state)) return;
   // The timeout doubles again only after the longer one has proved too short as well.
   state.backoff = { ...backoff, forVotesTicks: needed, endedTerms: undefined };
   drawElectionTimeout(state);
@@ -101,7 +130,7 @@ export function noteVote(state: RaftState, message: RequestVote | RequestVoteRes
 function timeoutForVote(state: RaftState, { endedTerms }: Backoff, term: Term): Ticks {
   // This node's timer has ended that election, so nobody knows how much longer it should have lasted.
   if (endedTerms !== undefined && endedTerms.first <= term && term <= endedTerms.last) {
-    return 2 * leastTimeoutOf(state);
+    return 2 * slowTimeoutOf(state);
   }
   // The timer of a candidate shows how long the vote has taken.
   const isOwnCampaign = term === state.term && state.vote === state.id;
@@ -109,7 +138,17 @@ function timeoutForVote(state: RaftState, { endedTerms }: Backoff, term: Term): 
 }
 
 /** The shortest timeout of a node that has no leader. */
-function leastTimeoutOf({ options, backoff = noBackoff }: RaftState): Ticks {
+function leastTimeoutOf(state: RaftState): Ticks {
+  return goesFirst(state) ? state.options.electionTimeoutTicks : slowTimeoutOf(state);
+}
+
+/** Whether this node is the best of the rivals in its term, and so does not use the longer timeout. */
+function goesFirst({ backoff, term }: RaftState): boolean {
+  return backoff?.rank?.isFirst === true && backoff.rank.term === term;
+}
+
+/** The shortest timeout that leaves time for votes as slow as this node has seen them. */
+function slowTimeoutOf({ options, backoff = noBackoff }: RaftState): Ticks {
   const settled = Math.max(
     options.electionTimeoutTicks,
     backoff.forVotesTicks,

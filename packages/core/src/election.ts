@@ -1,4 +1,4 @@
-import { noteTimeout } from "./backoff.ts";
+import { noteCandidate, noteTimeout } from "./backoff.ts";
 import { doubtedEntry, noteOtherLog } from "./doubt.ts";
 import { type EntryId, idOf, isUpToDate } from "./entry.ts";
 import { RaftError } from "./errors.ts";
@@ -181,10 +181,14 @@ export function onPreVote(state: RaftState, message: PreVote): void {
     granted,
     ...committedFor(state, message.last),
   });
-  const givesWay = message.from < state.id || !isUpToDate(state.log.last, message.last);
-  if (granted && state.role.kind === "pre-candidate" && givesWay) {
+  if (granted && state.role.kind === "pre-candidate" && givesWay(state, message)) {
     becomeFollower(state, state.term, none);
   }
+}
+
+/** Of two rivals, the one with the worse log gives way, or with equal logs the one with the higher id. */
+function givesWay({ id, log }: RaftState, { from, last }: PreVote | RequestVote): boolean {
+  return isUpToDate(last, log.last) && (from < id || !isUpToDate(log.last, last));
 }
 
 /** Votes at most once in a term, and only for a log at least as up-to-date as its own (§5.2, §5.4.1). */
@@ -199,6 +203,7 @@ export function onRequestVote(state: RaftState, message: RequestVote): void {
     granted,
     ...committedFor(state, message.last),
   };
+  noteCandidate(state, !granted && !givesWay(state, message));
   if (!granted) {
     state.outbox.messages.push(response);
     return;

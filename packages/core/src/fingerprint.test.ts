@@ -153,6 +153,8 @@ const temporal: Record<string, Change> = {
   syncTicks: (state) => (state.backoff = { ...noBackoff, syncTicks: 1 }),
   endedTerms: (state) => (state.backoff = { ...noBackoff, endedTerms: { first: 1, last: 1 } }),
   refusals: (state) => (state.backoff = { ...noBackoff, refusals: new Map([[2, 1]]) }),
+  rank: (state) =>
+    (state.backoff = { ...noBackoff, rank: { term: 1, isFirst: true, firstCount: 1 } }),
   heartbeatElapsedTicks: (state) => (state.heartbeatElapsedTicks += 1),
   random: (state) => state.random.uint32(),
   nextReadId: (state) => (state.nextReadId += 1),

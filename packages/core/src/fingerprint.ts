@@ -303,10 +303,11 @@ function timeText(state: RaftState, name: Namer): string {
 
 function backoffText({ backoff }: RaftState, name: Namer): string {
   if (backoff === undefined) return "";
-  const { forVotesTicks, forSyncTicks, syncTicks, endedTerms, refusals } = backoff;
+  const { forVotesTicks, forSyncTicks, syncTicks, endedTerms, refusals, rank } = backoff;
   const ended = `${endedTerms?.first ?? none}-${endedTerms?.last ?? none}`;
   const ticks = `${forVotesTicks}/${forSyncTicks}/${syncTicks}`;
-  return `${ticks}/${ended}/${byName(refusals, name, (term) => `:${term}`)}`;
+  const ranked = rank === undefined ? "" : `${rank.term}-${rank.isFirst}-${rank.firstCount}`;
+  return `${ticks}/${ended}/${ranked}/${byName(refusals, name, (term) => `:${term}`)}`;
 }
 
 /**

@@ -154,6 +154,21 @@ export interface Backoff {
   readonly endedTerms: { readonly first: Term; readonly last: Term } | undefined;
   /** For each voter that has refused this node its vote, the last term in which it did. */
   readonly refusals: ReadonlyMap<NodeId, Term>;
+  /**
+   * Undefined in a node that continues from an image of 0.8.0: it never goes first, so that a flight record
+   * replays as it was recorded.
+   */
+  readonly rank: Rank | undefined;
+}
+
+/** How a node compares with the candidates that have asked for its vote. It is never changed. @internal */
+export interface Rank {
+  /** The term of those candidates, or `none`. */
+  readonly term: Term;
+  /** Whether the node has refused them all, and is better than each. */
+  readonly isFirst: boolean;
+  /** In how many terms that was so, since the node last waited out its longer timeout. */
+  readonly firstCount: number;
 }
 
 /**

@@ -14,17 +14,19 @@ import { Host, type World } from "./host.ts";
 /** The default election timeout. */
 const timeout = 10;
 
-/** A node whose disk syncs one batch of Readys at a time. */
+/** A node whose disk syncs one batch of Readys at a time. From `recoversAt` on, a sync takes no time. */
 class SlowNode {
   readonly host: Host;
   readonly #syncTicks: Ticks;
+  readonly #recoversAt: Ticks;
   /** The newest Ready that was accepted, and whether it waits for a sync that has not begun. */
   #newest = { number: 0, needsSync: false };
   #sync: { number: number; readonly endsAt: Ticks } | undefined;
 
-  constructor(host: Host, syncTicks: Ticks) {
+  constructor(host: Host, syncTicks: Ticks, recoversAt: Ticks) {
     this.host = host;
     this.#syncTicks = syncTicks;
+    this.#recoversAt = recoversAt;
   }
 
   work(now: Ticks): void {
@@ -41,23 +43,32 @@ class SlowNode {
     if (this.#sync !== undefined) {
       if (!needsSync) this.#sync.number = number;
     } else if (needsSync) {
-      this.#sync = { number, endsAt: now + this.#syncTicks };
+      this.#sync = { number, endsAt: Math.min(now + this.#syncTicks, this.#recoversAt) };
       this.#newest.needsSync = false;
     } else host.finish();
     host.apply(host.node.appliedIndex);
   }
 }
 
+/** What else goes on in a run. */
+interface Conditions {
+  /** Only the messages arrive that this accepts. */
+  readonly passes?: (message: Message, now: Ticks) => boolean;
+  /** When all disks become fast. */
+  readonly recoversAt?: Ticks;
+  /** Unless this is set, the last voter has an entry that the others lack. */
+  readonly hasEqualLogs?: boolean;
+}
+
 /**
  * Runs a group until a leader has committed an entry, and returns the ticks that this took, or `Infinity`
- * after `ticksMax`. `syncs` has the time of a sync for each voter, or undefined for one that is down. The
- * last voter has an entry that the others lack. Only the messages arrive that `passes` accepts.
+ * after `ticksMax`. `syncs` has the time of a sync for each voter, or undefined for one that is down.
  */
 function ticksToCommit(
   syncs: readonly (Ticks | undefined)[],
   options: RaftOptions,
   ticksMax: Ticks,
-  passes: (message: Message, now: Ticks) => boolean = () => true,
+  { passes = () => true, recoversAt = Infinity, hasEqualLogs = false }: Conditions = {},
 ): Ticks {
   const ids = syncs.map((_, offset) => offset + 1);
   let sent: Message[] = [];
@@ -70,10 +81,12 @@ function ticksToCommit(
   const hosts = new Map<NodeId, SlowNode>();
   for (const [offset, syncTicks] of syncs.entries()) {
     const id = offset + 1;
-    const entries = id === ids.length ? [newEntry({ term: 1, index: 1 }, "no-op")] : [];
+    const isAhead = id === ids.length && !hasEqualLogs;
+    const entries = isAhead ? [newEntry({ term: 1, index: 1 }, "no-op")] : [];
     const storage = { ...emptyStorage, hardState: { term: 1, vote: 0, commitIndex: 0 }, entries };
     if (syncTicks === undefined) continue;
-    hosts.set(id, new SlowNode(new Host(id, ids, { storage, ...options }, world), syncTicks));
+    const host = new Host(id, ids, { storage, ...options }, world);
+    hosts.set(id, new SlowNode(host, syncTicks, recoversAt));
   }
   for (let now = 0; now < ticksMax; now++) {
     const arrived = sent.filter((message) => passes(message, now));
@@ -96,6 +109,7 @@ const groups: Record<string, (slow: Ticks) => readonly (Ticks | undefined)[]> = 
   "two slow voters of three": (slow) => [down, slow, slow],
   "a slow voter and a fast one with the better log": (slow) => [down, slow, 0],
   "a fast voter and a slow one with the better log": (slow) => [down, 0, slow],
+  "a slow voter and two fast rivals of five": (slow) => [down, down, slow, 0, 0],
   "four uneven voters of seven": (slow) => [down, down, down, 0, slow / 4, slow, slow / 2],
   "seven slow voters": (slow) => Array.from({ length: 7 }, () => slow),
 };
@@ -109,6 +123,25 @@ describe.each([true, false])("with preVote %s", (preVote) => {
       }
     }
   });
+
+  test.each(Object.entries(groups))(
+    "%s elect within five timeouts after their disks have recovered, in nine trials of ten",
+    (_, syncsOf) => {
+      const trialCount = sized(10, 100);
+      for (const slow of sized([10], [1.5, 3, 10]).map((times) => times * timeout)) {
+        let lateCount = 0;
+        for (let seed = 1; seed <= trialCount; seed++) {
+          // The spells last from one to six syncs.
+          const recoversAt = Math.round(slow * (1 + (5 * seed) / trialCount));
+          const conditions = { recoversAt, hasEqualLogs: seed % 2 === 0 };
+          const ticksMax = recoversAt + 5 * timeout;
+          const ticks = ticksToCommit(syncsOf(slow), { preVote, seed }, ticksMax, conditions);
+          if (ticks === Infinity) lateCount += 1;
+        }
+        expect(lateCount, `syncs of ${slow} ticks`).toBeLessThanOrEqual(trialCount / 10);
+      }
+    },
+  );
 });
 
 const partitions: Record<string, (message: Message) => boolean> = {
@@ -122,7 +155,7 @@ describe.each([true, false])("with preVote %s", (preVote) => {
     const healsAt = sized(50, 300) * timeout;
     for (let seed = 1; seed <= sized(2, 20); seed++) {
       const passes = (message: Message, now: Ticks): boolean => now >= healsAt || works(message);
-      const ticks = ticksToCommit([0, 0, 0], { preVote, seed }, 2 * healsAt, passes);
+      const ticks = ticksToCommit([0, 0, 0], { preVote, seed }, 2 * healsAt, { passes });
       expect(ticks - healsAt, `seed ${seed}`).toBeLessThan(8 * timeout);
     }
   });

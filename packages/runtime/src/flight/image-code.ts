@@ -32,8 +32,10 @@ const reasons: readonly (StepDownReason | undefined)[] = [
 ];
 /** Added to the number of the reason if a doubt follows. */
 const doubtFlag = 16;
-/** Added to the number of the reason if a backoff follows, as it does in every record of version 2. */
+/** Added to the number of the reason if a backoff follows, as it does in every record from version 2 on. */
 const backoffFlag = 32;
+/** Added as well if the backoff has a rank, as it does in every record from version 3 on. */
+const rankFlag = 64;
 
 /**
  * Writes all of `image`, starting with the index from which its log is described; only the lengths of
@@ -67,7 +69,11 @@ type OptionalParts = Pick<NodeImage, "stepDownReason" | "doubt" | "backoff">;
 
 function writeOptionalParts(stream: FlightWriter, parts: OptionalParts): void {
   const { stepDownReason, doubt, backoff } = parts;
-  const flags = (doubt === undefined ? 0 : doubtFlag) + (backoff === undefined ? 0 : backoffFlag);
+  const rank = backoff?.rank;
+  const flags =
+    (doubt === undefined ? 0 : doubtFlag) +
+    (backoff === undefined ? 0 : backoffFlag) +
+    (rank === undefined ? 0 : rankFlag);
   stream.number(reasons.indexOf(stepDownReason) + flags);
   if (doubt !== undefined) {
     writeId(stream, doubt.last);
@@ -85,6 +91,11 @@ function writeOptionalParts(stream: FlightWriter, parts: OptionalParts): void {
     stream.number(backoff.endedTerms?.last ?? none);
     writeMap(stream, backoff.refusals);
   }
+  if (rank !== undefined) {
+    stream.number(rank.term);
+    stream.flag(rank.isFirst);
+    stream.number(rank.firstCount);
+  }
 }
 
 function readOptionalParts(stream: FlightReader): OptionalParts {
@@ -92,7 +103,7 @@ function readOptionalParts(stream: FlightReader): OptionalParts {
   return {
     stepDownReason: reasons[number % doubtFlag],
     doubt: number % backoffFlag >= doubtFlag ? readDoubt(stream) : undefined,
-    backoff: number >= backoffFlag ? readBackoff(stream) : undefined,
+    backoff: number >= backoffFlag ? readBackoff(stream, number >= rankFlag) : undefined,
   };
 }
 
@@ -102,7 +113,7 @@ function readDoubt(stream: FlightReader): NodeImage["doubt"] {
   return { last, otherLogs };
 }
 
-function readBackoff(stream: FlightReader): NodeImage["backoff"] {
+function readBackoff(stream: FlightReader, hasRank: boolean): NodeImage["backoff"] {
   const [forVotesTicks, forSyncTicks, syncTicks] = [
     stream.number(),
     stream.number(),
@@ -110,7 +121,11 @@ function readBackoff(stream: FlightReader): NodeImage["backoff"] {
   ];
   const [first, last] = [stream.number(), stream.number()];
   const endedTerms = first === none ? undefined : { first, last };
-  return { forVotesTicks, forSyncTicks, syncTicks, endedTerms, refusals: readMap(stream) };
+  const refusals = readMap(stream);
+  const rank = hasRank
+    ? { term: stream.number(), isFirst: stream.flag(), firstCount: stream.number() }
+    : undefined;
+  return { forVotesTicks, forSyncTicks, syncTicks, endedTerms, refusals, rank };
 }
 
 /** The numeric fields, in the order in which they are written. */
