@@ -8,6 +8,7 @@ import { diskConformance } from "@quorate/wal/testing";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { needs } from "../../../scripts/suite/needs.ts";
+import { poolWatch } from "../src/disk/file-calls.ts";
 import type { FlightRecordResult } from "../src/disk/flight-files.ts";
 import { startReplica } from "../src/forming/start-replica.ts";
 import { openHostDisks } from "../src/host/disks.ts";
@@ -198,6 +199,28 @@ describe("the disk of a copy", () => {
     await file.write(2, [Uint8Array.of(7)]);
     expect([...(await file.read(2, 9))]).toEqual([7, 3]);
     await file.close();
+  });
+
+  test("counts its calls as our own, so that a full thread pool is not blamed on the application", async () => {
+    needs("Linux");
+    const { disk, file } = await newDisk(new BusyDisks(new ManualClock(), 0), 0);
+    await file.close();
+    const idleCount = poolWatch.callCount;
+    const opening = disk.open("first");
+    expect(poolWatch.callCount).toBe(idleCount + 1);
+    await (await opening).close();
+
+    const held: (() => void)[] = [];
+    const fsync = vi.spyOn(fs, "fsync").mockImplementation((_, done) => {
+      held.push(() => done(null));
+    });
+    onTestFinished(() => fsync.mockRestore());
+    const syncing = disk.syncDirectory();
+    await until("the sync has begun", () => held.length > 0);
+    expect(poolWatch.callCount).toBe(idleCount + 1);
+    for (const end of held) end();
+    await syncing;
+    expect(poolWatch.callCount).toBe(idleCount);
   });
 
   test("syncs names unless they are durable", async () => {

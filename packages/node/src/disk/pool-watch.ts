@@ -63,6 +63,12 @@ export class PoolWatch {
     return isForeign ? waitedMs : undefined;
   }
 
+  /** Counts `call` among our own until it has ended, and returns its result. */
+  counted<T>(call: Promise<T>): Promise<T> {
+    this.callCount += 1;
+    return call.finally(() => (this.callCount -= 1));
+  }
+
   /** Call this just before a synced write. If it returns a function, call that when the write has ended. */
   beforeWrite(): (() => void) | undefined {
     const ports = (this.#ports ??= portsOfProcess());

@@ -6,6 +6,7 @@ import { allEnded, type Disk } from "@quorate/runtime";
 import { FatalDiskError, guardedDisk, isPlainName } from "@quorate/wal";
 import { despiteReaders } from "../disk/busy-files.ts";
 import { NodeDisk, openNodeDisk } from "../disk/disk.ts";
+import { poolWatch } from "../disk/file-calls.ts";
 import { hostFolderName } from "../disk/host-directory.ts";
 import { GuestClock } from "../system/clock.ts";
 import { isDeno } from "../system/host.ts";
@@ -112,7 +113,7 @@ export class HostDisks implements Disks {
     if (this.#unsynced.has(aside)) await this.#syncFolder();
     await removeAll(aside);
     this.#unsynced.add(aside);
-    await despiteReaders(() => rename(path, aside)).catch((error: unknown) => {
+    await despiteReaders(() => poolWatch.counted(rename(path, aside))).catch((error: unknown) => {
       if (systemCode(error) !== "ENOENT") throw storageError(`remove ${path}`, error);
     });
     this.#opened.delete(name);
@@ -138,7 +139,7 @@ export class HostDisks implements Disks {
   async #make(path: string): Promise<boolean> {
     let isMade = false;
     try {
-      await mkdir(path);
+      await poolWatch.counted(mkdir(path));
       isMade = true;
       this.#unsynced.add(path);
     } catch (error) {
@@ -173,7 +174,7 @@ async function directoriesIn(path: string): Promise<string[]> {
 }
 
 function removeAll(path: string): Promise<void> {
-  return despiteReaders(() => rm(path, { recursive: true, force: true })).catch(
+  return despiteReaders(() => poolWatch.counted(rm(path, { recursive: true, force: true }))).catch(
     (error: unknown) => {
       throw storageError(`remove ${path}`, error);
     },

@@ -5,6 +5,7 @@ import fs from "node:fs";
 import { assert } from "@quorate/core";
 import type { DiskFile } from "@quorate/runtime";
 import { NodeFile } from "../disk/disk.ts";
+import { poolCalls } from "../disk/file-calls.ts";
 import { storageError, syncError, unbegunSyncError } from "../system/storage-error.ts";
 
 /** The numbers by which Linux tells ext4, XFS, Btrfs and tmpfs. */
@@ -21,9 +22,9 @@ export function isLocal(directory: string): Promise<boolean> {
 /** Makes the names in a directory that `isLocal` durable. */
 export function syncLocalDirectory(path: string): Promise<void> {
   return new Promise((done, fail) => {
-    fs.open(path, "r", (openError, fd) => {
+    poolCalls.call("open", [path, "r", 0], (openError, fd) => {
       if (openError) return fail(unbegunSyncError(path, openError));
-      fs.fsync(fd, (error) => {
+      poolCalls.call("fsync", [fd], (error) => {
         try {
           fs.closeSync(fd);
         } catch {
@@ -39,7 +40,7 @@ export function syncLocalDirectory(path: string): Promise<void> {
 /** Like `openFile`, in a directory that `isLocal`. */
 export function openLocalFile(path: string, flags: string, verb: string): Promise<DiskFile> {
   return new Promise((done, fail) => {
-    fs.open(path, flags, 0o644, (error, fd) => {
+    poolCalls.call("open", [path, flags, 0o644], (error, fd) => {
       if (error) fail(storageError(`${verb} ${path}`, error));
       else done(new LocalFile(path, fd));
     });
