@@ -149,4 +149,46 @@ export const campaignMutants: readonly Mutant[] = [
     ],
     why: "Votes are counted only when an answer comes, and a group of one gets none.",
   },
+  {
+    id: "E25-goes-first-for-ever",
+    property: "LIVE",
+    level: "unit",
+    tests: ["packages/core/src/backoff.test.ts"],
+    patches: [
+      {
+        file: "packages/core/src/backoff.ts",
+        find: "rank.firstCount >= firstCountMax",
+        replace: "false",
+      },
+    ],
+    why: "A node that a fast rival provokes in every term never waits long enough for a slow vote.",
+  },
+  {
+    id: "E25-turn-expires-unused",
+    property: "LIVE",
+    level: "unit",
+    tests: ["packages/runtime/src/leadership/election-turn.test.ts"],
+    patches: [
+      {
+        file: "packages/runtime/src/leadership/election-turn.ts",
+        find: "this.#hasTurn = true;",
+        replace: "",
+      },
+    ],
+    why: "On a busy host, each turn ends before its pre-votes are sent, so no group is ever elected.",
+  },
+  {
+    id: "E25-hung-writes-stop-elections",
+    property: "LIVE",
+    level: "unit",
+    tests: ["packages/runtime/src/leadership/election-queue.test.ts"],
+    patches: [
+      {
+        file: "packages/runtime/src/leadership/election-queue.ts",
+        find: "patienceFactor * this.#allowedMs()",
+        replace: "Infinity",
+      },
+    ],
+    why: "Two votes whose writes hang keep all other groups of their host from campaigning.",
+  },
 ];

@@ -21,11 +21,14 @@ function onOneDisk(cluster: Cluster, id: NodeId, syncMs: number): Disks {
   };
 }
 
-test("hosts that restart with many groups on one slow disk warn, elect leaders and serve", async () => {
+test("hosts that restart with many groups on one slow disk warn, and elect in turn", async () => {
   const [count, syncMs, timeoutMs] = [24, 500, 300_000];
   const cluster = await Cluster.start(3);
-  await cluster.onAll((host) => host.shards("carts", { ...words, count }));
+  const before = await cluster.onAll((host) => host.shards("carts", { ...words, count }));
   await cluster.run(5000);
+  const termSumOf = ({ all }: typeof before): number =>
+    all.reduce((sum, shard) => sum + shard.status().term, 0);
+  const termSumBefore = termSumOf(before);
   const { ids } = cluster;
   for (const id of ids) cluster.kill(id);
   const starts = ids.map((id) => cluster.launch(id, { disks: onOneDisk(cluster, id, syncMs) }));
@@ -37,6 +40,7 @@ test("hosts that restart with many groups on one slow disk warn, elect leaders a
   await cluster.until(() => cluster.leaderCounts.reduce((sum, led) => sum + led) >= count);
   await cluster.done(Promise.all(shards.all.map((shard) => shard.propose("a", { timeoutMs }))));
 
+  expect(termSumOf(shards) - termSumBefore).toBeLessThan(1.5 * count);
   for (const id of ids) {
     const warnings = cluster.errors.filter((text) => text.startsWith(`${id} `));
     expect(warnings.filter((text) => text.includes("There has been no leader"))).toEqual([

@@ -44,6 +44,7 @@ export { decodeHealthQuestion, decodeHealthReport, encodeHealth } from "./health
 export { DigestBudget } from "./digests/schedule.ts";
 export { inBackground } from "./state/background-digest.ts";
 export { ProcessHealth } from "./health/process.ts";
+export { ElectionQueue } from "./leadership/election-queue.ts";
 export { decodeNode, encodeNode } from "./leadership/calls.ts";
 export { createLog, openHostedReplica, openInstanceReplica } from "./loop/open-replica.ts";
 export { MembersCalls } from "./members/calls.ts";

@@ -1,4 +1,4 @@
-import { DigestBudget, openHostedReplica } from "@quorate/runtime";
+import { DigestBudget, ElectionQueue, openHostedReplica } from "@quorate/runtime";
 import type { Links } from "../api/links.ts";
 import { CatalogNetwork } from "./catalog-network.ts";
 import { CopyNetwork } from "./copy-network.ts";
@@ -9,17 +9,16 @@ export function openLinks(options: LinksOptions): Links {
   const { clock, tickMs } = options;
   const board = new Switchboard(options);
   board.listeners.add((host) => board.health.waits.onFailure(host));
-  const digestBudget = new DigestBudget();
+  const shared = {
+    hostHealth: board.health,
+    digestBudget: new DigestBudget(),
+    elections: new ElectionQueue(clock, options),
+  };
   return {
     catalogNetwork: new CatalogNetwork(options.network, board),
     openCopy: (group, copy) => {
       const network = new CopyNetwork(group, copy.id, board);
-      return openHostedReplica(
-        { ...copy, network, clock, tickMs },
-        network,
-        board.health,
-        digestBudget,
-      );
+      return openHostedReplica({ ...copy, network, clock, tickMs }, network, shared);
     },
     ask: (to, kind, request, timeoutMs) => board.requests.ask(to, kind, request, timeoutMs),
     serve: (kind, handler) => board.requests.serve(kind, handler),

@@ -178,6 +178,11 @@ export interface Strain {
    * @internal
    */
   readonly poolWaitMs?: number | undefined;
+  /**
+   * Whether this copy on a host waits for the elections of other groups before it starts its own.
+   * @internal
+   */
+  readonly awaitsElectionTurn?: boolean | undefined;
   /** How long the disk has been full. */
   readonly diskFullMs: number;
   /** The longest delay of the event loop in about the last ten seconds. */

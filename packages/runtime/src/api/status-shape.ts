@@ -129,6 +129,7 @@ const strain: Field<"strain"> = objectOf({
   writingMs: figure,
   diskIsStuck: flag,
   poolWaitMs: optional(figure),
+  awaitsElectionTurn: optional(flag),
   diskFullMs: figure,
   loopLateMs: figure,
 });

@@ -189,7 +189,9 @@ export class DiskGuard {
   #write(append: Append, makesDo: boolean): Promise<void> {
     const { log, leadership } = this.#rooms;
     const how = { makesDo, untilRoom: this.#waitForSpace, untilRetry: this.#waitToRetry };
-    return leadership.own.health.disk.during(log.append(append, how));
+    const write = log.append(append, how);
+    leadership.turn?.onWrite(write);
+    return leadership.own.health.disk.during(write);
   }
 
   /** Whether a snapshot is being written, either this replica's own or one from the leader. */

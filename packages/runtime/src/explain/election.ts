@@ -10,6 +10,7 @@ const graceTimeouts = 3;
 /** The state of the election, as seen by a voter that knows no leader and is connected to a majority. */
 export function explainElection(status: ReplicaStatus): Finding {
   const { election, strain } = status;
+  if (strain.awaitsElectionTurn === true) return awaitsTurn(status);
   // An election from before the last leader says nothing about the present.
   if (election === undefined || election.agoMs > strain.leaderlessMs) return notYetAsked(status);
   const ahead = election.refused.filter(({ reason }) => reason === "log-ahead");
@@ -43,6 +44,19 @@ function since({ strain }: ReplicaStatus): string {
 /** The start of a sentence about the last attempt of this node. */
 function attempt({ id }: ReplicaStatus, { count, term, agoMs }: ElectionReport): string {
   return `On attempt ${count} to lead (term ${term}, ${span(agoMs)} ago), node ${id}`;
+}
+
+function awaitsTurn(status: ReplicaStatus): Finding {
+  return {
+    code: "election_under_way",
+    severity: isLong(status) ? "warning" : "info",
+    message:
+      `${since(status)} Node ${status.id} waits for its turn to start an election, because its disk is ` +
+      "busy with the elections of other groups.",
+    remedy: isLong(status)
+      ? "The groups come back one after another. With a faster disk, or fewer groups on it, they do so sooner."
+      : "",
+  };
 }
 
 function notYetAsked(status: ReplicaStatus): Finding {

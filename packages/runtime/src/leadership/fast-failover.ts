@@ -139,6 +139,7 @@ export class FastFailover {
   }
 }
 
-function isPromise(message: Message): boolean {
+/** Whether `message` grants a pre-vote. */
+export function isPromise(message: Message): boolean {
   return message.kind === "pre-vote-response" && message.granted;
 }

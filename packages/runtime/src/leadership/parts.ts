@@ -2,6 +2,7 @@ import type { Message, RaftError } from "@quorate/core";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { CoreOf } from "../api/core.ts";
 import { CommitNotifier } from "./commit-notifier.ts";
+import { ElectionTurn } from "./election-turn.ts";
 import { FastFailover } from "./fast-failover.ts";
 import { FirstCampaign } from "./first-campaign.ts";
 import { GracefulShutdown } from "./graceful-shutdown.ts";
@@ -27,6 +28,8 @@ export class LeadershipParts {
   readonly own: Leadership;
   readonly firstCampaign: FirstCampaign;
   readonly failover: FastFailover;
+  /** Present only on a host. */
+  readonly turn: ElectionTurn | undefined;
   readonly leaderMonitor: LeaderMonitor;
   readonly shutdown: GracefulShutdown;
   /** Tells followers of commits at once. Present only if the companion has `awaitsCommits`. */
@@ -38,6 +41,7 @@ export class LeadershipParts {
     this.own = new Leadership(rooms);
     this.firstCampaign = new FirstCampaign(rooms);
     this.failover = new FastFailover(rooms);
+    this.turn = options.elections && new ElectionTurn(rooms, options.elections);
     this.leaderMonitor = new LeaderMonitor(rooms);
     this.shutdown = new GracefulShutdown(rooms);
     this.notifier =
@@ -49,11 +53,13 @@ export class LeadershipParts {
   onSent(messages: readonly Message[]): void {
     this.own.onSent(messages);
     this.failover.onSent(messages);
+    this.turn?.onSent(messages);
   }
 
   stop(pending: RaftError): void {
     this.own.stop(pending);
     this.failover.close();
+    this.turn?.stop();
     this.notifier?.stop();
   }
 }

@@ -26,8 +26,6 @@ import { PacedNetwork } from "../network/paced.ts";
 import { openLog } from "../start/open-log.ts";
 import type { InnerCompanion } from "../api/companion.ts";
 import type { Liveness } from "../api/liveness.ts";
-import type { DigestBudget } from "../digests/schedule.ts";
-import type { ProcessHealth } from "../health/process.ts";
 import type { Replica } from "../api/replica.ts";
 import { ReplicaLoop } from "./loop.ts";
 import {
@@ -147,15 +145,14 @@ export async function openInstanceReplica<Query, Answer>(
 
 /**
  * Opens a replica as `openReplica` does, for a copy on a host. The replica takes no ticks while
- * `liveness` stands in for its heartbeats, and all copies share `hostHealth` and `digestBudget`.
+ * `liveness` stands in for its heartbeats, and `shared` has what all copies of the host use together.
  */
 export async function openHostedReplica<Query, Answer>(
   options: ReplicaOptions<Query, Answer>,
   liveness: Liveness,
-  hostHealth: ProcessHealth,
-  digestBudget: DigestBudget,
+  shared: Pick<LoopOptions, "hostHealth" | "digestBudget" | "elections">,
 ): Promise<Replica<Query, Answer>> {
-  return open({ ...validateReplicaOptions(options), liveness, hostHealth, digestBudget });
+  return open({ ...validateReplicaOptions(options), liveness, ...shared });
 }
 
 /** The rooms only pass queries and answers on, so they do not carry the types of those. */

@@ -3,6 +3,7 @@ import type { Reserve, SnapshotStore, Wal } from "@quorate/wal";
 import type { BaseOptions, Entries } from "../base/resources.ts";
 import type { DigestBudget } from "../digests/schedule.ts";
 import type { ProcessHealth } from "../health/process.ts";
+import type { ElectionQueue } from "../leadership/election-queue.ts";
 import type { Membership } from "../members/table.ts";
 import type { CountedNetwork } from "../network/counted.ts";
 
@@ -12,6 +13,8 @@ export interface LoopOptions<Query = unknown, Answer = unknown> extends BaseOpti
   readonly hostHealth?: ProcessHealth | undefined;
   /** The time that the digests of all replicas of a host may take. */
   readonly digestBudget?: DigestBudget | undefined;
+  /** Where the replicas of a host wait before they start an election. */
+  readonly elections?: ElectionQueue | undefined;
   /** Releases the lock that `lockDisk` took. Never rejects. */
   readonly unlockDisk?: (() => Promise<void>) | undefined;
 }

@@ -69,7 +69,8 @@ export class ReplicaTicks {
     if (unheld === 0) calls.memory.onTicksHeld();
     if (!disk.guard.isAtRest) {
       leadership.own.onTicks(count, lateMs);
-      const passing = leadership.own.isFrozen ? 0 : unheld;
+      const isHeld = leadership.own.isFrozen || leadership.turn?.holdsTick() === true;
+      const passing = isHeld ? 0 : unheld;
       for (let tick = 0; tick < passing; tick++) node.tick();
     }
     loop.wake();

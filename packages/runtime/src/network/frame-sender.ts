@@ -48,10 +48,17 @@ export class FrameSender {
   readonly #missed = new LazyMap<NodeId, Message>();
   #first: Waiting | undefined;
   #messageCount = 0;
-  /** Whether `message` must never be sent: it would help to found a second group, or to elect a witness. */
+  /**
+   * Whether `message` must never be sent: it would help to found a second group, elect a witness, or begin an
+   * election before its turn on a host.
+   */
   readonly #isFutile = (message: Message): boolean => {
-    const { members, witnesses } = this.#rooms;
-    return members.isFutile(message) || witnesses.own?.withholds(message) === true;
+    const { members, witnesses, leadership } = this.#rooms;
+    return (
+      members.isFutile(message) ||
+      witnesses.own?.withholds(message) === true ||
+      leadership.turn?.withholds(message) === true
+    );
   };
 
   constructor(rooms: UsedRooms, framer: BatchFramer, promises: VotePromises) {

@@ -164,6 +164,7 @@ export class Observer {
       writingMs: writingTicks * this.#rooms.options.tickMs,
       diskIsStuck: isStuck,
       poolWaitMs: this.#rooms.options.poolWaitMs?.(),
+      awaitsElectionTurn: leadership.turn?.isWaiting,
       diskFullMs: this.#full.lastedMs(now),
       loopLateMs: Math.max(this.#late.worstMs, this.#late.beforeMs),
     };

@@ -1,0 +1,131 @@
+import { ignoreError } from "@quorate/core";
+import type { Clock } from "../api/ports.ts";
+import type { HealthTiming } from "../health/process.ts";
+
+/** A copy that wants to start an election. */
+export interface Campaigner {
+  /** Its turn has come. Returns false if it no longer needs one. */
+  onTurn(): boolean;
+}
+
+/** For what share of an election timeout the writes of elections may keep other writes waiting. */
+const delayShare = 1 / 4;
+
+/** The limit on the writes of elections is never lower, so that the disk has work while votes travel. */
+const writeCountMin = 2;
+
+/** For how many ticks a turn counts as a write, unless that write begins sooner. */
+const turnTicks = 2;
+
+/** After how many times the allowed delay a copy gets its turn even if there is no room. */
+const patienceFactor = 16;
+
+/**
+ * Lets the copies of a host start their elections in turn, and no faster than its disk finishes them. If
+ * hundreds began at once on a slow disk, each vote would wait behind all the others, and come too late.
+ *
+ * The queue counts the writes that elections have under way here, whichever host has started them. It only
+ * holds back new campaigns, and never a write. The limit on that count follows from the latest write to any
+ * log of the host. On a fast disk, the limit is hundreds or thousands.
+ */
+export class ElectionQueue {
+  readonly #clock: Clock;
+  readonly #turnMs: number;
+  readonly #delayMs: number;
+  /** In the order in which they have come. */
+  readonly #waiting = new Set<Campaigner>();
+  /** When each turn ends, the earliest first. */
+  readonly #turns = new Map<Campaigner, number>();
+  #lastTurnAt = -Infinity;
+  /** How many writes are under way, and how many of those belong to elections. */
+  #writeCount = 0;
+  #electionWriteCount = 0;
+  #electionWriteCountMax = writeCountMin;
+  /** How long a write takes that waits for no other. */
+  #fixedMs = 0;
+
+  constructor(clock: Clock, { tickMs, electionTimeoutTicks }: HealthTiming) {
+    this.#clock = clock;
+    this.#turnMs = turnTicks * tickMs;
+    this.#delayMs = delayShare * electionTimeoutTicks * tickMs;
+  }
+
+  /** Returns whether `copy` has a turn. It gets one if there is room, and nobody waits. */
+  take(copy: Campaigner): boolean {
+    this.#endTurns();
+    if (this.#turns.has(copy)) return true;
+    if (this.#waiting.size > 0 || !this.#hasRoom()) return false;
+    this.#give(copy);
+    return true;
+  }
+
+  /** Lets `copy` wait for a turn. If it waits already, it keeps its place. */
+  join(copy: Campaigner): void {
+    this.#waiting.add(copy);
+  }
+
+  leave(copy: Campaigner): void {
+    this.#waiting.delete(copy);
+    this.#turns.delete(copy);
+  }
+
+  /** Gives turns to those who wait, while there is room. */
+  advance(): void {
+    if (this.#waiting.size === 0) return;
+    this.#endTurns();
+    for (const copy of this.#waiting) {
+      if (!this.#hasRoom()) return;
+      this.#waiting.delete(copy);
+      if (copy.onTurn()) this.#give(copy);
+    }
+  }
+
+  /** `copy` has begun `write`. If that belongs to an election, it takes the place of the copy's turn. */
+  onWrite(copy: Campaigner, write: Promise<unknown>, isOfElection: boolean): void {
+    const begunAt = this.#clock.now();
+    const count = ++this.#writeCount;
+    if (isOfElection) {
+      this.#turns.delete(copy);
+      this.#electionWriteCount += 1;
+    }
+    const onEnded = (): void => {
+      this.#writeCount -= 1;
+      if (isOfElection) this.#electionWriteCount -= 1;
+      this.#measure(count, this.#clock.now() - begunAt);
+      this.advance();
+    };
+    write.then(onEnded, onEnded).catch(ignoreError);
+  }
+
+  /** The disk has taken `ms` for a write, which was the last of `count` that were under way. */
+  #measure(count: number, ms: number): void {
+    if (count === 1 || ms < this.#fixedMs) this.#fixedMs = ms;
+    const fitting = ms > 0 ? (count * this.#allowedMs()) / ms : Infinity;
+    this.#electionWriteCountMax = Math.max(writeCountMin, fitting);
+  }
+
+  /** How long a write may take. A disk that is slow for each write may still do many of them at once. */
+  #allowedMs(): number {
+    return Math.max(this.#delayMs, 2 * this.#fixedMs);
+  }
+
+  #hasRoom(): boolean {
+    if (this.#electionWriteCount + this.#turns.size + 1 <= this.#electionWriteCountMax) return true;
+    // Otherwise a few writes that hang, or the candidates of other hosts, could stop all elections here.
+    return this.#clock.now() - this.#lastTurnAt >= patienceFactor * this.#allowedMs();
+  }
+
+  #give(copy: Campaigner): void {
+    this.#lastTurnAt = this.#clock.now();
+    this.#turns.set(copy, this.#lastTurnAt + this.#turnMs);
+  }
+
+  /** Ends the turns that have led to no write, since the voters have refused or ignored the pre-vote. */
+  #endTurns(): void {
+    const now = this.#clock.now();
+    for (const [copy, endsAt] of this.#turns) {
+      if (endsAt > now) return;
+      this.#turns.delete(copy);
+    }
+  }
+}

@@ -1,0 +1,117 @@
+import { type Message, none, type Term } from "@quorate/core";
+import type { CoreOf } from "../api/core.ts";
+import { spareVoters } from "../base/majority.ts";
+import type { RoomsWith } from "../base/rooms.ts";
+import type { Campaigner, ElectionQueue } from "./election-queue.ts";
+import { isPromise } from "./fast-failover.ts";
+
+type UsedRooms = RoomsWith<"network" | "disk" | "leadership", CoreOf<"leadership">>;
+
+/**
+ * Makes a copy on a host wait for its turn in the `ElectionQueue` before it starts an election.
+ *
+ * With `preVote`, the copy's requests for pre-votes are dropped until then, as a network might drop them.
+ * Without it, the copy does not get the tick at which its timer would fire. Either way it has not voted for
+ * itself, and answers other candidates as always. If it lets a turn pass, its timer makes it ask for another.
+ */
+export class ElectionTurn implements Campaigner {
+  readonly #rooms: UsedRooms;
+  readonly #queue: ElectionQueue;
+  readonly #hasPreVote: boolean;
+  /** The term in which a campaign was held back, unless this copy has promised its vote to another since. */
+  #heldTerm: Term | undefined;
+  /** Whether the next pre-votes, or the next tick, have a turn. It holds however late a busy process is. */
+  #hasTurn = false;
+  /** The latest term in which this copy has written to its log under a leader. */
+  #ledTerm: Term = none;
+
+  constructor(rooms: UsedRooms, queue: ElectionQueue) {
+    this.#rooms = rooms;
+    this.#queue = queue;
+    this.#hasPreVote = rooms.options.raft.preVote !== false;
+  }
+
+  /** Whether this copy would campaign, if it had its turn. */
+  get isWaiting(): boolean {
+    const { term, role, leader } = this.#rooms.node;
+    if (this.#heldTerm !== term) return false;
+    return this.#hasPreVote ? role === "pre-candidate" : leader === none || this.#isTimerDue();
+  }
+
+  /** Whether `message` must not leave. A pre-vote that cannot win leads to no write, and so needs no turn. */
+  withholds({ kind }: Message): boolean {
+    return kind === "pre-vote" && !this.#hasTurn && this.#reachesMajority() && this.#mustWait();
+  }
+
+  /** Whether a campaign must not begin now, since it would write at once. */
+  holdsCampaign(): boolean {
+    return !this.#hasPreVote && this.#mustWait();
+  }
+
+  /** A tick is due. Returns whether the core must not get it, since it would begin such a campaign. */
+  holdsTick(): boolean {
+    this.#queue.advance();
+    if (this.#hasPreVote) return false;
+    const isHeld = !this.#hasTurn && this.#isTimerDue() && this.#mustWait();
+    this.#hasTurn = false;
+    return isHeld;
+  }
+
+  onTurn(): boolean {
+    const { node, loop, leadership, disk } = this.#rooms;
+    const isAble = !leadership.own.isFrozen && !disk.guard.isAtRest;
+    const isWanted = this.isWaiting && isAble && this.#reachesMajority();
+    this.#heldTerm = undefined;
+    if (!isWanted) return false;
+    this.#hasTurn = true;
+    // The core must see its timer fire, since that is how it finds out that its timeout is too short.
+    if (!this.#hasPreVote && this.#isTimerDue()) return true;
+    loop.resume(() => node.campaign());
+    loop.wake();
+    return true;
+  }
+
+  onSent(messages: readonly Message[]): void {
+    if (this.#hasTurn && messages.some(({ kind }) => kind === "pre-vote")) this.#hasTurn = false;
+    // A copy that has granted a pre-vote lets its turn pass, or it might split the vote with that candidate.
+    if (this.#heldTerm !== undefined && messages.some(isPromise)) this.#heldTerm = undefined;
+  }
+
+  /** An election writes terms and votes, and then the first entry of its leader. */
+  onWrite(write: Promise<unknown>): void {
+    const { leader, term } = this.#rooms.node;
+    this.#queue.onWrite(this, write, leader === none || term !== this.#ledTerm);
+    if (leader !== none) this.#ledTerm = term;
+  }
+
+  stop(): void {
+    this.#heldTerm = undefined;
+    this.#queue.leave(this);
+  }
+
+  /** Takes a turn, or else waits for one. A campaign that cannot win only gets a turn that nobody waits for. */
+  #mustWait(): boolean {
+    this.#heldTerm = undefined;
+    if (this.#queue.take(this)) return false;
+    if (this.#reachesMajority()) {
+      this.#heldTerm = this.#rooms.node.term;
+      this.#queue.join(this);
+    }
+    return true;
+  }
+
+  #reachesMajority(): boolean {
+    const { node, network } = this.#rooms;
+    return spareVoters(node.confState, (id) => id === node.id || !network.isAway(id)) >= 0;
+  }
+
+  /** Whether the next tick would start a campaign, and may wait. */
+  #isTimerDue(): boolean {
+    const { node, options } = this.#rooms;
+    if (node.role === "leader" || node.confState.learners.includes(node.id)) return false;
+    const { electionElapsedTicks, electionTimeoutTicks, leasePromiseTicks } = node.status();
+    // A copy without ticks would go on refusing its vote for the sake of its last leader.
+    const isLoyal = node.leader !== none && electionElapsedTicks < options.electionTimeoutTicks;
+    return electionElapsedTicks + 1 >= electionTimeoutTicks && !isLoyal && leasePromiseTicks === 0;
+  }
+}
