@@ -5,6 +5,7 @@ import type { BackupTarget } from "@quorate/forming";
 import { SerialQueue } from "@quorate/wal";
 import { syncDirectory } from "../disk/disk.ts";
 import { called, type FileCalls, ownCalls, poolCalls } from "../disk/file-calls.ts";
+import { namesIn } from "../disk/listing.ts";
 import { systemCode } from "../system/system-code.ts";
 import { MountCalls } from "../thread/mount-watch.ts";
 import { withoutMiddles } from "./piles.ts";
@@ -61,10 +62,7 @@ export class DirectoryTarget implements BackupTarget {
   async list(): Promise<{ name: string; bytes: number }[]> {
     const files: { name: string; bytes: number }[] = [];
     const changedAt = new Map<string, number>();
-    const entries = await this.#call((calls) =>
-      called(calls, "readdir", [this.#directory, { withFileTypes: true }]),
-    );
-    const names = entries.map(({ name }) => name);
+    const names = await this.#call((calls) => namesIn(calls, this.#directory));
     const lasting = withoutMiddles(names.filter((name) => /\.(json|snap|abandoned)$/.test(name)));
     const temporary = names.filter((name) => temporaryPattern.test(name));
     for (const name of [...lasting, ...temporary.slice(0, temporaryCountMax)]) {

@@ -1,5 +1,6 @@
-import { readdir } from "node:fs/promises";
+import { lstat, readdir } from "node:fs/promises";
 import { join } from "node:path";
+import { systemCode } from "../system/system-code.ts";
 
 /** The data directory unless another is named, relative to the working directory. */
 export const defaultDataDir = "quorate-data";
@@ -9,9 +10,21 @@ export const defaultDataDir = "quorate-data";
  * local group each have one. Undefined if `root` cannot be read.
  */
 export async function numberedFoldersIn(root: string): Promise<string[] | undefined> {
-  const entries = await readdir(root, { withFileTypes: true }).catch(() => undefined);
-  return entries
-    ?.filter((entry) => !entry.isFile() && /^[1-9]\d*$/.test(entry.name))
-    .toSorted((a, b) => Number(a.name) - Number(b.name))
-    .map(({ name }) => join(root, name));
+  // On some file systems, a listing with types fails if any file vanishes meanwhile.
+  const names = await readdir(root).catch(() => undefined);
+  if (names === undefined) return undefined;
+  const paths = names
+    .filter((name) => /^[1-9]\d*$/.test(name))
+    .toSorted((a, b) => Number(a) - Number(b))
+    .map((name) => join(root, name));
+  // A folder that cannot be examined may still have a log, so only what is certainly none is left out.
+  const areOthers = await Promise.all(
+    paths.map((path) =>
+      lstat(path).then(
+        (found) => found.isFile(),
+        (error: unknown) => systemCode(error) === "ENOENT",
+      ),
+    ),
+  );
+  return paths.filter((_, place) => areOthers[place] === false);
 }

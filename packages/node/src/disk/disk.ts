@@ -18,6 +18,7 @@ import {
   poolCalls,
   poolWatch,
 } from "./file-calls.ts";
+import { listDirectory } from "./listing.ts";
 import { SegmentFile } from "./segment-file.ts";
 
 /**
@@ -62,12 +63,9 @@ export class NodeDisk implements Disk {
   }
 
   async list(): Promise<readonly string[]> {
-    const found = await called(
-      dataCalls(),
-      "readdir",
-      [this.#directory, { withFileTypes: true }],
-      (error) => fatalIfGone(storageError(`list ${this.#directory}`, error)),
-    );
+    const found = await listDirectory(dataCalls(), this.#directory).catch((error: unknown) => {
+      throw fatalIfGone(storageError(`list ${this.#directory}`, error));
+    });
     return found.filter((file) => file.isFile() && isPlainName(file.name)).map((file) => file.name);
   }
 

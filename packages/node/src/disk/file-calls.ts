@@ -24,8 +24,12 @@ interface FileFunctions {
   ftruncate(fd: number, size: number): void;
   fstat(fd: number): FileStats;
   stat(path: string): FileStats;
+  lstat(path: string): FileStats;
   statfs(path: string): Omit<fs.StatsFs, "frsize">;
-  readdir(path: string, options: { withFileTypes: true }): { name: string; isFile(): boolean }[];
+  readdir(
+    path: string,
+    options: { withFileTypes: boolean },
+  ): (string | { name: string; isFile(): boolean })[];
   link(from: string, to: string): void;
   rename(from: string, to: string): void;
   unlink(path: string): void;

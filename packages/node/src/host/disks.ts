@@ -1,4 +1,4 @@
-import { mkdir, readdir, rename, rm } from "node:fs/promises";
+import { mkdir, rename, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { assert } from "@quorate/core";
 import type { Disks } from "@quorate/host";
@@ -6,8 +6,9 @@ import { allEnded, type Disk } from "@quorate/runtime";
 import { FatalDiskError, guardedDisk, isPlainName } from "@quorate/wal";
 import { despiteReaders } from "../disk/busy-files.ts";
 import { NodeDisk, openNodeDisk } from "../disk/disk.ts";
-import { poolWatch } from "../disk/file-calls.ts";
+import { poolCalls, poolWatch } from "../disk/file-calls.ts";
 import { hostFolderName } from "../disk/host-directory.ts";
+import { listDirectory } from "../disk/listing.ts";
 import { GuestClock } from "../system/clock.ts";
 import { isDeno } from "../system/host.ts";
 import { storageError } from "../system/storage-error.ts";
@@ -167,7 +168,7 @@ export class HostDisks implements Disks {
 }
 
 async function directoriesIn(path: string): Promise<string[]> {
-  const found = await readdir(path, { withFileTypes: true }).catch((error: unknown) => {
+  const found = await listDirectory(poolCalls, path).catch((error: unknown) => {
     throw storageError(`list ${path}`, error);
   });
   return found.filter((entry) => !entry.isFile()).map(({ name }) => name);

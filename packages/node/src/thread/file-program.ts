@@ -21,7 +21,7 @@ export interface FileFacts {
 export type FileReply =
   | number
   | undefined
-  | { readonly result: FileFacts | FileFacts[] }
+  | { readonly result: FileFacts | (FileFacts | string)[] }
   | { readonly error: { readonly message: string } };
 
 /** What a function of `node:fs` returns, as far as it matters here. */
@@ -51,6 +51,8 @@ function serveFiles(fs: typeof fileSystem, worker: typeof threads): void {
     isRegular: found.isFile?.(),
     ...fieldsOf(found, "name size mtimeMs type bsize blocks bfree bavail files ffree"),
   });
+  const entryOf = (found: Found | string): FileFacts | string =>
+    typeof found === "string" ? found : factsOf(found);
   for (let reply: FileReply; ;) {
     port.postMessage(reply);
     while (Atomics.exchange(signal, 0, 0) === 0) Atomics.wait(signal, 0, 0);
@@ -60,11 +62,11 @@ function serveFiles(fs: typeof fileSystem, worker: typeof threads): void {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- `FileFunctions` lists the names
     const call = Reflect.get(fs, `${name}Sync`) as (
       ...given: unknown[]
-    ) => number | undefined | Found | Found[];
+    ) => number | undefined | Found | (Found | string)[];
     try {
       const result = call(...args);
       if (typeof result !== "object") reply = result;
-      else reply = { result: Array.isArray(result) ? result.map(factsOf) : factsOf(result) };
+      else reply = { result: Array.isArray(result) ? result.map(entryOf) : factsOf(result) };
     } catch (error) {
       const fields = fieldsOf(new Object(error), "message code errno syscall path dest");
       reply = { error: { message: String(error), ...fields } };

@@ -155,7 +155,7 @@ function settle({ done }: Call, error: Error | null, result?: unknown): void {
   Reflect.apply(done, undefined, [error, result]);
 }
 
-/** Gives the description of a file its method again. */
-function revived(facts: FileFacts): object {
-  return { isFile: () => facts.isRegular, ...facts };
+/** Gives the description of a file its method again. A plain name stays as it is. */
+function revived(facts: FileFacts | string): object | string {
+  return typeof facts === "string" ? facts : { isFile: () => facts.isRegular, ...facts };
 }
