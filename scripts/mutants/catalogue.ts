@@ -4,6 +4,7 @@ import { campaignMutants } from "./campaign-mutants.ts";
 import { changeMutants } from "./change-mutants.ts";
 import { readMutants, writeMutants } from "./client-mutants.ts";
 import { compactionMutants } from "./compaction-mutants.ts";
+import { deletionMutants } from "./deletion-mutants.ts";
 import { digestMutants } from "./digest-mutants.ts";
 import { evictionMutants } from "./eviction-mutants.ts";
 import { heldMutants } from "./held-mutants.ts";
@@ -69,6 +70,7 @@ export const catalogue: readonly Mutant[] = [
   ...bufferMutants,
   ...doubtMutants,
   ...repairMutants,
+  ...deletionMutants,
   ...snapshotMutants,
   ...compactionMutants,
   ...changeMutants,

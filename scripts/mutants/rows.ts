@@ -113,6 +113,7 @@ const storage: readonly Row[] = [
   row("D16", "a disk that is full of log stays full, or takes more than it has room for"),
   row("D17", "groups that began apart become one, and one loses its log"),
   row("D18", "a buffer is freed while somebody still reads it"),
+  row("D19", "a node whose log was deleted goes on, or ends with the last copy of the data"),
 ];
 
 const snapshots: readonly Row[] = [

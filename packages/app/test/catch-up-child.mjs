@@ -12,7 +12,7 @@ const calls = {
     }
   },
   keepWriting() {
-    setInterval(() => store.put("small", "x", patient).catch(() => {}), 200);
+    setInterval(() => void store.put("small", "x", patient).catch(() => {}), 200);
   },
   read: () => store.get("small", patient),
 };

@@ -32,6 +32,7 @@ export type Section =
   | "snapshots-or-background-tasks-keep-failing"
   | "a-member-has-stopped"
   | "the-data-directory-is-damaged"
+  | "the-data-directory-was-deleted"
   | "replicas-hold-different-data"
   | "the-stores-thread-does-not-start-or-does-not-respond"
   | "a-feature-is-refused-during-an-upgrade"

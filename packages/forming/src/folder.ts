@@ -38,6 +38,8 @@ const suffixes = { removed: ".removed", yielded: ".abandoned", continued: ".aban
  * - **continuing:** a new log is being copied from the renamed one. Its completion leads to *member*.
  */
 export class Folder {
+  /** Whether the folder was found to be that of a member, without the member's log. */
+  hasLostLog = false;
   /** Returns what is recorded with each new log. */
   readonly #surroundings: () => Surroundings;
   readonly #disk: Disk;
@@ -90,6 +92,7 @@ export class Folder {
       if (state.kind === "retiring") await this.#setAside(state.reason, state);
       // A member that has lost its log has forgotten its votes, and must not use its id again.
       else if (state.kind === "empty" || (state.kind === "member" && !hasFiles)) {
+        this.hasLostLog ||= state.kind === "member";
         await this.set({ kind: "empty" });
       }
     } else if (hasFiles) {

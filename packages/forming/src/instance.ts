@@ -1,5 +1,6 @@
-import { asError, assert, hasCode, RaftError } from "@quorate/core";
+import { asError, assert, hasCode, inSection, RaftError } from "@quorate/core";
 import {
+  allEnded,
   type ContinuationPlan,
   type FormingEvent,
   type FormingStatus,
@@ -251,6 +252,7 @@ export class Instance<Query, Answer> {
     try {
       const folder = await Folder.open(disk, () => ({ address: endpoint.address, names }));
       if (signal?.aborted === true) abort();
+      if (folder.hasLostLog) this.#options.warn(lostLogWarning());
       if (folder.state.kind === "member") checkService(folder.state.names, names);
       const parts = this.#partsWith(folder);
       const reconciler = new Reconciler(parts, {
@@ -262,12 +264,17 @@ export class Instance<Query, Answer> {
       await endpoint.open((question) => reconciler.answer(question));
       this.#backups?.run().catch((error: unknown) => this.#fail(error));
       while (this.#scope.isRunning) {
+        // A member whose log was deleted must not continue its group, or join another.
+        const isDeleted = this.#replicas.member?.replica.fileWatch?.trouble?.isDeleted === true;
+        if (isDeleted) await this.#replicas.checkFiles();
         const pauseMs = await reconciler.next();
         await this.#observe(working, onJoined);
         await this.#scope.idle(pauseMs);
       }
     } catch (error) {
       this.#fail(error);
+      // The replica may have its state to save first.
+      if (this.#scope.isRunning) await this.#scope.within<void>(Infinity, () => () => {});
     }
     unlisten?.();
     await this.#end(working);
@@ -332,7 +339,12 @@ export class Instance<Query, Answer> {
   }
 
   #fail(error: unknown): void {
-    this.#stop(error, hasCode(error, "aborted") ? undefined : asError(error));
+    const stop = (): void =>
+      this.#stop(error, hasCode(error, "aborted") ? undefined : asError(error));
+    // The instance's own files may be the first to show that the directory was deleted.
+    const checking = hasCode(error, "storage_failed") ? this.#replicas.checkFiles() : undefined;
+    if (checking === undefined) stop();
+    else void allEnded([checking]).then(stop);
   }
 
   /** Rejects `joined` with `error` unless it has resolved, and tells the application of any `failure`. */
@@ -352,4 +364,11 @@ export class Instance<Query, Answer> {
     await this.#options.endpoint.close();
     await this.#options.onEnded?.();
   }
+}
+
+function lostLogWarning(): RaftError {
+  const message =
+    "the data directory of this instance belongs to a member, but the files of its log are gone, so the " +
+    "instance starts without its data. It gets the data again if its group still runs";
+  return inSection("the-data-directory-was-deleted", new RaftError("log_lost", message));
 }

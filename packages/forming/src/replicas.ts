@@ -1,10 +1,11 @@
-import { assert, type NodeId } from "@quorate/core";
+import { assert, type NodeId, none } from "@quorate/core";
 import {
   type LibraryCompanion,
   type Missing,
   noCompanion,
   openInstanceReplica,
   repairWarning,
+  Scope,
   type StateMachine,
 } from "@quorate/runtime";
 import type { ReplicaFacade } from "./facade.ts";
@@ -103,8 +104,24 @@ export class Replicas<Query, Answer> {
     }
   }
 
+  /**
+   * Lets the current replica save its state and fail, if its log was deleted. Returns undefined if there is
+   * nothing to check or to save. Rejects when the instance stops, as it does when the replica fails.
+   */
+  checkFiles(): Promise<void> | undefined {
+    const replica = this.member?.replica;
+    if (replica?.fileWatch === undefined) return undefined;
+    // A log that is discarded for being empty must not get the time to take entries.
+    const { state, commitIndex } = replica.status();
+    if (state === "failed" || commitIndex === none) return undefined;
+    const { clock, signal } = this.#options;
+    return new Scope(clock, signal).wait("the files of the log", replica.fileWatch.check());
+  }
+
   /** Closes the current replica, and makes calls wait for the next one. */
   async replace(): Promise<void> {
+    const checking = this.checkFiles();
+    if (checking !== undefined) await checking;
     this.#facade.suspend();
     this.#formerOrigin ??= this.member?.network.origin ?? "";
     await this.member?.replica.close();

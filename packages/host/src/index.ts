@@ -11,6 +11,7 @@ export type {
   ShardsOptions,
 } from "./api/host.ts";
 export { type GroupId, hostOf, nodeIdOf } from "./api/ids.ts";
+export { catalogName } from "./copies/directories.ts";
 export type { CopyOptions, HostSettings, OpenHostOptions } from "./api/options.ts";
 export type {
   CopyReport,

@@ -27,8 +27,8 @@ function loseSector() {
     const [, , length, position, done] = rest;
     const isBad =
       fs.fstatSync(fd).ino === bad.ino && position <= offset && offset < position + length;
-    if (isBad)
-      setImmediate(done, Object.assign(new Error("EIO: i/o error, read"), { code: "EIO" }));
+    const error = Object.assign(new Error("EIO: i/o error, read"), { code: "EIO" });
+    if (isBad) setImmediate(() => done(error));
     else read(fd, ...rest);
   };
 }

@@ -20,12 +20,13 @@ function withVanishingFile(): string {
     return ["7", ...readdirSync(String(path))] as never;
   };
   const spies = [
-    vi.spyOn(fs.promises, "readdir").mockImplementation(list as never),
-    vi.spyOn(fs, "readdir").mockImplementation(((
-      path: string,
-      options: object,
-      done: (error: unknown, names?: string[]) => void,
-    ) => void list(path, options).then((names) => done(null, names), done)) as never),
+    vi.spyOn(fs.promises, "readdir").mockImplementation(list),
+    vi
+      .spyOn(fs, "readdir")
+      .mockImplementation(
+        ((path: string, options: object, done: (error: unknown, names?: string[]) => void) =>
+          void list(path, options).then((names) => done(null, names), done)) as never,
+      ),
   ];
   syncBuiltinESMExports();
   onTestFinished(() => {

@@ -1,7 +1,7 @@
 // `@quorate/wal` within this repository: what users get, and what only our own packages may use.
 export * from "./index.ts";
 
-export { isPlainName } from "./files/disk.ts";
+export { type FileLinks, isPlainName } from "./files/disk.ts";
 export { divergenceMarkName, markDiverged } from "./files/divergence-mark.ts";
 export {
   FatalDiskError,
@@ -13,6 +13,8 @@ export {
 export { guardedDisk } from "./files/guarded-disk.ts";
 export { parseFileName } from "./files/name.ts";
 export { SerialQueue } from "./files/serial-queue.ts";
+export { MissingFileFinder, type MissingFiles } from "./log/missing.ts";
+export { isRemnant } from "./log/remnants.ts";
 export { decodeBatch, decodeBatchHeader } from "./segments/batch.ts";
 export { decodeSegmentHeader, encodeSegmentHeader, newSegmentHeader } from "./segments/segment.ts";
 export { DiskSnapshotStore, type StoreOwner } from "./snapshots/disk-store.ts";

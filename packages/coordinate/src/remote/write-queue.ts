@@ -32,7 +32,11 @@ export class WriteQueue {
   #state: "open" | "bursting" | "full" | "flushed" = "open";
   #overloadedAt = -Infinity;
 
-  constructor(clock: Clock, callTimeoutMs: number | undefined, onOverload: (refusingMs?: number) => void) {
+  constructor(
+    clock: Clock,
+    callTimeoutMs: number | undefined,
+    onOverload: (refusingMs?: number) => void,
+  ) {
     this.#clock = clock;
     this.#callTimeoutMs = callTimeoutMs ?? 5000;
     this.#queue = new CallQueue(clock, {

@@ -145,6 +145,11 @@ export class Copies {
     }
   }
 
+  /** Resolves once each copy has its files, or has ended. A copy without them first saves its state. */
+  checkFiles(): Promise<unknown> {
+    return Promise.all([...this.all()].map(async ({ copy }) => copy?.fileWatch?.check()));
+  }
+
   /** Hands over the leaderships, and closes all copies. */
   async close(): Promise<void> {
     this.#deps.signal.abort();

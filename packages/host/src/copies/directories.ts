@@ -4,7 +4,8 @@ import type { GroupId } from "../api/ids.ts";
 import type { Disks } from "../api/ports.ts";
 import { type CatalogState, isAhead } from "../catalog/state.ts";
 
-const catalogName = "catalog";
+/** The name of the directory of the catalog. */
+export const catalogName = "catalog";
 
 /** The directories of a host: that of the catalog, and one for each copy. Others are left alone. */
 export class Directories {

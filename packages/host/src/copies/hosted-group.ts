@@ -348,6 +348,9 @@ export class HostedGroup implements GroupPlace {
     }
     this.pauseFactor = 1;
     this.#open.replica.subscribe((event) => this.#onEvent(event));
+    const { fileWatch } = this.#open.replica;
+    // The whole data directory may be gone. The copy must not wait for the catalog, which waits for the copies.
+    if (fileWatch) fileWatch.onDeleted = async () => void catalog.replica.fileWatch?.check();
     this.#open.follow(this.record);
     this.#tell();
   }
@@ -437,7 +440,9 @@ export class HostedGroup implements GroupPlace {
     }
     const { code = "stopped", reason = error.message } = error instanceof RaftError ? error : {};
     const remedy = mayPass ? "" : " Restart the host once that is mended.";
-    warnings.note(`${code} ${reason.replaceAll(/\d+/g, "")}`, this.name, (groups) => {
+    // Each file with a saved state is named in a warning of its own.
+    const { savedPath } = this.copy?.fileWatch?.trouble ?? {};
+    warnings.note(savedPath ?? `${code} ${reason.replaceAll(/\d+/g, "")}`, this.name, (groups) => {
       const message =
         `the copy of ${groups} on host ${host} has stopped, and calls go to other copies: ${reason} ` +
         `(in ${directoryOf(this.id, node)}).${remedy}`;

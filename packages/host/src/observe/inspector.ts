@@ -99,7 +99,7 @@ export class Inspector implements HostInspector {
   }
 
   isReady(isLocal: boolean): boolean {
-    if (this.#deps.isClosed()) return false;
+    if (this.#deps.isClosed() || this.catalog.fileWatch?.trouble?.isDeleted === true) return false;
     if (isLocal) return true;
     const { links, catalog } = this.#deps;
     const { members, confState } = this.catalog.members.list();

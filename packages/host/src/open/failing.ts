@@ -64,6 +64,7 @@ function warningCodeOf(
   name: string | undefined,
 ): ErrorCode | undefined {
   const { applyStalledMs, runningCall, leaderlessMs, writingMs } = strain;
+  if (code === "log_files_missing") return "storage_failed";
   if (code === "snapshot_failing") return "snapshot_failed";
   if (code === "overloaded" && (overload?.forMs ?? 0) >= patienceMs) return "busy";
   const isDue =

@@ -63,6 +63,9 @@ export class RunningHost implements Host {
     });
     parts.router.serve((id) => parts.copies.find(id));
     parts.catalog.replica.subscribe((event) => this.#onEvent(event));
+    const { fileWatch } = parts.catalog.replica;
+    // The host ends with its catalog. Idle copies have not noticed yet if their logs were deleted too.
+    if (fileWatch !== undefined) fileWatch.onDeleted = () => parts.copies.checkFiles();
     const unlisten = parts.catalog.onChange(() => {
       if (!parts.catalog.isCurrent) return;
       unlisten();

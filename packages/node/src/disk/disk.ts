@@ -2,7 +2,7 @@ import fs from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { assert, ignoreError } from "@quorate/core";
 import type { Disk, DiskFile } from "@quorate/runtime";
-import { isPlainName, parseFileName } from "@quorate/wal";
+import { type FileLinks, isPlainName, parseFileName } from "@quorate/wal";
 import { isDeno } from "../system/host.ts";
 import { fatalIfGone, storageError, syncError, unbegunSyncError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
@@ -20,6 +20,7 @@ import {
 } from "./file-calls.ts";
 import { listDirectory } from "./listing.ts";
 import { SegmentFile } from "./segment-file.ts";
+import { newRescueName, writeSnapshotFile } from "./snapshot-file.ts";
 
 /**
  * Opens `directory` as a disk, and creates it durably if it is missing. Regular files whose names start with
@@ -114,6 +115,11 @@ export class NodeDisk implements Disk {
     });
   }
 
+  /** @internal */
+  saveOutside(write: (disk: Disk) => Promise<unknown>): Promise<string> {
+    return saveRescued(resolve(this.#directory), write);
+  }
+
   async #open(name: string, flags: string, verb: string): Promise<DiskFile> {
     const path = this.#path(name);
     const file = await this.#openOn(callsOfFile(name), path, flags, verb);
@@ -151,6 +157,22 @@ export class NodeDisk implements Disk {
     assert(isPlainName(name), "a file of a disk has a plain name");
     return join(this.#directory, name);
   }
+}
+
+/**
+ * Does what `Disk.saveOutside` describes, for a log in `dataDir`, or for the `log` of a host. The file goes
+ * beside that directory, unless the directory still exists: it may then be the root of the only volume that
+ * outlasts the process. Only the owner may read the file, since the directory may have protected the data.
+ */
+export async function saveRescued(
+  dataDir: string,
+  write: (disk: Disk) => Promise<unknown>,
+  log?: string,
+): Promise<string> {
+  const place = (await isDirectory(dataDir)) ? dataDir : dirname(dataDir);
+  const path = join(place, newRescueName(dataDir, log));
+  await writeSnapshotFile(path, { openDisk: openNodeDisk, write, mode: 0o600 });
+  return path;
 }
 
 /** Renames or removes a file by `call`. `doing` is for `storageError`. */
@@ -302,6 +324,14 @@ export class NodeFile implements DiskFile {
     );
   }
 
+  /** This call is not made where the file was opened, since a write would wait behind it there. @internal */
+  async statLinks(): Promise<FileLinks | undefined> {
+    if (!this.#open) return undefined;
+    const stats = await called(dataCalls(), "fstat", [this.#fd]).catch(ignoreError);
+    // If the file was closed meanwhile, its number may have gone to another.
+    return this.#open && stats !== undefined ? linksOf(stats) : undefined;
+  }
+
   async close(): Promise<void> {
     const fds = [this.#descriptor(), this.#syncedFd, this.#direct?.fd];
     this.#open = false;
@@ -328,6 +358,11 @@ export class NodeFile implements DiskFile {
     assert(this.#open, "the file is open");
     return this.#fd;
   }
+}
+
+/** What the result of `fstat` says about the names of a file. */
+export function linksOf({ nlink, dev, ino }: Pick<fs.Stats, "nlink" | "dev" | "ino">): FileLinks {
+  return { count: nlink, inode: `${dev} ${ino}` };
 }
 
 function addLength(sum: number, chunk: Uint8Array): number {

@@ -9,6 +9,9 @@ import { PoolWatch } from "./pool-watch.ts";
 interface FileStats {
   readonly size: number;
   readonly mtimeMs: number;
+  readonly nlink: number;
+  readonly dev: number;
+  readonly ino: number;
   isFile(): boolean;
 }
 

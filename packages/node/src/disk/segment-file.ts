@@ -1,5 +1,6 @@
 import { ignoreError, orElse } from "@quorate/core";
 import type { DiskFile } from "@quorate/runtime";
+import type { FileLinks } from "@quorate/wal";
 
 /**
  * A segment of the log, which is prepared or read on another thread than the log's. With its first batch it
@@ -65,6 +66,10 @@ export class SegmentFile implements Required<DiskFile> {
 
   truncate(size: number): Promise<void> {
     return this.#file.truncate(size);
+  }
+
+  statLinks(): Promise<FileLinks | undefined> {
+    return (this.#appending ?? this.#file).statLinks();
   }
 
   /** The log's thread goes first, since it takes long to close the last handle of a removed file. */

@@ -17,6 +17,7 @@ import { poolWaitMs } from "../disk/file-calls.ts";
 import { checkNotOfHost } from "../disk/host-directory.ts";
 import { recordFailure } from "../disk/flight-files.ts";
 import { refusal } from "../disk/new-directory.ts";
+import { remainsWarning } from "../disk/remains.ts";
 import { parsePeerAddress } from "../network/options.ts";
 import type { AnyStartOptions } from "../replica/options.ts";
 import { withinProcess } from "../replica/start.ts";
@@ -178,6 +179,8 @@ export async function startInstance<Query, Answer>(
   try {
     const endpoint = await endpointOf(options, { discovery, tls, home });
     await control.listen();
+    const warning = await remainsWarning(home.path, "instance");
+    if (warning !== undefined) warnThrough(options.onError)(warning);
     return {
       instance: newInstance(
         { ...options, backupTarget },

@@ -1,11 +1,11 @@
 import { mkdir, rename, rm } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { assert } from "@quorate/core";
 import type { Disks } from "@quorate/host";
 import { allEnded, type Disk } from "@quorate/runtime";
-import { FatalDiskError, guardedDisk, isPlainName } from "@quorate/wal";
+import { FatalDiskError, guardedDisk, isPlainName, SerialQueue } from "@quorate/wal";
 import { despiteReaders } from "../disk/busy-files.ts";
-import { NodeDisk, openNodeDisk } from "../disk/disk.ts";
+import { NodeDisk, openNodeDisk, saveRescued } from "../disk/disk.ts";
 import { poolCalls, poolWatch } from "../disk/file-calls.ts";
 import { hostFolderName } from "../disk/host-directory.ts";
 import { listDirectory } from "../disk/listing.ts";
@@ -70,6 +70,8 @@ export class HostDisks implements Disks {
   /** The latest sync of the folder, which never rejects, and the one that waits for it. */
   #syncing: Promise<unknown> = Promise.resolve();
   #nextSync: Promise<void> | undefined;
+  /** If the data directory is deleted, thousands of copies may want to save their states at once. */
+  readonly #saves = new SerialQueue();
 
   constructor(path: string, folder: NodeDisk, descriptorCount: number, found: Found) {
     this.#path = path;
@@ -100,7 +102,10 @@ export class HostDisks implements Disks {
     const path = this.pathOf(name);
     const known = this.#opened.get(name);
     const disk = known?.disk ?? this.#newDisk(path);
-    const guarded = known?.guarded ?? guardedDisk(disk);
+    const guarded: Disk = known?.guarded ?? {
+      ...guardedDisk(disk),
+      saveOutside: (write) => this.#save(name, write),
+    };
     this.#opened.set(name, { disk, guarded });
     const isMade = !this.#found.delete(name) && (await this.#make(path));
     if (disk instanceof GroupDisk) disk.onOpened(isMade);
@@ -128,6 +133,11 @@ export class HostDisks implements Disks {
   pathOf(name: string): string {
     assert(isPlainName(name), "a log of a host has a plain name");
     return join(this.#path, name);
+  }
+
+  /** Saves outside the folder of the logs, in which the host removes what it does not need. */
+  #save(name: string, write: (disk: Disk) => Promise<unknown>): Promise<string> {
+    return this.#saves.take(() => saveRescued(dirname(this.#path), write, name));
   }
 
   #newDisk(path: string): NodeDisk {

@@ -4,7 +4,7 @@
 import { join } from "node:path";
 import { assert, ignoreError } from "@quorate/core";
 import { allEnded, type Clock, type DiskFile } from "@quorate/runtime";
-import { isPlainName } from "@quorate/wal";
+import { type FileLinks, isPlainName } from "@quorate/wal";
 import { NodeDisk, openFile } from "../disk/disk.ts";
 import { fatalIfGone } from "../system/storage-error.ts";
 import { openLocalFile, syncLocalDirectory } from "./local-directory.ts";
@@ -154,6 +154,7 @@ export class GroupDisk extends NodeDisk {
     const file: GroupFile = new GroupFile(name, plain, {
       isLocal: this.#isLocal,
       onWrite: () => this.#onWrite(),
+      onStat: () => (this.#names = undefined),
       onClose: () => this.#files.delete(file),
     });
     this.#files.add(file);
@@ -170,6 +171,8 @@ export class GroupDisk extends NodeDisk {
 interface FileDeps {
   readonly isLocal: boolean;
   onWrite(): NodeDisk | undefined;
+  /** Somebody wants to know whether files were deleted, which remembered names would hide. */
+  onStat(): void;
   onClose(): void;
 }
 
@@ -232,6 +235,11 @@ class GroupFile implements DiskFile {
 
   fillSynced(offset: number, length: number, fill: Uint8Array): Promise<void> {
     return this.#changeSynced(async (file) => file.fillSynced?.(offset, length, fill));
+  }
+
+  async statLinks(): Promise<FileLinks | undefined> {
+    this.#deps.onStat();
+    return this.#plain.statLinks?.();
   }
 
   /** Closes the further descriptors, once they are no longer in use. Never rejects. */

@@ -4,7 +4,8 @@
 import fs from "node:fs";
 import { assert } from "@quorate/core";
 import type { DiskFile } from "@quorate/runtime";
-import { NodeFile } from "../disk/disk.ts";
+import type { FileLinks } from "@quorate/wal";
+import { linksOf, NodeFile } from "../disk/disk.ts";
 import { poolCalls } from "../disk/file-calls.ts";
 import { storageError, syncError, unbegunSyncError } from "../system/storage-error.ts";
 
@@ -93,6 +94,10 @@ class LocalFile implements DiskFile {
 
   async truncate(size: number): Promise<void> {
     return this.#changed().truncate(size);
+  }
+
+  async statLinks(): Promise<FileLinks | undefined> {
+    return this.#fd === undefined ? undefined : linksOf(fs.fstatSync(this.#fd));
   }
 
   async close(): Promise<void> {

@@ -1,5 +1,11 @@
 import { inSection, RaftError, shown } from "@quorate/core";
-import { errorForHosts, type Host, openHost, type OpenHostOptions } from "@quorate/host";
+import {
+  catalogName,
+  errorForHosts,
+  type Host,
+  openHost,
+  type OpenHostOptions,
+} from "@quorate/host";
 import { checkWanted, type Clock } from "@quorate/runtime";
 import { decodeData, encodeData } from "@quorate/typed";
 import { lockDirectory } from "../disk/directory-lock.ts";
@@ -7,6 +13,7 @@ import { openNodeDisk } from "../disk/disk.ts";
 import { hideFromGit } from "../disk/git-ignore.ts";
 import { type FlightRecordResult, writeFailure } from "../disk/flight-files.ts";
 import { ownerOf } from "../disk/host-directory.ts";
+import { remainsWarning } from "../disk/remains.ts";
 import {
   memberOptionNames,
   type OptionNames,
@@ -144,6 +151,8 @@ async function openInDirectory(
   const lock = await lockDirectory(dataDir, options.signal);
   try {
     const disks = await openHostDisks(dataDir, openFileCountMax());
+    const warning = await remainsWarning(dataDir, "fixed", disks.pathOf(catalogName));
+    if (warning !== undefined) options.onError?.(warning);
     const records = new Set<Promise<void>>();
     return await openHost({
       ...options,

@@ -1,11 +1,13 @@
-import { mkdtemp, rename, rm } from "node:fs/promises";
-import { dirname, join } from "node:path";
-import { assert, RaftError, shown } from "@quorate/core";
-import { backUpTo, type CallOptions, type Replica, type SnapshotTaken } from "@quorate/runtime";
-import { newestSnapshotName } from "@quorate/wal";
-import { despiteReaders } from "../disk/busy-files.ts";
-import { NodeDisk, openNodeDisk } from "../disk/disk.ts";
-import { storageError } from "../system/storage-error.ts";
+import { RaftError, shown } from "@quorate/core";
+import {
+  backUpTo,
+  type CallOptions,
+  type Disk,
+  type Replica,
+  type SnapshotTaken,
+} from "@quorate/runtime";
+import { openNodeDisk } from "../disk/disk.ts";
+import { writeSnapshotFile } from "../disk/snapshot-file.ts";
 
 /**
  * Saves the state of a running replica in the file `path`, from which `restoreSnapshot` makes a new group.
@@ -27,21 +29,6 @@ export async function backUpReplica(
   if (typeof path !== "string" || path === "") {
     throw new RaftError("invalid_argument", `path must name a file: got ${shown(path)}`);
   }
-  const fail = (error: unknown): never => {
-    throw storageError(`write the backup ${path}`, error);
-  };
-  const parent = await openNodeDisk(dirname(path));
-  const folder = await mkdtemp(`${path}.part-`).catch(fail);
-  try {
-    const disk = new NodeDisk(folder);
-    const taken = await backUpTo(replica, disk, options);
-    const name = await newestSnapshotName(disk);
-    assert(name !== undefined, "the backup was just written");
-    await despiteReaders(() => rename(join(folder, name), path)).catch(fail);
-    await parent.syncDirectory();
-    return taken;
-  } finally {
-    // A backup that was aborted may still be closing its file. A folder that stays changes no outcome.
-    await rm(folder, { recursive: true, force: true, maxRetries: 5 }).catch(() => {});
-  }
+  const write = (disk: Disk): Promise<SnapshotTaken> => backUpTo(replica, disk, options);
+  return writeSnapshotFile(path, { openDisk: openNodeDisk, write });
 }

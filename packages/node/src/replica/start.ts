@@ -19,6 +19,7 @@ import type { DirectoryLock } from "../disk/directory-lock.ts";
 import { NodeDisk } from "../disk/disk.ts";
 import { poolWaitMs } from "../disk/file-calls.ts";
 import { type FlightRecordResult, recordFailure } from "../disk/flight-files.ts";
+import { remainsWarning } from "../disk/remains.ts";
 import { nodeBuffers } from "../network/buffers.ts";
 import { TcpNetwork } from "../network/tcp.ts";
 import { GuestClock, NodeClock } from "../system/clock.ts";
@@ -159,7 +160,7 @@ export function openOnDisk<Query, Answer>(
 
 /**
  * Opens a replica as `openOnDisk` does, in `dataDir`. The directory stays locked until the replica
- * is closed.
+ * is closed. If it has only the remains of a log, `onFunctionError` gets a warning.
  */
 export async function openInDirectory<Query, Answer>(
   dataDir: string | ClaimedDirectory,
@@ -170,6 +171,8 @@ export async function openInDirectory<Query, Answer>(
   const lock =
     typeof dataDir === "string" ? await claimDirectory(dataDir, options.signal) : dataDir;
   try {
+    const warning = await remainsWarning(lock.path, "fixed");
+    if (warning !== undefined) options.onFunctionError?.(warning);
     const replica = await openOnDisk(new NodeDisk(lock.path), { ...options, poolWaitMs });
     const path = typeof dataDir === "string" ? dataDir : lock.path;
     return new LockedReplica(replica, lock, recordFailure(replica, path, onFlightRecord));

@@ -61,6 +61,7 @@ const peerNeverHeard: Rule = { ...peerAway, afterCount: 30 };
 const rules: { readonly [Code in FindingCode]?: Rule } = {
   states_differ: { subject: "states", code: "diverged", afterCount: 1 },
   different_groups: { subject: "groups", code: "wrong_identity", afterCount: 2 },
+  log_files_missing: { subject: "files", code: "storage_failed", afterCount: 1 },
   disk_full: { subject: "disk", code: "disk_full", afterCount: 1 },
   thread_pool_full: { subject: "thread pool", code: "unavailable", afterCount: 3 },
   disk_stuck: { subject: "disk", code: "unavailable", afterCount: 5 },
@@ -93,7 +94,7 @@ const rules: { readonly [Code in FindingCode]?: Rule } = {
 const onlyAsErrors: ReadonlySet<FindingCode> = new Set(["memory_low", "certificate_expires"]);
 
 /** What `ReplicaWarnings` uses of a replica. */
-type Watched = Pick<Replica<never, unknown>, "status" | "subscribe">;
+type Watched = Pick<Replica<never, unknown>, "status" | "subscribe" | "fileWatch">;
 
 /** Warns of what keeps a replica from making progress, and names the remedy. */
 export class ReplicaWarnings {
@@ -192,7 +193,7 @@ export class ReplicaWarnings {
       const watched = replica.deref();
       if (watched === undefined) return;
       const isDue = this.#calmCount <= calmPolls || this.#calmCount % calmPolls === 0;
-      if (isDue) this.#poll(watched.status());
+      if (isDue || watched.fileWatch?.trouble !== undefined) this.#poll(watched.status());
       if (!this.#hasEnded) this.#keepPolling(replica);
     });
     timer.keepAlive?.(false);
@@ -237,7 +238,9 @@ export class ReplicaWarnings {
         : [status.state === "removed" ? ("removed" as const) : ("stopped" as const), failure];
     // The finding quotes the failure with its code, with which the warning begins anyway.
     const message = finding.message.replace(`: ${code}: `, ": ");
-    this.#warn(warningOf({ ...finding, message }, code, cause));
+    // The section on deleted files says how to restore the state.
+    const kind = status.fileTrouble?.isDeleted === true ? "log_files_missing" : finding.code;
+    this.#warn(warningOf({ ...finding, code: kind, message }, code, cause));
   }
 }
 
@@ -252,10 +255,11 @@ const remedies: { readonly [Code in ErrorCode]?: string } = {
   stranger: ` ${idsRemedy}`,
 };
 
-/** Each peer and each task has an alert of its own. */
+/** Each peer, each task and each stage of missing files has an alert of its own. */
 function alertKeyOf(finding: Finding, { subject }: Rule): string {
   if (subject === "peer") return `peer ${String(finding.peers)}`;
-  return subject === "task" ? `task ${String(finding.subject)}` : subject;
+  const isOneOfMany = subject === "task" || subject === "files";
+  return isOneOfMany ? `${subject} ${String(finding.subject)}` : subject;
 }
 
 function isAlive({ state }: ReplicaStatus): boolean {

@@ -49,7 +49,10 @@ function serveFiles(fs: typeof fileSystem, worker: typeof threads): void {
     );
   const factsOf = (found: Found): FileFacts => ({
     isRegular: found.isFile?.(),
-    ...fieldsOf(found, "name size mtimeMs type bsize blocks bfree bavail files ffree"),
+    ...fieldsOf(
+      found,
+      "name size mtimeMs nlink dev ino type bsize blocks bfree bavail files ffree",
+    ),
   });
   const entryOf = (found: Found | string): FileFacts | string =>
     typeof found === "string" ? found : factsOf(found);

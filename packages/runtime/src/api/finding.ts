@@ -24,6 +24,7 @@ export const findingCodes = [
   "different_groups",
   "two_leaders",
   // What keeps the disk, the process or its connections from working, or will.
+  "log_files_missing",
   "disk_full",
   "thread_pool_full",
   "disk_stuck",

@@ -1,5 +1,6 @@
 import type { LogIndex, NodeId, Term } from "@quorate/core";
 import type { Background } from "./background.ts";
+import type { FileWatch } from "./file-watch.ts";
 import type { Disk } from "@quorate/wal";
 import type { MemberPlan } from "./member-plan.ts";
 import type { MemberOrNew, MemberWish, NewMember } from "./member-wish.ts";
@@ -267,9 +268,11 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
   readonly members: ReplicaMembers;
   /** Where the store or the host around this replica reports work that has no caller. @internal */
   readonly background?: Background | undefined;
+  /** Present if the disk is one on which deleted files are noticed. @internal */
+  readonly fileWatch?: FileWatch | undefined;
   /**
-   * False if the status has no finding about the state machine, `background`, a stuck disk or a long
-   * election. Much cheaper than the status. @internal
+   * False if the status has no finding about the state machine, `background`, a stuck disk, missing files
+   * or a long election. Much cheaper than the status. @internal
    */
   readonly mayBeStrained?: boolean;
   /**

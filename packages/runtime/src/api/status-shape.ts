@@ -301,6 +301,15 @@ export const statusShape: Shape<ReplicaStatus> = objectOf<ReplicaStatus>({
   lastHandover: optional(handoverShape),
   isWitness: optional(flag),
   witnessTrouble: optional(witnessTrouble),
+  fileTrouble: optional(
+    objectOf({
+      name: text,
+      count: whole,
+      isDeleted: flag,
+      saveFailure: optional(text),
+      savedPath: optional(text),
+    }),
+  ),
   failingTasks: optional(
     shortListOf(
       objectOf({

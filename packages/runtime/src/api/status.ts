@@ -1,6 +1,7 @@
 import type { LogIndex, NodeId, Status, Term } from "@quorate/core";
 import type { FailingTask } from "./background.ts";
 import type { ReplicaFigures } from "./figures.ts";
+import type { FileTrouble } from "./file-watch.ts";
 import type { FormingStatus } from "./forming.ts";
 import type { Observations } from "./observations.ts";
 import type { HandoverNews, SlowMember } from "./slowness.ts";
@@ -54,6 +55,8 @@ export interface ReplicaStatus extends Status, ReplicaFigures, Observations {
   readonly format?: FormatStatus | undefined;
   /** The work in the background that keeps failing or hangs, if any does. @internal */
   readonly failingTasks?: readonly FailingTask[] | undefined;
+  /** The files of the log that were deleted or moved, if any were. @internal */
+  readonly fileTrouble?: FileTrouble | undefined;
   /** The voters that the leader has found to be slow, if any. It tells all voters. @internal */
   readonly slowMembers?: readonly SlowMember[] | undefined;
   /** True if this replica is a witness, and otherwise undefined. */

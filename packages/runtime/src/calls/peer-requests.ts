@@ -58,7 +58,7 @@ export class PeerRequests extends RequestTable<NodeId> {
     const request = { requestId: this.newId(), ...call };
     const frame = encodeFrame("call", encodeCall(request));
     this.add(to, request, asker);
-    if (this.#send(to, frame)) return request.requestId;
+    if (this.#send(to, frame, call.method)) return request.requestId;
     this.remove(to, request.requestId);
     return none;
   }
@@ -72,7 +72,7 @@ export class PeerRequests extends RequestTable<NodeId> {
   forward(leader: NodeId, command: Uint8Array, timeoutMs: number, term?: Term): RequestId {
     const requestId = this.newId();
     const payload = encodeForward({ requestId, command, timeoutMs, term });
-    return this.#network.send(leader, encodeFrame("forward", payload)) ? requestId : none;
+    return this.#send(leader, encodeFrame("forward", payload)) ? requestId : none;
   }
 
   /** Answers a call of `peer`. If the answer is lost, the peer gives up or asks again. */
@@ -120,8 +120,8 @@ export class PeerRequests extends RequestTable<NodeId> {
     this.fail(peer, new RaftError("deadline_exceeded", `the connection to node ${peer} was lost`));
   }
 
-  #send(to: NodeId, chunks: readonly Uint8Array[]): boolean {
-    return this.#loop?.maySend() !== false && this.#network.send(to, chunks);
+  #send(to: NodeId, chunks: readonly Uint8Array[], method?: number): boolean {
+    return this.#loop?.maySend(method) !== false && this.#network.send(to, chunks);
   }
 }
 

@@ -3,7 +3,7 @@ import { type Disk, DiskSnapshotStore } from "@quorate/wal";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { CallOptions, Replica, SnapshotTaken } from "../api/replica.ts";
 import { type DurableSnapshots, type PinnedState, withRestore } from "../api/state-machine.ts";
-import { type Capture, writeSnapshot } from "../snapshots/capture.ts";
+import { type Capture, captureState, writeSnapshot } from "../snapshots/capture.ts";
 import { orFailed } from "../snapshots/content.ts";
 import { newSnapshotId } from "../snapshots/source.ts";
 import type { CalledMachine } from "../state/apply-queue.ts";
@@ -31,6 +31,8 @@ export class Backups {
   readonly #closing = new StopSignal();
   /** The backup in progress, which outlasts its call if the state machine hangs. Never rejects. */
   #running: Promise<unknown> | undefined;
+  /** The scope of the latest backup. */
+  #scope: Scope | undefined;
   /** Whether that backup has pinned a durable state, and whether a restore is replacing that state. */
   #pin: "none" | "held" | "overtaken" = "none";
 
@@ -55,16 +57,41 @@ export class Backups {
   async write(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
     const refusal = this.#rooms.loop.refusalOf(options);
     if (refusal !== undefined) throw refusal;
+    return this.#run(disk, options, (scope) => this.#holdCurrent(options, scope));
+  }
+
+  /**
+   * Like `write`, for a replica that has withdrawn from its group and takes no more snapshots. It writes what
+   * is applied here, and needs neither the other members nor the replica's own disk. A backup in progress is
+   * given up, since it may wait for those.
+   */
+  async writeApplied(disk: Disk): Promise<SnapshotTaken> {
+    this.#scope?.stop();
+    if (this.#running !== undefined) await this.#untilEnded();
+    const { snapshots } = this.#rooms.options.stateMachine;
+    return this.#run(disk, {}, () =>
+      this.#inTurn(async () =>
+        snapshots?.kind === "durable" ? this.#pinNow(snapshots) : this.#view(),
+      ),
+    );
+  }
+
+  async #run(
+    disk: Disk,
+    options: CallOptions,
+    hold: (scope: Scope) => Promise<HeldState>,
+  ): Promise<SnapshotTaken> {
     const owner = { name: "the replica", signal: this.#closing };
     const scope = Scope.ofCall(this.#rooms.clock, options, timeoutMsDefault, owner);
     if (this.#running !== undefined) {
       throw new RaftError("busy", "another backup of this replica is in progress: try again later");
     }
-    const work = this.#write(disk, options, scope).finally(() => {
+    const work = this.#write(disk, hold, scope).finally(() => {
       this.#running = undefined;
       this.#pin = "none";
     });
     this.#running = allEnded([work]);
+    this.#scope = scope;
     try {
       return await scope.wait("the backup", work);
     } finally {
@@ -90,16 +117,29 @@ export class Backups {
     });
   }
 
+  /** Holds a state that has all acknowledged writes. */
+  async #holdCurrent({ signal, timeoutMs }: CallOptions, scope: Scope): Promise<HeldState> {
+    const { options, calls } = this.#rooms;
+    const { snapshots } = options.stateMachine;
+    const read = calls.reads.submit(
+      noQuery,
+      { signal, timeoutMs },
+      timeoutMs ?? options.callTimeoutMs,
+    );
+    await scope.wait("the backup", read);
+    return snapshots?.kind === "durable"
+      ? this.#inTurn(() => this.#pinNow(snapshots))
+      : this.#store();
+  }
+
   async #write(
     disk: Disk,
-    { signal, timeoutMs }: CallOptions,
+    hold: (scope: Scope) => Promise<HeldState>,
     scope: Scope,
   ): Promise<SnapshotTaken> {
-    const { options, clock, node, log, calls } = this.#rooms;
-    const { clusterId, callTimeoutMs, stateMachine } = options;
-    const { snapshots } = stateMachine;
-    await calls.reads.submit(noQuery, { signal, timeoutMs }, timeoutMs ?? callTimeoutMs);
-    const held = await (snapshots?.kind === "durable" ? this.#pinInTurn(snapshots) : this.#store());
+    const { options, clock, node, log } = this.#rooms;
+    const { clusterId } = options;
+    const held = await hold(scope);
     const owner = { identity: { clusterId, nodeId: node.id }, incarnation: log.incarnation };
     const target = new DiskSnapshotStore(disk, owner, [], { lend: (work) => work() });
     try {
@@ -139,10 +179,20 @@ export class Backups {
     return { metadata, chunks: reader.chunks(), release: () => reader.close() };
   }
 
-  #pinInTurn(snapshots: DurableSnapshots): Promise<HeldState> {
+  /** Takes the view of a state in memory. */
+  #view(): HeldState {
+    const { node, snapshots } = this.#rooms;
+    if (snapshots.snapshotter.isBusy) {
+      throw new RaftError("snapshot_failed", "an earlier call of `save` has not finished");
+    }
+    return { ...captureState(node.snapshotPoint(), this.#rooms), release: () => Promise.resolve() };
+  }
+
+  /** Calls `hold` while the state machine applies nothing. */
+  #inTurn(hold: () => Promise<HeldState>): Promise<HeldState> {
     return new Promise((resolve, reject) => {
       this.#rooms.state.interrupt({
-        run: () => this.#pinNow(snapshots).then(resolve, reject),
+        run: () => hold().then(resolve, reject),
         onStopped: () => reject(new RaftError("closed", "the replica is closed")),
       });
     });

@@ -8,7 +8,14 @@ import { LogReader } from "./log-reader.ts";
 import { DiskQueue } from "./queue.ts";
 
 type UsedRooms = RoomsWith<
-  "network" | "state" | "snapshots" | "borrower" | "disk" | "leadership" | "instrumentation",
+  | "network"
+  | "state"
+  | "snapshots"
+  | "borrower"
+  | "disk"
+  | "fileWatch"
+  | "leadership"
+  | "instrumentation",
   CoreOf<"disk">
 >;
 

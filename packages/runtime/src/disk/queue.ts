@@ -14,7 +14,7 @@ import {
 import type { RoomsWith } from "../base/rooms.ts";
 import type { Timer } from "../api/ports.ts";
 
-type UsedRooms = RoomsWith<"disk" | "instrumentation">;
+type UsedRooms = RoomsWith<"disk" | "fileWatch" | "instrumentation">;
 
 /** Readys that become durable together. */
 interface Batch {
@@ -142,6 +142,7 @@ export class DiskQueue {
     assert(batch !== undefined, "a write that ends was begun");
     this.#writing = undefined;
     this.#full = false;
+    this.#rooms.fileWatch?.schedule();
     if (batch.number === none) this.#rooms.loop.wake();
     else this.#rooms.loop.onPersisted(batch.number, batch.messages);
   }

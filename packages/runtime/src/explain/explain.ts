@@ -1,6 +1,7 @@
 import type { ReplicaStatus } from "../api/status.ts";
 import { explainBackground } from "./background.ts";
 import { explainCertificates } from "./certificates.ts";
+import { explainFiles } from "./files.ts";
 import { explainForming } from "./forming.ts";
 import { explainLeader } from "./leader.ts";
 import { explainMemory } from "./memory.ts";
@@ -32,8 +33,11 @@ export function explain(given: ReplicaStatus): readonly Finding[] {
   const status: ReplicaStatus = isWhole ? given : { ...nothingKnown, ...given };
   const end = explainEnd(status);
   if (end !== undefined) return [end];
+  // A node that has withdrawn from its group knows nothing more about it.
+  if (status.fileTrouble?.isDeleted === true) return explainFiles(status);
   const { forming } = status;
   const findings = [
+    ...explainFiles(status),
     ...explainNode(status),
     ...explainOverload(status),
     ...explainMemory(status),

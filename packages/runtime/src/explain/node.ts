@@ -2,6 +2,7 @@ import { type NodeId, none, punctuated } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { spareVoters } from "../base/majority.ts";
 import { notApplied, notCommitted } from "./entry.ts";
+import { remedyForDeleted } from "./files.ts";
 import { explainStateMachine } from "./state-machine.ts";
 import { explainThreadPool } from "./thread-pool.ts";
 import { contactOf, counted, nodes, span, votersIn } from "./words.ts";
@@ -9,7 +10,12 @@ import type { Finding } from "../api/finding.ts";
 import { beginsWithCode, namesOtherHistory } from "../api/peer-texts.ts";
 
 /** Why a replica has ended; undefined if it has not. */
-export function explainEnd({ id, state, failure }: ReplicaStatus): Finding | undefined {
+export function explainEnd({
+  id,
+  state,
+  failure,
+  fileTrouble,
+}: ReplicaStatus): Finding | undefined {
   switch (state) {
     case "failed": {
       const isDiverged = failure?.startsWith("diverged") === true;
@@ -17,7 +23,10 @@ export function explainEnd({ id, state, failure }: ReplicaStatus): Finding | und
         code: isDiverged ? "state_diverged" : "replica_failed",
         severity: "error",
         message: `Node ${id} stopped by itself: ${punctuated(failure ?? "it does not say why")}`,
-        remedy: remedyOf(id, failure),
+        remedy:
+          fileTrouble?.isDeleted === true
+            ? remedyForDeleted(id, fileTrouble)
+            : remedyOf(id, failure),
       };
     }
     case "removed":

@@ -5,6 +5,7 @@ const findings: readonly (readonly [Section, ...FindingCode[]])[] = [
   ["replicas-hold-different-data", "state_diverged", "states_differ"],
   ["a-member-has-stopped", "replica_failed", "replica_closed", "replica_removed"],
   ["there-are-two-groups", "different_groups", "two_leaders"],
+  ["the-data-directory-was-deleted", "log_files_missing"],
   ["the-disk-is-full", "disk_full"],
   ["the-thread-pool-is-full", "thread_pool_full"],
   ["the-disk-is-slow", "disk_stuck", "disk_slow"],

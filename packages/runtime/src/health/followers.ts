@@ -79,7 +79,8 @@ export class FollowerMonitor {
       follower.silentTicks += count;
       const isVoter = confState.voters.includes(id);
       if (isVoter) follower.timed ??= "due";
-      follower.span = isVoter && this.#isFull(id) ? this.#spanAfter(count, id, follower) : undefined;
+      follower.span =
+        isVoter && this.#isFull(id) ? this.#spanAfter(count, id, follower) : undefined;
     }
   }
 
@@ -158,7 +159,12 @@ export class FollowerMonitor {
       if (id === this.#rooms.node.id) continue;
       this.#followers.set(
         id,
-        before.get(id) ?? { silentTicks: 0, confirmedRound: none, timed: undefined, span: undefined },
+        before.get(id) ?? {
+          silentTicks: 0,
+          confirmedRound: none,
+          timed: undefined,
+          span: undefined,
+        },
       );
     }
   }

@@ -186,8 +186,28 @@ export class Leadership {
     return this.#awaitEnd(handover, timeoutMs);
   }
 
+  /**
+   * Stops being leader at once, if it is one, and returns the message that asks the voter with the longest log
+   * to campaign. Unlike a handover, this commits nothing more, and does not wait for that voter to catch up.
+   */
+  abdicate(): readonly Message[] {
+    const { node, members, network } = this.#rooms;
+    const inquiry = this.#leading();
+    if (inquiry === undefined) return [];
+    const { id: from, term, confState, progress } = node.status();
+    const preferred = successorsFor(inquiry, { reason: "shutting-down" }).toReversed();
+    const [successor] = progress
+      .filter(({ id }) => id !== from && confState.voters.includes(id))
+      .filter(({ id }) => !members.isWitness(id) && network.contacts.isConnected(id))
+      .toSorted(
+        (a, b) => b.matchIndex - a.matchIndex || preferred.indexOf(b.id) - preferred.indexOf(a.id),
+      );
+    this.resign("shutting-down");
+    return successor === undefined ? [] : [{ kind: "timeout-now", from, to: successor.id, term }];
+  }
+
   /** Stops being leader, if it is one, and asks nobody to take over. */
-  resign(reason: "removed" | undefined): void {
+  resign(reason: "removed" | "shutting-down" | undefined): void {
     if (this.#leading() === undefined) return;
     this.#reason = reason;
     this.#rooms.node.stepDown();

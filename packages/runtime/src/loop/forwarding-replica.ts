@@ -1,6 +1,7 @@
 import type { NodeId } from "@quorate/core";
 import type { Disk } from "@quorate/wal";
 import type { Background } from "../api/background.ts";
+import type { FileWatch } from "../api/file-watch.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 import type {
   Answered,
@@ -52,6 +53,10 @@ export abstract class ForwardingReplica<Query, Answer> implements Required<Repli
 
   get background(): Background | undefined {
     return this.#replica.background;
+  }
+
+  get fileWatch(): FileWatch | undefined {
+    return this.#replica.fileWatch;
   }
 
   get mayBeStrained(): boolean {

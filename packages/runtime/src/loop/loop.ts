@@ -16,6 +16,7 @@ import type { Receiver, Timer } from "../api/ports.ts";
 import type { Applied, Replica } from "../api/replica.ts";
 import type { LeadershipEnd, ReplicaStatus } from "../api/status.ts";
 import type { Entries } from "../base/resources.ts";
+import { methods } from "../calls/calls.ts";
 import { checkCallOptions, checkNotAborted, type ProposalOptions } from "../options/call.ts";
 import type { Restorable } from "../state/apply-queue.ts";
 import { allEnded } from "../time/all-ended.ts";
@@ -39,6 +40,7 @@ import {
   tellDisconnected,
   tellHeard,
   tellRestored,
+  withdrawRooms,
 } from "./tell.ts";
 import { ReplicaTicks } from "./ticks.ts";
 
@@ -93,6 +95,8 @@ export class ReplicaLoop {
    */
   #pumping: "hands out" | "flushes" | undefined;
   #closing: Promise<void> | undefined;
+  /** See `withdraw`. */
+  #hasWithdrawn = false;
   /** The snapshot from which the state machine was just restored, until the core has been told. */
   #restored: Restorable | undefined;
   /** Whether the last batch of applied entries consisted only of commands. */
@@ -160,7 +164,7 @@ export class ReplicaLoop {
     if (!this.#wereCommands) members.onEntriesApplied(entries);
     snapshots.snapshotter.onEntriesApplied(entries);
     disk.onEntriesApplied(entries, results);
-    calls.proposals.onEntriesApplied(entries, results);
+    if (!this.#hasWithdrawn) calls.proposals.onEntriesApplied(entries, results);
     digests.onEntriesApplied(entries);
     gate?.onApplied(at(entries, entries.length - 1).term);
   }
@@ -203,16 +207,18 @@ export class ReplicaLoop {
     if (isOver(this.#state)) return false;
     this.#pumping = "hands out";
     calls.proposals.startDeadline();
-    if (this.#state.kind === "running") leadership.firstCampaign.observe();
-    members.observe();
-    if (!this.isSilent()) calls.reads.request();
+    if (!this.#hasWithdrawn) {
+      if (this.#state.kind === "running") leadership.firstCampaign.observe();
+      members.observe();
+      if (!this.isSilent()) calls.reads.request();
+    }
     this.#observe();
     return true;
   }
 
   #endPump(): void {
     this.rooms.calls.admission.onApplied();
-    this.#ticks.adjust();
+    if (!this.#hasWithdrawn) this.#ticks.adjust();
     this.#pumping = undefined;
     if (this.#node.hasReady) this.wake();
   }
@@ -363,6 +369,7 @@ export class ReplicaLoop {
 
   #onFrame(from: NodeId, frame: Frame): void {
     if (isOver(this.#state)) return;
+    if (this.#hasWithdrawn && frame.type !== "call-result") return;
     // The sender has already batched the messages that belong together, so the pump follows at
     // once.
     const isHeld = frame.type === "raft" && this.#holdPump();
@@ -432,9 +439,12 @@ export class ReplicaLoop {
     return this.#state.kind === "full";
   }
 
-  /** Whether answers may still be sent to other nodes, which is so unless the replica has failed. */
-  maySend(): boolean {
-    return this.#state.kind !== "failed";
+  /**
+   * Whether an answer, a command or a call of `method` may still be sent to other nodes. A replica that has
+   * failed sends none, and one that has withdrawn only asks how far the others have come.
+   */
+  maySend(method?: number): boolean {
+    return this.#state.kind !== "failed" && (!this.#hasWithdrawn || method === methods.askApplied);
   }
 
   /** Returns why a call with `options` cannot be accepted now, or undefined if it can. */
@@ -449,7 +459,8 @@ export class ReplicaLoop {
   close(): Promise<void> {
     if (this.#closing !== undefined) return this.#closing;
     if (isOver(this.#state)) return this.#close();
-    const shutdown = this.rooms.leadership.shutdown.begin(this.rooms.options.handOverTimeoutMs);
+    const { options, fileWatch, leadership } = this.rooms;
+    const shutdown = fileWatch?.finish() ?? leadership.shutdown.begin(options.handOverTimeoutMs);
     if (shutdown !== undefined) return (this.#closing = shutdown.then(() => this.#close()));
     return this.#close();
   }
@@ -461,6 +472,19 @@ export class ReplicaLoop {
     await this.#closing;
   }
 
+  /**
+   * Takes the replica out of its group for good, because its log was deleted. It neither votes nor
+   * acknowledges from now on, but keeps its state, and answers local reads until it fails or is closed. Other
+   * calls wait as they do without a leader: an error might end the program before the state is saved.
+   */
+  withdraw(): void {
+    if (isOver(this.#state)) return;
+    this.#hasWithdrawn = true;
+    this.#ticks.stop();
+    withdrawRooms(this.rooms);
+    this.wake();
+  }
+
   /** Stops the replica with `error`, because it cannot continue. */
   fail(error: Error): void {
     this.#end({ kind: "failed", error });
@@ -468,7 +492,8 @@ export class ReplicaLoop {
 
   /** Stops the replica because its disk has failed with `error`, and can no longer be trusted. */
   onStorageFailed(error: unknown): void {
-    this.fail(failureOf("storage_failed", error));
+    const fail = (): void => this.fail(failureOf("storage_failed", error));
+    if (this.rooms.fileWatch?.takes(error, fail) !== true) fail();
   }
 
   /**

@@ -9,7 +9,14 @@ import {
   snapshotAtStart,
   type Storage,
 } from "@quorate/core";
-import { guardedDisk, type OpenedWal, openWal, type WalOptions, type WalStart } from "@quorate/wal";
+import {
+  guardedDisk,
+  MissingFileFinder,
+  type OpenedWal,
+  openWal,
+  type WalOptions,
+  type WalStart,
+} from "@quorate/wal";
 import { encodeMembers } from "@quorate/wire";
 import { randomUint52 } from "../base/random.ts";
 import { checkWanted } from "../options/abort-signal.ts";
@@ -257,7 +264,11 @@ async function begin<Query, Answer>(
   const start = { ...raft, storage, appliedIndex, seed: randomUint52(random) };
   const node = newNode(id, start, options.flightRecorderBytes);
   const membership = membershipAt(storage, members, appliedIndex);
-  return { node, log, store, reserve, membership };
+  const finder =
+    options.disk.saveOutside &&
+    new MissingFileFinder(options.disk, () => log.files(store.newestName));
+  if (finder !== undefined) await finder.calibrate();
+  return { node, log, store, reserve, finder, membership };
 }
 
 /** Throws `wrong_identity` unless the log with `incarnation` is of the kind that is being started. */

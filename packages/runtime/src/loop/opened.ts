@@ -1,5 +1,5 @@
 import type { RaftNode, Storage } from "@quorate/core";
-import type { Reserve, SnapshotStore, Wal } from "@quorate/wal";
+import type { MissingFileFinder, Reserve, SnapshotStore, Wal } from "@quorate/wal";
 import type { BaseOptions, Entries } from "../base/resources.ts";
 import type { DigestBudget } from "../digests/schedule.ts";
 import type { ProcessHealth } from "../health/process.ts";
@@ -34,6 +34,8 @@ export interface Opened {
   readonly log: Wal;
   readonly store: SnapshotStore;
   readonly reserve: Reserve;
+  /** Present only if the disk has `saveOutside`. */
+  readonly finder: MissingFileFinder | undefined;
   /** The membership at the node's `appliedIndex`. */
   readonly membership: Membership;
 }

@@ -1,6 +1,7 @@
 import { hasCode, type NodeId, RaftError } from "@quorate/core";
 import type { Disk } from "@quorate/wal";
 import type { Background } from "../api/background.ts";
+import type { FileWatch } from "../api/file-watch.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 import type {
   Answered,
@@ -97,8 +98,13 @@ export class RunningReplica implements Replica<unknown, unknown> {
     return this.#rooms.backups.write(disk, options);
   }
 
+  get fileWatch(): FileWatch | undefined {
+    return this.#rooms.fileWatch;
+  }
+
   get mayBeStrained(): boolean {
-    const { state, calls, leadership, observer } = this.#rooms;
+    const { state, calls, leadership, observer, fileWatch } = this.#rooms;
+    if (fileWatch?.trouble !== undefined) return true;
     if (leadership.own.history.shownSlow !== undefined) return true;
     if (leadership.own.health.disk.isStuck || observer.lacksLeader) return true;
     const isSlow = calls.admission.load.state !== "calm" || state.pace.repeatedBlockMs > 0;

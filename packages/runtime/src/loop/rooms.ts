@@ -9,6 +9,7 @@ import { CallParts } from "../calls/parts.ts";
 import { PeerCalls } from "../calls/peers.ts";
 import { Digests } from "../digests/digests.ts";
 import { Backups } from "../disk/backups.ts";
+import { LogFileWatch } from "../disk/file-watch.ts";
 import { DiskParts } from "../disk/parts.ts";
 import { LeadershipParts } from "../leadership/parts.ts";
 import { transferMethod } from "../leadership/calls.ts";
@@ -54,6 +55,8 @@ export class Rooms {
   readonly instrumentation: Instrumentation | undefined;
   readonly sessions: SessionSupport;
   readonly backups: Backups;
+  /** Present only on a disk on which deleted files can be noticed. */
+  readonly fileWatch: LogFileWatch | undefined;
   readonly network: NetworkParts;
   readonly state: StateParts;
   readonly peers: PeerCalls;
@@ -89,6 +92,7 @@ export class Rooms {
     this.instrumentation = observer && new Instrumentation(observer, clock, warn);
     this.sessions = new SessionSupport(options.stateMachine);
     this.backups = new Backups(this);
+    this.fileWatch = opened.finder && new LogFileWatch(this, opened.finder);
     this.network = new NetworkParts(this);
     const applied = appliedMachineOf(options);
     const measured = this.instrumentation?.machine(applied) ?? applied;

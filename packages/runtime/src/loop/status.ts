@@ -33,6 +33,7 @@ export function replicaStatusOf(status: Status, rooms: Rooms): ReplicaStatus {
     format: gate?.format,
     isWitness: options.isWitness,
     witnessTrouble: rooms.witnesses.trouble,
+    fileTrouble: rooms.fileWatch?.trouble,
     failingTasks: rooms.background.failing(),
   });
   return isOver(state) ? withoutLeadership(whole) : whole;

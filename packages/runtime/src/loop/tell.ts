@@ -4,6 +4,7 @@ import type { Replica } from "../api/replica.ts";
 import { restoredMembership } from "../members/table.ts";
 import { prepareForJoiner } from "../snapshots/for-joiner.ts";
 import type { Restorable } from "../state/apply-queue.ts";
+import { allEnded } from "../time/all-ended.ts";
 import type { Rooms } from "./rooms.ts";
 
 /** Something has arrived from `peer`, or an idle peer counts as heard from. */
@@ -55,6 +56,18 @@ export function tellRestored(rooms: Rooms, { snapshot, members }: Restorable): v
 }
 
 /**
+ * Stops all that makes a replica a member: it gives up its leadership, sends no more of Raft's messages, and
+ * writes nothing more. Only the state machine goes on.
+ */
+export function withdrawRooms(rooms: Rooms): void {
+  const { network, leadership, bootstrap, digests, snapshots, disk } = rooms;
+  network.frameSender.stop(leadership.own.abdicate());
+  leadership.failover.close();
+  // `stopRooms` waits for them.
+  void allEnded([bootstrap, digests, snapshots, disk.guard, disk.queue].map((part) => part.stop()));
+}
+
+/**
  * Settles every call and stops all rooms. Calls that cannot have taken effect fail with
  * `untouched`, and the others with `pending`. Resolves when only the files and the network are left open.
  */
@@ -63,6 +76,7 @@ export async function stopRooms(
   untouched: RaftError,
   pending: RaftError,
 ): Promise<void> {
+  rooms.fileWatch?.stop();
   rooms.network.contacts.clear();
   rooms.calls.stop(untouched, pending);
   rooms.leadership.stop(pending);

@@ -48,6 +48,7 @@ export class FrameSender {
   readonly #missed = new LazyMap<NodeId, Message>();
   #first: Waiting | undefined;
   #messageCount = 0;
+  #isStopped = false;
   /**
    * Whether `message` must never be sent: it would help to found a second group, elect a witness, or begin an
    * election before its turn on a host.
@@ -86,6 +87,7 @@ export class FrameSender {
     const first = this.#first;
     if (first === undefined) return;
     this.#first = undefined;
+    if (this.#isStopped) return;
     for (let waiting: Waiting | undefined = first; waiting !== undefined; waiting = waiting.next) {
       if (!this.#send(waiting.to, waiting.messages)) this.#onMissed(waiting);
     }
@@ -104,6 +106,14 @@ export class FrameSender {
     if (!isStillOfUse(message, node) || this.#isFutile(message)) return false;
     this.#queue(message);
     return true;
+  }
+
+  /** Sends `last`, and no other message from now on, not even one that waits here. */
+  stop(last: readonly Message[]): void {
+    this.#first = undefined;
+    for (const message of last) this.#queue(message);
+    this.flush();
+    this.#isStopped = true;
   }
 
   /** Forgets missed heartbeats. Sent much later, one would make a silent leader seem alive. */

@@ -7,7 +7,7 @@ import type { AbortSignalLike } from "../api/replica.ts";
  * behind. So once the start is aborted, reads are refused as `aborted`, while any work that writes runs to
  * its end.
  */
-export class StartDisk implements Required<Disk> {
+export class StartDisk implements Required<Omit<Disk, "saveOutside">> {
   readonly #disk: Disk;
   readonly #signal: AbortSignalLike | undefined;
   /** How many operations that must not be left half-done are in progress. */
@@ -84,6 +84,7 @@ export class StartDisk implements Required<Disk> {
       writeSynced: (offset, chunks, fill) => file.writeSynced(offset, chunks, fill),
       memoryFor: (offset, length) => file.memoryFor?.(offset, length),
       truncate: (size) => file.truncate(size),
+      statLinks: async () => file.statLinks?.(),
       close: () => file.close(),
     };
   }

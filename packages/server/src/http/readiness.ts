@@ -42,7 +42,9 @@ export class Readiness {
   }
 
   async #read(consistency: Consistency): Promise<HttpAnswer> {
-    const { state, leader, electionTimeoutMs, forming, failingTasks } = this.#replica.status();
+    const { state, leader, electionTimeoutMs, forming, failingTasks, fileTrouble } =
+      this.#replica.status();
+    if (fileTrouble?.isDeleted === true) throw notReady("files of the log were deleted");
     if (forming?.isLeaving === true) throw notReady("this instance is leaving its group");
     if (consistency !== "local") {
       if (forming?.waitsFor !== undefined) {

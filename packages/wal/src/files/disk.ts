@@ -48,6 +48,22 @@ export interface Disk {
    * from the disk. Otherwise it keeps its whole log in memory.
    */
   readonly opensTwice?: boolean;
+  /**
+   * Lets `write` store one snapshot on an empty disk, makes that a new file which is no part of this disk, and
+   * resolves with its path. A replica saves its state there if its log was deleted. It watches for that only
+   * on a disk that has this method.
+   *
+   * @internal
+   */
+  saveOutside?(write: (disk: Disk) => Promise<unknown>): Promise<string>;
+}
+
+/** What the file system knows about the names of an open file. */
+export interface FileLinks {
+  /** How many names the file has: 0 once it is deleted, and always on some file systems. */
+  readonly count: number;
+  /** Is the same for two handles of one file at the same time. */
+  readonly inode: string;
 }
 
 /** Whether a file of a `Disk`, or the directory of a host's log, may have this name. */
@@ -98,5 +114,12 @@ export interface DiskFile {
    * zeros may take the place of the bytes that were cut.
    */
   truncate(size: number): Promise<void>;
+  /**
+   * Resolves with undefined if the file is closed, or if the system does not tell. Unlike the other calls, this
+   * one may be made at any time, and none of them waits for it.
+   *
+   * @internal
+   */
+  statLinks?(): Promise<FileLinks | undefined>;
   close(): Promise<void>;
 }

@@ -37,6 +37,7 @@ export function guardedDisk(disk: Disk): Disk {
     syncDirectory,
     ...(disk.isOutOfFiles && { isOutOfFiles: async () => (await disk.isOutOfFiles?.()) ?? false }),
     ...(disk.freeBytes && { freeBytes: () => disk.freeBytes?.() ?? Promise.resolve(Infinity) }),
+    ...(typeof disk.saveOutside === "function" && { saveOutside: disk.saveOutside.bind(disk) }),
     opensTwice: disk.opensTwice === true,
   };
 }

@@ -8,6 +8,11 @@ export type MarkKind = "closed" | "doubted";
 
 const markName = /^(closed|doubted)((?:-\d{1,16}){1,2})-(\d{1,10})$/;
 
+/** Whether `name` is that of a mark, of any log. */
+export function isMark(name: string): boolean {
+  return markName.test(name);
+}
+
 /** The numbers of each mark of `kind` among the files `names` that belongs to the log of `incarnation`. */
 export function marksAmong(
   names: readonly string[],

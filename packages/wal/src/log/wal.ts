@@ -15,6 +15,7 @@ import { type Batch, batchBytesIn, encodeBatch } from "../segments/batch.ts";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import type { Append, AppendOptions } from "./append.ts";
 import { setMark } from "./marks.ts";
+import type { LogFiles } from "./missing.ts";
 import type { WalParts } from "./parts.ts";
 import { isPassingDiskError, syncNames } from "../files/failure.ts";
 import { Leftovers, removeFile } from "../files/removal.ts";
@@ -29,6 +30,7 @@ import type { Reserve } from "../files/reserve.ts";
 import {
   finishSegment,
   hasRoom,
+  isCovered,
   lowestOf,
   noteBatch,
   reusableBytes,
@@ -168,10 +170,24 @@ export class Wal {
 
   /** Whether a compaction up to `index` would free anything. */
   frees(index: LogIndex): boolean {
-    const [first, ...later] = this.#segments;
-    if (first === undefined || later.length === 0) return false;
-    // Entries that a later segment replaces are of no use, however far they reach.
-    return Math.min(first.highestIndex, lowestOf(later)) <= index;
+    return isCovered(this.#segments, 0, index);
+  }
+
+  /** The files that the log counts on at this moment, given the name of its newest snapshot. @internal */
+  files(snapshotName: string | undefined): LogFiles {
+    const [segments, file, next] = [this.#segments, this.#file, this.#next.ready];
+    const open = next === undefined ? [] : [{ name: next.segment.name, file: next.file }];
+    const names = segments.map(({ name }) => name);
+    if (file !== undefined) open.unshift({ name: names.pop() ?? "", file });
+    const index = this.#snapshotIndex();
+    const firstNeeded = segments.findIndex((_, place) => !isCovered(segments, place, index));
+    const coveredCount = Math.max(0, firstNeeded);
+    return {
+      open,
+      needed: [...(snapshotName === undefined ? [] : [snapshotName]), ...names.slice(coveredCount)],
+      // A compaction removes the first segment before the log forgets it.
+      covered: names.slice(this.#isCompacting ? 1 : 0, coveredCount),
+    };
   }
 
   /** The entry before the first that the log holds; `origin` until something is compacted. */

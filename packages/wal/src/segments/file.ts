@@ -232,6 +232,14 @@ export function bytesAfter(segments: readonly Segment[], index: LogIndex): numbe
   return bytes;
 }
 
+/** Whether the segment at `place` is not the last, and has no entry beyond `index` that still counts. */
+export function isCovered(segments: readonly Segment[], place: number, index: LogIndex): boolean {
+  const [first, ...later] = segments.slice(place);
+  if (first === undefined || later.length === 0) return false;
+  // Entries that a later segment replaces are of no use, however far they reach.
+  return Math.min(first.highestIndex, lowestOf(later)) <= index;
+}
+
 /** The earliest base among the batches of `segments`. */
 export function lowestOf(segments: readonly Segment[]): LogIndex {
   let lowest = Number.POSITIVE_INFINITY;

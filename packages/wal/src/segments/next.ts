@@ -102,6 +102,11 @@ export class NextSegment {
     return this.#spare.kind === "ready" ? this.#spare.next.segment.size : 0;
   }
 
+  /** The next segment, if it exists already. */
+  get ready(): OpenSegment | undefined {
+    return this.#spare.kind === "ready" ? this.#spare.next : undefined;
+  }
+
   /** Whether the last attempt found no room for a segment of the usual length. Then none is created ahead. */
   get isShortOfRoom(): boolean {
     return this.#isShortOfRoom;

@@ -136,6 +136,10 @@ export class DiskSnapshotStore implements SnapshotStore {
     return newestOf(this.#files)?.stored;
   }
 
+  get newestName(): string | undefined {
+    return newestOf(this.#files)?.name;
+  }
+
   get bytes(): number {
     return this.#files.reduce((sum, { size }) => sum + size, 0);
   }

@@ -90,6 +90,8 @@ export interface SnapshotStore {
    * latest of them.
    */
   readonly newest: StoredSnapshot | undefined;
+  /** The name of the file of `newest`. @internal */
+  readonly newestName?: string | undefined;
   /** The total length of the files of stored snapshots, in bytes. */
   readonly bytes: number;
   /** How much content the snapshots that are being written have accepted so far, in bytes. */

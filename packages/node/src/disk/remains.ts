@@ -1,0 +1,58 @@
+// A member without a log begins as a new one. If it has had a log before, something is often left of that.
+import { readdir } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
+import { inSection, RaftError } from "@quorate/core";
+import { isRemnant, parseFileName } from "@quorate/wal";
+import { isRescueName } from "./snapshot-file.ts";
+
+/** How many files a warning names. */
+const nameCountMax = 3;
+
+/**
+ * Returns the warning for a member that is about to start without a log, although it has had one. Its log
+ * belongs in `logDirectory`. For an instance, which removes logs by itself, only rescued states count. Never
+ * rejects.
+ */
+export async function remainsWarning(
+  dataDir: string,
+  kind: "fixed" | "instance",
+  logDirectory: string = dataDir,
+): Promise<RaftError | undefined> {
+  const names = await namesOrNone(logDirectory);
+  // If only a part of the log is left, opening it says so.
+  if (names.some((name) => parseFileName(name)?.isTemporary === false)) return undefined;
+  const remnants = kind === "fixed" ? names.filter((name) => isRemnant(name)) : [];
+  const rescued = await rescuedStatesOf(resolve(dataDir));
+  if (remnants.length + rescued.length === 0) return undefined;
+  const left = remnants.length === 0 ? "" : `, only remains of one (${listed(remnants)})`;
+  const remedy =
+    rescued.length === 0
+      ? "If its files were deleted by mistake, stop the member, and replace it or restore a backup"
+      : `The state of an earlier run was saved in ${listed(rescued)}. Restore it, or delete it if it is ` +
+        "no longer needed";
+  const message = `${logDirectory} has no log${left}, so this member starts without its data. ${remedy}`;
+  return inSection("the-data-directory-was-deleted", new RaftError("log_lost", message));
+}
+
+/** The paths of the states that were rescued from `dataDir`, the newest first. */
+async function rescuedStatesOf(dataDir: string): Promise<string[]> {
+  const paths: string[] = [];
+  for (const directory of [dataDir, dirname(dataDir)]) {
+    const names = (await namesOrNone(directory)).filter((name) => isRescueName(dataDir, name));
+    for (const name of names.toSorted().toReversed()) paths.push(join(directory, name));
+  }
+  return paths;
+}
+
+async function namesOrNone(directory: string): Promise<string[]> {
+  try {
+    return await readdir(directory);
+  } catch {
+    return [];
+  }
+}
+
+function listed(names: readonly string[]): string {
+  const more = names.length > nameCountMax ? ` and ${names.length - nameCountMax} more` : "";
+  return `${names.slice(0, nameCountMax).join(", ")}${more}`;
+}

@@ -1,0 +1,66 @@
+import { randomBytes } from "node:crypto";
+import { chmod, mkdtemp, rename, rm } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { assert, ignoreError } from "@quorate/core";
+import type { Disk } from "@quorate/runtime";
+import { newestSnapshotName } from "@quorate/wal";
+import { storageError } from "../system/storage-error.ts";
+import { despiteReaders } from "./busy-files.ts";
+
+/** What a snapshot file is made with. */
+interface SnapshotFileDeps<Result> {
+  /** Opens a directory, and creates it durably if it is missing. */
+  readonly openDisk: (directory: string) => Promise<Disk>;
+  /** Stores one snapshot on an empty disk. */
+  readonly write: (disk: Disk) => Promise<Result>;
+  /** The permissions of the file, if they are not the usual ones. */
+  readonly mode?: number;
+}
+
+/**
+ * Makes the file `path` from the snapshot that `write` stores. The file appears, or replaces an older one,
+ * only once it is complete and synced. A crash can leave a folder `path.part-…` behind.
+ */
+export async function writeSnapshotFile<Result>(
+  path: string,
+  { openDisk, write, mode }: SnapshotFileDeps<Result>,
+): Promise<Result> {
+  const fail = (error: unknown): never => {
+    throw storageError(`write the backup ${path}`, error);
+  };
+  const parent = await openDisk(dirname(path));
+  const folder = await mkdtemp(`${path}.part-`).catch(fail);
+  try {
+    const disk = await openDisk(folder);
+    const result = await write(disk);
+    const name = await newestSnapshotName(disk);
+    assert(name !== undefined, "the backup was just written");
+    // Some file systems have no permissions.
+    if (mode !== undefined) await chmod(join(folder, name), mode).catch(ignoreError);
+    await despiteReaders(() => rename(join(folder, name), path)).catch(fail);
+    await parent.syncDirectory();
+    return result;
+  } finally {
+    // A backup that was aborted may still be closing its file. A folder that stays changes no outcome.
+    await rm(folder, { recursive: true, force: true, maxRetries: 5 }).catch(() => {});
+  }
+}
+
+/**
+ * Returns a new name for the state that is rescued from the deleted `dataDir`. On a host, `log` names the
+ * directory of the copy. Neither a log nor a backup target takes such a name for one of its own.
+ */
+export function newRescueName(dataDir: string, log?: string): string {
+  const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, "");
+  const parts = [...(log === undefined ? [] : [log]), time, randomBytes(4).toString("hex")];
+  return `${rescuePrefixOf(dataDir)}${parts.join("-")}.snap`;
+}
+
+/** Whether `newRescueName` has made `name` for `dataDir`. */
+export function isRescueName(dataDir: string, name: string): boolean {
+  return name.startsWith(rescuePrefixOf(dataDir)) && name.endsWith(".snap");
+}
+
+function rescuePrefixOf(dataDir: string): string {
+  return `${basename(dataDir).slice(0, 64)}.rescued-`;
+}

@@ -1,0 +1,141 @@
+import { asError } from "@quorate/core";
+import type { MissingFileFinder, MissingFiles } from "@quorate/wal";
+import type { FileTrouble, FileWatch } from "../api/file-watch.ts";
+import type { Timer } from "../api/ports.ts";
+import { Scope } from "../time/scope.ts";
+import { Rescue, type RescueRooms } from "./rescue.ts";
+
+/** The time from a write to the next check of the files, and between two checks, in milliseconds. */
+const checkMs = 1000;
+/** How long a caller waits for a check, in milliseconds. */
+const patienceMs = 30_000;
+/** How many errors that wrap one another are searched for that of the system. */
+const causeCountMax = 4;
+
+/**
+ * Notices that somebody has deleted files of the log, and then begins the `Rescue`.
+ *
+ * The files are checked a second after a write, so an idle replica checks nothing, and no write waits. A
+ * routine check counts only if the one before it has missed files too. So a network file system may be wrong
+ * for a moment, and a program may delete its directory just before it closes the replica, as tests do.
+ */
+export class LogFileWatch implements FileWatch {
+  onDeleted: (() => Promise<unknown>) | undefined;
+  readonly #rooms: RescueRooms;
+  readonly #finder: MissingFileFinder;
+  readonly #scope: Scope;
+  #timer: Timer | undefined;
+  #isChecking = false;
+  /** Whether the latest routine check has missed files. */
+  #hasMissed = false;
+  /** What two routine checks in a row have missed, without proof. */
+  #missing: FileTrouble | undefined;
+  #rescue: Rescue | undefined;
+  /** Whether an error of the disk is about to stop the replica. */
+  #isFailing = false;
+
+  constructor(rooms: RescueRooms, finder: MissingFileFinder) {
+    this.#rooms = rooms;
+    this.#finder = finder;
+    this.#scope = new Scope(rooms.clock);
+  }
+
+  get trouble(): FileTrouble | undefined {
+    return this.#rescue?.trouble ?? this.#missing;
+  }
+
+  /** Makes sure that a check follows. Does not keep the process alive. */
+  schedule(): void {
+    if (this.#timer !== undefined || !this.#isWatching) return;
+    this.#timer = this.#rooms.loop.after(checkMs, () => {
+      this.#timer = undefined;
+      if (this.#isChecking) this.schedule();
+      else void this.#checkRoutinely();
+    });
+    this.#timer.keepAlive?.(false);
+  }
+
+  async check(): Promise<void> {
+    const missing = this.#isWatching
+      ? await this.#scope.within(patienceMs, this.#finder.find())
+      : undefined;
+    if (missing?.isProven === true) this.#beginRescue(missing);
+    await this.#rescue?.ended;
+  }
+
+  /**
+   * Takes over an error of the disk that is to stop the replica, if deleted files may be its cause: a busy log
+   * needs a new file before the routine check is due. Calls `fail` if nothing was deleted. Until then, the
+   * replica may go on, since a file that was not found leaves nothing in doubt that it has acknowledged.
+   */
+  takes(error: unknown, fail: () => void): boolean {
+    if (this.#rescue !== undefined) return true;
+    if (!this.#isWatching || !isAboutMissingFile(error)) return false;
+    if (this.#isFailing) return true;
+    this.#isFailing = true;
+    void this.#failUnlessDeleted(fail);
+    return true;
+  }
+
+  /** Checks nothing more, since the replica is being closed. Returns what to wait for first, if anything. */
+  finish(): Promise<void> | undefined {
+    this.#stopChecks();
+    return this.#rescue?.finish();
+  }
+
+  stop(): void {
+    this.#stopChecks();
+    this.#rescue?.stop();
+  }
+
+  get #isWatching(): boolean {
+    return this.#scope.isRunning;
+  }
+
+  #stopChecks(): void {
+    this.#scope.stop();
+    this.#timer?.cancel();
+  }
+
+  async #failUnlessDeleted(fail: () => void): Promise<void> {
+    await this.check();
+    if (this.#isWatching) this.#rooms.loop.resume(fail);
+  }
+
+  async #checkRoutinely(): Promise<void> {
+    this.#isChecking = true;
+    const found = await this.#finder.find();
+    const missing = this.#hasMissed ? found : undefined;
+    this.#isChecking = false;
+    this.#hasMissed = found !== undefined;
+    if (!this.#isWatching) return;
+    if (missing?.isProven === true) return this.#beginRescue(missing);
+    this.#missing = missing && troubleOf(missing);
+    if (this.#hasMissed) this.schedule();
+  }
+
+  #beginRescue(missing: MissingFiles): void {
+    if (!this.#isWatching) return;
+    this.#stopChecks();
+    const rescue = new Rescue(this.#rooms, troubleOf(missing));
+    this.#rescue = rescue;
+    rescue
+      .run(async () => this.onDeleted?.())
+      .catch((error: unknown) => this.#rooms.loop.fail(asError(error)));
+  }
+}
+
+function troubleOf({ names, isProven }: MissingFiles): FileTrouble {
+  return { name: names[0] ?? "", count: names.length, isDeleted: isProven };
+}
+
+/** Whether `error` goes back to a file or a directory that the system has not found. */
+function isAboutMissingFile(error: unknown): boolean {
+  let cause = error;
+  for (let count = 0; count <= causeCountMax; count++) {
+    if (typeof cause !== "object" || cause === null) return false;
+    if (Reflect.get(cause, "code") === "ENOENT") return true;
+    cause = Reflect.get(cause, "cause");
+  }
+  return false;
+}

@@ -1,0 +1,101 @@
+import { RaftError } from "@quorate/core";
+import { type Disk, type DiskFile, FatalDiskError } from "@quorate/wal";
+import { MemoryDisk } from "@quorate/wal/testing";
+
+let inodeCount = 0;
+
+/** A directory in memory whose files can be deleted while they are open, as on POSIX systems. */
+export class DeletableDisk implements Disk {
+  readonly opensTwice = true;
+  /** The directory that the path leads to: this one, another one, or none. */
+  atPath: DeletableDisk | undefined = this;
+  /** How `statLinks` answers: as it should, always with 0 names, with an error, or never. */
+  stat: "works" | "counts nothing" | "fails" | "hangs" = "works";
+  statCount = 0;
+  /** The disks to which a state was saved. */
+  readonly saved: MemoryDisk[] = [];
+  readonly #memory = new MemoryDisk();
+  readonly #inodes = new Map<string, number>();
+
+  get names(): string[] {
+    return [...this.#inodes.keys()].toSorted();
+  }
+
+  /** Deletes the files `names`, or else the whole directory. */
+  delete(...names: readonly string[]): void {
+    if (names.length === 0) this.atPath = undefined;
+    for (const name of names.length === 0 ? this.names : names) {
+      this.#inodes.delete(name);
+      void this.#memory.remove(name);
+    }
+  }
+
+  async saveOutside(write: (disk: Disk) => Promise<unknown>): Promise<string> {
+    const disk = new MemoryDisk();
+    await write(disk);
+    return `saved-${this.saved.push(disk)}`;
+  }
+
+  async list(): Promise<readonly string[]> {
+    return this.#directory().names;
+  }
+
+  async create(name: string): Promise<DiskFile> {
+    const directory = this.#directory();
+    const file = await directory.#memory.create(name);
+    directory.#inodes.set(name, ++inodeCount);
+    return directory.#withLinks(name, file);
+  }
+
+  async open(name: string): Promise<DiskFile> {
+    const directory = this.atPath;
+    if (directory === undefined || !directory.#inodes.has(name)) throw notFound();
+    return directory.#withLinks(name, await directory.#memory.open(name));
+  }
+
+  async rename(from: string, to: string): Promise<void> {
+    const directory = this.#directory();
+    await directory.#memory.rename(from, to);
+    directory.#inodes.set(to, directory.#inodes.get(from) ?? 0);
+    directory.#inodes.delete(from);
+  }
+
+  async remove(name: string): Promise<void> {
+    const directory = this.#directory();
+    directory.#inodes.delete(name);
+    await directory.#memory.remove(name);
+  }
+
+  async syncDirectory(): Promise<void> {
+    await this.#directory().#memory.syncDirectory();
+  }
+
+  #directory(): DeletableDisk {
+    if (this.atPath === undefined) throw new FatalDiskError(notFound(), "the directory is gone");
+    return this.atPath;
+  }
+
+  #withLinks(name: string, file: DiskFile): DiskFile {
+    const inode = this.#inodes.get(name) ?? 0;
+    let isOpen = true;
+    return {
+      ...file,
+      close: () => {
+        isOpen = false;
+        return file.close();
+      },
+      statLinks: async () => {
+        this.statCount++;
+        if (this.stat === "hangs") await new Promise(() => {});
+        if (this.stat === "fails") throw new Error("ESTALE");
+        const hasName = this.stat === "works" && [...this.#inodes.values()].includes(inode);
+        return isOpen ? { count: Number(hasName), inode: String(inode) } : undefined;
+      },
+    };
+  }
+}
+
+function notFound(): RaftError {
+  const cause = Object.assign(new Error("no such file or directory"), { code: "ENOENT" });
+  return new RaftError("storage_failed", "ENOENT", { cause });
+}

@@ -1,0 +1,397 @@
+// Somebody deletes or moves the files of a replica that is running.
+import { at, type NodeId } from "@quorate/core";
+import { backUpTo, explain } from "@quorate/runtime";
+import { newestSnapshotName, openSnapshot } from "@quorate/wal";
+import { MemoryDisk } from "@quorate/wal/testing";
+import { describe, expect, test } from "vitest";
+import { Cluster, type Member, Watched } from "./cluster.ts";
+import { DeletableDisk } from "./deletable-disk.ts";
+import { DurableLedger, Ledger } from "./ledger.ts";
+
+/** A cluster of ledgers on disks that can be deleted. Node 1 leads. */
+class Scene {
+  readonly cluster: Cluster;
+  readonly #disks = new Map<NodeId, DeletableDisk>();
+  readonly #ledgers = new Map<NodeId, Ledger>();
+
+  private constructor(size: number) {
+    this.cluster = new Cluster(size);
+  }
+
+  static async of(size: number, own: (id: NodeId) => object = () => ({})): Promise<Scene> {
+    const scene = new Scene(size);
+    const { cluster } = scene;
+    for (const id of cluster.voters) {
+      const options = { disk: scene.disk(id), stateMachine: scene.ledger(id), ...own(id) };
+      const first = { leadsFirst: id === 1, leadsAlone: true };
+      await cluster.start(id, undefined, { ...first, ...options });
+    }
+    await cluster.untilLed();
+    await cluster.write(cluster.node(1), "before");
+    await cluster.run(3000);
+    return scene;
+  }
+
+  disk(id: NodeId): DeletableDisk {
+    const disk = this.#disks.get(id) ?? new DeletableDisk();
+    this.#disks.set(id, disk);
+    return disk;
+  }
+
+  ledger(id: NodeId): Ledger {
+    const ledger = this.#ledgers.get(id) ?? new Ledger();
+    this.#ledgers.set(id, ledger);
+    return ledger;
+  }
+
+  /** Writes through node `id` five times a second for `ms`, and returns what was acknowledged. */
+  async writeFor(ms: number, id: NodeId = 1, length = 0): Promise<string[]> {
+    const calls = new Map<string, Watched<unknown>>();
+    for (let passedMs = 0; passedMs < ms; passedMs += 200) {
+      const text = `at ${this.cluster.clock.now()}`.padEnd(length);
+      calls.set(text, this.cluster.propose(this.cluster.node(id), text));
+      await this.cluster.run(200);
+    }
+    return [...calls].flatMap(([text, { code }]) => (code === "resolved" ? [text] : []));
+  }
+
+  /** Writes once, and lets time pass until node `id` has the proof. */
+  async untilProof(id: NodeId, writer: NodeId = id): Promise<void> {
+    await this.cluster.write(this.cluster.node(writer), "after");
+    const { fileWatch } = this.cluster.node(id).replica;
+    await this.cluster.within(2500, () => fileWatch?.trouble?.isDeleted === true, 1);
+  }
+
+  untilFailed(...ids: readonly NodeId[]): Promise<void> {
+    const hasFailed = (id: NodeId): boolean => stateOf(this.cluster.node(id)) === "failed";
+    return this.cluster.within(6000, () => ids.every(hasFailed));
+  }
+
+  /** The commands in the one state that node `id` has saved. */
+  async saved(id: NodeId): Promise<readonly string[]> {
+    const { saved } = this.disk(id);
+    expect(saved).toHaveLength(1);
+    const disk = at(saved, 0);
+    const { reader } = await openSnapshot(disk, (await newestSnapshotName(disk)) ?? "none");
+    const ledger = new Ledger();
+    await ledger.snapshots.restore(reader.chunks());
+    return ledger.commands;
+  }
+}
+
+const stateOf = ({ replica }: Member): string => replica.status().state;
+const findingsOf = ({ replica }: Member): string[] =>
+  explain(replica.status()).map(({ severity, code }) => `${severity} ${code}`);
+const segmentsOf = ({ names }: DeletableDisk): string[] =>
+  names.filter((name) => name.endsWith(".wal"));
+const snapshotOf = ({ names }: DeletableDisk): string =>
+  names.findLast((name) => name.endsWith(".snap")) ?? "none";
+
+describe("the only member", () => {
+  test.for<[string, (disk: DeletableDisk) => string[]]>([
+    ["its directory", () => []],
+    ["its first segment", (disk) => segmentsOf(disk).slice(0, 1)],
+    ["its second segment", (disk) => segmentsOf(disk).slice(1, 2)],
+    ["its last segment", (disk) => segmentsOf(disk).slice(2)],
+    ["its snapshot", (disk) => [snapshotOf(disk)]],
+  ])("saves all that it has acknowledged, and fails, if it loses %s", async ([, choose]) => {
+    const scene = await Scene.of(1);
+    const earlier = await scene.writeFor(4000, 1, 1000);
+    expect(segmentsOf(scene.disk(1))).toHaveLength(3);
+    scene.disk(1).delete(...choose(scene.disk(1)));
+    const later = await scene.writeFor(2600);
+    expect(scene.cluster.node(1).replica.status().failure).toMatch(
+      /^storage_failed: .* was deleted\. Its state up to entry \d+ is saved in saved-1$/,
+    );
+    expect(await scene.saved(1)).toEqual(["before", ...earlier, ...later]);
+    await scene.cluster.close();
+  });
+
+  test("saves its state if it needs a new segment before it has checked its files", async () => {
+    const scene = await Scene.of(1);
+    scene.disk(1).delete();
+    const later = await scene.writeFor(800, 1, 6000);
+    expect(stateOf(scene.cluster.node(1))).toBe("failed");
+    expect(await scene.saved(1)).toEqual(["before", ...later]);
+  });
+
+  test("saves a state that its state machine keeps by itself", async () => {
+    const stateMachine = new DurableLedger();
+    const scene = await Scene.of(1, () => ({ stateMachine }));
+    scene.disk(1).delete();
+    await scene.untilProof(1);
+    await scene.untilFailed(1);
+    expect(await scene.saved(1)).toEqual(["before", "after"]);
+    expect(stateMachine.pinnedCount).toBe(0);
+  });
+
+  test("saves the commands that were still being applied, and acknowledges none of them", async () => {
+    const scene = await Scene.of(1);
+    const { cluster } = scene;
+    const member = cluster.node(1);
+    let release = (): void => {};
+    scene.ledger(1).applying = new Promise((resolve) => (release = resolve));
+    scene.disk(1).delete();
+    const calls = [cluster.propose(member, "a", 60_000)];
+    await cluster.run(100);
+    calls.push(cluster.propose(member, "b", 60_000));
+    await cluster.run(5000);
+    release();
+    await scene.untilFailed(1);
+    expect(await scene.saved(1)).toEqual(["before", "a", "b"]);
+    expect(calls.map(({ code }) => code)).toEqual(["storage_failed", "storage_failed"]);
+  });
+
+  test("stays while it cannot save, answers only local reads, and saves once it can", async () => {
+    const scene = await Scene.of(1);
+    const { cluster } = scene;
+    const member = cluster.node(1);
+    scene.ledger(1).saveFailure = new Error("no way");
+    scene.disk(1).delete();
+    await scene.untilProof(1);
+    const [write, read] = [cluster.propose(member, "refused"), cluster.ask(member)];
+    await cluster.run(60_000, 100);
+    expect([stateOf(member), write.code, read.code]).toEqual([
+      "running",
+      "unavailable",
+      "unavailable",
+    ]);
+    expect(findingsOf(member)).toEqual(["error log_files_missing"]);
+    expect(explain(member.replica.status())[0]?.message).toMatch(/cannot save its state.*no way/);
+    expect(await cluster.read(member, { consistency: "local" })).toEqual(["before", "after"]);
+
+    scene.ledger(1).saveFailure = undefined;
+    await cluster.until(() => stateOf(member) === "failed", 100);
+    expect(await scene.saved(1)).toEqual(["before", "after"]);
+  });
+
+  test.for([
+    [undefined, /is saved in saved-1$/],
+    [new Error("no way"), /closed before it could save its state.*no way/],
+  ] as const)(
+    "tries once more when it is closed, and says how that went",
+    async ([error, text]) => {
+      const scene = await Scene.of(1);
+      const { replica } = scene.cluster.node(1);
+      scene.ledger(1).saveFailure = new Error("not yet");
+      scene.disk(1).delete();
+      await scene.untilProof(1);
+      await scene.cluster.run(100);
+      scene.ledger(1).saveFailure = error;
+      await scene.cluster.close();
+      expect(replica.status().failure).toMatch(text);
+    },
+  );
+});
+
+describe("a member of three", () => {
+  test("that leads hands over at once, and fails without saving", async () => {
+    const scene = await Scene.of(3);
+    const { cluster } = scene;
+    scene.disk(1).delete();
+    await scene.untilProof(1);
+    await cluster.within(50, () => [2, 3].some((id) => cluster.node(id).raft.role === "leader"));
+    await scene.untilFailed(1);
+    expect(cluster.node(1).replica.status().failure).toContain(
+      "A majority of its group has the data",
+    );
+    expect(scene.disk(1).saved).toEqual([]);
+    await cluster.write(cluster.node(2), "later");
+    await cluster.close();
+  });
+
+  test.for([1, 2])("neither votes nor acknowledges after the proof: node %i", async (id) => {
+    const scene = await Scene.of(3);
+    const { cluster } = scene;
+    const other = cluster.node(3 - id);
+    await cluster.stop(3);
+    scene.ledger(id).saveFailure = new Error("no way");
+    scene.disk(id).delete();
+    await scene.untilProof(id);
+    await cluster.run(20);
+    const sent = new Set<string>();
+    cluster.links.loses = ({ from, kind }) => {
+      if (from === id) sent.add(kind);
+      return false;
+    };
+    const calls = [cluster.propose(other, "a"), cluster.propose(cluster.node(id), "b")];
+    const { term, lastIndex } = cluster.node(id).raft;
+    await cluster.run(20_000, 50);
+    expect([...sent]).toEqual(["call"]);
+    expect(calls.map(({ code }) => code)).not.toContain("resolved");
+    expect(cluster.node(id).raft).toMatchObject({ term, lastIndex, role: "follower" });
+    expect(other.raft.role).not.toBe("leader");
+    expect(stateOf(cluster.node(id))).toBe("running");
+  });
+
+  test("drops an acknowledgement that was about to leave when the proof came", async () => {
+    const scene = await Scene.of(3);
+    const { cluster } = scene;
+    const { rooms, raft } = cluster.node(2);
+    const kinds = new Set<string>();
+    cluster.links.loses = ({ from, kind }) => {
+      if (from === 2) kinds.add(kind);
+      return false;
+    };
+    const envelope = { from: 2, to: 1, term: raft.term };
+    const acknowledge = (): void =>
+      rooms.network.frameSender.add([
+        { kind: "append-entries-response", ...envelope, matchIndex: raft.lastIndex },
+      ]);
+    acknowledge();
+    rooms.loop.withdraw();
+    acknowledge();
+    await cluster.run(100);
+    expect([...kinds]).toEqual([]);
+  });
+
+  test("saves if no majority runs without it", async () => {
+    const scene = await Scene.of(3);
+    await scene.cluster.stop(3);
+    scene.disk(2).delete();
+    await scene.untilProof(2, 1);
+    await scene.untilFailed(2);
+    expect(await scene.saved(2)).toEqual(["before", "after"]);
+  });
+
+  test("saves if a majority runs, but lacks what is committed", async () => {
+    const scene = await Scene.of(3);
+    scene.cluster.links.loses = ({ to, kind }) => to === 3 && kind === "append-entries";
+    scene.disk(1).delete();
+    await scene.untilProof(1);
+    await scene.untilFailed(1);
+    expect(await scene.saved(1)).toEqual(["before", "after"]);
+  });
+
+  test("that cannot save fails once a majority is back", async () => {
+    const scene = await Scene.of(3);
+    const { cluster } = scene;
+    cluster.links.silence(3);
+    scene.ledger(1).saveFailure = new Error("no way");
+    scene.disk(1).delete();
+    await scene.untilProof(1);
+    await cluster.run(10_000, 50);
+    expect(stateOf(cluster.node(1))).toBe("running");
+    cluster.links.loses = undefined;
+    await cluster.until(() => stateOf(cluster.node(1)) === "failed", 50);
+  });
+
+  test("is not kept from saving by a backup that waits for a majority", async () => {
+    const scene = await Scene.of(3);
+    const { replica } = scene.cluster.node(1);
+    scene.disk(1).delete();
+    await scene.cluster.write(scene.cluster.node(1), "after");
+    scene.cluster.links.silence(1);
+    const backup = new Watched(backUpTo(replica, new MemoryDisk(), { timeoutMs: 600_000 }));
+    await scene.untilFailed(1);
+    expect(await scene.saved(1)).toEqual(["before", "after"]);
+    expect(backup.code).toBe("closed");
+  });
+
+  test("that is a witness fails at once, since it has no state", async () => {
+    const witness = { witness: true, stateMachine: undefined };
+    const scene = await Scene.of(3, (id) => (id === 3 ? witness : {}));
+    scene.disk(3).delete();
+    await scene.untilProof(3, 1);
+    await scene.cluster.run(10);
+    expect(scene.cluster.node(3).replica.status().failure).toContain("It has no state to save");
+    await scene.cluster.write(scene.cluster.node(1), "later");
+  });
+});
+
+test.for([0, 700, 1500])(
+  "if all logs are deleted %i ms apart, no acknowledged write is lost",
+  async (ms) => {
+    const scene = await Scene.of(3);
+    const acknowledged = ["before"];
+    for (const id of [1, 2, 3]) {
+      scene.disk(id).delete();
+      acknowledged.push(...(await scene.writeFor(ms, 3)));
+    }
+    acknowledged.push(...(await scene.writeFor(3000, 3)));
+    const ended = (): Member[] => scene.cluster.nodes.filter((node) => stateOf(node) === "failed");
+    await scene.cluster.until(() => ended().length === 3, 50);
+    const savers = [1, 2, 3].filter((id) => scene.disk(id).saved.length > 0);
+    const states = await Promise.all(savers.map((id) => scene.saved(id)));
+    const [longest] = states.toSorted((a, b) => b.length - a.length);
+    expect(longest).toEqual(expect.arrayContaining(acknowledged));
+  },
+);
+
+describe("without proof, a member goes on", () => {
+  test("and warns until its directory is moved back", async () => {
+    const scene = await Scene.of(1);
+    const disk = scene.disk(1);
+    disk.atPath = undefined;
+    expect(await scene.writeFor(5000)).toHaveLength(25);
+    expect(findingsOf(scene.cluster.node(1))).toEqual(["warning log_files_missing"]);
+    disk.atPath = disk;
+    await scene.cluster.run(1100);
+    expect(findingsOf(scene.cluster.node(1))).toEqual([]);
+  });
+
+  test("if another log has taken the place of its directory", async () => {
+    const [scene, other] = [await Scene.of(1), await Scene.of(1)];
+    await scene.cluster.done(scene.cluster.node(1).replica.snapshot());
+    scene.disk(1).atPath = other.disk(1);
+    expect(await scene.writeFor(5000)).toHaveLength(25);
+    expect(findingsOf(scene.cluster.node(1))).toEqual(["warning log_files_missing"]);
+  });
+
+  test("and warns if only segments are gone that its snapshot covers", async () => {
+    const scene = await Scene.of(1);
+    await scene.writeFor(4000, 1, 1000);
+    await scene.cluster.done(scene.cluster.node(1).replica.snapshot());
+    scene.disk(1).delete(at(segmentsOf(scene.disk(1)), 0));
+    expect(await scene.writeFor(5000)).toHaveLength(25);
+    expect(findingsOf(scene.cluster.node(1))).toEqual(["warning log_files_missing"]);
+  });
+
+  test.for(["counts nothing", "fails"] as const)("in silence, if stat %s", async (stat) => {
+    const disk = Object.assign(new DeletableDisk(), { stat });
+    const scene = await Scene.of(1, () => ({ disk }));
+    expect(await scene.writeFor(5000)).toHaveLength(25);
+    expect(findingsOf(scene.cluster.node(1))).toEqual([]);
+  });
+
+  test("in silence, while it removes and reuses files by itself", async () => {
+    const scene = await Scene.of(3, () => ({ snapshotEveryCount: 4, snapshotTailCount: 0 }));
+    for (let round = 0; round < 20; round++) {
+      expect(await scene.writeFor(600, 1, 5000)).toHaveLength(3);
+      expect(scene.cluster.nodes.flatMap(findingsOf)).toEqual([]);
+    }
+    expect(segmentsOf(scene.disk(1))[0]).not.toMatch(/^0+1\./);
+  });
+});
+
+test("an idle group checks nothing, and a busy one once a second", async () => {
+  const scene = await Scene.of(3);
+  const counts = (): number[] => [1, 2, 3].map((id) => scene.disk(id).statCount);
+  const before = counts();
+  await scene.cluster.run(20_000, 100);
+  expect(counts()).toEqual(before);
+  await scene.writeFor(5000);
+  expect(counts().every((count, place) => count - at(before, place) <= 5)).toBe(true);
+});
+
+test("no write waits for a check that hangs, and neither does close", async () => {
+  const scene = await Scene.of(1);
+  scene.disk(1).stat = "hangs";
+  expect(await scene.writeFor(5000)).toHaveLength(25);
+  await scene.cluster.close();
+});
+
+test.for([0, 500, 990])(
+  "a replica that closes just after a deletion, %i ms after a write, sees nothing",
+  async (ms) => {
+    const scene = await Scene.of(1);
+    const member = scene.cluster.node(1);
+    await scene.cluster.write(member, "a");
+    await scene.cluster.run(ms);
+    scene.disk(1).delete();
+    expect(await scene.writeFor(800)).toHaveLength(4);
+    expect(findingsOf(member)).toEqual([]);
+    await scene.cluster.close();
+    expect([stateOf(member), scene.disk(1).saved]).toEqual(["closed", []]);
+  },
+);

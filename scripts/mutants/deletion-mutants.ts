@@ -1,0 +1,90 @@
+import type { Mutant } from "./mutant.ts";
+
+const finder = "packages/wal/src/log/missing.ts";
+const rescue = "packages/runtime/src/disk/rescue.ts";
+const loop = "packages/runtime/src/loop/loop.ts";
+const ofFinder = { level: "unit", tests: ["packages/wal/src/log/missing.test.ts"] } as const;
+const ofReplica = { level: "unit", tests: ["packages/runtime/test/deleted-log.test.ts"] } as const;
+
+/** Bugs in how a replica notices that files of its log were deleted, and in how it then ends. */
+export const deletionMutants: readonly Mutant[] = [
+  {
+    id: "D19-files-never-checked",
+    property: "DUR",
+    ...ofReplica,
+    patches: [
+      {
+        file: "packages/runtime/src/disk/queue.ts",
+        find: "this.#rooms.fileWatch?.schedule();",
+        replace: "",
+      },
+    ],
+    why: "A member goes on acknowledging writes into files that have no name.",
+  },
+  {
+    id: "D19-uncounted-names-prove",
+    property: "CRASH",
+    ...ofFinder,
+    patches: [{ file: finder, find: "this.#countsNames && links", replace: "links" }],
+    why: "On a file system that reports no names for any file, every member stops.",
+  },
+  {
+    id: "D19-other-directory-proves",
+    property: "CRASH",
+    ...ofFinder,
+    patches: [{ file: finder, find: "?.inode === links.inode", replace: " !== undefined" }],
+    why: "A member whose log is whole stops, because another directory has taken the place of its own.",
+  },
+  {
+    id: "D19-own-removal-proves",
+    property: "CRASH",
+    ...ofFinder,
+    patches: [{ file: finder, find: " && after.needed.includes(lost)", replace: "" }],
+    why: "A member stops because it has removed an old snapshot during the check.",
+  },
+  {
+    id: "D19-withdrawn-node-acknowledges",
+    property: "DUR",
+    ...ofReplica,
+    patches: [
+      {
+        file: "packages/runtime/src/network/frame-sender.ts",
+        find: "if (this.#isStopped) return;",
+        replace: "",
+      },
+    ],
+    why: "An acknowledgement leaves after the proof, and counts for a log that is gone.",
+  },
+  {
+    id: "D19-fails-before-saving",
+    property: "DUR",
+    ...ofReplica,
+    patches: [
+      { file: loop, find: "if (this.rooms.fileWatch?.takes(error, fail) !== true) ", replace: "" },
+    ],
+    why: "A busy member that needs a new segment fails at once, with the last copy of the data.",
+  },
+  {
+    id: "D19-lagging-majority-suffices",
+    property: "DUR",
+    ...ofReplica,
+    patches: [{ file: rescue, find: "?? none) >= node.commitIndex", replace: "?? none) > none" }],
+    why: "A member saves nothing, because a majority answers that lacks its last writes.",
+  },
+  {
+    id: "D19-withdrawn-node-counts",
+    property: "DUR",
+    ...ofReplica,
+    patches: [
+      { file: rescue, find: "id !== node.id && has(id)", replace: "id === node.id || has(id)" },
+    ],
+    why: "A member counts itself among the majority that has the data, and saves nothing.",
+  },
+  {
+    id: "D19-saved-before-applied",
+    property: "DUR",
+    ...ofReplica,
+    patches: [{ file: rescue, find: "await this.#untilApplied();", replace: "" }],
+    why: "The saved state lacks committed entries that were still waiting for the state machine.",
+  },
+];
