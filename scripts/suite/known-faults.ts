@@ -180,13 +180,6 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "On throttled members, a first burst of 5 MB at a follower takes 1 s, and 0.4 s in 0.7.0.",
   },
   {
-    days: ["bad:15"],
-    failure: /^(call-failed|overload-warned): phase 2, .*(\d busy, |the bottleneck is a disk)/,
-    cause:
-      "Once the syncs of a disk have become slow, light writes take twice as long as in 0.7.0, a few are " +
-      "refused, and the member warns of overload.",
-  },
-  {
     days: ["bad:41"],
     failure: /^fault-unreported: phase 3, .* the leader reaches a follower/,
     cause:

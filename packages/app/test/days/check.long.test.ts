@@ -37,6 +37,12 @@ test.for([
   expect(await namesOf("0.7.0")).toEqual([]);
 });
 
+test("day bursts-beside-small-writes finds the harm that 0.8.0 does", async () => {
+  const build = await releasedBuild("0.8.0");
+  const { violations } = await checkDay(dayOf("bursts-beside-small-writes"), { build });
+  expect(violations.map(({ name }) => name)).toContain("call-failed");
+});
+
 const witnessed = {
   ...dayOf("leader-with-a-bad-sector"),
   hasWitness: true,

@@ -13,6 +13,7 @@ const seeds = [13, 23, 41, 401];
 /** Days on which an earlier rule did harm. Each is named after its fault. */
 const mended: readonly (readonly [string, number | string])[] = [
   ["a young log on slow syncs does not outgrow its files", 1674],
+  ["light writes are not held back once syncs have become slow", "bad:15"],
   ["a bad sector at the leader does not keep a follower behind", "bad:16"],
   ["a member that was away catches up in a few slow calls of apply", "bad:97"],
   ["a steady load does not wait long behind a burst at another member", 1740],

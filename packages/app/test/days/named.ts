@@ -24,7 +24,7 @@ function burst(count: number, bytes: number): Load {
   return { ...small, kind: "burst", count, bytes };
 }
 
-/** Days on which the admission of 0.7.0 does harm. */
+/** Days on which the admission of 0.7.0 or 0.8.0 does harm. */
 export const admissionDays: Readonly<Record<string, Day>> = {
   "burst-after-slow-calls": {
     ...alone,
@@ -67,6 +67,24 @@ export const admissionDays: Readonly<Record<string, Day>> = {
     callMs: 40,
     phases: [
       { idleMs: 0, loads: [steady(50, 15), { ...steady(10, 15), timeoutMs: 10, isHasty: true }] },
+    ],
+  },
+  "bursts-beside-small-writes": {
+    ...three,
+    syncMs: 150,
+    phases: [
+      {
+        idleMs: 0,
+        loads: [
+          { ...steady(20, 22), at: "follower" },
+          ...[5000, 10_000, 15_000, 20_000].map((afterMs) => ({
+            ...burst(280, 17_000),
+            afterMs,
+            timeoutMs: 1000,
+            mustSucceed: true,
+          })),
+        ],
+      },
     ],
   },
   "first-burst-at-a-database": {

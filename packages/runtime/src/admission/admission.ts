@@ -1,6 +1,7 @@
 import { type NodeId, none, RaftError, type Term } from "@quorate/core";
 import type { ForwardResult } from "@quorate/wire";
 import { causeOfWaiting } from "./bottleneck-words.ts";
+import { LinkTrial } from "./link-trial.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { Clock } from "../api/ports.ts";
 import { CommandQueue, marginMsOf, type Queued, type QueueOwner } from "../queues/command-queue.ts";
@@ -44,7 +45,7 @@ interface Holder<Command> {
   settle(command: Command, error: RaftError): void;
 }
 
-type UsedRooms = RoomsWith<"state" | "disk" | "calls" | "observer">;
+type UsedRooms = RoomsWith<"network" | "state" | "disk" | "calls" | "observer">;
 
 /**
  * Decides whether a command goes on now, waits, or is refused: into the log at a leader, and to the leader at
@@ -56,6 +57,8 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   readonly #holder: Holder<Command>;
   readonly #rooms: UsedRooms;
   readonly #queue: CommandQueue<Command>;
+  /** Created by the first burst that needs it, since a host has thousands of replicas. */
+  #trial: LinkTrial | undefined;
   /** The leader and the term for which the window was made. A `#term` of `none` forces a new window. */
   #leader: NodeId = none;
   #term: Term = none;
@@ -201,10 +204,19 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   hold(candidate: Command): void {
     if (candidate.link !== undefined) return;
     this.#queue.waiting.add(candidate);
-    if (this.heldCount === 1) this.#update(this.#rooms.clock.now());
+    if (this.heldCount === 1) this.#onFirstHeld(candidate);
     if (this.#lack === "memory" && this.#rooms.calls.memory.frees(candidate.command)) {
       this.#freeing.set(candidate, this.#rooms.clock.now() + candidate.timeoutMs / 2);
     }
+  }
+
+  #onFirstHeld(candidate: Command): void {
+    const { clock } = this.#rooms;
+    this.#update(clock.now());
+    const window = this.ensureWindow();
+    const leftMs = candidate.leftMs(clock);
+    if (!this.#leads() || !window.isHurried(leftMs)) return;
+    (this.#trial ??= new LinkTrial(this.#rooms)).begin(() => window.onCarried(leftMs));
   }
 
   /** Returns whether `candidate` was held. */
@@ -324,6 +336,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Refuses all held commands with `error`. */
   stop(error: RaftError): void {
+    this.#trial?.stop();
     for (const command of this.held()) this.#holder.settle(command, error);
   }
 

@@ -31,6 +31,7 @@ import type { CoreOf } from "../api/core.ts";
 import { errorOfPeer } from "../api/peer-texts.ts";
 
 type UsedRooms = RoomsWith<
+  | "network"
   | "instrumentation"
   | "sessions"
   | "state"

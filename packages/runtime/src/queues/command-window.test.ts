@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { CommandWindow, leaderQueueMs } from "./command-window.ts";
+import { burstCountOf, CommandWindow, leaderQueueMs } from "./command-window.ts";
 import { CostModel } from "./cost-model.ts";
 
 const clock = { now: () => 0 };
@@ -69,4 +69,28 @@ test("answers that come in two parts do not make the rate seem higher", () => {
   window.serve(late, 1200);
   expect(weightMax).toBeGreaterThan(1_000_000);
   expect(window.weightMax).toBeLessThan(5_000_000);
+});
+
+test("commands that arrive within a moment do not leave one over for a second call of apply", () => {
+  const cost = new CostModel();
+  cost.observe(1, 500);
+  const apply = { cost, workShare: 1, wasStall: false };
+  const window = new CommandWindow({ queueMs: leaderQueueMs, apply });
+  window.serve(window.enter(100, 0), 500);
+  while (window.hasRoom(100, 2000, { now: () => 500.1 })) window.enter(100, 500);
+  expect(window.count).toBe(burstCountOf(cost));
+});
+
+test("small commands that wait for one another's syncs do not lower the known rate", () => {
+  const apply = { cost: new CostModel(), workShare: 1, wasStall: false };
+  const window = new CommandWindow({ queueMs: leaderQueueMs, apply });
+  window.serve(window.enter(40, 0), 150);
+  const burst = window.enter(2_000_000, 150);
+  window.join(burst, 2_000_000, 0);
+  window.serve(burst, 320);
+  const { weightMax } = window;
+  const [first, second] = [window.enter(40, 320), window.enter(40, 330)];
+  window.serve(first, 490);
+  window.serve(second, 660);
+  expect(window.weightMax).toBe(weightMax);
 });

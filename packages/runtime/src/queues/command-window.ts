@@ -17,6 +17,15 @@ export type LoadState = "calm" | "burst" | "overloaded";
 const assumedWeight = 1024 * 1024;
 const assumedCount = 512;
 
+/**
+ * A first burst takes several round trips, each of two syncs or more. If its commands have less time than this
+ * many lone ones take, most of those that wait would be refused. So if the links carry `assumedWeight` within
+ * `carriedMsMax`, the disks are assumed to be as fast as that.
+ */
+const hurriedTripCount = 8;
+/** The time in which fast links carry `assumedWeight`, in milliseconds. */
+export const carriedMsMax = 125;
+
 /** So little weight is never the cause of a delay: even that link carries it in 65 ms. */
 const smallWeight = 16 * 1024;
 
@@ -143,6 +152,8 @@ export class CommandWindow {
   #resumedAt = -Infinity;
   /** Whether a delay has shown a queue. This is reset only while no command waits for room. */
   #hasQueued = false;
+  /** What may be in flight during a first burst, since the links have proved fast; otherwise 0. */
+  #hurriedWeight = 0;
   #state: LoadState = "calm";
   #probeAt = Infinity;
   #isProbing = false;
@@ -212,6 +223,16 @@ export class CommandWindow {
     return this.#weight * (this.#options.path?.userCount ?? 1) < assumedWeight;
   }
 
+  /** Whether the assumed weight keeps out a command whose `leftMs` are too few to wait for a measurement. */
+  isHurried(leftMs: number): boolean {
+    return this.#isUntried && !this.isLight && leftMs < hurriedTripCount * this.#cost.baseMs;
+  }
+
+  /** The links have carried that weight in time. Lets in what they carry in `leftMs`, or in a second. */
+  onCarried(leftMs: number): void {
+    this.#hurriedWeight = (assumedWeight * Math.min(leftMs, burstQueueMs)) / carriedMsMax;
+  }
+
   /** Whether a command of `weight` may enter, whose caller waits for another `leftMs`. */
   hasRoom(weight: number, leftMs: number, clock: Pick<Clock, "now">): boolean {
     const count = this.#count;
@@ -266,22 +287,23 @@ export class CommandWindow {
   serveUpTo(position: number, now: number): number {
     const oldest = this.#first;
     if (oldest === undefined || oldest.position > position) return 0;
-    const before = this.#served;
+    const [before, count] = [this.#served, this.#count];
     let newest = oldest;
     while (this.#first !== undefined && this.#first.position <= position) {
       newest = this.#first;
       this.#served += newest.weight;
       this.drop(newest, now);
     }
-    this.#measure(oldest, newest, now);
+    this.#measure(oldest, newest, count, now);
     return this.#served - before;
   }
 
   /** `flight` is served, perhaps before earlier ones. */
   serve(flight: Flight, now: number): void {
+    const count = this.#count;
     this.#served += flight.weight;
     this.drop(flight, now);
-    this.#measure(flight, flight, now);
+    this.#measure(flight, flight, count, now);
   }
 
   /** The flight that ends at `position`, if any. This takes a step for each flight before it. */
@@ -327,6 +349,7 @@ export class CommandWindow {
     if (state !== "overloaded") this.#probeAt = Infinity;
     else if (this.#state !== state) this.#planProbe(now - probeMs);
     else if (now >= this.#probeAt && isOver) this.#planProbe(now);
+    if (state !== "burst") this.#hurriedWeight = 0;
     this.#state = state;
     this.#isProbing = now >= this.#probeAt;
   }
@@ -357,11 +380,17 @@ export class CommandWindow {
     const fits = this.#weight + weight <= cost.amountWithin(queueMs);
     const isOverloaded = this.#state === "overloaded";
     if (!isOverloaded && !this.#hasQueued && this.isLight) return true;
+    if (this.#weight < this.#hurriedWeight && this.#isUntried) return true;
     if (this.#needsContrast(weight, leftMs)) return true;
     if (!isOverloaded && !this.hasStandingQueue) return fits;
     // One command at a time cannot show how much of its delay is fixed, so a second one may enter.
     if (this.#count === 1 && !cost.hasLine && leftMs > 2 * this.#latestMs) return true;
     return fits && this.#weight + weight <= cost.provenRate * overloadedShare * leftMs;
+  }
+
+  /** Whether no round trip has shown what the assumed weight takes. */
+  get #isUntried(): boolean {
+    return !this.#hasQueued && this.#cost.largestAmount < assumedWeight;
   }
 
   /** Round trips of one size cannot show how much of their delay is fixed, so twice that size may enter. */
@@ -385,7 +414,9 @@ export class CommandWindow {
    */
   #trickleCount(now: number): number {
     const tripCount = this.oldestMs(now) / this.#cost.baseMs;
-    return this.#state === "calm" && tripCount <= 2 ? trickleCountMax * tripCount : 0;
+    const count = this.#state === "calm" && tripCount <= 2 ? trickleCountMax * tripCount : 0;
+    // A burst takes a moment to arrive too. One more of its commands would cost a whole call of `apply`.
+    return count < 1 ? 0 : count;
   }
 
   #showsQueue(delayMs: number): boolean {
@@ -411,8 +442,30 @@ export class CommandWindow {
     assert(this.#count >= 0 && this.#weight >= 0, "only commands in flight end");
   }
 
-  /** The flights from `oldest` to `newest` have been served at once. */
-  #measure(oldest: Flight, newest: Flight, now: number): void {
+  /**
+   * Whether a round trip of `ms` says nothing about the rate, since `count` commands of so little `weight`
+   * cannot be its cause. Only a leader knows what its state machine takes for them.
+   */
+  #isAllFixed(weight: number, count: number, ms: number): boolean {
+    const cost = this.#options.apply?.cost;
+    if (cost === undefined || weight >= smallWeight || this.#state === "overloaded") return false;
+    return fixedSpread * cost.longestMs(count) < ms;
+  }
+
+  /**
+   * Whether such a round trip is to become the base. Unless its commands were the first in the window, it has
+   * also waited for earlier syncs, and is used only for want of a better one.
+   */
+  #isNewBase(weight: number, wasFirst: boolean, ms: number): boolean {
+    const { baseMs, hasLine, contrastAmount } = this.#cost;
+    if (contrastAmount === 0) return true;
+    if (weight + this.#weight >= smallWeight) return false;
+    if (!wasFirst) return this.#showsQueue(Math.min(ms, this.#delayMs));
+    return !hasLine || this.#showsQueue(ms) || ms < baseMs / fixedSpread;
+  }
+
+  /** The flights from `oldest` to `newest` have been served at once, of `count` commands in flight. */
+  #measure(oldest: Flight, newest: Flight, count: number, now: number): void {
     const cost = this.#cost;
     this.#delayMs = Math.min(now - oldest.enteredAt, oldest.earlierMs);
     // A probe had no queue before it, but the next command has. So a probe's delay is not used to predict it.
@@ -422,9 +475,11 @@ export class CommandWindow {
     const amount = this.#served - newest.servedBefore;
     const ms = Math.max(0, now - newest.begunAt);
     cost.boundBase(amount, ms);
-    // Answers come in batches. If the commands before these had been in flight for much longer than `ms`,
-    // most of their work was done earlier, and counting it would give a rate that the group cannot keep.
-    if (newest.headStartMs <= fixedSpread * ms) {
+    if (this.#isAllFixed(amount, count, ms)) {
+      cost.observeFixed(amount, ms, this.#isNewBase(amount, amount === newest.weight, ms));
+    } else if (newest.headStartMs <= fixedSpread * ms) {
+      // Answers come in batches. If the commands before these had been in flight for much longer than `ms`,
+      // most of their work was done earlier, and counting it would give a rate that the group cannot keep.
       cost.observe(amount, ms, amount + this.#weight, newest === this.#lone || oldest.isProbe);
     }
     if (oldest.isProbe && this.#state === "overloaded") {

@@ -150,6 +150,16 @@ export class CostModel {
   }
 
   /**
+   * Records that an `amount` which is too small to cost anything took `ms`. If it `isBase`, the slope is
+   * unknown again. One base may have met a stall, so the fixed part rises only to the shorter of the last two.
+   */
+  observeFixed(amount: number, ms: number, isBase: boolean): void {
+    const shorterMs = this.#baseAmount === Infinity ? ms : Math.min(ms, this.#baseMs);
+    if (isBase) this.observe(amount, ms, amount, true);
+    this.#fixedMs = isBase ? Math.max(this.#fixedMs, shorterMs) : Math.min(this.#fixedMs, ms);
+  }
+
+  /**
    * Corrects a base that took longer than at least as much work has now taken. Such a base was delayed, and
    * beside it more work would seem to cost nothing.
    */

@@ -109,8 +109,9 @@ test.each([2, 3, 6])(
   (slowCount) => {
     const size = new BatchSize(50);
     size.onCall(1, 1500, false);
-    for (let call = 0; call < slowCount; call++)
-      {size.onCall(Math.min(4, size.countMax), 3500, false);}
+    for (let call = 0; call < slowCount; call++) {
+      size.onCall(Math.min(4, size.countMax), 3500, false);
+    }
     for (let call = 0; call < slowCount; call++) size.onCall(size.countMax, 1500, false);
     expect(size.countMax).toBeGreaterThan(100);
   },
