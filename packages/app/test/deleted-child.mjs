@@ -1,17 +1,19 @@
-// An application that counts, and handles no error. Its argument says how it opens the store.
+// An application that counts, and handles no error. Its first argument says how it opens the store.
 import { setTimeout as delay } from "node:timers/promises";
-import { createDashboard, defaultStore, openStore } from "quorate";
+import { defaultStore, openStore } from "quorate";
+import { createDashboard } from "quorate/server";
 
-const [way, pauseMs] = process.argv.slice(2);
+const [way, pauseMs, patience] = process.argv.slice(2);
+const options = patience === "patient" ? { timeoutMs: 120_000 } : {};
 const say = (line) => process.stdout.write(`${line}\n`);
 const store = await (way === "lone" ? openStore({ dataDir: "quorate-data" }) : defaultStore());
 
 // SIGUSR2 asks whether the store is ready.
-const dashboard = createDashboard({ store });
+const dashboard = createDashboard(store);
 process.on("SIGUSR2", () => void dashboard.isReady().then((isReady) => say(`ready ${isReady}`)));
 
 say(`found ${(await store.get("count", { timeoutMs: 120_000 }))?.value ?? 0}`);
 for (;;) {
-  say(`counted ${await store.increment("count", { timeoutMs: 120_000 })}`);
+  say(`counted ${await store.increment("count", 1, options)}`);
   if (pauseMs !== "0") await delay(Number(pauseMs));
 }

@@ -1,6 +1,6 @@
 // The data directory of an application is deleted while the application writes.
-import { rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { readdirSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@quorate/node";
 import { openStore, restoreSnapshot } from "quorate";
@@ -25,8 +25,12 @@ async function newApplication(context: TestContext, way: Way, thread: string, pa
     ...(way === "instance" && { QUORATE_DISCOVER: "local" }),
   };
   const inherits = (name: string): boolean => !name.startsWith("QUORATE_");
-  const start = (): Subprocess =>
-    processes.node([program, way, `${pauseMs}`], { cwd, inherits, env });
+  const start = (patience: "default" | "patient" = "default", own = {}): Subprocess =>
+    processes.node([program, way, `${pauseMs}`, patience], {
+      cwd,
+      inherits,
+      env: { ...env, ...own },
+    });
   return { start, dataDir: join(cwd, "quorate-data"), newDirectory: () => processes.directory() };
 }
 
@@ -35,11 +39,19 @@ async function countsOf(child: Subprocess, dataDir: string) {
   await child.exited;
   const [, snapshot = child.stderr] =
     /^quorate: .* is saved in (\S+\.snap)/m.exec(child.stderr) ?? [];
+  return { saved: await countIn(snapshot, dataDir), acknowledged: lastCountOf(child) };
+}
+
+function lastCountOf({ stdout }: Subprocess): number {
+  return Number(/(\d+)\n(ready \w+\n)*$/.exec(stdout)?.[1]);
+}
+
+/** Restores `snapshot` into `dataDir`, and returns its count. */
+async function countIn(snapshot: string, dataDir: string): Promise<number> {
   const { clusterId } = await restoreSnapshot({ snapshot, dataDir });
   const store = await openStore({ dataDir, clusterId });
   try {
-    const saved = Number((await store.get("count", { timeoutMs }))?.value);
-    return { saved, acknowledged: Number(/(\d+)\n(ready \w+\n)*$/.exec(child.stdout)?.[1]) };
+    return Number((await store.get("count", { timeoutMs }))?.value);
   } finally {
     await store.close();
   }
@@ -67,7 +79,7 @@ describe.concurrent("an application whose data directory is deleted", { timeout:
     "stays, unready, while it cannot save: thread %s",
     async (thread, context) => {
       const { start, dataDir, newDirectory } = await newApplication(context, "fixed", thread, 200);
-      const child = start();
+      const child = start("patient");
       await child.printed(/^counted 3$/m, timeoutMs);
       rmSync(dataDir, { recursive: true });
       writeFileSync(dataDir, "");
@@ -79,6 +91,48 @@ describe.concurrent("an application whose data directory is deleted", { timeout:
       context.expect([acknowledged, acknowledged + 1]).toContain(saved);
     },
   );
+
+  test.for(["0", "1"])(
+    "saves at SIGTERM, and names the file: thread %s",
+    async (thread, context) => {
+      const { start, dataDir, newDirectory } = await newApplication(
+        context,
+        "instance",
+        thread,
+        200,
+      );
+      const child = start("patient");
+      await child.printed(/^counted 3$/m, timeoutMs);
+      rmSync(dataDir, { recursive: true, maxRetries: 100, retryDelay: 0 });
+      writeFileSync(dataDir, "");
+      await child.printed(/cannot save its state, and keeps trying/, timeoutMs);
+      // The process must not save before it has the signal.
+      child.signal("SIGSTOP");
+      rmSync(dataDir);
+      child.signal("SIGTERM");
+      child.signal("SIGCONT");
+      const { saved, acknowledged } = await countsOf(child, newDirectory());
+      context.expect([acknowledged, acknowledged + 1]).toContain(saved);
+    },
+  );
+
+  test("is saved by three busy members, although all are killed when the first ends", async (context) => {
+    const { start, dataDir, newDirectory } = await newApplication(context, "fixed", "1", 20);
+    const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+    const children = addresses.map(() => start("default", { QUORATE_CLUSTER: addresses.join() }));
+    for (const child of children) await child.printed(/^counted /m, timeoutMs);
+    rmSync(dataDir, { recursive: true, maxRetries: 100, retryDelay: 0 });
+    await Promise.race(children.map(({ exited }) => exited));
+    await Promise.all(children.map((child) => child.kill()));
+    const saved: number[] = [];
+    for (const name of readdirSync(dirname(dataDir), { recursive: true, encoding: "utf8" })) {
+      if (!/rescued-[^/]*\.snap$/.test(name)) continue;
+      saved.push(await countIn(join(dirname(dataDir), name), newDirectory()));
+    }
+    context
+      .expect(Math.max(...saved))
+      .toBeGreaterThanOrEqual(Math.max(...children.map(lastCountOf)));
+  });
 
   test("is saved by the last of three processes that share it, although that one is idle", async (context) => {
     const { start, dataDir, newDirectory } = await newApplication(

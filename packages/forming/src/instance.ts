@@ -214,10 +214,12 @@ export class Instance<Query, Answer> {
 
   /**
    * Leaves, for a process that ends right afterwards. The instance also stops its jobs and closes its
-   * sessions, as far as that takes only a moment. Never rejects, and is safe to call again.
+   * sessions, as far as that takes only a moment. If its log was deleted, it saves its state. Never rejects,
+   * and is safe to call again.
    */
-  finish(): Promise<void> {
-    return this.#departure.finish();
+  async finish(): Promise<void> {
+    await this.#departure.finish();
+    await this.#replicas.member?.replica.fileWatch?.finish();
   }
 
   /** Leaves the group and frees all resources. It is safe to call again. */

@@ -1,4 +1,4 @@
-import { assert, type NodeId, none } from "@quorate/core";
+import { assert, type NodeId, none, RaftError } from "@quorate/core";
 import {
   type LibraryCompanion,
   type Missing,
@@ -147,7 +147,15 @@ export class Replicas<Query, Answer> {
 
   /** Closes the last replica, and stops the companion. */
   async close(): Promise<void> {
-    await this.member?.replica.close();
+    const replica = this.member?.replica;
+    // The instance has ended for another reason, so nobody else says what has become of the state.
+    if (replica?.fileWatch?.trouble?.isDeleted === true) {
+      replica.subscribe((event) => {
+        if (event.kind === "failed" && event.error instanceof RaftError)
+          this.#options.warn(event.error);
+      });
+    }
+    await replica?.close();
     if (this.#facade.isAttached) this.#options.companion?.stop();
   }
 

@@ -4,11 +4,12 @@ import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { backupFilesIn } from "@quorate/forming";
 import { openReplica, type Replica } from "@quorate/runtime";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { needs } from "../../../scripts/suite/needs.ts";
-import { Ledger } from "../../runtime/test/ledger.ts";
+import { DurableLedger, Ledger } from "../../runtime/test/ledger.ts";
 import { openNodeDisk } from "../src/disk/disk.ts";
+import { hostFolderName } from "../src/disk/host-directory.ts";
 import { startReplica } from "../src/forming/start-replica.ts";
 import { startHost } from "../src/host/start-host.ts";
 import { restoreSnapshot } from "../src/recovery/restore-snapshot.ts";
@@ -149,6 +150,84 @@ longTest(
     await host.close();
     await untilTestEnds(startHost(place.options));
     await warned(place, /has no log.*was saved in .*rescued/);
+  },
+);
+
+/** A host with the groups "busy" and "idle", each of which has its name as its only command. */
+async function startTwoGroups(place: Place, busyMachine: Ledger | DurableLedger = new Ledger()) {
+  const host = await untilTestEnds(startHost(place.options));
+  const open = async (name: string, machine: Ledger | DurableLedger) => {
+    const group = await host.replica(name, { stateMachine: () => machine, ...patient });
+    await group.propose(name, patient);
+    return group;
+  };
+  const busy = await open("busy", busyMachine);
+  const folder = join(place.dataDir, hostFolderName);
+  const first = fs.readdirSync(folder).map((name) => join(folder, name));
+  await open("idle", new Ledger());
+  return { host, busy, busyAndCatalog: first.filter((path) => fs.statSync(path).isDirectory()) };
+}
+
+longTest("a host saves a group that the deletion reaches after the catalog", async () => {
+  needs("POSIX files");
+  const place = await newPlace();
+  const { host, busy, busyAndCatalog } = await startTwoGroups(place);
+  for (const path of busyAndCatalog) deleteAll(path);
+  await busy.propose("after", patient);
+  await until("the host is not ready", () => !host.inspector.isReady(true));
+  fs.rmSync(place.dataDir, { recursive: true, maxRetries: 100, retryDelay: 0 });
+  await warned(place, /host 1 has stopped, since its catalog has failed/);
+  expect(await restored(await warned(place, /"idle".*is saved in (\S+\.snap)/))).toEqual(["idle"]);
+  const path = await warned(place, /"busy".*is saved in (\S+\.snap)/);
+  expect(await restored(path)).toEqual(["busy", "after"]);
+});
+
+longTest("a state machine that hangs keeps no other group of its host from saving", async () => {
+  needs("POSIX files");
+  const place = await newPlace();
+  const machine = new DurableLedger();
+  const { busy } = await startTwoGroups(place, machine);
+  let release = (): void => {};
+  const released = new Promise<void>((resolve) => (release = resolve));
+  const pin = machine.snapshots.pin.bind(machine.snapshots);
+  vi.spyOn(machine.snapshots, "pin").mockImplementation(() => released.then(pin));
+  try {
+    deleteAll(place.dataDir);
+    await busy.propose("after", patient);
+    await warned(place, /"idle".*is saved in/);
+  } finally {
+    release();
+  }
+});
+
+longTest("a host that is closed while its groups save names their files", async () => {
+  needs("POSIX files");
+  const place = await newPlace();
+  const machine = new Ledger();
+  const { host, busy } = await startTwoGroups(place, machine);
+  machine.saveFailure = new Error("not yet");
+  deleteAll(place.dataDir);
+  await busy.propose("after", patient);
+  await warned(place, /"busy".*cannot save its state/);
+  machine.saveFailure = undefined;
+  await host.close();
+  const [, path = ""] = /"busy".*is saved in (\S+\.snap)/.exec(place.warnings.join("\n")) ?? [];
+  expect(await restored(path)).toEqual(["busy", "after"]);
+});
+
+test.for([
+  "3.rescued-20270104T091500Z-3fa1c2d4.snap",
+  "3/3.rescued-20270104T091500Z-3fa1c2d4.snap",
+])(
+  "a local process names the state that the holder of another folder has saved: %s",
+  async (name) => {
+    const place = await newPlace();
+    const path = join(place.dataDir, name);
+    for (const folder of [join(place.dataDir, "1"), dirname(path)])
+      fs.mkdirSync(folder, { recursive: true });
+    fs.writeFileSync(path, "");
+    await startInstance(place);
+    expect(place.warnings.join("\n")).toContain(`was saved in ${path}.`);
   },
 );
 

@@ -3,6 +3,7 @@ export * from "./index.ts";
 
 export type { InnerHost, LibraryCompanion, LibraryHost } from "./api/companion.ts";
 export type { BufferPort } from "./api/buffers.ts";
+export { fileCheckMs, type FileTrouble } from "./api/file-watch.ts";
 export { deservesNotice, ranked } from "./api/finding.ts";
 export { type IdlePoint, isSamePoint, type Liveness } from "./api/liveness.ts";
 export { idOf } from "./api/member-wish.ts";

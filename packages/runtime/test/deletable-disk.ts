@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import { type Disk, type DiskFile, FatalDiskError } from "@quorate/wal";
+import { type Disk, type DiskFile, FatalDiskError, type SavedFile } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 
 let inodeCount = 0;
@@ -13,7 +13,10 @@ export class DeletableDisk implements Disk {
   stat: "works" | "counts nothing" | "fails" | "hangs" = "works";
   statCount = 0;
   /** The disks to which a state was saved. */
-  readonly saved: MemoryDisk[] = [];
+  saved: MemoryDisk[] = [];
+  /** What a save waits for before it begins. */
+  turn: Promise<void> | undefined;
+  #saveCount = 0;
   readonly #memory = new MemoryDisk();
   readonly #inodes = new Map<string, number>();
 
@@ -30,10 +33,20 @@ export class DeletableDisk implements Disk {
     }
   }
 
-  async saveOutside(write: (disk: Disk) => Promise<unknown>): Promise<string> {
+  async saveOutside(
+    write: (disk: Disk) => Promise<unknown>,
+    onTurn: () => void,
+  ): Promise<SavedFile> {
+    await this.turn;
+    onTurn();
     const disk = new MemoryDisk();
     await write(disk);
-    return `saved-${this.saved.push(disk)}`;
+    this.saved.push(disk);
+    return {
+      path: `saved-${++this.#saveCount}`,
+      isGone: async () => !this.saved.includes(disk),
+      remove: async () => void (this.saved = this.saved.filter((other) => other !== disk)),
+    };
   }
 
   async list(): Promise<readonly string[]> {

@@ -3,7 +3,10 @@ import { at, type NodeId } from "@quorate/core";
 import { backUpTo, explain } from "@quorate/runtime";
 import { newestSnapshotName, openSnapshot } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
+import { ElectionQueue } from "../src/leadership/election-queue.ts";
+import { ElectionTurn } from "../src/leadership/election-turn.ts";
+import { ManualClock } from "../src/testing/manual-clock.ts";
 import { Cluster, type Member, Watched } from "./cluster.ts";
 import { DeletableDisk } from "./deletable-disk.ts";
 import { DurableLedger, Ledger } from "./ledger.ts";
@@ -100,6 +103,7 @@ describe("the only member", () => {
     expect(segmentsOf(scene.disk(1))).toHaveLength(3);
     scene.disk(1).delete(...choose(scene.disk(1)));
     const later = await scene.writeFor(2600);
+    await scene.untilFailed(1);
     expect(scene.cluster.node(1).replica.status().failure).toMatch(
       /^storage_failed: .* was deleted\. Its state up to entry \d+ is saved in saved-1$/,
     );
@@ -111,8 +115,8 @@ describe("the only member", () => {
     const scene = await Scene.of(1);
     scene.disk(1).delete();
     const later = await scene.writeFor(800, 1, 6000);
-    expect(stateOf(scene.cluster.node(1))).toBe("failed");
     expect(await scene.saved(1)).toEqual(["before", ...later]);
+    await scene.untilFailed(1);
   });
 
   test("saves a state that its state machine keeps by itself", async () => {
@@ -178,14 +182,91 @@ describe("the only member", () => {
       await scene.untilProof(1);
       await scene.cluster.run(100);
       scene.ledger(1).saveFailure = error;
-      await scene.cluster.close();
+      await scene.cluster.done(replica.close());
       expect(replica.status().failure).toMatch(text);
     },
   );
+
+  test("saves again if the deletion takes the saved file too", async () => {
+    const scene = await Scene.of(1);
+    const disk = scene.disk(1);
+    disk.delete();
+    await scene.untilProof(1);
+    await scene.cluster.run(500);
+    expect(disk.saved.splice(0)).toHaveLength(1);
+    await scene.untilFailed(1);
+    expect(scene.cluster.node(1).replica.status().failure).toMatch(/is saved in saved-2$/);
+    expect(await scene.saved(1)).toEqual(["before", "after"]);
+  });
+
+  test.for([
+    ["waits for its turn", 100_000, 0, /is saved in saved-1$/],
+    ["is slow", 0, 40_000, /is saved in saved-1$/],
+    ["hangs", 0, 1_000_000, /closed before it could save its state: .*no progress for 60 s/],
+  ] as const)("is closed during a save that %s", async ([, turnMs, pieceMs, text]) => {
+    const scene = await Scene.of(1);
+    const { cluster } = scene;
+    const { replica } = cluster.node(1);
+    const sleep = (ms: number) => new Promise<void>((done) => cluster.clock.setTimer(ms, done));
+    vi.spyOn(scene.ledger(1).snapshots, "save").mockImplementation(async function* save() {
+      for (let count = 0; count < 3; count++)
+        yield sleep(pieceMs).then(() => new Uint8Array(300_000));
+    });
+    scene.disk(1).turn = sleep(turnMs);
+    scene.disk(1).delete();
+    await scene.untilProof(1);
+    const closing = new Watched(replica.close());
+    await cluster.within(130_000, () => closing.code === "resolved", 500);
+    expect(replica.status().failure).toMatch(text);
+  });
 });
 
 describe("a member of three", () => {
-  test("that leads hands over at once, and fails without saving", async () => {
+  test("saves without waiting for the answers of the others", async () => {
+    const scene = await Scene.of(3);
+    await scene.cluster.stop(3);
+    scene.disk(1).delete();
+    await scene.untilProof(1);
+    await scene.cluster.run(50);
+    expect(await scene.saved(1)).toEqual(["before", "after"]);
+  });
+
+  test.for([
+    ["were deleted", (disk: DeletableDisk): void => disk.delete()],
+    ["cannot be found", (disk: DeletableDisk): void => void (disk.atPath = undefined)],
+  ] as const)("does not rely on members whose files %s", async ([, harm]) => {
+    const scene = await Scene.of(3);
+    scene.disk(1).delete();
+    await scene.untilProof(1);
+    for (const id of [2, 3]) harm(scene.disk(id));
+    await scene.untilFailed(1);
+    expect(await scene.saved(1)).toEqual(["before", "after"]);
+  });
+
+  test("fails only when the idle members that have lost their files too have saved", async () => {
+    const scene = await Scene.of(3);
+    for (const id of [1, 2, 3]) scene.disk(id).delete();
+    void scene.cluster.node(2).replica.fileWatch?.check();
+    await scene.untilFailed(2);
+    for (const id of [1, 2, 3]) expect(await scene.saved(id)).toEqual(["before"]);
+  });
+
+  test("gives up its place among the elections of its host", async () => {
+    const elections = new ElectionQueue(new ManualClock(), {
+      tickMs: 100,
+      electionTimeoutTicks: 10,
+    });
+    const { rooms } = (await Scene.of(3)).cluster.node(2);
+    const turn = new ElectionTurn(rooms, elections);
+    Object.assign(rooms.leadership, { turn });
+    const onTurn = vi.spyOn(turn, "onTurn");
+    elections.join(turn);
+    rooms.loop.withdraw();
+    elections.advance();
+    expect(onTurn).not.toHaveBeenCalled();
+  });
+
+  test("that leads hands over at once, and leaves no file", async () => {
     const scene = await Scene.of(3);
     const { cluster } = scene;
     scene.disk(1).delete();

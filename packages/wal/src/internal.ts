@@ -1,7 +1,7 @@
 // `@quorate/wal` within this repository: what users get, and what only our own packages may use.
 export * from "./index.ts";
 
-export { type FileLinks, isPlainName } from "./files/disk.ts";
+export { type FileLinks, isPlainName, type SavedFile } from "./files/disk.ts";
 export { divergenceMarkName, markDiverged } from "./files/divergence-mark.ts";
 export {
   FatalDiskError,

@@ -213,6 +213,8 @@ export class MemberServer<Request> {
     // An instance whose directory lasts stays a voter, and so may still lead afterwards.
     await instance?.finish();
     const replica = this.#running?.replica;
+    // A member whose log was deleted may be saving the last copy of the data.
+    await replica?.fileWatch?.finish();
     const status = replica?.status();
     if (status?.role !== "leader" || status.voters.length < 2) return;
     await replica?.transferLeadership(undefined, { timeoutMs: handOverMs }).catch(expected);

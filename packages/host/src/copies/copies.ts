@@ -1,5 +1,5 @@
 import { RaftError, shown } from "@quorate/core";
-import { StopSignal } from "@quorate/runtime";
+import { fileCheckMs, Scope, StopSignal } from "@quorate/runtime";
 import type { GroupLimits } from "../api/host.ts";
 import type { GroupId } from "../api/ids.ts";
 import { copyOn, groupIdsOf, type NameRecord } from "../catalog/state.ts";
@@ -19,6 +19,7 @@ export type CopiesDeps = Omit<
   | "signal"
   | "waiting"
   | "onGone"
+  | "followDeletion"
   | "isAlive"
   | "returnWaitMs"
   | "leaseMsMax"
@@ -60,6 +61,8 @@ export class Copies {
   readonly #declined = new WeakSet<NameRecord>();
   /** The groups that are being declined. Without a majority, that may take for ever. */
   readonly #declining = new WeakSet<HostedGroup>();
+  /** Set while files of logs are being deleted. */
+  #deletion: Promise<void> | undefined;
 
   constructor(deps: CopiesDeps) {
     const { catalog, links, clock, directories } = deps;
@@ -75,6 +78,7 @@ export class Copies {
       returnWaitMs: (id) => links.returnWaitMs(id),
       leaseMsMax: (limits) => leaseMsMaxOf(limits, deps),
       onGone: ({ id }) => this.#groups.delete(id),
+      followDeletion: () => this.#followDeletion(),
     };
     let wasCurrent = false;
     catalog.onChange((ids) => {
@@ -146,7 +150,8 @@ export class Copies {
   }
 
   /** Resolves once each copy has its files, or has ended. A copy without them first saves its state. */
-  checkFiles(): Promise<unknown> {
+  async checkFiles(): Promise<unknown> {
+    await this.#followDeletion();
     return Promise.all([...this.all()].map(async ({ copy }) => copy?.fileWatch?.check()));
   }
 
@@ -154,6 +159,25 @@ export class Copies {
   async close(): Promise<void> {
     this.#deps.signal.abort();
     await Promise.all([...this.#groups.values()].map((group) => group.review()));
+  }
+
+  #followDeletion(): Promise<void> {
+    return (this.#deletion ??= this.#checkUntilCalm().finally(() => (this.#deletion = undefined)));
+  }
+
+  /** A deletion takes its time from one directory to the next, so all are checked until it reaches no more. */
+  async #checkUntilCalm(): Promise<void> {
+    const { catalog, clock, signal } = this.#deps;
+    const scope = new Scope(clock, signal);
+    const deleted = new Set<unknown>();
+    for (let count = -1; deleted.size > count && scope.isRunning;) {
+      count = deleted.size;
+      const replicas = [catalog.replica, ...[...this.all()].map(({ copy }) => copy)];
+      const watches = replicas.flatMap((replica) => replica?.fileWatch ?? []);
+      for (const watch of watches) if (!deleted.has(watch)) void watch.check();
+      await scope.sleep(fileCheckMs);
+      for (const watch of watches) if (watch.trouble?.isDeleted === true) deleted.add(watch);
+    }
   }
 
   #onUnclaimed(group: HostedGroup, timeouts: number): void {

@@ -4,6 +4,7 @@ import {
   type Context,
   createLog,
   type Disk,
+  type FileTrouble,
   type Random,
   registryOf,
   type Replica,
@@ -71,6 +72,8 @@ export interface GroupDeps extends OpenCopyDeps {
   readonly onCopyFailed: CopyFailureListener | undefined;
   /** Nothing is left of `group` on this host. */
   onGone(group: HostedGroup): void;
+  /** Has all logs of the host checked, and resolves once no more of them are being deleted. Never rejects. */
+  followDeletion(): Promise<void>;
 }
 
 /**
@@ -347,10 +350,10 @@ export class HostedGroup implements GroupPlace {
       throw error;
     }
     this.pauseFactor = 1;
-    this.#open.replica.subscribe((event) => this.#onEvent(event));
     const { fileWatch } = this.#open.replica;
-    // The whole data directory may be gone. The copy must not wait for the catalog, which waits for the copies.
-    if (fileWatch) fileWatch.onDeleted = async () => void catalog.replica.fileWatch?.check();
+    this.#open.replica.subscribe((event) => this.#onEvent(event, fileWatch?.trouble));
+    // The whole data directory may be going, and take a saved state with it.
+    if (fileWatch) fileWatch.onDeleted = () => this.#deps.followDeletion();
     this.#open.follow(this.record);
     this.#tell();
   }
@@ -410,13 +413,13 @@ export class HostedGroup implements GroupPlace {
     if (!signal.aborted) await this.review();
   }
 
-  #onEvent(event: ReplicaEvent): void {
+  #onEvent(event: ReplicaEvent, trouble: FileTrouble | undefined): void {
     const { id: host, warnings } = this.#deps;
     if (event.kind === "failed") {
       if (this.copy) {
         this.#deps.onCopyFailed?.(directoryOf(this.id, this.#node), this.copy, event.error);
       }
-      this.#onFailed(event.error);
+      this.#onFailed(event.error, trouble);
     }
     if (event.kind !== "disk-full") return;
     warnings.note("full", this.name, (groups) => {
@@ -425,9 +428,14 @@ export class HostedGroup implements GroupPlace {
     });
   }
 
-  #onFailed(error: Error): void {
+  #onFailed(error: Error, trouble?: FileTrouble): void {
     const { id: host, catalog, warnings, signal } = this.#deps;
-    if (signal.aborted) return;
+    if (signal.aborted) {
+      if (trouble?.isDeleted !== true) return;
+      // The process may be killed before the other copies have saved their states.
+      this.#noteStopped(error, "", trouble);
+      return warnings.flush();
+    }
     const node = this.#node;
     this.failure = error;
     const mayPass = (isDiskFull(error) || isPassingDiskError(error)) && this.#open === undefined;
@@ -438,17 +446,22 @@ export class HostedGroup implements GroupPlace {
       this.#isUnfit = true;
       void catalog.submit({ kind: "decline", group: this.id, host }, () => this.#isUnfit);
     }
+    this.#noteStopped(error, mayPass ? "" : " Restart the host once that is mended.", trouble);
+    this.#tell();
+  }
+
+  #noteStopped(error: Error, remedy: string, trouble: FileTrouble | undefined): void {
+    const { id: host, warnings } = this.#deps;
+    const node = this.#node;
     const { code = "stopped", reason = error.message } = error instanceof RaftError ? error : {};
-    const remedy = mayPass ? "" : " Restart the host once that is mended.";
     // Each file with a saved state is named in a warning of its own.
-    const { savedPath } = this.copy?.fileWatch?.trouble ?? {};
+    const savedPath = trouble?.savedPath;
     warnings.note(savedPath ?? `${code} ${reason.replaceAll(/\d+/g, "")}`, this.name, (groups) => {
       const message =
         `the copy of ${groups} on host ${host} has stopped, and calls go to other copies: ${reason} ` +
         `(in ${directoryOf(this.id, node)}).${remedy}`;
       return new RaftError(code, message, { cause: error });
     });
-    this.#tell();
   }
 
   /** Whether the catalog has the copy here in `state` at this moment. */

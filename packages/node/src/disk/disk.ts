@@ -2,7 +2,7 @@ import fs from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { assert, ignoreError } from "@quorate/core";
 import type { Disk, DiskFile } from "@quorate/runtime";
-import { type FileLinks, isPlainName, parseFileName } from "@quorate/wal";
+import { type FileLinks, isPlainName, parseFileName, type SavedFile } from "@quorate/wal";
 import { isDeno } from "../system/host.ts";
 import { fatalIfGone, storageError, syncError, unbegunSyncError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
@@ -20,7 +20,7 @@ import {
 } from "./file-calls.ts";
 import { listDirectory } from "./listing.ts";
 import { SegmentFile } from "./segment-file.ts";
-import { newRescueName, writeSnapshotFile } from "./snapshot-file.ts";
+import { newRescueName, savedFileAt, writeSnapshotFile } from "./snapshot-file.ts";
 
 /**
  * Opens `directory` as a disk, and creates it durably if it is missing. Regular files whose names start with
@@ -116,7 +116,11 @@ export class NodeDisk implements Disk {
   }
 
   /** @internal */
-  saveOutside(write: (disk: Disk) => Promise<unknown>): Promise<string> {
+  async saveOutside(
+    write: (disk: Disk) => Promise<unknown>,
+    onTurn: () => void,
+  ): Promise<SavedFile> {
+    onTurn();
     return saveRescued(resolve(this.#directory), write);
   }
 
@@ -168,11 +172,11 @@ export async function saveRescued(
   dataDir: string,
   write: (disk: Disk) => Promise<unknown>,
   log?: string,
-): Promise<string> {
+): Promise<SavedFile> {
   const place = (await isDirectory(dataDir)) ? dataDir : dirname(dataDir);
   const path = join(place, newRescueName(dataDir, log));
   await writeSnapshotFile(path, { openDisk: openNodeDisk, write, mode: 0o600 });
-  return path;
+  return savedFileAt(path);
 }
 
 /** Renames or removes a file by `call`. `doing` is for `storageError`. */

@@ -1,9 +1,10 @@
 // A member without a log begins as a new one. If it has had a log before, something is often left of that.
 import { readdir } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { inSection, RaftError } from "@quorate/core";
 import { isRemnant, parseFileName } from "@quorate/wal";
-import { isRescueName } from "./snapshot-file.ts";
+import { numberedFoldersIn } from "./data-directory.ts";
+import { isRescueName, isRescueNameOfFolder } from "./snapshot-file.ts";
 
 /** How many files a warning names. */
 const nameCountMax = 3;
@@ -22,7 +23,7 @@ export async function remainsWarning(
   // If only a part of the log is left, opening it says so.
   if (names.some((name) => parseFileName(name)?.isTemporary === false)) return undefined;
   const remnants = kind === "fixed" ? names.filter((name) => isRemnant(name)) : [];
-  const rescued = await rescuedStatesOf(resolve(dataDir));
+  const rescued = await rescuedStatesOf(resolve(dataDir), kind);
   if (remnants.length + rescued.length === 0) return undefined;
   const left = remnants.length === 0 ? "" : `, only remains of one (${listed(remnants)})`;
   const remedy =
@@ -34,14 +35,28 @@ export async function remainsWarning(
   return inSection("the-data-directory-was-deleted", new RaftError("log_lost", message));
 }
 
-/** The paths of the states that were rescued from `dataDir`, the newest first. */
-async function rescuedStatesOf(dataDir: string): Promise<string[]> {
+/**
+ * The paths of the states that were rescued from `dataDir`, the newest first. An instance may have had any
+ * numbered folder in it before.
+ */
+async function rescuedStatesOf(dataDir: string, kind: "fixed" | "instance"): Promise<string[]> {
   const paths: string[] = [];
+  const search = async (directory: string, isWanted: (name: string) => boolean): Promise<void> => {
+    const names = (await namesOrNone(directory)).filter((name) => isWanted(name));
+    paths.push(...names.map((name) => join(directory, name)));
+  };
   for (const directory of [dataDir, dirname(dataDir)]) {
-    const names = (await namesOrNone(directory)).filter((name) => isRescueName(dataDir, name));
-    for (const name of names.toSorted().toReversed()) paths.push(join(directory, name));
+    await search(directory, (name) => isRescueName(dataDir, name));
   }
-  return paths;
+  const folders =
+    kind === "instance" ? [dataDir, ...((await numberedFoldersIn(dataDir)) ?? [])] : [];
+  for (const folder of folders) await search(folder, isRescueNameOfFolder);
+  return [...new Set(paths)].toSorted((a, b) => timeIn(b).localeCompare(timeIn(a)));
+}
+
+/** The part of a rescued state's path that says when it was saved. */
+function timeIn(path: string): string {
+  return basename(path).split("-").at(-2) ?? "";
 }
 
 async function namesOrNone(directory: string): Promise<string[]> {

@@ -1,10 +1,11 @@
 import { randomBytes } from "node:crypto";
-import { chmod, mkdtemp, rename, rm } from "node:fs/promises";
+import { chmod, mkdtemp, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { assert, ignoreError } from "@quorate/core";
 import type { Disk } from "@quorate/runtime";
-import { newestSnapshotName } from "@quorate/wal";
+import { newestSnapshotName, type SavedFile } from "@quorate/wal";
 import { storageError } from "../system/storage-error.ts";
+import { systemCode } from "../system/system-code.ts";
 import { despiteReaders } from "./busy-files.ts";
 
 /** What a snapshot file is made with. */
@@ -46,6 +47,19 @@ export async function writeSnapshotFile<Result>(
   }
 }
 
+/** The file `path`, in which a state was rescued. */
+export function savedFileAt(path: string): SavedFile {
+  return {
+    path,
+    isGone: () =>
+      stat(path).then(
+        () => false,
+        (error: unknown) => systemCode(error) === "ENOENT" || systemCode(error) === "ENOTDIR",
+      ),
+    remove: () => rm(path, { force: true }),
+  };
+}
+
 /**
  * Returns a new name for the state that is rescued from the deleted `dataDir`. On a host, `log` names the
  * directory of the copy. Neither a log nor a backup target takes such a name for one of its own.
@@ -59,6 +73,12 @@ export function newRescueName(dataDir: string, log?: string): string {
 /** Whether `newRescueName` has made `name` for `dataDir`. */
 export function isRescueName(dataDir: string, name: string): boolean {
   return name.startsWith(rescuePrefixOf(dataDir)) && name.endsWith(".snap");
+}
+
+/** Whether `newRescueName` has made `name` for any numbered folder of a data directory. */
+export function isRescueNameOfFolder(name: string): boolean {
+  const [folder] = /^\d+/.exec(name) ?? [];
+  return folder !== undefined && isRescueName(folder, name);
 }
 
 function rescuePrefixOf(dataDir: string): string {

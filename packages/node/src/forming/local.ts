@@ -45,7 +45,7 @@ export class LocalPool implements FolderPool {
     syncDirectory: () => this.#disk.syncDirectory(),
     isOutOfFiles: () => this.#disk.isOutOfFiles(),
     freeBytes: () => this.#disk.freeBytes(),
-    saveOutside: (write) => this.#disk.saveOutside(write),
+    saveOutside: (write, onTurn) => this.#disk.saveOutside(write, onTurn),
     opensTwice: true,
   };
   readonly #root: string;

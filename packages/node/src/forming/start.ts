@@ -179,7 +179,7 @@ export async function startInstance<Query, Answer>(
   try {
     const endpoint = await endpointOf(options, { discovery, tls, home });
     await control.listen();
-    const warning = await remainsWarning(home.path, "instance");
+    const warning = await remainsWarning(dataDir, "instance", home.path);
     if (warning !== undefined) warnThrough(options.onError)(warning);
     return {
       instance: newInstance(

@@ -2,8 +2,14 @@ import { mkdir, rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { assert } from "@quorate/core";
 import type { Disks } from "@quorate/host";
-import { allEnded, type Disk } from "@quorate/runtime";
-import { FatalDiskError, guardedDisk, isPlainName, SerialQueue } from "@quorate/wal";
+import { allEnded, type Disk, Scope } from "@quorate/runtime";
+import {
+  FatalDiskError,
+  guardedDisk,
+  isPlainName,
+  type SavedFile,
+  SerialQueue,
+} from "@quorate/wal";
 import { despiteReaders } from "../disk/busy-files.ts";
 import { NodeDisk, openNodeDisk, saveRescued } from "../disk/disk.ts";
 import { poolCalls, poolWatch } from "../disk/file-calls.ts";
@@ -28,6 +34,8 @@ const busyShare = 1 / 4;
 const descriptorsPerBusyLog = 6;
 /** Each takes up to 5 MiB of memory, and mostly a tenth of that. */
 const busyCountMax = 128;
+/** How long one rescued state keeps the next from being saved, in milliseconds. Its state machine may hang. */
+const saveTurnMs = 1000;
 
 /**
  * The logs of the host in `dataDir`, which must be locked, for a process that may have `descriptorCount`
@@ -104,7 +112,7 @@ export class HostDisks implements Disks {
     const disk = known?.disk ?? this.#newDisk(path);
     const guarded: Disk = known?.guarded ?? {
       ...guardedDisk(disk),
-      saveOutside: (write) => this.#save(name, write),
+      saveOutside: (write, onTurn) => this.#save(name, write, onTurn),
     };
     this.#opened.set(name, { disk, guarded });
     const isMade = !this.#found.delete(name) && (await this.#make(path));
@@ -136,8 +144,22 @@ export class HostDisks implements Disks {
   }
 
   /** Saves outside the folder of the logs, in which the host removes what it does not need. */
-  #save(name: string, write: (disk: Disk) => Promise<unknown>): Promise<string> {
-    return this.#saves.take(() => saveRescued(dirname(this.#path), write, name));
+  #save(
+    name: string,
+    write: (disk: Disk) => Promise<unknown>,
+    onTurn: () => void,
+  ): Promise<SavedFile> {
+    const save = async (): Promise<SavedFile> => {
+      onTurn();
+      return saveRescued(dirname(this.#path), write, name);
+    };
+    return new Promise((done) => {
+      void this.#saves.take(() => {
+        const saving = save();
+        done(saving);
+        return new Scope(new GuestClock()).within(saveTurnMs, allEnded([saving]));
+      });
+    });
   }
 
   #newDisk(path: string): NodeDisk {

@@ -29,14 +29,14 @@ export interface ApplyReport {
 /** What a peer has answered, and when it was asked. */
 export interface ApplyAnswer {
   readonly askedAt: number;
-  /** Undefined if the peer runs 0.5.0 or older, and does not know the question. */
+  /** Undefined if the peer runs 0.5.0 or older, and does not know the question, or if it misses files of its log. */
   readonly report: ApplyReport | undefined;
 }
 
 /** How many questions to one peer are remembered. Answers to older ones are ignored. */
 const repeatCountMax = 256;
 
-type UsedRooms = RoomsWith<"peers" | "state" | "calls" | "leadership" | "observer">;
+type UsedRooms = RoomsWith<"peers" | "state" | "calls" | "leadership" | "observer" | "fileWatch">;
 
 interface Peer {
   /** Whether `poll` was called for this peer, so that `answer` must be kept. */
@@ -111,7 +111,15 @@ export class PeerReports {
 
   /** Answers the question of a peer. Throws `malformed`. */
   onCall(from: NodeId, { requestId, payload }: Call): void {
-    const { peers, leadership } = this.#rooms;
+    const { peers, leadership, fileWatch } = this.#rooms;
+    // The peer may have lost its log, and discard its state on the strength of this answer.
+    if (payload.length === 0 && fileWatch !== undefined) {
+      fileWatch.schedule();
+      if (fileWatch.isInDoubt) {
+        const refusal = new RaftError("unavailable", "files of the log are missing");
+        return peers.requests.answer(from, requestId, refusal);
+      }
+    }
     const health = payload.length === 0 ? undefined : leadership.own.onQuestion(from, payload);
     peers.requests.answer(from, requestId, encodeApplyReport({ ...this.own(), health }));
   }

@@ -6,7 +6,7 @@ import { Calls, methods } from "./calls.ts";
 import { CompanionLink } from "./companion-link.ts";
 import { PeerRequests } from "./peer-requests.ts";
 
-type UsedRooms = RoomsWith<"peers" | "state" | "calls" | "leadership" | "observer">;
+type UsedRooms = RoomsWith<"peers" | "state" | "calls" | "leadership" | "observer" | "fileWatch">;
 
 /** The requests between replicas outside Raft's messages, with the ids and deadlines that all calls share. */
 export class PeerCalls {

@@ -63,30 +63,31 @@ export class Backups {
   /**
    * Like `write`, for a replica that has withdrawn from its group and takes no more snapshots. It writes what
    * is applied here, and needs neither the other members nor the replica's own disk. A backup in progress is
-   * given up, since it may wait for those.
+   * given up, since it may wait for those. `onProgress` is called after each piece of the state.
    */
-  async writeApplied(disk: Disk): Promise<SnapshotTaken> {
+  async writeApplied(disk: Disk, onProgress: () => void): Promise<SnapshotTaken> {
     this.#scope?.stop();
     if (this.#running !== undefined) await this.#untilEnded();
     const { snapshots } = this.#rooms.options.stateMachine;
-    return this.#run(disk, {}, () =>
+    const hold = (): Promise<HeldState> =>
       this.#inTurn(async () =>
         snapshots?.kind === "durable" ? this.#pinNow(snapshots) : this.#view(),
-      ),
-    );
+      );
+    return this.#run(disk, {}, hold, onProgress);
   }
 
   async #run(
     disk: Disk,
     options: CallOptions,
     hold: (scope: Scope) => Promise<HeldState>,
+    onProgress?: () => void,
   ): Promise<SnapshotTaken> {
     const owner = { name: "the replica", signal: this.#closing };
     const scope = Scope.ofCall(this.#rooms.clock, options, timeoutMsDefault, owner);
     if (this.#running !== undefined) {
       throw new RaftError("busy", "another backup of this replica is in progress: try again later");
     }
-    const work = this.#write(disk, hold, scope).finally(() => {
+    const work = this.#write(disk, hold, scope, onProgress).finally(() => {
       this.#running = undefined;
       this.#pin = "none";
     });
@@ -136,6 +137,7 @@ export class Backups {
     disk: Disk,
     hold: (scope: Scope) => Promise<HeldState>,
     scope: Scope,
+    onProgress: (() => void) | undefined,
   ): Promise<SnapshotTaken> {
     const { options, clock, node, log } = this.#rooms;
     const { clusterId } = options;
@@ -147,6 +149,7 @@ export class Backups {
       const pause = async (): Promise<void> => {
         await new Promise<void>((resolve) => clock.defer(resolve));
         this.#checkWanted(scope);
+        onProgress?.();
       };
       const { snapshot, contentBytes } = await writeSnapshot(
         target,

@@ -1,12 +1,10 @@
 import { asError } from "@quorate/core";
 import type { MissingFileFinder, MissingFiles } from "@quorate/wal";
-import type { FileTrouble, FileWatch } from "../api/file-watch.ts";
+import { fileCheckMs, type FileTrouble, type FileWatch } from "../api/file-watch.ts";
 import type { Timer } from "../api/ports.ts";
 import { Scope } from "../time/scope.ts";
 import { Rescue, type RescueRooms } from "./rescue.ts";
 
-/** The time from a write to the next check of the files, and between two checks, in milliseconds. */
-const checkMs = 1000;
 /** How long a caller waits for a check, in milliseconds. */
 const patienceMs = 30_000;
 /** How many errors that wrap one another are searched for that of the system. */
@@ -44,10 +42,15 @@ export class LogFileWatch implements FileWatch {
     return this.#rescue?.trouble ?? this.#missing;
   }
 
+  /** Whether the latest check has missed files. The replica must then not vouch for the data of its group. */
+  get isInDoubt(): boolean {
+    return this.#hasMissed;
+  }
+
   /** Makes sure that a check follows. Does not keep the process alive. */
   schedule(): void {
     if (this.#timer !== undefined || !this.#isWatching) return;
-    this.#timer = this.#rooms.loop.after(checkMs, () => {
+    this.#timer = this.#rooms.loop.after(fileCheckMs, () => {
       this.#timer = undefined;
       if (this.#isChecking) this.schedule();
       else void this.#checkRoutinely();
@@ -77,7 +80,6 @@ export class LogFileWatch implements FileWatch {
     return true;
   }
 
-  /** Checks nothing more, since the replica is being closed. Returns what to wait for first, if anything. */
   finish(): Promise<void> | undefined {
     this.#stopChecks();
     return this.#rescue?.finish();

@@ -1,22 +1,26 @@
 import { assert, messageOf, type NodeId, none, RaftError } from "@quorate/core";
-import type { FileTrouble } from "../api/file-watch.ts";
+import type { SavedFile } from "@quorate/wal";
+import { fileCheckMs, type FileTrouble } from "../api/file-watch.ts";
 import { spareVoters } from "../base/majority.ts";
 import type { RoomsWith } from "../base/rooms.ts";
+import { allEnded } from "../time/all-ended.ts";
 import { backoffMs } from "../time/backoff.ts";
 import { Scope } from "../time/scope.ts";
 
 /** What a rescue uses of its replica. */
 export type RescueRooms = RoomsWith<"state" | "peers" | "snapshots" | "backups">;
 
-/** For how many election timeouts the other voters are asked whether they can do without this node. */
-const askingTimeouts = 3;
+/** A voter that has lost its files too has noticed that this many milliseconds after the first question. */
+const noticeMs = 2 * fileCheckMs;
+/** For how long the other voters are still asked after the state is saved, in milliseconds. */
+const askingMs = noticeMs + fileCheckMs;
 /** The pauses between the attempts to save the state. */
 const pauses = { firstMs: 1000, longestMs: 16_000 };
 /** Committed entries that are not applied within this many milliseconds have gone with the files. */
 const applyWaitMs = 1000;
 /** How long one attempt to save the state may take, in milliseconds. */
 const saveMsMax = 3_600_000;
-/** How long `close` waits for the state to be saved, in milliseconds. */
+/** How long `close` waits for a save that makes no progress, in milliseconds. */
 const closeWaitMs = 60_000;
 /** An error may come from the user's code, and travels in every status. */
 const reasonLengthMax = 500;
@@ -24,13 +28,13 @@ const reasonLengthMax = 500;
 /**
  * Ends a replica whose log was deleted, without losing its state, which may be the last copy of the data.
  *
- *     withdraws ──► asks the other voters ──a majority has all that it has──► fails
- *                     ▲          │                                              ▲
- *                   pause        ▼ otherwise                                    │
- *                     └─cannot─ saves its state in a file ──────────────────────┘
+ *     withdraws ─┬─► saves its state in a file ──► waits ──► the file still exists ──► fails
+ *                │       ▲           │ cannot        │ the file is gone                  ▲
+ *                │       └── pause ◄─┴───────────────┘                                   │
+ *                └─► asks the other voters ──► a majority has all ──► discards the file ─┘
  *
- * A node that has withdrawn answers nobody. So if all members lose their logs at once, the first ones may rely
- * on the others, but the last ones find no majority, and save.
+ * The save waits for no answer, since a call that times out meanwhile may end the program. The failure may end
+ * the other members too, so it comes only when those have had the time to check their own files, and to save.
  */
 export class Rescue {
   trouble: FileTrouble;
@@ -38,96 +42,164 @@ export class Rescue {
   readonly ended: Promise<void>;
   readonly #rooms: RescueRooms;
   readonly #scope: Scope;
+  /** Of the saving and the asking. Whichever of them ends first stops it. */
+  readonly #work: Scope;
+  /** The latest attempt to write the file. */
+  #saving: Promise<SavedFile> | undefined;
+  /** When the save last made progress. It is infinite while the save waits for its turn on a host. */
+  #progressAt = -Infinity;
   #isClosing = false;
 
   constructor(rooms: RescueRooms, trouble: FileTrouble) {
     this.trouble = trouble;
     this.#rooms = rooms;
     this.#scope = new Scope(rooms.clock);
+    this.#work = new Scope(rooms.clock);
     this.ended = this.#scope.within<void>(Infinity, () => () => {});
   }
 
   /** Withdraws the replica from its group at once, and lets it fail in the end, when `alongside` is done too. */
   async run(alongside: () => Promise<unknown>): Promise<void> {
-    const { node, loop } = this.#rooms;
-    const what = `the file ${this.trouble.name} of the log of node ${node.id} was deleted`;
+    const { loop } = this.#rooms;
     loop.resume(() => loop.withdraw());
-    const [outcome] = await Promise.all([this.#secure(), alongside()]);
-    loop.resume(() => loop.fail(new RaftError("storage_failed", `${what}. ${outcome}`)));
+    const other = alongside();
+    const [outcome] = await Promise.all([this.#secure(other), other]);
+    this.#fail(outcome);
   }
 
-  /** The replica is being closed, so the next attempt is the last. Resolves when there is no more to wait for. */
+  /** The replica is being closed, so the next attempt is the last. Resolves when the replica has ended. */
   async finish(): Promise<void> {
+    const { clock } = this.#rooms;
+    const closedAt = clock.now();
     this.#isClosing = true;
-    this.#scope.wake();
-    await this.#scope.within(closeWaitMs, this.ended);
+    this.#work.wake();
+    while (this.#scope.isRunning) {
+      const isStuck = clock.now() - Math.max(closedAt, this.#progressAt) >= closeWaitMs;
+      if (isStuck)
+        return this.#fail(unsaved(`it has made no progress for ${closeWaitMs / 1000} s`));
+      await this.#scope.sleep(fileCheckMs);
+    }
   }
 
   stop(): void {
+    this.#work.stop();
     this.#scope.stop();
   }
 
-  /** Resolves once the state is safe, or is given up, with a sentence that says which. */
-  async #secure(): Promise<string> {
-    const { options, node } = this.#rooms;
-    if (options.isWitness === true || node.commitIndex === none) return "It has no state to save";
-    for (let attempt = 1; this.#scope.isRunning; attempt++) {
-      const isLast = this.#isClosing;
-      if (await this.#othersSuffice())
-        {return "A majority of its group has the data, and runs without it";}
-      try {
-        return await this.#save();
-      } catch (error) {
-        const reason = error instanceof RaftError ? error.reason : messageOf(error);
-        this.trouble = { ...this.trouble, saveFailure: reason.slice(0, reasonLengthMax) };
-      }
-      if (isLast) break;
-      if (!this.#isClosing) await this.#scope.sleep(backoffMs(attempt, pauses));
-    }
-    return `It was closed before it could save its state: ${this.trouble.saveFailure ?? "no attempt has ended"}`;
+  #fail(outcome: string): void {
+    const { node, loop } = this.#rooms;
+    const what = `the file ${this.trouble.name} of the log of node ${node.id} was deleted`;
+    loop.resume(() => loop.fail(new RaftError("storage_failed", `${what}. ${outcome}`)));
   }
 
-  /** Whether a majority of the voters answers without this node, and has all that it knows to be committed. */
-  async #othersSuffice(): Promise<boolean> {
+  /** Resolves once the state is safe, or is given up, with a sentence that says which. */
+  async #secure(alongside: Promise<unknown>): Promise<string> {
+    const { options, node, backups } = this.#rooms;
+    if (options.isWitness === true || node.commitIndex === none) return "It has no state to save";
+    const stop = (): void => this.#work.stop();
+    const [isVouchedFor, saved] = await Promise.all([
+      this.#askOthers().finally(stop),
+      this.#keepSaving(alongside).finally(stop),
+    ]);
+    if (saved !== undefined) return saved;
+    if (!isVouchedFor) return unsaved(this.trouble.saveFailure ?? "no attempt has ended");
+    const discarding = Promise.resolve(this.#saving).then((file) => file?.remove());
+    await this.#scope.within(fileCheckMs, allEnded([backups.stop(), discarding]));
+    return "A majority of its group has the data, and runs without it";
+  }
+
+  /** Resolves with true once a majority runs without this node, and has all that it knows to be committed. */
+  async #askOthers(): Promise<boolean> {
     const { options, clock, node, peers } = this.#rooms;
-    const suffice = (has: (id: NodeId) => boolean): boolean =>
-      spareVoters(node.confState, (id) => id !== node.id && has(id)) >= 0;
-    if (!suffice(() => true)) return false;
     const since = clock.now();
-    const hasAll = (id: NodeId): boolean =>
-      (peers.reports.poll(id, since)?.report?.commitIndex ?? none) >= node.commitIndex;
-    const endAt = since + askingTimeouts * options.electionTimeoutMs;
-    while (this.#scope.isRunning && clock.now() < endAt) {
-      if (suffice(hasAll)) return true;
-      await this.#scope.sleep(options.tickMs);
+    // The first questions only make the others check their own files.
+    const hasAll = (id: NodeId): boolean => {
+      const { askedAt = since, report } = peers.reports.poll(id, since) ?? {};
+      return askedAt > since + noticeMs && (report?.commitIndex ?? none) >= node.commitIndex;
+    };
+    while (this.#work.isRunning) {
+      if (this.#othersSuffice(hasAll)) return true;
+      await this.#work.sleep(options.tickMs);
     }
     return false;
   }
 
-  async #save(): Promise<string> {
-    const { options, node, snapshots, backups } = this.#rooms;
+  /** Whether the other voters for which `has` holds are a majority. */
+  #othersSuffice(has: (id: NodeId) => boolean): boolean {
+    const { node } = this.#rooms;
+    return spareVoters(node.confState, (id) => id !== node.id && has(id)) >= 0;
+  }
+
+  /** Resolves with a sentence that names the file, or with undefined if the saving is given up. */
+  async #keepSaving(alongside: Promise<unknown>): Promise<string | undefined> {
+    const lingerMs = this.#othersSuffice(() => true) ? askingMs : fileCheckMs;
+    for (let attempt = 1; this.#work.isRunning; attempt++) {
+      const isLast = this.#isClosing;
+      try {
+        const [file, outcome] = await this.#save();
+        await this.#work.pause("the other members", lingerMs);
+        await this.#work.wait("the other logs", alongside);
+        await this.#confirm(file);
+        return outcome;
+      } catch (error) {
+        if (!this.#work.isRunning) break;
+        const reason = error instanceof RaftError ? error.reason : messageOf(error);
+        this.trouble = { ...this.trouble, saveFailure: reason.slice(0, reasonLengthMax) };
+      }
+      if (isLast) {
+        // A majority may still answer.
+        await this.#work.within<void>(lingerMs, () => () => {});
+        break;
+      }
+      if (!this.#isClosing) await this.#work.sleep(backoffMs(attempt, pauses));
+    }
+    return undefined;
+  }
+
+  async #save(): Promise<[SavedFile, string]> {
+    const { options, clock, node, snapshots, backups } = this.#rooms;
     assert(options.disk.saveOutside !== undefined, "only such a disk is watched");
     await this.#untilApplied();
     // Two calls of `save` must not overlap.
-    await snapshots.snapshotter.stop();
-    this.#scope.checkOpen();
-    const saving = options.disk.saveOutside((disk) => backups.writeApplied(disk));
-    const savedPath = await this.#scope.within(saveMsMax, saving);
-    if (savedPath === undefined)
-      {throw new RaftError("storage_failed", "the file was not written in time");}
-    this.trouble = { ...this.trouble, saveFailure: undefined, savedPath };
+    await this.#work.wait("the snapshot", snapshots.snapshotter.stop());
+    const onProgress = (): void => {
+      this.#progressAt = clock.now();
+      this.#work.checkOpen();
+    };
+    this.#progressAt = Infinity;
+    this.#saving = options.disk.saveOutside(
+      (disk) => backups.writeApplied(disk, onProgress),
+      onProgress,
+    );
+    const file = await this.#work.within(saveMsMax, this.#saving);
+    onProgress();
+    if (file === undefined)
+      throw new RaftError("storage_failed", "the file was not written in time");
     const { appliedIndex, commitIndex } = node;
     const lack = appliedIndex < commitIndex ? `, of ${commitIndex} committed entries,` : "";
-    return `Its state up to entry ${appliedIndex}${lack} is saved in ${savedPath}`;
+    return [file, `Its state up to entry ${appliedIndex}${lack} is saved in ${file.path}`];
+  }
+
+  /** The deletion may still have been running when the file was made. */
+  async #confirm(file: SavedFile): Promise<void> {
+    if (await this.#work.wait("the saved file", file.isGone())) {
+      throw new RaftError("storage_failed", `the saved file ${file.path} was deleted too`);
+    }
+    this.trouble = { ...this.trouble, saveFailure: undefined, savedPath: file.path };
   }
 
   /** Lets the state machine apply what is committed, as far as those entries can still be read. */
   async #untilApplied(): Promise<void> {
-    const { node, state } = this.#rooms;
-    while (this.#scope.isRunning && node.appliedIndex < node.commitIndex) {
+    const { clock, node, state } = this.#rooms;
+    while (this.#work.isRunning && node.appliedIndex < node.commitIndex) {
       const before = node.appliedIndex;
-      await this.#scope.pause("the state machine", applyWaitMs);
-      if (node.appliedIndex === before && state.queue.running === undefined) return;
+      await this.#work.pause("the state machine", applyWaitMs);
+      if (node.appliedIndex > before) this.#progressAt = clock.now();
+      else if (state.queue.running === undefined) return;
     }
   }
+}
+
+function unsaved(reason: string): string {
+  return `It was closed before it could save its state: ${reason}`;
 }

@@ -63,6 +63,7 @@ export function withdrawRooms(rooms: Rooms): void {
   const { network, leadership, bootstrap, digests, snapshots, disk } = rooms;
   network.frameSender.stop(leadership.own.abdicate());
   leadership.failover.close();
+  leadership.turn?.stop();
   // `stopRooms` waits for them.
   void allEnded([bootstrap, digests, snapshots, disk.guard, disk.queue].map((part) => part.stop()));
 }

@@ -49,13 +49,22 @@ export interface Disk {
    */
   readonly opensTwice?: boolean;
   /**
-   * Lets `write` store one snapshot on an empty disk, makes that a new file which is no part of this disk, and
-   * resolves with its path. A replica saves its state there if its log was deleted. It watches for that only
-   * on a disk that has this method.
+   * Lets `write` store one snapshot on an empty disk, and makes that a new file which is no part of this disk.
+   * A replica saves its state there if its log was deleted. It watches for that only on a disk that has this
+   * method. The call may first wait behind those of other logs, but not for ever. It then calls `onTurn`, which
+   * throws if the file is no longer wanted.
    *
    * @internal
    */
-  saveOutside?(write: (disk: Disk) => Promise<unknown>): Promise<string>;
+  saveOutside?(write: (disk: Disk) => Promise<unknown>, onTurn: () => void): Promise<SavedFile>;
+}
+
+/** The file that `Disk.saveOutside` has made. */
+export interface SavedFile {
+  readonly path: string;
+  /** Whether the file is certainly no longer at its path. */
+  isGone(): Promise<boolean>;
+  remove(): Promise<void>;
 }
 
 /** What the file system knows about the names of an open file. */
