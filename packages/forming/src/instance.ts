@@ -340,11 +340,11 @@ export class Instance<Query, Answer> {
     this.#notices.emit(event);
   }
 
-  #fail(error: unknown): void {
+  #fail(cause: unknown): void {
     const stop = (): void =>
-      this.#stop(error, hasCode(error, "aborted") ? undefined : asError(error));
+      this.#stop(cause, hasCode(cause, "aborted") ? undefined : asError(cause));
     // The instance's own files may be the first to show that the directory was deleted.
-    const checking = hasCode(error, "storage_failed") ? this.#replicas.checkFiles() : undefined;
+    const checking = hasCode(cause, "storage_failed") ? this.#replicas.checkFiles() : undefined;
     if (checking === undefined) stop();
     else void allEnded([checking]).then(stop);
   }

@@ -151,8 +151,9 @@ export class Replicas<Query, Answer> {
     // The instance has ended for another reason, so nobody else says what has become of the state.
     if (replica?.fileWatch?.trouble?.isDeleted === true) {
       replica.subscribe((event) => {
-        if (event.kind === "failed" && event.error instanceof RaftError)
+        if (event.kind === "failed" && event.error instanceof RaftError) {
           this.#options.warn(event.error);
+        }
       });
     }
     await replica?.close();

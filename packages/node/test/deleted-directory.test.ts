@@ -223,8 +223,9 @@ test.for([
   async (name) => {
     const place = await newPlace();
     const path = join(place.dataDir, name);
-    for (const folder of [join(place.dataDir, "1"), dirname(path)])
+    for (const folder of [join(place.dataDir, "1"), dirname(path)]) {
       fs.mkdirSync(folder, { recursive: true });
+    }
     fs.writeFileSync(path, "");
     await startInstance(place);
     expect(place.warnings.join("\n")).toContain(`was saved in ${path}.`);

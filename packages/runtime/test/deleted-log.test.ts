@@ -209,8 +209,9 @@ describe("the only member", () => {
     const { replica } = cluster.node(1);
     const sleep = (ms: number) => new Promise<void>((done) => cluster.clock.setTimer(ms, done));
     vi.spyOn(scene.ledger(1).snapshots, "save").mockImplementation(async function* save() {
-      for (let count = 0; count < 3; count++)
+      for (let count = 0; count < 3; count++) {
         yield sleep(pieceMs).then(() => new Uint8Array(300_000));
+      }
     });
     scene.disk(1).turn = sleep(turnMs);
     scene.disk(1).delete();

@@ -75,8 +75,9 @@ export class Rescue {
     this.#work.wake();
     while (this.#scope.isRunning) {
       const isStuck = clock.now() - Math.max(closedAt, this.#progressAt) >= closeWaitMs;
-      if (isStuck)
+      if (isStuck) {
         return this.#fail(unsaved(`it has made no progress for ${closeWaitMs / 1000} s`));
+      }
       await this.#scope.sleep(fileCheckMs);
     }
   }
@@ -173,8 +174,9 @@ export class Rescue {
     );
     const file = await this.#work.within(saveMsMax, this.#saving);
     onProgress();
-    if (file === undefined)
+    if (file === undefined) {
       throw new RaftError("storage_failed", "the file was not written in time");
+    }
     const { appliedIndex, commitIndex } = node;
     const lack = appliedIndex < commitIndex ? `, of ${commitIndex} committed entries,` : "";
     return [file, `Its state up to entry ${appliedIndex}${lack} is saved in ${file.path}`];
