@@ -5,13 +5,13 @@ import { expect, test } from "vitest";
 import { DeletableDisk } from "../../runtime/test/deletable-disk.ts";
 import { replicaOf, World } from "./world.ts";
 
-/** An instance that has the proof, and whose save begins five seconds later. */
+/** An instance that has the proof, and whose save begins 50 seconds later, when it has long left. */
 async function rescuing(world: World) {
   const disk = new DeletableDisk();
   const [one] = await world.joined(1, { expect: 1, disk: disk as unknown as MemoryDisk });
   assert(one !== undefined, "there is one");
   await world.write(one, "a");
-  disk.turn = new Promise((resolve) => world.clock.setTimer(5000, resolve));
+  disk.turn = new Promise((resolve) => world.clock.setTimer(50_000, resolve));
   disk.delete(...disk.names.filter((name) => name.endsWith(".wal")));
   void replicaOf(one).fileWatch?.check();
   await world.until(() => replicaOf(one).fileWatch?.trouble?.isDeleted === true);
