@@ -186,11 +186,4 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "A narrow link is not reported while its follower keeps up and sends large commands over it, since " +
       "those would slow an equal link too. 0.7.0 reports it as slow. The calls take about as long in both.",
   },
-  {
-    days: ["bad:71"],
-    failure: /^call-failed: phase 2, .* at the leader, .*, \d disk_full, /,
-    cause:
-      "If a disk fills while the log writes to a sparse file, a new file and a second snapshot must free it. " +
-      "With syncs of 300 ms, the member refuses writes for 6 s, and for 3 s in 0.7.0.",
-  },
 ];

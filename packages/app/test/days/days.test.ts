@@ -16,6 +16,7 @@ const mended: readonly (readonly [string, number | string])[] = [
   ["light writes are not held back once syncs have become slow", "bad:15"],
   ["a bad sector at the leader does not keep a follower behind", "bad:16"],
   ["a member that was away catches up in a few slow calls of apply", "bad:97"],
+  ["a member whose disk fills under a sparse segment soon takes writes again", "bad:71"],
   ["a steady load does not wait long behind a burst at another member", 1740],
   ["a slope from two commands does not hold back hundreds", 1805],
   ["a small command that meets a stall says nothing about a larger one", 3133],

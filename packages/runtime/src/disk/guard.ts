@@ -66,6 +66,8 @@ export class DiskGuard {
   readonly #afterAppend = (): void => {
     const { log, reserve } = this.#rooms;
     this.#isRetrying = false;
+    // Only once after a wait: if there is no room for a segment, empty writes would follow without a pause.
+    if (this.#isWaiting && log.isLeavingSparse) this.#rooms.disk.queue.writeEmptyNext();
     const mayGrow = !this.#pause.isRunning && reserve.isOutgrown;
     const isDue = log.isShortOfRoom || mayGrow || this.#budget?.needsAttention === true;
     if (this.#isFull || this.#isWaiting || isDue) {
@@ -243,6 +245,7 @@ export class DiskGuard {
       this.#fail(error);
       return false;
     });
+    this.#rooms.log.prepareToLeave();
     await this.#working;
     // The log now uses the reserve's space, and may leave too little for a snapshot that is taken later.
     await this.#compactInTime("all");

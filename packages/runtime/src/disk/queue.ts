@@ -57,6 +57,7 @@ export class DiskQueue {
   /** Settles when the current write is over; never rejects. */
   #inFlight: Promise<void> = Promise.resolve();
   #full = false;
+  #isEmptyNext = false;
   #retry: Timer | undefined;
   #stopped = false;
   readonly #written = (): void => this.#onWritten();
@@ -98,13 +99,20 @@ export class DiskQueue {
   /** Starts to write what is queued, unless a write is in progress or the disk is full. */
   flush(): void {
     if (this.#stopped || this.#full || this.#writing !== undefined) return;
-    this.#write();
+    if (this.#isEmptyNext) this.#begin(newBatch(none), undefined);
+    else this.#write();
+    this.#isEmptyNext = false;
   }
 
   /** Gives the log an append without content, unless another one is due. */
   writeEmpty(): void {
     if (this.#stopped || this.#queued !== undefined || this.#writing !== undefined) return;
     this.#begin(newBatch(none), undefined);
+  }
+
+  /** Lets an append without content follow the current write, ahead of what is queued. */
+  writeEmptyNext(): void {
+    this.#isEmptyNext = true;
   }
 
   /** Writes nothing more. Resolves when the current write, if any, is over. */

@@ -1,5 +1,6 @@
 import { type Entry, type LogIndex, none } from "@quorate/core";
 import { isPassingDiskError } from "@quorate/wal";
+import { allEnded } from "../time/all-ended.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { Timer } from "../api/ports.ts";
 import { LogMeter } from "../state/log-meter.ts";
@@ -198,9 +199,9 @@ export class LogCompactor {
         const needsRoom = this.#needsRoom;
         this.#nextIndex = undefined;
         this.#needsRoom = false;
-        await task.watch("the disk", limitMs, needsRoom ? log.compact(index) : log.recycle(index));
+        await task.watch("the disk", limitMs, needsRoom ? this.#free(index) : log.recycle(index));
         if (this.#keptTimer === undefined || log.keptBytes !== keptBytes) this.#watchKept();
-        await task.watch("the disk", limitMs, store.prune());
+        if (!needsRoom) await task.watch("the disk", limitMs, store.prune());
       }
       task.clear();
     } catch (error) {
@@ -208,6 +209,14 @@ export class LogCompactor {
     } finally {
       this.#working = undefined;
     }
+  }
+
+  /** Removes segments and older snapshots side by side, since writes may wait for the syncs of both. */
+  async #free(index: LogIndex): Promise<unknown> {
+    const { log, store } = this.#rooms;
+    const removals = [log.compact(index), store.prune()];
+    await allEnded(removals);
+    return Promise.all(removals);
   }
 
   /** Lets an idle log give back the room of its kept files. */

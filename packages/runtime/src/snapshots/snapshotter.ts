@@ -437,6 +437,8 @@ export class Snapshotter {
       // Wake an idle group, because only a tick measures how much memory the snapshot has freed.
       loop.stir();
       events.emit({ kind: "snapshot-taken", index: snapshot.index, bytes, ms });
+      // On a full disk, the tail goes too, and its removal must not queue behind the usual compaction.
+      if (this.#rooms.disk.guard.isFull) void this.compactor.compactAll();
       this.compactor.compact();
     }
     if (!this.#goOn()) this.onApplied();

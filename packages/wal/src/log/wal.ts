@@ -305,12 +305,21 @@ export class Wal {
   }
 
   /**
-   * Creates the next segment ahead of time, if the last attempt found no room for it and no append
-   * is creating it now. Resolves with whether there is room now, as far as the log needs any.
+   * Creates the next segment ahead of time, if the last attempt found no room for it, or waits for the
+   * append that is creating it now. Resolves with whether there is room now, as far as the log needs any.
    * Rejects like `append`, but never with `disk_full`.
    */
   async prepare(): Promise<boolean> {
     return await this.#next.prepare();
+  }
+
+  /**
+   * If the log `isLeavingSparse`, starts creating the segment for an empty batch. That takes next to no room,
+   * so it may run beside a snapshot that needs the reserve, and while an append waits for room.
+   * @internal
+   */
+  prepareToLeave(): void {
+    if (this.#lifecycle.isOpen && this.isLeavingSparse) this.#next.prepareLeast();
   }
 
   /**

@@ -13,6 +13,7 @@ import type { KeptFiles } from "./kept.ts";
 import { nextLength, type SegmentLengths } from "./lengths.ts";
 import { writtenBytes } from "./sectors.ts";
 import {
+  pageBytes,
   type SegmentHeader,
   segmentHeaderBytes,
   segmentHeaderOf,
@@ -83,6 +84,8 @@ export class NextSegment {
   #hasFailed = false;
   /** Whether a segment is being created for a batch that waits for it. */
   #isMaking = false;
+  /** Settles when the last such attempt has ended. Never rejects. */
+  #making: Promise<unknown> | undefined;
   /** When the latest batch began, and whether the last short one has shown that syncs are slow. */
   #batchAt = 0;
   #areSyncsSlow = false;
@@ -153,7 +156,9 @@ export class NextSegment {
       // The new one takes over the name of a spare that is too short. On Windows, that must not be open.
       this.#spare = { kind: "none" };
       if (spare !== undefined) await this.#orFail(closeUnneeded(spare.file), "closing");
-      const next = await this.#createOneOf(header, this.#sizesFor(length, makesDo));
+      const making = this.#createOneOf(header, this.#sizesFor(length, makesDo));
+      this.#making = making.catch(ignoreError);
+      const next = await making;
       this.#spare = { kind: "ready", next };
       return next;
     } catch (error) {
@@ -175,6 +180,13 @@ export class NextSegment {
     } catch (error) {
       return isDiskFull(error) ? undefined : ignorePassingDiskError(error);
     }
+  }
+
+  /** Starts creating a segment with room for an empty batch, unless there is a next one. */
+  prepareLeast(): void {
+    if (this.#spare.kind !== "none" || this.#isMaking) return;
+    this.#isShortOfRoom = true;
+    this.#makeSpare(pageBytes);
   }
 
   /** What `take` returned is the current segment from now on. */
@@ -201,6 +213,7 @@ export class NextSegment {
     const isDue = this.#isShortOfRoom && !this.#isMaking;
     if (this.#spare.kind === "none" && isDue) this.#makeSpare();
     if (this.#spare.kind === "preparing") await this.#spare.done;
+    else if (this.#isMaking) await this.#making;
     this.#deps.lifecycle.check();
     return !this.#isShortOfRoom;
   }
@@ -277,9 +290,10 @@ export class NextSegment {
     }
   }
 
-  #makeSpare(): void {
+  #makeSpare(size?: number): void {
     const usual = this.#usualBytes(0);
-    const done = this.#createOneOf(this.#header(), { least: 0, sizes: [usual], usual }).then(
+    const sizes = [size ?? usual];
+    const done = this.#createOneOf(this.#header(), { least: 0, sizes, usual }).then(
       (next) => {
         this.#spare = { kind: "ready", next };
       },
