@@ -184,6 +184,19 @@ test("a process that has failed still runs the job in time if no other does", as
   ]);
 });
 
+test.for([{ overlap: "skip" }, { overlap: "wait", lateMsMax: 1000 }] as const)(
+  "the head start for retries costs no slot, with %j",
+  async (given) => {
+    const options = { ttlMs: 60_000, retries: 3, retryDelayMs: 0, ...given };
+    const { runs, until, processes } = await withBroken(2, new Set([0]), options);
+    await until(1.5);
+    for (const other of processes.slice(1)) other.isCut = true;
+    await until(6.5);
+    const firsts = runs.filter(({ attempt, slot }) => attempt === 1 && slot <= 5000);
+    expect(firsts.map(({ slot }) => slot / 1000)).toEqual([1, 2, 3, 4, 5]);
+  },
+);
+
 test("stop waits for a run; close aborts it, and does not wait for ever", async () => {
   const { members, start, until, runs } = await world({}, forever);
   const { store, job } = start();

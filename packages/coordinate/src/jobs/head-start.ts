@@ -1,6 +1,6 @@
 import { countSinceFailure, historyWith } from "./history.ts";
 import type { JobMove } from "./moves.ts";
-import type { Heartbeat, JobState } from "./records.ts";
+import { type Heartbeat, type JobState, never } from "./records.ts";
 import type { JobSettings } from "./settings.ts";
 
 /** The head start, in milliseconds. It exceeds the usual differences between clocks and between round trips. */
@@ -30,6 +30,18 @@ export class HeadStart {
     const own = countSinceFailure(history, this.#job.process);
     const isBehind = others.some(({ process }) => countSinceFailure(history, process) > own);
     this.ms = isBehind ? headStartMs : 0;
+  }
+
+  /**
+   * The head start for a retry that is due at `time` of the wall clock. A slot that waits for a retry is not
+   * finished, so the head start takes at most half of the time after which a later slot would be skipped or
+   * missed.
+   */
+  retryMs(state: JobState, time: number): number {
+    const { overlap, slotAfter, lateMsMax } = this.#job;
+    if (this.ms === 0 || overlap === "allow") return this.ms;
+    const lostAt = overlap === "skip" ? (slotAfter(time) ?? never) : state.nextSlot + lateMsMax;
+    return Math.max(0, Math.min(this.ms, (lostAt - time) / 2));
   }
 
   /**

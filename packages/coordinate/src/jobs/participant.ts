@@ -394,7 +394,10 @@ export class JobParticipant {
     headStart.update(state, staying);
     const failed = state.open.filter(({ outcome }) => outcome !== "running");
     const since = (claim: SlotClaim): number => this.#failedAt?.get(idOf(claim)) ?? now;
-    const dueAt = (claim: SlotClaim): number => since(claim) + job.retryDelayMs + headStart.ms;
+    const dueAt = (claim: SlotClaim): number => {
+      const at = since(claim) + job.retryDelayMs;
+      return at + headStart.retryMs(state, Math.floor(time + at - now));
+    };
     this.#failedAt =
       failed.length > 0 ? new Map(failed.map((one) => [idOf(one), since(one)])) : undefined;
     const move = decider.decide({
