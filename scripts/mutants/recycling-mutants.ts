@@ -40,10 +40,8 @@ export const recyclingMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/wal/src/log/wal.ts",
-        find: "keep(first, () => this.#onFirstRemoved())",
-        replace:
-          "keep(first, async () => {\n" +
-          "this.#segments.shift(); this.#shape.compact(lowestOf(this.#segments)); })",
+        find: "keep(file, () => this.#syncRemoval())",
+        replace: "keep(file, async () => {})",
       },
     ],
     why: "A file gets its new header while a crash can still bring back its old name.",

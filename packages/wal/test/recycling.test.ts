@@ -1,6 +1,6 @@
 // @module-tag long
 import { newEntry } from "@quorate/core";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { openWal } from "../src/index.ts";
 import { newSegmentHeader } from "../src/segments/segment.ts";
@@ -269,3 +269,37 @@ test("a log goes on if somebody has deleted its kept files", async () => {
   await log.close();
   await log.survive();
 });
+
+test.for(["rename", "syncDirectory"] as const)(
+  "a removal that hangs in %s holds up no more than it must",
+  async (call) => {
+    const disk = new MemoryDisk();
+    const { wal, snapshots } = await openWal(disk, walOptions);
+    const append = (): Promise<void> => {
+      const index = wal.lastIndex + 1;
+      const entries = [newEntry({ term: 1, index }, "command", new Uint8Array(900))];
+      return wal.append({ entries, hardState: { term: 1, vote: 1, commitIndex: index } });
+    };
+    for (let count = 0; count < 6; count++) await append();
+    await wal.prepare();
+    await storeSnapshot(snapshots, { term: 1, index: 6 });
+    await wal.recycle(1);
+    expect(wal.keptBytes).toBeGreaterThan(0);
+    let recycling: Promise<unknown> | undefined;
+    const release = await new Promise<() => void>((onHanging) => {
+      const real: (...names: string[]) => Promise<void> = disk[call].bind(disk);
+      vi.spyOn(disk, call).mockImplementationOnce(async (...names: string[]) => {
+        await new Promise<void>((go) => onHanging(go));
+        await real(...names);
+      });
+      recycling = wal.recycle(2);
+    });
+    // A new segment needs syncs of the directory too, and a read must not meet a file that is being renamed.
+    if (call === "rename") for (let count = 0; count < 3; count++) await append();
+    else expect(await wal.read(5)).toMatchObject([{ index: 5 }]);
+    release();
+    await recycling;
+    expect(wal.base.index).toBe(2);
+    await wal.close();
+  },
+);

@@ -31,6 +31,7 @@ import {
   finishSegment,
   hasRoom,
   isCovered,
+  type KeptFile,
   lowestOf,
   noteBatch,
   reusableBytes,
@@ -369,7 +370,10 @@ export class Wal {
         const [first] = this.#segments;
         if (first === undefined || !this.frees(index)) break;
         // One by one, oldest first: otherwise a crash might leave a hole between two segments.
-        await this.#turns.take(() => this.#removeFirst(first, keeps));
+        const file = await this.#turns.take(() => this.#removeFirst(first, keeps));
+        // Reads do not wait for the sync, which may queue behind those of the next segment.
+        if (file === undefined) await this.#syncRemoval();
+        else await this.#kept.keep(file, () => this.#syncRemoval());
       }
       return this.#shape.base;
     } catch (error) {
@@ -379,21 +383,13 @@ export class Wal {
     }
   }
 
-  async #removeFirst(first: Segment, keeps: boolean): Promise<void> {
-    const mayKeep = keeps && this.#isWorthKeeping(first);
-    if (mayKeep && (await this.#kept.keep(first, () => this.#onFirstRemoved()))) return;
-    await removeFile(this.#disk, first.name);
-    await this.#onFirstRemoved();
-  }
-
-  /** The file of the first segment has lost its name. It cannot be read any more, even if the sync fails. */
-  async #onFirstRemoved(): Promise<void> {
-    try {
-      await this.#syncRemoval();
-    } finally {
-      this.#segments.shift();
-      this.#shape.compact(lowestOf(this.#segments));
-    }
+  /** Takes the name from the first segment, which is not durable yet. Resolves with its file if that is to be kept. */
+  async #removeFirst(first: Segment, keeps: boolean): Promise<KeptFile | undefined> {
+    const file = keeps && this.#isWorthKeeping(first) ? await this.#kept.rename(first) : undefined;
+    if (file === undefined) await removeFile(this.#disk, first.name);
+    this.#segments.shift();
+    this.#shape.compact(lowestOf(this.#segments));
+    return file;
   }
 
   async #syncRemoval(): Promise<void> {

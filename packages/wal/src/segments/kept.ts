@@ -11,7 +11,8 @@ import { type KeptFile, reusableBytes, type Segment } from "./file.ts";
  * The files of compacted segments that later ones will use: filling a new file would write every byte of the
  * log twice. They have temporary names, so they are no part of the log, and the next start removes them.
  *
- * Calls may overlap, and take turns. An error that is not a passing one ends the life of the log.
+ * Calls may overlap, and take turns. A file waits for its new name outside of any turn, since an append may
+ * wait for `take`. An error that is not a passing one ends the life of the log.
  */
 export class KeptFiles {
   readonly #disk: Disk;
@@ -33,33 +34,32 @@ export class KeptFiles {
     return this.#bytes;
   }
 
-  /**
-   * Renames the file of `segment`, and keeps it once `onRenamed` has made that durable. Resolves with false
-   * if the file could not be renamed.
-   */
-  keep(segment: Segment, onRenamed: () => Promise<void>): Promise<boolean> {
-    const { name } = segment;
-    const size = reusableBytes(segment);
-    return this.#inTurn(async () => {
-      const file = { name: temporaryName(name), size };
-      try {
-        await this.#disk.rename(name, file.name);
-      } catch (error) {
-        if (isDiskFull(error)) return false;
-        ignorePassingDiskError(error);
-        this.#leftovers.add(file.name);
-        return false;
-      }
-      try {
-        // Before the file changes: a crash must not bring it back under its old name.
-        await onRenamed();
-      } catch (error) {
-        this.#leftovers.add(file.name);
-        throw error;
-      }
+  /** Gives the file of `segment` a temporary name, for `keep`. Resolves with undefined if that fails. */
+  async rename(segment: Segment): Promise<KeptFile | undefined> {
+    const file = { name: temporaryName(segment.name), size: reusableBytes(segment) };
+    try {
+      await this.#disk.rename(segment.name, file.name);
+      return file;
+    } catch (error) {
+      if (isDiskFull(error)) return undefined;
+      if (!isPassingDiskError(error)) throw this.#failure(error);
+      this.#leftovers.add(file.name);
+      return undefined;
+    }
+  }
+
+  /** Keeps a renamed `file` once `sync` has made its new name durable. */
+  async keep(file: KeptFile, sync: () => Promise<void>): Promise<void> {
+    try {
+      // Before the file changes: a crash must not bring it back under its old name.
+      await sync();
+    } catch (error) {
+      this.#leftovers.add(file.name);
+      throw this.#failure(error);
+    }
+    await this.#inTurn(async () => {
       this.#files.push(file);
-      this.#bytes += size;
-      return true;
+      this.#bytes += file.size;
     });
   }
 
@@ -108,10 +108,15 @@ export class KeptFiles {
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     return this.#serial.take(work).catch((error: unknown) => {
-      if (isPassingDiskError(error)) throw error;
-      this.#files.length = 0;
-      this.#bytes = 0;
-      throw this.#lifecycle.fail(error, "keeping the files of the log failed");
+      throw this.#failure(error);
     });
+  }
+
+  /** What to throw for `error`. */
+  #failure(error: unknown): unknown {
+    if (isPassingDiskError(error)) return error;
+    this.#files.length = 0;
+    this.#bytes = 0;
+    return this.#lifecycle.fail(error, "keeping the files of the log failed");
   }
 }
