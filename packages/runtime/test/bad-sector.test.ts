@@ -4,6 +4,7 @@ import { explain } from "@quorate/runtime";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
 import { Cluster, type ClusterOptions, type Member } from "./cluster.ts";
+import { DurableLedger } from "./ledger.ts";
 import { lines, startMember, witnessed } from "./witnessed.ts";
 
 const small = { logTailBytes: 1000, segmentBytes: 2048 } as const;
@@ -66,6 +67,60 @@ test("a leader sends a snapshot in the place of entries that no other member has
   const behind = await bringBack();
   await expectCaughtUp(cluster, behind);
   expect([countersOf(leader).taken, countersOf(behind).restored]).toEqual([1, 1]);
+  await cluster.close();
+});
+
+test("a durable state machine's snapshot replaces entries that an evicted empty entry follows", async () => {
+  const optionsOf = () => ({ stateMachine: new DurableLedger(), logTailBytes: 1 });
+  const { cluster, bringBack } = await withMemberBehind(2, optionsOf);
+  const leader = await cluster.start(1, await cluster.crash(1), optionsOf());
+  await cluster.until(() => leader.raft.evictedIndex > texts.length + 2);
+  await cluster.run(3000);
+  expect(leader.raft.evictedIndex).toBe(leader.raft.lastIndex);
+  await spoil(leader.memory, ".wal", 4);
+  const behind = await bringBack();
+  await cluster.within(15_000, () => countersOf(behind).restored === 1);
+  await cluster.close();
+});
+
+test("after a change of members, a durable state machine needs a command for that snapshot, and says so", async () => {
+  const cluster = new Cluster(1, small);
+  const leader = await cluster.start(1, undefined, { stateMachine: new DurableLedger() });
+  await cluster.untilLed();
+  for (const text of texts) await cluster.write(leader, text);
+  await spoil(leader.memory, ".wal", 4);
+  const options = { voters: [], join: true, stateMachine: new DurableLedger() };
+  const joiner = await cluster.start(2, undefined, options);
+  const added = leader.replica.members.add({ id: 2, address: "" }, { timeoutMs: 60_000 });
+  await cluster.run(10_000);
+  const finding = explain(leader.replica.status()).find(({ subject }) => subject === "read-log");
+  expect([countersOf(joiner).restored, finding?.remedy]).toEqual([
+    0,
+    expect.stringContaining("one more command"),
+  ]);
+  await cluster.write(leader, "more");
+  await cluster.done(added);
+  expect(countersOf(joiner).restored).toBe(1);
+  await cluster.close();
+});
+
+test("a leader borrows entries over a link on which each answer takes five seconds", async () => {
+  const { cluster, leader, bringBack } = await withMemberBehind(3);
+  let freeAt = 0;
+  let answerCount = 0;
+  cluster.hub.meddle(({ from, to, frame }) => {
+    if (from !== 3 || frame.type !== "call-result" || frame.payload.length < 500) return 1;
+    const copy = { from, to, frame: { type: frame.type, payload: frame.payload.slice() } };
+    const now = cluster.clock.now();
+    freeAt = Math.max(freeAt, now) + 5000;
+    answerCount++;
+    cluster.clock.setTimer(freeAt - now, () => cluster.links.repeat(copy));
+    return 0;
+  });
+  await spoil(leader.memory, ".wal", 4);
+  const behind = await bringBack();
+  expect(await cluster.read(behind, { timeoutMs: 40_000 })).toEqual(texts);
+  expect(answerCount).toBeLessThanOrEqual(4);
   await cluster.close();
 });
 

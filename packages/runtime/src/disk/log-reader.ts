@@ -228,11 +228,12 @@ export class LogReader {
       this.#sendNext(lane);
     };
     const onPassingError = (): void => {
-      const { node, background, snapshots } = this.#rooms;
+      const { background, snapshots } = this.#rooms;
       // The appends are lost, and the core sends them again.
       lane.waiting = [];
       if (!background.keepsFailing("read-log")) return;
-      snapshots.snapshotter.replaceEntries(Math.min(endOf(append), node.evictedIndex));
+      // Only commands are hollow, and the snapshot of a durable state machine ends with a command.
+      snapshots.snapshotter.replaceEntries(append.entries.findLast(isHollow)?.index ?? none);
     };
     this.#fill(append.entries, lane, { mayBorrow: true, onRead, onPassingError });
   }

@@ -6,6 +6,9 @@ import { answerMs, askForEntries } from "./fetch-entries.ts";
 
 type UsedRooms = RoomsWith<"network" | "peers">;
 
+/** The longest time that a member has to answer, in milliseconds. */
+const answerMsMax = 60_000;
+
 /**
  * Asks other members for evicted entries that a running replica cannot read from its own disk. An entry with
  * the same index and term is the same in every log (§5.3), so any member can supply it, also a witness.
@@ -15,6 +18,11 @@ export class EntryBorrower {
   /** Created by the first call, since a host has thousands of replicas. */
   #scope: Scope | undefined;
   #isStopped = false;
+  /**
+   * How long a member has to answer: twice as long as the last attempt has waited. On a narrow link, a fixed
+   * time would discard every answer, and ask for the next one before the last has passed.
+   */
+  #timeoutMs = answerMs;
 
   constructor(rooms: UsedRooms) {
     this.#rooms = rooms;
@@ -25,19 +33,28 @@ export class EntryBorrower {
    * one answer holds. Resolves with undefined if no member supplies them.
    */
   async borrow(wanted: readonly Entry[]): Promise<readonly Entry[] | undefined> {
-    const { requests } = this.#rooms.peers;
+    const { peers, clock } = this.#rooms;
+    const { requests } = peers;
+    const timeoutMs = this.#timeoutMs;
+    let longestMs = 0;
     const { index: last, term: lastTerm } = at(wanted, wanted.length - 1);
     const missing = { first: at(wanted, 0).index, last, lastTerm };
     for (const peer of this.#lenders()) {
       if (this.#isStopped) break;
-      const scope = (this.#scope ??= new Scope(this.#rooms.clock));
+      const scope = (this.#scope ??= new Scope(clock));
+      const askedAt = clock.now();
       try {
-        const lent = await askForEntries({ requests, scope, peer, timeoutMs: answerMs }, missing);
-        if (lent.every((entry, place) => isEntryOf(at(wanted, place), entry))) return lent;
+        const lent = await askForEntries({ requests, scope, peer, timeoutMs }, missing);
+        if (lent.every((entry, place) => isEntryOf(at(wanted, place), entry))) {
+          this.#onWaited(clock.now() - askedAt);
+          return lent;
+        }
       } catch (error) {
         expected(error);
       }
+      longestMs = Math.max(longestMs, clock.now() - askedAt);
     }
+    this.#onWaited(longestMs);
     return undefined;
   }
 
@@ -45,6 +62,10 @@ export class EntryBorrower {
   stop(): void {
     this.#isStopped = true;
     this.#scope?.stop();
+  }
+
+  #onWaited(ms: number): void {
+    this.#timeoutMs = Math.min(answerMsMax, Math.max(answerMs, Math.ceil(2 * ms)));
   }
 
   /** The connected members. Those that have long been silent come last, since they may not answer. */
