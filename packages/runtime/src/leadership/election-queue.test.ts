@@ -6,12 +6,13 @@ import { type Campaigner, ElectionQueue } from "./election-queue.ts";
 function newQueue() {
   const clock = new ManualClock();
   const queue = new ElectionQueue(clock, { tickMs: 100, electionTimeoutTicks: 10 });
-  const other: Campaigner = { onTurn: () => false };
+  const other: Campaigner = { isWaiting: false, onTurn: () => false };
   /** The numbers of the copies that have got a turn, in order. */
   const turns: number[] = [];
   const ask = (count: number, isWanted = (_number: number) => true): void => {
     for (let number = 0; number < count; number++) {
-      const copy = { onTurn: () => isWanted(number) && turns.push(number) > 0 };
+      const isWaiting = isWanted(number);
+      const copy = { isWaiting, onTurn: () => isWaiting && turns.push(number) > 0 };
       if (queue.take(copy)) turns.push(number);
       else queue.join(copy);
     }
@@ -38,7 +39,7 @@ function newQueue() {
     clock.advance(ms);
     queue.advance();
   };
-  return { turns, ask, begin, measure, pass };
+  return { clock, turns, ask, begin, measure, pass };
 }
 
 test.each([
@@ -61,6 +62,18 @@ test("turns that lead to no write pass on in order, over copies that no longer n
   expect(turns).toEqual([0, 1]);
   pass(1);
   expect(turns).toEqual([0, 1, 3, 4]);
+});
+
+test.each([
+  ["no longer need a turn do not delay", false, [0, 1, 0]],
+  ["still need a turn go before", true, [0, 1]],
+])("copies that %s a new election", (_, isWanted, expected) => {
+  const { clock, turns, ask } = newQueue();
+  ask(6, (number) => isWanted && number === 5);
+  // Idle copies take no ticks, so nothing has advanced the queue.
+  clock.advance(60_000);
+  ask(1);
+  expect(turns).toEqual(expected);
 });
 
 test("the writes of running groups hold no election back", () => {

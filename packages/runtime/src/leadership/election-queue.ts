@@ -4,6 +4,8 @@ import type { HealthTiming } from "../health/process.ts";
 
 /** A copy that wants to start an election. */
 export interface Campaigner {
+  /** Whether it still needs a turn. */
+  readonly isWaiting: boolean;
   /** Its turn has come. Returns false if it no longer needs one. */
   onTurn(): boolean;
 }
@@ -50,11 +52,18 @@ export class ElectionQueue {
     this.#delayMs = delayShare * electionTimeoutTicks * tickMs;
   }
 
-  /** Returns whether `copy` has a turn. It gets one if there is room, and nobody waits. */
+  /** Returns whether `copy` has a turn. It gets one if there is room, and no other copy waits. */
   take(copy: Campaigner): boolean {
     this.#endTurns();
     if (this.#turns.has(copy)) return true;
-    if (this.#waiting.size > 0 || !this.#hasRoom()) return false;
+    if (!this.#hasRoom()) return false;
+    // Copies that have found a leader may be idle by now, and then no tick has taken them out of the queue.
+    for (const other of this.#waiting) {
+      if (other === copy) continue;
+      if (other.isWaiting) return false;
+      this.#waiting.delete(other);
+    }
+    this.#waiting.delete(copy);
     this.#give(copy);
     return true;
   }

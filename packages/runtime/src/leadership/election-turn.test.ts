@@ -9,7 +9,7 @@ import { ElectionTurn } from "./election-turn.ts";
 function newCopy(raft: RaftOptions, areOthersAway = false) {
   const clock = new ManualClock();
   const queue = new ElectionQueue(clock, { tickMs: 100, electionTimeoutTicks: 10 });
-  const newOther = () => ({ onTurn: () => true });
+  const newOther = () => ({ isWaiting: true, onTurn: () => true });
   const fill = (): void => {
     while (queue.take(newOther()));
   };
@@ -98,9 +98,34 @@ test("without preVote, a copy that waits does not stay loyal to a leader that is
   }
 });
 
-test("without preVote, a first campaign that was held back begins with its turn", () => {
-  const { turn, pump, makeRoom } = newCopy({ preVote: false });
-  expect(turn.holdsCampaign()).toBe(true);
+test.each([true, false])(
+  "with preVote %s, a waiting copy that votes in its present term lets its turn pass",
+  (preVote) => {
+    const { node, turn, pump, timeOut, makeRoom } = newCopy({ preVote });
+    node.step({ kind: "pre-vote-response", from: 3, to: 1, term: 1, granted: false });
+    pump();
+    timeOut();
+    expect([node.term, turn.isWaiting]).toEqual([1, true]);
+    node.step({ kind: "request-vote", ...request });
+    expect(turn.isWaiting).toBe(false);
+    expect(pump()).toEqual(["request-vote-response"]);
+    makeRoom();
+    expect(pump()).toEqual([]);
+    expect(timeOut()).toContain(preVote ? "pre-vote" : "request-vote");
+  },
+);
+
+test("without preVote, a waiting copy whose timeout has grown lets its turn pass", () => {
+  const { node, turn, fill, pump, timeOut, makeRoom } = newCopy({ preVote: false });
+  node.campaign();
+  pump();
+  fill();
+  timeOut();
+  expect(turn.isWaiting).toBe(true);
+  // A request that comes after its sender's refusal has waited for a slow disk.
+  node.step({ kind: "request-vote-response", from: 2, to: 1, term: 1, granted: false });
+  node.step({ kind: "request-vote", ...request, last: { term: 1, index: 1 } });
+  pump();
   makeRoom();
-  expect(pump()).toEqual(["request-vote", "request-vote"]);
+  expect(pump()).toEqual([]);
 });

@@ -1,4 +1,4 @@
-import { type Message, none, type Term } from "@quorate/core";
+import { type Message, type NodeId, none, type Term } from "@quorate/core";
 import type { CoreOf } from "../api/core.ts";
 import { spareVoters } from "../base/majority.ts";
 import type { RoomsWith } from "../base/rooms.ts";
@@ -18,8 +18,8 @@ export class ElectionTurn implements Campaigner {
   readonly #rooms: UsedRooms;
   readonly #queue: ElectionQueue;
   readonly #hasPreVote: boolean;
-  /** The term in which a campaign was held back, unless this copy has promised its vote to another since. */
-  #heldTerm: Term | undefined;
+  /** The term and the vote when a campaign was held back, unless this copy has granted a pre-vote since. */
+  #held: { readonly term: Term; readonly vote: NodeId } | undefined;
   /** Whether the next pre-votes, or the next tick, have a turn. It holds however late a busy process is. */
   #hasTurn = false;
   /** The latest term in which this copy has written to its log under a leader. */
@@ -31,11 +31,11 @@ export class ElectionTurn implements Campaigner {
     this.#hasPreVote = rooms.options.raft.preVote !== false;
   }
 
-  /** Whether this copy would campaign, if it had its turn. */
+  /** Whether this copy would campaign, if it had its turn. It cuts no election short that it has voted in since. */
   get isWaiting(): boolean {
-    const { term, role, leader } = this.#rooms.node;
-    if (this.#heldTerm !== term) return false;
-    return this.#hasPreVote ? role === "pre-candidate" : leader === none || this.#isTimerDue();
+    const { node } = this.#rooms;
+    if (this.#held?.term !== node.term || this.#held.vote !== node.status().vote) return false;
+    return this.#hasPreVote ? node.role === "pre-candidate" : this.#isTimerDue();
   }
 
   /** Whether `message` must not leave. A pre-vote that cannot win leads to no write, and so needs no turn. */
@@ -43,12 +43,7 @@ export class ElectionTurn implements Campaigner {
     return kind === "pre-vote" && !this.#hasTurn && this.#reachesMajority() && this.#mustWait();
   }
 
-  /** Whether a campaign must not begin now, since it would write at once. */
-  holdsCampaign(): boolean {
-    return !this.#hasPreVote && this.#mustWait();
-  }
-
-  /** A tick is due. Returns whether the core must not get it, since it would begin such a campaign. */
+  /** A tick is due. Returns whether the core must not get it, since its campaign would write at once. */
   holdsTick(): boolean {
     this.#queue.advance();
     if (this.#hasPreVote) return false;
@@ -61,11 +56,11 @@ export class ElectionTurn implements Campaigner {
     const { node, loop, leadership, disk } = this.#rooms;
     const isAble = !leadership.own.isFrozen && !disk.guard.isAtRest;
     const isWanted = this.isWaiting && isAble && this.#reachesMajority();
-    this.#heldTerm = undefined;
+    this.#held = undefined;
     if (!isWanted) return false;
     this.#hasTurn = true;
     // The core must see its timer fire, since that is how it finds out that its timeout is too short.
-    if (!this.#hasPreVote && this.#isTimerDue()) return true;
+    if (!this.#hasPreVote) return true;
     loop.resume(() => node.campaign());
     loop.wake();
     return true;
@@ -74,7 +69,7 @@ export class ElectionTurn implements Campaigner {
   onSent(messages: readonly Message[]): void {
     if (this.#hasTurn && messages.some(({ kind }) => kind === "pre-vote")) this.#hasTurn = false;
     // A copy that has granted a pre-vote lets its turn pass, or it might split the vote with that candidate.
-    if (this.#heldTerm !== undefined && messages.some(isPromise)) this.#heldTerm = undefined;
+    if (this.#held !== undefined && messages.some(isPromise)) this.#held = undefined;
   }
 
   /** An election writes terms and votes, and then the first entry of its leader. */
@@ -85,16 +80,17 @@ export class ElectionTurn implements Campaigner {
   }
 
   stop(): void {
-    this.#heldTerm = undefined;
+    this.#held = undefined;
     this.#queue.leave(this);
   }
 
   /** Takes a turn, or else waits for one. A campaign that cannot win only gets a turn that nobody waits for. */
   #mustWait(): boolean {
-    this.#heldTerm = undefined;
+    this.#held = undefined;
     if (this.#queue.take(this)) return false;
     if (this.#reachesMajority()) {
-      this.#heldTerm = this.#rooms.node.term;
+      const { term, vote } = this.#rooms.node.status();
+      this.#held = { term, vote };
       this.#queue.join(this);
     }
     return true;

@@ -2,7 +2,7 @@ import { none } from "@quorate/core";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { CoreOf } from "../api/core.ts";
 
-type UsedRooms = RoomsWith<"leadership", CoreOf<"leadership">>;
+type UsedRooms = RoomsWith<never, CoreOf<"leadership">>;
 
 /** Lets a node that has just started campaign at once, if no leader is worth waiting for. */
 export class FirstCampaign {
@@ -20,13 +20,12 @@ export class FirstCampaign {
   observe(): void {
     if (this.#mayLeadAlone) this.#leadIfAlone();
     if (this.#state === "over") return;
-    const { node, leadership } = this.#rooms;
+    const { node } = this.#rooms;
     if (node.leader !== none || node.role === "candidate") this.#state = "over";
     if (this.#state !== "due") return;
-    const isHeld = leadership.turn?.holdsCampaign() === true;
-    if (!isHeld) node.campaign();
+    node.campaign();
     // The core does not campaign before it has applied all changes of members, so the campaign may stay due.
-    if (isHeld || node.role !== "follower") this.#state = "waits";
+    if (node.role !== "follower") this.#state = "waits";
   }
 
   onConnected(): void {
