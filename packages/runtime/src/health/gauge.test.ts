@@ -49,6 +49,16 @@ test.each([
   expect([figure.steadyMs ?? figure.lowMs, figure.stallCount]).toEqual([steadyMs, stallCount]);
 });
 
+test.each([1, 40])("a stall counts once, although %i writes have met it", (writeCount) => {
+  const gauge = gaugeOf([[2]]);
+  for (let write = 0; write < writeCount; write++) {
+    gauge.add(900, 2 * periodMs);
+    // A write that began after the stall overtakes the others.
+    gauge.add(2, 2 * periodMs);
+  }
+  expect(gauge.partFigure(2 * periodMs)).toMatchObject({ stallCount: 1, stalledMs: 900 });
+});
+
 test("three lone measurements do not show steady slowness, but more do", () => {
   const gauge = new Gauge();
   const steadyTimes = Array.from({ length: 8 }, (_, place) => {

@@ -46,16 +46,23 @@ export class StallMeter {
   #count = 0;
   #stalledMs = 0;
   #fadedAt: number;
+  /** When the latest measurement that met a stall has ended. */
+  #stalledUntil = -Infinity;
 
   constructor(beganAt: number) {
     this.#beganAt = this.#fadedAt = beganAt;
   }
 
-  /** A measurement of `ms` has met a stall. It `isNew` unless the measurement before has met it too. */
+  /**
+   * A measurement of `ms` has met a stall. It `isNew` unless the measurement before has met it too. The
+   * groups of a host have many writes under way at once, so time that was already counted is left out.
+   */
   add(ms: number, isNew: boolean, now: number): void {
     this.#fade(now);
-    this.#count += Number(isNew);
-    this.#stalledMs += ms;
+    const uncountedMs = now - this.#stalledUntil;
+    this.#count += Number(isNew && ms <= uncountedMs);
+    this.#stalledMs += Math.min(ms, uncountedMs);
+    this.#stalledUntil = now;
   }
 
   stalls(now: number): Stalls {
