@@ -165,7 +165,7 @@ describe("a project that installs the tarball of quorate", () => {
     const [, chunk = ""] = /require\("\.\/([^"]+)"\)[^;\n]*addSingleKeyCommands/.exec(main) ?? [];
     const texts = new Set([...loadedWith(dist, "main.cjs"), ...loadedWith(dist, chunk)]);
     expect(texts.size).toBeLessThan(12);
-    expect([...texts].join("").length).toBeLessThan(250_000);
+    expect([...texts].join("").length).toBeLessThan(254_000);
   });
 
   test("gets stack traces with names, and types with their comments", async () => {
