@@ -44,10 +44,7 @@ const elections: readonly Row[] = [
   row("E22", "the old leader's own pre-vote is refused"),
   row("E23", "a leader without a majority does not step down"),
   row("E24", "a group of one does not elect itself"),
-  row("E25", "a candidate's time is up before slow disks have stored the votes", {
-    file: "packages/core/src/election.test.ts",
-    name: "a candidate's time to win begins when its vote is durable, however slow the disk is",
-  }),
+  row("E25", "a candidate's time is up before slow disks have stored the votes"),
   row("E26", "a rumor that the leader is gone does harm"),
   row("E27", "an overload, or a slow or hanging member, stops a group"),
 ];

@@ -305,7 +305,7 @@ export const logMutants: readonly Mutant[] = [
       },
       {
         file: diskQueue,
-        find: "this.#rooms.loop.onPersisted(batch.number, batch.messages);",
+        find: "else this.#rooms.loop.onPersisted(batch.number, batch.messages);",
         replace: "",
       },
     ],

@@ -246,6 +246,7 @@ export function drawWholePlan(seed: number): WholePlan {
   return {
     ...calmStorePlan,
     seed,
+    unequalTiming: 0,
     nodes,
     spares: draw.pick([0, 1, 2, 3, 3]),
     lengthMs: draw.pick([10, 20, 30]) * electionMs,

@@ -1,6 +1,5 @@
 import { explain } from "@quorate/runtime";
-import { expect } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
+import { expect, test } from "vitest";
 import { Cluster, type Member } from "./cluster.ts";
 
 /**
@@ -19,7 +18,7 @@ async function pause(cluster: Cluster, member: Member, count: number): Promise<s
   return messages;
 }
 
-longTest("processes that pause in turn are not called slow, and their leader stays", async () => {
+test("processes that pause in turn are not called slow, and their leader stays", async () => {
   const cluster = await Cluster.ready(3);
   const { leader, followers } = cluster;
   const { term } = leader.replica.status();
@@ -29,7 +28,7 @@ longTest("processes that pause in turn are not called slow, and their leader sta
   expect(cluster.leader.replica.status().term).toBe(term);
 });
 
-longTest("a leader whose process alone keeps pausing is named, and hands over", async () => {
+test("a leader whose process alone keeps pausing is named, and hands over", async () => {
   const cluster = await Cluster.ready(3);
   const { leader } = cluster;
   const messages = await pause(cluster, leader, 16);

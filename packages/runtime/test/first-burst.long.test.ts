@@ -1,6 +1,4 @@
-// @module-tag long
-import { expect } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
+import { expect, test } from "vitest";
 import { Cluster } from "./cluster.ts";
 import { NarrowLinks } from "./narrow-link.ts";
 
@@ -29,7 +27,7 @@ async function mebibytesAtOnce(bytesPerMs: number, timeoutMs: number): Promise<n
   return Math.round(((leader.replica.status().last.index - before) * command.length) / 2 ** 20);
 }
 
-longTest.for([
+test.for([
   ["enters whole if its timeout lasts only a few syncs", 125_000, 1000, 5],
   ["waits for a measurement if it has the time", 125_000, 5000, 1],
   ["waits for a measurement if the links are narrow", 2500, 1000, 1],
