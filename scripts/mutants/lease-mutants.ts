@@ -104,8 +104,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     id: "L5-promise-ignored",
-    property: "LIN",
-    ...whole,
+    ...ofPromises,
     patches: [
       {
         file: promises,
