@@ -103,7 +103,7 @@ longTest("an overload of callers with a short timeout is reported, until it is g
     await cluster.run(20);
     if (step >= 250) expect(replica.status().overload?.bottleneck).toBe("state-machine");
   }
-  await cluster.run(1500);
+  await cluster.run(2500);
   expect(explain(replica.status())).toEqual([]);
 });
 

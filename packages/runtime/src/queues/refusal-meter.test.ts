@@ -17,7 +17,8 @@ test.each([
   ["one burst", [5000, 1, 1, 1], 1000],
   ["one second with few", [20, 20, 1, 20], 4000],
   ["two seconds with few", [20, 1, 1, 20], 1000],
-  ["none in the last second", [20, 20, 20, 0], 0],
+  ["none in the last second", [20, 20, 20, 0], 3000],
+  ["none in the last two seconds", [20, 20, 0, 0], 0],
 ])("the time of refusals, given %s", (_, counts, ms) => {
   expect(meterOf(counts).refusingMs(4000)).toBe(ms);
 });
@@ -26,8 +27,8 @@ test("refusals do not count while nothing is served", () => {
   expect(meterOf([20, 20, 20, 20], 0).refusingMs(4000)).toBe(0);
 });
 
-test("the refusals of a queue in front count for a second", () => {
+test("the refusals of a queue in front count for two seconds", () => {
   const meter = new RefusalMeter();
   meter.onRefusedAhead(4000, 9000);
-  expect([10_000, 10_001].map((now) => meter.refusingMs(now))).toEqual([4000, 0]);
+  expect([11_000, 11_001].map((now) => meter.refusingMs(now))).toEqual([4000, 0]);
 });

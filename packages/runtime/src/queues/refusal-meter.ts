@@ -1,11 +1,14 @@
-/** Refusals are counted for this many milliseconds at a time. So long without any ends them. */
+/** Refusals are counted for this many milliseconds at a time. */
 const spanMs = 1000;
 
 /** In such a span, *many* commands are refused if they are this many, and have this share of the weight. */
 const countMin = 3;
 const shareMin = 0.1;
 
-/** Chance may leave a span with fewer. So spans that are up to this many milliseconds apart belong together. */
+/**
+ * Chance may leave a span with fewer, and long round trips refuse in waves. So spans that are up to this many
+ * milliseconds apart belong together, and only so long without any refusal ends them.
+ */
 const gapMsMax = 2 * spanMs;
 
 /**
@@ -47,7 +50,7 @@ export class RefusalMeter {
   /** For how long many commands have been refused; 0 if that is over. */
   refusingMs(now: number): number {
     if (now >= this.#endsAt) this.#endSpan();
-    const isOver = now - this.#refusedAt > spanMs || now - this.#until > gapMsMax + spanMs;
+    const isOver = now - this.#refusedAt > gapMsMax || now - this.#until > gapMsMax + spanMs;
     return isOver ? 0 : this.#until - this.#since;
   }
 
