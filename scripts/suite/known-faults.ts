@@ -67,6 +67,51 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "Hosts use only 0.6 of a link of 2 Mbit/s with round trips of 300 ms, if a follower floods it.",
   },
   {
+    service: "overload",
+    seeds: [952_828_950_898],
+    failure: /outcomes-not-known: .* with {"load":"overload","factor":2,"at":"all"}/,
+    cause:
+      "Under twice the load that disks of 2 MB/s take, at all members, about 3 s of work enters the log, " +
+      "and one command times out for every ten that succeed.",
+  },
+  {
+    service: "overload",
+    seeds: [952_828_950_907],
+    failure: /read-not-answered: .* failed unavailable, with {"load":"rising-delay"/,
+    cause:
+      "While the calls of apply grow longer in a distant group, two reads at a follower fail. The reason is not known.",
+  },
+  {
+    service: "state-machines",
+    seeds: [567_052_313_696, 567_052_313_716],
+    failure: /not-serving: during (apply|query)-hangs on n2, .* failed busy/,
+    cause:
+      "After apply has hung on all members, they remember that long call. If the leader's state machine " +
+      "soon hangs again, no follower seems faster, so the leader stays, and writes fail.",
+  },
+  {
+    service: "slowness",
+    seeds: [154_729_639_342],
+    failure: /wrongly-reported: .*"cause":"disk".* with {"fault":"late-loop","on":"leader"/,
+    cause:
+      "A leader whose event loop is late is reported for a slow disk, and not for its processor.",
+  },
+  {
+    service: "slowness",
+    seeds: [154_729_639_345],
+    failure: /not-serving: .* with {"fault":"packet-loss","on":"follower".*"chosenBy":"transfer"}/,
+    cause:
+      "If leadership was transferred to a member that loses packets, a few calls fail around the later " +
+      "change of the leader.",
+  },
+  {
+    days: ["ordinary:158678101"],
+    subject: "admission",
+    failure: /^(call-failed|much-slower): phase 2, (200 calls of 20000|40 calls of 16) bytes/,
+    cause:
+      "With syncs of 300 ms, a restarted member refuses a quarter of a first steady load of 4 MB, as in 0.7.0.",
+  },
+  {
     days: [4114],
     subject: "admission",
     failure: /^much-slower: phase 2, 5 calls of 1000000 bytes/,
@@ -126,19 +171,6 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     cause: "Two large commands wait behind a call of apply that blocks for a whole earlier burst.",
   },
   {
-    days: [1_713_009_204],
-    subject: "admission",
-    failure: /^call-failed: phase 3, 300 calls of 2000 bytes/,
-    cause:
-      "On throttled members, a burst makes two calls with a short timeout late. 0.7.0 refuses 94.",
-  },
-  {
-    days: [247_576_325],
-    subject: "admission",
-    failure: /^call-failed: phase 3, 200 calls of 20000 bytes/,
-    cause: "With a timeout of four syncs, nearly half of a load of 4 MB is refused, as in 0.7.0.",
-  },
-  {
     days: [247_576_449],
     subject: "admission",
     failure: /^call-failed: phase 3, 25 calls .* timeout 45 ms/,
@@ -180,10 +212,24 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "On throttled members, a first burst of 5 MB at a follower takes 1 s, and 0.4 s in 0.7.0.",
   },
   {
-    days: ["bad:41"],
-    failure: /^fault-unreported: phase 3, .* the leader reaches a follower/,
+    days: ["bad:158678188", "bad:158678242"],
+    failure: /^(call-failed|harmed-by-handover|overload-warned|late-to-serve): phase 2, /,
     cause:
-      "A narrow link is not reported while its follower keeps up and sends large commands over it, since " +
-      "those would slow an equal link too. 0.7.0 reports it as slow. The calls take about as long in both.",
+      "If the leader's syncs become slow under large writes from a follower, both take the longer delay for " +
+      "a lower rate. They hold commands back, refuse a few, and warn of overload. 0.7.0 serves them all.",
+  },
+  {
+    days: ["bad:158678170"],
+    failure: /^fault-unreported: phase 2, .* the leader has syncs of 56 ms/,
+    cause:
+      "Among throttled processes, a disk whose syncs take 54 ms longer than the others is not reported. " +
+      "0.7.0 reports it as slow.",
+  },
+  {
+    days: ["bad:158678234"],
+    failure: /^late-to-serve: phase 2, .* the leader reaches the third member at 0.5 Mbit/,
+    cause:
+      "If a follower's link to the leader is too narrow for the commands that it forwards, they time out " +
+      "for as long as that lasts. 0.7.0 serves them again after 10 s.",
   },
 ];

@@ -14,6 +14,10 @@ const seeds = [13, 23, 41, 401];
 const mended: readonly (readonly [string, number | string])[] = [
   ["a young log on slow syncs does not outgrow its files", 1674],
   ["light writes are not held back once syncs have become slow", "bad:15"],
+  ["an overload of a slow state machine with short timeouts is reported", "bad:158678120"],
+  ["an overload stays reported between waves of refusals", "bad:158678166"],
+  ["on throttled members, a burst does not make hasty calls late", 1_713_009_204],
+  ["a load of 4 MB with a timeout of four syncs is served", 247_576_325],
   ["a bad sector at the leader does not keep a follower behind", "bad:16"],
   ["a member that was away catches up in a few slow calls of apply", "bad:97"],
   ["a member whose disk fills under a sparse segment soon takes writes again", "bad:71"],
