@@ -234,8 +234,10 @@ export class Inquiry {
 
   #recordSlow(voters: Voters, isLoaded: boolean): void {
     const before = this.#history.slow;
-    // The first reports of a survey have no links yet.
-    const hasLinks = voters.reached.every(({ health }) => health?.links.length !== 0);
+    // The first reports of a survey have no links yet. A leader hands over for a narrow link before the next.
+    const hasLinks = voters.reached.every(
+      ({ health, isFallingBehind }) => isFallingBehind === true || health?.links.length !== 0,
+    );
     if (!hasLinks && voters.reached.length > 1) return;
     const slow = findSlowMembers(voters, isLoaded, (id, cause, peer) =>
       before.some((one) => one.id === id && one.cause === cause && one.peer === peer),
