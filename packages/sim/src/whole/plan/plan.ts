@@ -236,10 +236,8 @@ export function drawWholePlan(seed: number): WholePlan {
   const tickMs = draw.pick([10, 20, 50, 100]);
   const electionTimeoutTicks = draw.between(4, 10);
   const electionMs = tickMs * electionTimeoutTicks;
-  const members = draw.some(
-    Array.from({ length: nodes }, (_, offset) => offset),
-    draw.between(quorum(nodes), nodes),
-  );
+  const offsets = Array.from({ length: nodes }, (_, offset) => offset);
+  const members = draw.some(offsets, draw.between(quorum(nodes), nodes));
   const leaseReads = draw.pick([0, 1]);
   const snapshotTailBytes = draw.pick([0, 200, 100_000]);
   const snapshotChunkBytes = draw.pick([7, 64, 64, 100_000]);
