@@ -18,7 +18,7 @@ test("a follower catches up although its leader cannot read a sector of its log"
   const directories = addresses.map(() => processes.directory());
   const start = async (id: number): Promise<Subprocess> => {
     const options = { id, cluster, dataDir: at(directories, id - 1) };
-    const child = processes.fork([script, JSON.stringify(options)]);
+    const child = processes.node([script, JSON.stringify(options)], { ipc: true });
     await child.nextMessage();
     return child;
   };
