@@ -1,4 +1,4 @@
-import { at, type Entry, type NodeId } from "@quorate/core";
+import { at, type Entry, type NodeId, none } from "@quorate/core";
 import { type Applied, exactlyOnce, explain, openSession } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
@@ -200,6 +200,23 @@ test("a follower refuses by itself what it cannot get to its leader", async () =
   const calls = burst(cluster, follower, 40, "x".repeat(100_000));
   await endings(cluster, calls);
   expect(calls.filter(({ code }) => code === "busy").length).toBeGreaterThan(25);
+});
+
+test("a follower that stops hearing its leader remembers what it has forwarded", async () => {
+  const cluster = await Cluster.ready(3);
+  const follower = at(cluster.followers, 0);
+  const { leader } = cluster;
+  const lost = new Set(["raft", "forward-result"]);
+  cluster.hub.meddle(({ to, frame }) => (to === follower.id && lost.has(frame.type) ? 0 : 1));
+  const calls = burst(cluster, follower, 40, "x".repeat(100_000), 30_000);
+  await cluster.until(() => follower.replica.status().leader === none);
+  const { last } = leader.replica.status();
+  lost.delete("raft");
+  await cluster.until(() => follower.replica.status().leader !== none);
+  await cluster.run(10);
+  expect(leader.replica.status().last).toEqual(last);
+  cluster.hub.meddle(() => 1);
+  await endings(cluster, calls);
 });
 
 test.each([0, 1])(

@@ -101,8 +101,19 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   /** Returns the commands in flight under the present leader. A new leader or term begins a new window. */
   ensureWindow(): CommandWindow {
     const { leader, term } = this.#rooms.node;
-    if (leader !== this.#leader || term !== this.#term) this.#beginWindow(leader, term);
+    if (term !== this.#term || (leader !== this.#leader && !this.#missesLeader())) {
+      this.#beginWindow(leader, term);
+    }
     return this.#queue.window;
+  }
+
+  /**
+   * Whether this follower has only stopped hearing its leader. A full link delays heartbeats too, and what was
+   * forwarded is then still on its way. A new window would forget that, and fill the link further.
+   */
+  #missesLeader(): boolean {
+    const { leader, id } = this.#rooms.node;
+    return leader === none && this.#leader !== id;
   }
 
   #beginWindow(leader: NodeId, term: Term): void {
