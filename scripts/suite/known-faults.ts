@@ -221,24 +221,17 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "On throttled members, a first burst of 5 MB at a follower takes 1 s, and 0.4 s in 0.7.0.",
   },
   {
-    days: ["bad:158678188", "bad:158678242"],
-    failure: /^(call-failed|harmed-by-handover|overload-warned|late-to-serve): phase 2, /,
-    cause:
-      "If the leader's syncs become slow under large writes from a follower, both take the longer delay for " +
-      "a lower rate. They hold commands back, refuse a few, and warn of overload. 0.7.0 serves them all.",
-  },
-  {
     days: ["bad:158678170"],
     failure: /^fault-unreported: phase 2, .* the leader has syncs of 56 ms/,
     cause:
-      "Among throttled processes, a disk whose syncs take 54 ms longer than the others is not reported. " +
-      "0.7.0 reports it as slow.",
+      "Among throttled processes, a disk whose syncs take 54 ms longer than the others is not reported, as " +
+      "in 0.8.0. 0.7.0 reports it as slow, although it delays no call.",
   },
   {
     days: ["bad:158678234"],
     failure: /^late-to-serve: phase 2, .* the leader reaches the third member at 0.5 Mbit/,
     cause:
-      "If a follower's link to the leader is too narrow for the commands that it forwards, they time out " +
-      "for as long as that lasts. 0.7.0 serves them again after 10 s.",
+      "Whenever a follower's window has run empty, it assumes again that its link carries 2 Mbit/s. On a " +
+      "narrower link, its large commands then fail for 20 s, against 35 s in 0.8.0 and 10 s in 0.7.0.",
   },
 ];

@@ -94,3 +94,24 @@ test("small commands that wait for one another's syncs do not lower the known ra
   window.serve(second, 660);
   expect(window.weightMax).toBe(weightMax);
 });
+
+test("a longer fixed delay is not taken for a lower rate, although all commands are large", () => {
+  const window = new CommandWindow({ queueMs: leaderQueueMs });
+  let now = 0;
+  /** Lets in as many commands as fit, up to `countMax`, and serves them after `ms`. */
+  function trip(weight: number, countMax: number, ms: number): number {
+    const flight = window.enter(weight, now);
+    while (flight.count < countMax && window.hasRoom(weight, 30_000, clock)) {
+      window.join(flight, weight, 0);
+    }
+    const { count } = flight;
+    window.serve(flight, (now += ms));
+    return count;
+  }
+  trip(50, 1, 100);
+  trip(100_000, 5, 110);
+  window.setState("burst", now);
+  window.enter(50, now);
+  const counts = [1, 20, 20, 20].map((countMax) => trip(100_000, countMax, 1200));
+  expect(counts.at(-1)).toBe(20);
+});

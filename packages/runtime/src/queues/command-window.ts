@@ -464,6 +464,17 @@ export class CommandWindow {
     return !hasLine || this.#showsQueue(ms) || ms < baseMs / fixedSpread;
   }
 
+  /**
+   * Whether `weight` has taken far longer than twice as much used to. Then the links or disks have changed, and
+   * only a larger round trip can show whether they have a lower rate or a longer fixed delay. Under overload,
+   * a probe shows that.
+   */
+  #hasJumped(weight: number, ms: number): boolean {
+    const cost = this.#cost;
+    if (!cost.hasLine || this.#state === "overloaded") return false;
+    return 2 * weight <= cost.largestAmount && ms > cost.longestMs(weight) && this.#showsQueue(ms);
+  }
+
   /** The flights from `oldest` to `newest` have been served at once, of `count` commands in flight. */
   #measure(oldest: Flight, newest: Flight, count: number, now: number): void {
     const cost = this.#cost;
@@ -477,7 +488,8 @@ export class CommandWindow {
     cost.boundBase(amount, ms);
     if (this.#isAllFixed(amount, count, ms)) {
       cost.observeFixed(amount, ms, this.#isNewBase(amount, amount === newest.weight, ms));
-    } else if (newest.headStartMs <= fixedSpread * ms) {
+    } else if (this.#hasJumped(amount, ms)) cost.rebase(amount, ms);
+    else if (newest.headStartMs <= fixedSpread * ms) {
       // Answers come in batches. If the commands before these had been in flight for much longer than `ms`,
       // most of their work was done earlier, and counting it would give a rate that the group cannot keep.
       cost.observe(amount, ms, amount + this.#weight, newest === this.#lone || oldest.isProbe);

@@ -167,6 +167,13 @@ export class CostModel {
     if (amount >= this.#baseAmount) this.#baseMs = Math.min(this.#baseMs, ms);
   }
 
+  /** Records that `amount` took `ms` after a change, so that it is the base of a line which is yet unknown. */
+  rebase(amount: number, ms: number): void {
+    this.observe(amount, ms, amount, true);
+    this.#hasLine = false;
+    this.#largestAmount = amount;
+  }
+
   /** Draws the line again from a new base, which was measured right after the other end. */
   redraw(): void {
     if (this.#lineAmount > this.#baseAmount) this.observe(this.#lineAmount, this.#lineMs);
