@@ -87,6 +87,7 @@ const rules: { readonly [Code in FindingCode]?: Rule } = {
   peer_silent: peerAway,
   peer_stalled: peerAway,
   witness_log_grows: { subject: "witness", code: "disk_full", afterCount: 1 },
+  witness_behind: { subject: "slow witness", code: "unavailable", afterCount: 10 },
   no_spare_voter: { subject: "spare voter", code: "unavailable", afterCount: 60 },
 };
 

@@ -37,6 +37,9 @@ export interface Candidate extends Queued {
   leftMs(clock: Pick<Clock, "now">): number;
 }
 
+/** What a held command waits for: room in the window, in memory, or on the disk of a witness. */
+type Lack = "time" | "memory" | "witness";
+
 /** Whose commands are held. */
 interface Holder<Command> {
   /** Tries again to hand a held command over. It is deleted here unless it has to go on waiting. */
@@ -45,7 +48,7 @@ interface Holder<Command> {
   settle(command: Command, error: RaftError): void;
 }
 
-type UsedRooms = RoomsWith<"network" | "state" | "disk" | "calls" | "observer">;
+type UsedRooms = RoomsWith<"network" | "state" | "disk" | "calls" | "observer" | "witnesses">;
 
 /**
  * Decides whether a command goes on now, waits, or is refused: into the log at a leader, and to the leader at
@@ -63,7 +66,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   #leader: NodeId = none;
   #term: Term = none;
   /** What the first of the held commands lacks. */
-  #lack: "time" | "memory" = "time";
+  #lack: Lack = "time";
   /** The held command that is being dispatched. */
   #first: Command | undefined;
   /** The held commands that free memory, and when each has used half of its time. */
@@ -194,7 +197,9 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     if (!this.#leads()) return undefined;
     const heldBytes = this.#heldBytes() - (isFirst ? candidate.bytes : 0);
     const verdict = this.#rooms.calls.memory.check(candidate.command, pendingBytes, heldBytes);
-    return verdict === "wait" ? this.#waitFor("memory") : verdict;
+    if (verdict !== undefined) return verdict === "wait" ? this.#waitFor("memory") : verdict;
+    const objection = this.#rooms.witnesses.keeper?.checkCommand(candidate.bytes);
+    return objection === "wait" ? this.#waitFor("witness") : objection;
   }
 
   /** A command was appended at `index`. */
@@ -242,6 +247,12 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   delay(): RaftError {
     if (this.#lack === "memory") return (this.#busy ??= this.#rooms.calls.memory.delay());
     if (this.#busy !== undefined) return this.#busy;
+    if (this.#lack === "witness") {
+      const reason =
+        "the witness has no room for more entries that a member lacks: check the members, or give the " +
+        "witness more room";
+      return (this.#busy = new RaftError("busy", reason));
+    }
     // The last commands in flight may have just ended.
     const { count } = this.ensureWindow();
     const which = count === 0 ? "earlier" : `${count} earlier`;
@@ -279,7 +290,12 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     const { count } = this.ensureWindow();
     if (count > 0) this.#queue.serveUpTo(this.#rooms.node.appliedIndex, this.#rooms.clock.now());
     if (this.#queue.window.count < count) [this.#open, this.#isStalled] = [undefined, false];
-    if (this.#lack === "time") this.release();
+    if (this.#lack !== "memory") this.release();
+  }
+
+  /** A follower has acknowledged entries, which a witness may then do without. */
+  onAcknowledged(): void {
+    if (this.#lack === "witness") this.release();
   }
 
   /** `peer` has answered a request, which was forwarded in `flight` if it is still pending. */
@@ -403,15 +419,15 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     );
   }
 
-  #waitFor(lack: "time" | "memory"): "wait" {
+  #waitFor(lack: Lack): "wait" {
     if (lack !== this.#lack) this.#busy = undefined;
     this.#lack = lack;
     return "wait";
   }
 
-  /** A command that waits for memory is refused early enough for the reason to reach its caller. */
+  /** A command that waits for memory or a witness is refused early enough for the reason to reach its caller. */
   #isLate(command: Command, now: number): boolean {
-    const marginMs = this.#lack === "memory" ? marginMsOf(command.timeoutMs) : 0;
+    const marginMs = this.#lack === "time" ? 0 : marginMsOf(command.timeoutMs);
     return command.deadlineAt - now <= marginMs || this.#queue.isLate(command, now);
   }
 }

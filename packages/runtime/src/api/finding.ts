@@ -72,6 +72,7 @@ export const findingCodes = [
   "timing_differs",
   // What the next loss would cost a group with a witness, one that forms itself, or the groups on hosts.
   "witness_log_grows",
+  "witness_behind",
   "no_spare_voter",
   "voters_not_spread",
   "copies_not_spread",

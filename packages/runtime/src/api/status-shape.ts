@@ -228,6 +228,9 @@ const forming: Field<"forming"> = objectOf({
 const witnessTrouble = objectOf<WitnessTrouble>({
   id: whole,
   refusal: optional(text),
+  behind: optional(
+    objectOf({ cause: oneOf("rate", "room"), forMs: figure, roomBytes: optional(figure) }),
+  ),
   growth: optional(
     objectOf({
       lacking: ids,

@@ -99,6 +99,15 @@ export interface WitnessTrouble {
   readonly id: NodeId;
   /** Why the group does not take it. */
   readonly refusal?: string | undefined;
+  /** Present while the group cannot count on it, since it lacks `room`, or cannot take entries at their `rate`. */
+  readonly behind?:
+    | {
+        readonly cause: "rate" | "room";
+        readonly forMs: number;
+        /** How much the witness has last offered to take. */
+        readonly roomBytes: number | undefined;
+      }
+    | undefined;
   /** Present while its log grows, because the voters `lacking` do not follow. */
   readonly growth?:
     | {

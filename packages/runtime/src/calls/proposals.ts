@@ -329,9 +329,7 @@ export class Proposals {
       return this.settle(proposal, refusal);
     }
     if (this.#waiting.isBehind(proposal)) return this.#wait(proposal);
-    const { gate, witnesses } = this.#rooms;
-    const { command } = proposal;
-    const refusal = gate?.check(command) ?? witnesses.keeper?.checkCommand(command.length);
+    const refusal = this.#rooms.gate?.check(proposal.command);
     // A command that some member's version may not know waits outside the order, and holds up no other.
     if (refusal === "wait") this.#wait(proposal, false);
     else if (refusal !== undefined) this.settle(proposal, refusal);

@@ -12,6 +12,7 @@ import { explainLinks, explainPeers, explainWork } from "./peers.ts";
 import { explainSlowness } from "./slowness.ts";
 import { explainTiming } from "./timing.ts";
 import { explainWitness } from "./witness.ts";
+import { explainWitnessBehind } from "./witness-behind.ts";
 import { type Finding, ranked } from "../api/finding.ts";
 
 /** What the status of a node of an earlier version may lack. */
@@ -49,6 +50,7 @@ export function explain(given: ReplicaStatus): readonly Finding[] {
     ...explainSlowness(status),
     ...explainTiming(status),
     ...explainWitness(status),
+    ...explainWitnessBehind(status),
     ...explainWork(status),
   ];
   return ranked([...findings, ...explainBackground(status, findings)]);

@@ -66,6 +66,14 @@ export function hasBadDisk({ state, strain }: DiskStatus): boolean {
   return state === "full" || strain?.diskIsStuck === true;
 }
 
+/** Whether the leader with this status cannot count on node `id`, a witness that does not keep up. */
+export function isWitnessBehind(
+  { witnessTrouble }: Pick<ReplicaStatus, "witnessTrouble">,
+  id: NodeId,
+): boolean {
+  return witnessTrouble?.id === id && witnessTrouble.behind !== undefined;
+}
+
 /**
  * Undefined unless the group forms itself, and a leader has lately told this member how the others are.
  * The leader says nothing of disks, so only those of this member and of `others` are known.

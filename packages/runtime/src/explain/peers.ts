@@ -1,7 +1,7 @@
 import { isJoint, membersOf, none } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { spareVoters } from "../base/majority.ts";
-import { hasBadDisk } from "./loss.ts";
+import { hasBadDisk, isWitnessBehind } from "./loss.ts";
 import {
   contactOf,
   counted,
@@ -124,10 +124,11 @@ export function explainLinks({ id, peers }: ReplicaStatus): readonly Finding[] {
 }
 
 /** How many more voters may fail, as far as this node can tell. */
-function tolerance(status: ReplicaStatus): string {
+export function tolerance(status: ReplicaStatus): string {
   const { id, confState, electionTimeoutMs, role } = status;
   const spare = spareVoters(confState, (voter) => {
     if (voter === id) return !hasBadDisk(status);
+    if (isWitnessBehind(status, voter)) return false;
     const contact = contactOf(status, voter);
     if (contact?.connected !== true) return false;
     return role !== "leader" || (contact.heardAgoMs ?? 0) <= 2 * electionTimeoutMs;

@@ -63,7 +63,12 @@ const findings: readonly (readonly [Section, ...FindingCode[]])[] = [
   ],
   ["one-member-is-slow", "member_slow"],
   ["members-have-different-timeouts", "timing_differs"],
-  ["one-more-failure-would-stop-the-group", "no_spare_voter", "voters_not_spread"],
+  [
+    "one-more-failure-would-stop-the-group",
+    "no_spare_voter",
+    "voters_not_spread",
+    "witness_behind",
+  ],
   ["a-job-did-not-run", "job_damaged", "job_unscheduled", "job_overdue", "job_paused"],
   ["a-job-fails-or-hangs", "job_stuck", "job_failing", "job_lost"],
   ["snapshots-or-background-tasks-keep-failing", "snapshot_failing", "task_failing"],

@@ -160,7 +160,7 @@ export class Inbox {
     const isAppend = message.kind === "append-entries" && message.entries.length > 0;
     if (message.kind === "append-entries-rejection") this.#stepRejection(message);
     else if (!isAppend || !this.#isBehind()) this.#step(message);
-    witness?.onMessage(message);
+    this.#rooms.witnesses.onMessage(message);
     observer.onMessage(message);
     leadership.own.onMessage(message);
     network.promises.onMessage(message);

@@ -42,9 +42,13 @@ export class NetworkParts {
     return this.#rooms.options.liveness?.isAway(id) === true;
   }
 
-  /** Returns `messages` without needless heartbeats and repeated probes, and with long probes cut short. */
+  /**
+   * Returns `messages` without needless heartbeats, repeated probes and what a witness is not to get, and with
+   * long probes cut short.
+   */
   needed(messages: readonly Message[]): readonly Message[] {
-    const selected = this.#heartbeats?.select(messages) ?? messages;
+    const taken = this.#rooms.witnesses.keeper?.select(messages) ?? messages;
+    const selected = this.#heartbeats?.select(taken) ?? taken;
     return this.#probes.select(withShortProbes(selected, this.#rooms.node));
   }
 

@@ -141,8 +141,27 @@ export class SnapshotSender {
     const { firstIndex } = this.#rooms.node.status();
     if (before?.purpose.term === term && before.index + 1 >= firstIndex) return;
     if (before !== undefined) this.#cancel(before);
+    this.#begin(peer, term, snapshot.index);
+  }
+
+  /**
+   * Sends the witness `peer` a snapshot of what is applied, although the log has the entries that it lacks.
+   * Returns false if another one is on its way, or has just failed.
+   */
+  skip(peer: NodeId): boolean {
+    if (this.#isStopped || this.#streams.has(peer) || this.#pauses.has(peer)) return false;
+    const { term, appliedIndex } = this.#rooms.node;
+    this.#begin(peer, term, appliedIndex);
+    return true;
+  }
+
+  isSending(peer: NodeId): boolean {
+    return this.#streams.has(peer);
+  }
+
+  #begin(peer: NodeId, term: Term, index: LogIndex): void {
     const streamId = ++this.#lastStreamId;
-    const purpose = { peer, streamId, term, index: snapshot.index };
+    const purpose = { peer, streamId, term, index };
     const stream = new SnapshotStream(purpose, this.#rooms, {
       throttle: this.#throttle,
       open: () => this.#open(peer, () => this.#streams.get(peer)?.purpose.streamId === streamId),
@@ -270,17 +289,9 @@ export class SnapshotSender {
    * `isWanted` says whether its stream still runs.
    */
   async #open(peer: NodeId, isWanted: () => boolean): Promise<SnapshotSource> {
+    if (this.#rooms.members.isWitness(peer)) return this.#openStateless(peer);
     const { newest } = this.#rooms.store;
     assert(newest !== undefined, "who has forgotten a part of the log has a snapshot of it");
-    const { members, witnesses } = this.#rooms;
-    if (members.isWitness(peer)) {
-      if (witnesses.keeper?.maySkip(peer, newest.snapshot.index) === true) {
-        return statelessSource(newest, this.#rooms.options.random);
-      }
-      const reason =
-        "the witness must wait until the new voters have the entries that it would skip";
-      throw new RaftError("unavailable", reason);
-    }
     if (!newest.external) return storedSource(await this.#rooms.store.read(newest));
     return new Promise((resolve, reject) => {
       this.#rooms.state.interrupt({
@@ -288,6 +299,18 @@ export class SnapshotSender {
         onStopped: () => reject(new RaftError("closed", "the replica was closed")),
       });
     });
+  }
+
+  /** A witness needs no state, so it can skip all that is applied, or else what the stored snapshot covers. */
+  #openStateless(peer: NodeId): SnapshotSource {
+    const { node, store, members, witnesses, options } = this.#rooms;
+    const applied = { snapshot: node.snapshotPoint(), members: members.encodedTable() };
+    const allowed = [applied, store.newest].find(
+      (one) => one !== undefined && witnesses.keeper?.allowSkip(peer, one.snapshot.index) === true,
+    );
+    if (allowed !== undefined) return statelessSource(allowed, options.random);
+    const reason = "the witness must wait until the new voters have the entries that it would skip";
+    throw new RaftError("unavailable", reason);
   }
 
   /** Called between applies, and none begins before this ends, so the state is that at the current index. */

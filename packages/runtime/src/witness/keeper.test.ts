@@ -32,6 +32,7 @@ function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {})
     commitIndex: 100,
     appliedIndex: 100,
     confState: confStateOf(voters),
+    confIndex: 1,
     snapshot: undefined as { index: LogIndex } | undefined,
     unapplied: [] as Entry[],
     entries: () => node.unapplied,
@@ -59,13 +60,16 @@ function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {})
     fakeRooms({
       node: node as unknown as CoreView,
       clock,
-      options: { tickMs: 100, electionTimeoutTicks },
+      options: { tickMs: 100, electionTimeoutTicks, electionTimeoutMs: 1000 },
       peers: { requests },
       members: { isWitness: (id) => id >= 8 },
       network: {
         contacts: { isConnected: () => true, silentMs: (id) => (silent.has(id) ? Infinity : 0) },
       },
-      snapshots: { compactor: { bytesAfter: () => 0 } },
+      snapshots: {
+        compactor: { bytesAfter: () => 0 },
+        sender: { isSending: () => false, skip: () => false },
+      },
       state: { backlog: { bytes: 0 } },
       calls: { proposals: { appendedBytes: 0, retry() {} } },
     }),
@@ -143,11 +147,11 @@ describe("a voter that is to vote beside a witness must have", () => {
 
 test("a witness is not sent a snapshot that a joint configuration, even a proposed one, cannot bear", () => {
   const { node, keeper } = kept([1, 2, 9], { 2: 40 });
-  expect(keeper.maySkip(8, 41)).toBe(true);
+  expect(keeper.allowSkip(8, 41)).toBe(true);
   const joint = { ...confStateOf([1, 2, 8]), votersOutgoing: [1, 2, 9] };
   const data = encodeConfChange(leaveJoint, joint);
   node.unapplied = [newEntry({ term: 2, index: 101 }, "conf-change", data)];
-  expect([keeper.maySkip(8, 40), keeper.maySkip(8, 41)]).toEqual([true, false]);
+  expect([keeper.allowSkip(8, 40), keeper.allowSkip(8, 41)]).toEqual([true, false]);
 });
 
 test.for([
@@ -161,7 +165,7 @@ test.for([
   ({ outgoing, voters, lagging, maySkip }) => {
     const { node, keeper } = kept(outgoing, Object.fromEntries(lagging.map((id) => [id, 0])));
     node.confState = { ...confStateOf(voters), votersOutgoing: outgoing };
-    expect(keeper.maySkip(9, 41)).toBe(maySkip);
+    expect(keeper.allowSkip(9, 41)).toBe(maySkip);
   },
 );
 
@@ -186,7 +190,7 @@ test("commands wait for a witness that is needed and silent, whatever it has las
   keeper.onTicks(1);
   expect([keeper.holdsCommands, keeper.checkCommand(2000)]).toEqual([true, undefined]);
   silent.delete(9);
-  expect([keeper.holdsCommands, keeper.checkCommand(2000)?.code]).toEqual([false, "disk_full"]);
+  expect([keeper.holdsCommands, keeper.checkCommand(2000)]).toEqual([false, "wait"]);
 });
 
 test("a first witness is called, and may vote, once the other members have answered", () => {

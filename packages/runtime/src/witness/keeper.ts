@@ -1,9 +1,7 @@
 import {
-  type ConfState,
-  decodeConfChange,
-  isJoint,
   type LogIndex,
   membersOf,
+  type Message,
   type NodeId,
   none,
   RaftError,
@@ -15,39 +13,36 @@ import type { WitnessTrouble } from "../api/status.ts";
 import type { BaseOptions } from "../base/resources.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import { methods } from "../calls/calls.ts";
+import { WitnessFeed } from "./feed.ts";
+import { GroupView } from "./group-view.ts";
 import { decodeRoom, encodeDroppable } from "./messages.ts";
-import {
-  droppableIndex,
-  type Holdings,
-  mayLackInJoint,
-  needsWitness,
-  votersLacking,
-  votersWithState,
-} from "./rules.ts";
-
-/** What an entry takes on a disk besides its command, at most: it may have a batch to itself. */
-const entryOverheadBytes = 128;
+import { aheadBytesOf, entryOverheadBytes, LogTail, type Offer, smallBytes } from "./offers.ts";
+import { votersLacking } from "./rules.ts";
 
 type UsedRooms = RoomsWith<"network" | "state" | "snapshots" | "peers" | "calls" | "members">;
 
-/** What a member has last answered on its present connection. */
-interface Member {
-  readonly knowsWitnesses: boolean;
-  /** How many bytes a witness has last offered to take, and the volume of the log at which they are used. */
-  readonly room: { readonly bytes: number; readonly volumeMax: number } | undefined;
-}
-
 /**
  * Looks after the witnesses of a group, for the leader of one term. It tells them how far they may drop their
- * logs, keeps commands from filling their disks, and holds back what would leave an entry on too few
- * machines. `docs/internals/witness.md` gives the reasons.
+ * logs, lets them skip, keeps commands from filling their disks, and holds back what would leave an entry on
+ * too few machines. `docs/internals/witness.md` gives the reasons.
  */
 export class WitnessKeeper {
   readonly term: Term;
   readonly #rooms: UsedRooms;
-  /** An entry of this term. Whatever an earlier leader has let a witness drop comes before it. */
+  readonly #view: GroupView;
+  /** An entry of this term. Whatever an earlier leader has let a witness drop or skip comes before it. */
   readonly #startIndex: LogIndex;
-  readonly #members = new Map<NodeId, Member>();
+  /** Whether each member that has answered on its present connection knows witnesses. */
+  readonly #answers = new Map<NodeId, boolean>();
+  /** One for each witness among the members, as of the last tick. */
+  #feeds: readonly WitnessFeed[] = [];
+  readonly #tail = new LogTail();
+  /** How far the group could do without a witness's log, when that was last calculated. */
+  #droppableIndex: LogIndex = none;
+  /** The latest snapshot that a witness was sent. */
+  #skippedIndex: LogIndex = none;
+  /** What was committed when a change was first checked under the configuration of entry `confIndex`. */
+  #inherited: { readonly confIndex: LogIndex; readonly index: LogIndex } | undefined;
   #ticks: Ticks = 0;
   /** What the witnesses are told, and what they may be told in the next *period*, an election timeout. */
   #toldIndex: LogIndex = none;
@@ -57,48 +52,54 @@ export class WitnessKeeper {
   #dueIndex: LogIndex = none;
   /** Since when a voter with state has kept that index from growing, and what was committed then. */
   #stall: { readonly since: number; readonly index: LogIndex; readonly volume: number } | undefined;
-  /** The witnesses without which nothing is committed, as of the last tick. */
-  #needed: readonly NodeId[] = [];
   #refusedAt = -Infinity;
-  readonly #isWitness = (id: NodeId): boolean => this.#rooms.members.isWitness(id);
 
   constructor(rooms: UsedRooms) {
     this.#rooms = rooms;
+    this.#view = new GroupView(rooms);
     this.term = rooms.node.term;
     this.#startIndex = rooms.node.lastIndex;
-    this.onTicks(0);
+    this.#tail.reset(this.#startIndex, this.#view.volume());
+    this.#noteNeeded();
+    this.#askOthers();
+    this.#askWitnesses(false);
   }
 
   /** Whether commands must wait, since they depend on a witness whose room is unknown. */
   get holdsCommands(): boolean {
-    if (this.#needed.every((id) => this.#offerOf(id) !== undefined)) return false;
+    const isAwaited = (feed: WitnessFeed): boolean =>
+      feed.isNeeded && this.#offerOf(feed) === undefined;
+    if (!this.#feeds.some(isAwaited)) return false;
     this.#noteNeeded();
-    return this.#needed.some((id) => this.#offerOf(id) === undefined);
+    return this.#feeds.some(isAwaited);
   }
 
   /** What an operator should know; undefined if all is well. */
   get trouble(): WitnessTrouble | undefined {
     const { node, clock } = this.#rooms;
-    const [id] = this.#witnesses();
-    if (id === undefined) return undefined;
+    const feed = this.#feeds.find(({ id }) => this.#votes(id)) ?? this.#feeds[0];
+    if (feed === undefined) return undefined;
+    const { id } = feed;
     const refusal = this.#refusalOf(id)?.reason;
     if (refusal !== undefined) return { id, refusal };
-    if (this.#stall === undefined) return undefined;
+    const behind = this.#votes(id) ? feed.behind : undefined;
     const now = clock.now();
+    if (this.#stall === undefined) return behind && { id, behind };
     const { since, index, volume } = this.#stall;
-    const holdings = this.#holdings();
-    const lacking = votersWithState([node.confState], holdings).filter(
-      (voter) => holdings.matchIndexOf(voter) <= index,
+    const holdings = this.#view.holdings();
+    const lacking = membersOf(node.confState).filter(
+      (voter) =>
+        this.#votes(voter) && !holdings.isWitness(voter) && holdings.matchIndexOf(voter) <= index,
     );
     const growth = {
       lacking,
       forMs: now - since,
       entryCount: node.commitIndex - index,
-      bytesPerMs: (this.#volume - volume) / Math.max(1, now - since),
-      roomBytes: this.#members.get(id)?.room?.bytes,
+      bytesPerMs: (this.#view.volume() - volume) / Math.max(1, now - since),
+      roomBytes: feed.offer?.bytes,
       refusedAgoMs: this.#refusedAt === -Infinity ? undefined : now - this.#refusedAt,
     };
-    return { id, growth };
+    return { id, growth, behind };
   }
 
   onTicks(count: Ticks): void {
@@ -108,25 +109,87 @@ export class WitnessKeeper {
     this.#noteNeeded();
     this.#askOthers();
     this.#askWitnesses(isNewPeriod);
+    for (const feed of this.#feeds) {
+      if (!this.#isAdmitted(feed)) continue;
+      if (feed.onTicks(count, this.#dueIndex, isNewPeriod) && !isNewPeriod) this.#ask(feed.id);
+    }
+  }
+
+  /** Returns `messages` without the entries that a witness has no room for, or is to skip. */
+  select(messages: readonly Message[]): readonly Message[] {
+    let selected = messages;
+    for (const feed of this.#feeds) {
+      const hasEntries = (message: Message): boolean =>
+        message.to === feed.id && message.kind === "append-entries" && message.entries.length > 0;
+      if (!selected.some(hasEntries) || !feed.withholdsEntries()) continue;
+      selected = selected.filter((message) => !hasEntries(message));
+    }
+    return selected;
   }
 
   /** The next process of `id` may be of another version. */
   onDisconnected(id: NodeId): void {
-    this.#members.delete(id);
+    this.#answers.delete(id);
+    this.#feedOf(id)?.onOffer(undefined);
   }
 
-  /** Why a command of `bytes` must not be appended: a witness that the group needs would fill its disk. */
-  checkCommand(bytes: number): RaftError | undefined {
-    for (const id of this.#needed) {
-      const { volumeMax = Infinity } = this.#offerOf(id) ?? {};
-      if (this.#volume + entryOverheadBytes + bytes <= volumeMax) continue;
-      this.#refusedAt = this.#rooms.clock.now();
-      const reason =
-        `the disk of node ${id}, the witness, is nearly full of entries that another voter lacks: bring ` +
-        "that voter back, replace it, or give the witness more room";
-      return new RaftError("disk_full", reason);
+  /**
+   * Why a command of `bytes` must not be appended, or that it must wait. A member may fail at any moment, and
+   * a witness must then have room for all that the members have not committed alone.
+   */
+  checkCommand(bytes: number): RaftError | "wait" | undefined {
+    const volume = this.#view.volume();
+    this.#tail.extend(this.#rooms.node.lastIndex, volume);
+    const addedBytes = entryOverheadBytes + bytes;
+    for (const feed of this.#feeds) {
+      const offer = this.#offerOf(feed);
+      const isOffered = offer !== undefined && volume + addedBytes <= offer.volumeMax;
+      const verdict = isOffered ? undefined : this.#checkBeyondOffer(feed, offer, addedBytes);
+      if (verdict !== undefined) return verdict;
     }
     return undefined;
+  }
+
+  #checkBeyondOffer(
+    feed: WitnessFeed,
+    offer: Offer | undefined,
+    bytes: number,
+  ): RaftError | "wait" | undefined {
+    if (!this.#votes(feed.id) || (feed.lacksRoom && !feed.isNeeded)) return undefined;
+    if (offer === undefined) {
+      // A witness that is away sets no limit. But a new leader's first question may just be on its way.
+      const isAwaited = this.#periodIndex === none && this.#view.isHeard(feed.id);
+      return isAwaited && !this.#hasRoomAhead(bytes, smallBytes) ? "wait" : undefined;
+    }
+    const aheadBytes = aheadBytesOf(offer);
+    const isShort = aheadBytes < Math.max(smallBytes, bytes);
+    if ((feed.isNeeded || !isShort) && this.#hasRoomAhead(bytes, aheadBytes)) return undefined;
+    this.#noteNeeded();
+    if (feed.isNeeded) return this.#refusalForRoom(feed, offer) ?? "wait";
+    // The limit goes only once the members have shown that they are sound, by committing everything alone.
+    feed.lacksRoom = isShort && this.#hasRoomAhead(0, 0);
+    return feed.lacksRoom ? undefined : "wait";
+  }
+
+  /** Whether with `bytes` more, at most `bytesMax` lie beyond what the group can do without a witness. */
+  #hasRoomAhead(bytes: number, bytesMax: number): boolean {
+    const fits = (): boolean => this.#tail.bytesAfter(this.#droppableIndex) + bytes <= bytesMax;
+    if (fits()) return true;
+    this.#droppableIndex = this.#view.droppableIndex();
+    return fits();
+  }
+
+  /** The error for a command that exceeds `offer`; undefined if a later offer may be larger. */
+  #refusalForRoom({ id }: WitnessFeed, offer: Offer): RaftError | undefined {
+    const index = this.#view.droppableIndex();
+    if (offer.matchIndex === none || Math.min(offer.toldIndex, offer.matchIndex) < index) {
+      return undefined;
+    }
+    this.#refusedAt = this.#rooms.clock.now();
+    const reason =
+      `the disk of node ${id}, the witness, is nearly full of entries that another voter lacks: bring ` +
+      "that voter back, replace it, or give the witness more room";
+    return new RaftError("disk_full", reason);
   }
 
   /**
@@ -135,17 +198,15 @@ export class WitnessKeeper {
    */
   checkVoters(voters: readonly NodeId[]): RaftError | undefined {
     const { node } = this.#rooms;
-    const { confState, snapshot } = node;
-    const witness = voters.find(this.#isWitness);
+    const { isWitness } = this.#view;
+    const witness = voters.find(isWitness);
     if (witness === undefined) return undefined;
-    const isFirst = !confState.voters.some(this.#isWitness);
-    const unknown = (isFirst ? voters : []).find((id) => id !== node.id && !this.#members.has(id));
+    const isFirst = !node.confState.voters.some(isWitness);
+    const unknown = (isFirst ? voters : []).find((id) => id !== node.id && !this.#answers.has(id));
     if (unknown !== undefined) {
       return new RaftError("unavailable", `node ${unknown} has not said that it knows witnesses`);
     }
-    // The witness may lack whatever it was allowed to drop, and whatever a snapshot has replaced.
-    const index = Math.max(this.#startIndex, this.#toldIndex, snapshot?.index ?? none);
-    const [lacking] = votersLacking(voters, index, this.#holdings());
+    const [lacking] = votersLacking(voters, this.#lackableIndex(witness), this.#view.holdings());
     if (lacking === undefined) return undefined;
     const reason =
       `node ${lacking} lacks entries that the witness, node ${witness}, may not have, so the change would ` +
@@ -153,20 +214,28 @@ export class WitnessKeeper {
     return new RaftError("unavailable", reason);
   }
 
-  /** Why the witness `id` is given no entries, and no vote; undefined if the group takes it. */
-  checkWitness(id: NodeId): RaftError | undefined {
-    return this.#isWitness(id) ? this.#refusalOf(id) : undefined;
+  /** The index up to which the witness `id` may lack entries, now or before a change is committed. */
+  #lackableIndex(id: NodeId): LogIndex {
+    const { confIndex, commitIndex, snapshot } = this.#rooms.node;
+    if (this.#inherited?.confIndex !== confIndex)
+      this.#inherited = { confIndex, index: commitIndex };
+    // It may yet skip what earlier voters have committed, whose majorities need not meet those of the next.
+    const { index } = this.#inherited;
+    const skippableIndex = this.#view.holdings().matchIndexOf(id) < index ? index : none;
+    const goneIndex = Math.max(this.#startIndex, this.#toldIndex, this.#skippedIndex);
+    return Math.max(goneIndex, skippableIndex, snapshot?.index ?? none);
   }
 
-  /**
-   * Whether the witness `id` may be sent a snapshot that ends at `index`. Usually a majority has committed
-   * those entries without it. But that was a majority of the old voters, if the configuration is joint.
-   */
-  maySkip(id: NodeId, index: LogIndex): boolean {
-    const holdings = this.#holdings();
-    return this.#configurations()
-      .filter((each) => isJoint(each) && each.voters.includes(id))
-      .every((joint) => mayLackInJoint(joint, id, index, holdings));
+  /** Why the witness `id` is given no entries, and no vote; undefined if the group takes it. */
+  checkWitness(id: NodeId): RaftError | undefined {
+    return this.#view.isWitness(id) ? this.#refusalOf(id) : undefined;
+  }
+
+  /** Whether the witness `id` may be sent a snapshot that ends at `index`. If so, it may lack those entries. */
+  allowSkip(id: NodeId, index: LogIndex): boolean {
+    if (!this.#view.maySkip(id, index)) return false;
+    this.#skippedIndex = Math.max(this.#skippedIndex, index);
+    return true;
   }
 
   /** A witness is told what held a period ago, so that a new voter that follows closely has as much. */
@@ -177,57 +246,63 @@ export class WitnessKeeper {
     [this.#dueIndex, this.#periodIndex] = [this.#periodIndex, commitIndex];
     // Until then, a change of members that this log lacks may still be committed.
     if (commitIndex < this.#startIndex) return;
-    const index = droppableIndex(this.#configurations(), commitIndex, this.#holdings());
+    const index = (this.#droppableIndex = this.#view.droppableIndex());
+    const volume = this.#view.volume();
     const isStalled = index < commitIndex && index <= this.#nextIndex;
-    const stall = this.#stall ?? { since: clock.now(), index: commitIndex, volume: this.#volume };
+    const stall = this.#stall ?? { since: clock.now(), index: commitIndex, volume };
     this.#stall = isStalled ? stall : undefined;
+    if (isStalled) this.#tail.reset(node.lastIndex, volume);
+    else this.#tail.forget(index);
     this.#toldIndex = Math.max(this.#toldIndex, Math.min(this.#nextIndex, index));
     this.#nextIndex = index;
   }
 
+  /** Brings the feeds up to date: which witnesses there are, and whether the group needs them. */
   #noteNeeded(): void {
-    const { id: own, confState, progress } = this.#rooms.node.status();
-    const keepsUp = (id: NodeId): boolean =>
-      id === own ||
-      (this.#isHeard(id) &&
-        progress.some(
-          (peer) =>
-            peer.id === id && peer.kind === "replicate" && peer.matchIndex >= this.#dueIndex,
-        ));
-    const isNeeded = needsWitness(confState, keepsUp, { isWitness: this.#isWitness });
-    const witnesses = isNeeded ? this.#witnesses() : [];
-    this.#needed = witnesses.filter((id) => !confState.learners.includes(id));
+    const view = this.#view;
+    const isNeeded = view.needsWitness(this.#dueIndex);
+    this.#feeds = view
+      .witnesses()
+      .map((id) => this.#feedOf(id) ?? new WitnessFeed(this.#rooms, view, id));
+    for (const feed of this.#feeds) feed.isNeeded = isNeeded && this.#votes(feed.id);
   }
 
-  /** Whether anything has arrived from `id` within an election timeout. */
-  #isHeard(id: NodeId): boolean {
-    const { options, network } = this.#rooms;
-    return network.contacts.silentMs(id) < options.electionTimeoutMs;
+  #feedOf(id: NodeId): WitnessFeed | undefined {
+    return this.#feeds.find((feed) => feed.id === id);
+  }
+
+  #votes(id: NodeId): boolean {
+    return !this.#rooms.node.confState.learners.includes(id);
+  }
+
+  /** Whether the witness has answered a call, and so takes snapshots. */
+  #isAdmitted({ id, offer }: WitnessFeed): boolean {
+    return offer !== undefined && this.#refusalOf(id) === undefined;
   }
 
   /** A silent witness has no offer. It would still have to take whatever is appended until it returns. */
-  #offerOf(id: NodeId): Member["room"] {
-    return this.#isHeard(id) ? this.#members.get(id)?.room : undefined;
+  #offerOf({ id, offer }: WitnessFeed): Offer | undefined {
+    return this.#view.isHeard(id) ? offer : undefined;
   }
 
   /** The connected members that have yet to answer on this connection. */
   #unanswered(): NodeId[] {
     const { node, network } = this.#rooms;
     return membersOf(node.confState).filter(
-      (id) => id !== node.id && network.contacts.isConnected(id) && !this.#members.has(id),
+      (id) => id !== node.id && network.contacts.isConnected(id) && !this.#answers.has(id),
     );
   }
 
   #askOthers(): void {
-    for (const id of this.#unanswered()) if (!this.#isWitness(id)) this.#ask(id);
+    for (const id of this.#unanswered()) if (!this.#view.isWitness(id)) this.#ask(id);
   }
 
   /** The first call admits an empty witness, so for a period it waits for the answers of the others. */
   #askWitnesses(isNewPeriod: boolean): void {
     const { contacts } = this.#rooms.network;
     const unanswered = this.#unanswered();
-    const mustWait = unanswered.some((id) => !this.#isWitness(id) && this.#isHeard(id));
-    for (const id of this.#witnesses()) {
+    const mustWait = unanswered.some((id) => !this.#view.isWitness(id) && this.#view.isHeard(id));
+    for (const id of this.#view.witnesses()) {
       const isDue = unanswered.includes(id) ? !mustWait || this.#periodIndex > none : isNewPeriod;
       if (isDue && contacts.isConnected(id) && this.#refusalOf(id) === undefined) this.#ask(id);
     }
@@ -235,25 +310,34 @@ export class WitnessKeeper {
 
   #ask(id: NodeId): void {
     const { options, peers } = this.#rooms;
-    const volume = this.#volume - this.#bytesOwedTo(id);
+    const matchIndex = this.#view.holdings().matchIndexOf(id);
+    const volume = this.#view.volume() - this.#view.bytesAfter(matchIndex);
+    const toldIndex = this.#toldIndex;
+    const offerOf = (bytes: number): Offer => ({
+      bytes,
+      volumeMax: volume + bytes,
+      matchIndex,
+      toldIndex,
+    });
     const payload = encodeDroppable(this.#toldIndex);
     const call = { method: methods.askWitness, payload, timeoutMs: 1, term: this.term };
     peers.requests.ask(id, call, {
-      onAnswer: (answer) => this.#onAnswer(id, answer, volume),
+      onAnswer: (answer) => this.#onAnswer(id, answer, offerOf),
       // An answer may take several ticks, in which the question is repeated.
       repeatCountMax: 4 * options.electionTimeoutTicks,
     });
   }
 
-  /** `volume` is what the member had when it was asked. Throws `malformed`. */
-  #onAnswer(from: NodeId, answer: Uint8Array | RaftError, volume: number): void {
+  /** Throws `malformed`. */
+  #onAnswer(from: NodeId, answer: Uint8Array | RaftError, offerOf: (bytes: number) => Offer): void {
     const { node } = this.#rooms;
     if (node.role !== "leader" || node.term !== this.term) return;
     const knowsWitnesses = !(answer instanceof RaftError);
     const bytes = knowsWitnesses ? decodeRoom(answer) : undefined;
-    const room = bytes === undefined ? undefined : { bytes, volumeMax: volume + bytes };
-    this.#members.set(from, { knowsWitnesses, room });
-    if (!this.#isWitness(from)) this.#askWitnesses(false);
+    this.#answers.set(from, knowsWitnesses);
+    const feed = this.#feedOf(from);
+    if (feed === undefined) this.#askWitnesses(false);
+    else feed.onOffer(bytes === undefined ? undefined : offerOf(bytes));
     this.#rooms.calls.proposals.retry();
   }
 
@@ -263,52 +347,13 @@ export class WitnessKeeper {
     const stays = `node ${id} is a witness`;
     if (refusal !== undefined) return new RaftError("invalid_change", `${stays}, but ${refusal}`);
     // A witness that has entries is needed, whatever version another member has gone back to.
-    if (this.#holdings().matchIndexOf(id) > none && !node.confState.learners.includes(id)) {
-      return undefined;
-    }
+    if (this.#view.holdings().matchIndexOf(id) > none && this.#votes(id)) return undefined;
     const older = membersOf(node.confState).find(
-      (other) => !this.#isWitness(other) && this.#members.get(other)?.knowsWitnesses === false,
+      (other) => !this.#view.isWitness(other) && this.#answers.get(other) === false,
     );
     if (older === undefined) return undefined;
     const reason = `node ${older} runs a version of Quorate without witnesses: upgrade it first`;
     return new RaftError("invalid_change", `${stays}, but ${reason}`);
-  }
-
-  #witnesses(): NodeId[] {
-    return membersOf(this.#rooms.node.confState).filter(this.#isWitness);
-  }
-
-  /** The applied configuration, and those that the changes later in the log lead to. */
-  #configurations(): ConfState[] {
-    const { node } = this.#rooms;
-    const from = Math.max(node.appliedIndex + 1, node.firstIndex);
-    const changes = node.entries(from, node.lastIndex).filter(({ kind }) => kind === "conf-change");
-    return [node.confState, ...changes.flatMap(({ data }) => decodeConfChange(data).result ?? [])];
-  }
-
-  #holdings(): Holdings {
-    const { id: own, persistedIndex, progress } = this.#rooms.node.status();
-    return {
-      isWitness: this.#isWitness,
-      matchIndexOf: (id) =>
-        id === own ? persistedIndex : (progress.find((peer) => peer.id === id)?.matchIndex ?? none),
-    };
-  }
-
-  /** A count of bytes that grows by what each new entry takes on a disk. */
-  get #volume(): number {
-    const { calls, node } = this.#rooms;
-    return calls.proposals.appendedBytes + entryOverheadBytes * node.lastIndex;
-  }
-
-  /** What the entries that `id` has yet to acknowledge will take on its disk, at most. */
-  #bytesOwedTo(id: NodeId): number {
-    const { node, snapshots, state } = this.#rooms;
-    const { firstIndex, last, uncommittedBytes } = node.status();
-    const index = Math.max(this.#holdings().matchIndexOf(id), firstIndex - 1);
-    const overheadBytes = entryOverheadBytes * (last.index - index);
-    const committedBytes = snapshots.compactor.bytesAfter(index) + state.backlog.bytes;
-    return committedBytes + uncommittedBytes + overheadBytes;
   }
 }
 

@@ -1,4 +1,4 @@
-import { membersOf, type NodeId, type Ticks } from "@quorate/core";
+import { membersOf, type Message, type NodeId, type Ticks } from "@quorate/core";
 import type { Call } from "@quorate/wire";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { CoreOf } from "../api/core.ts";
@@ -43,6 +43,13 @@ export class WitnessParts {
   onTicks(count: Ticks): void {
     this.own?.onTicks(count);
     this.keeper?.onTicks(count);
+  }
+
+  /** The core has taken `message`. An acknowledgement may make room for commands that wait. */
+  onMessage(message: Message): void {
+    this.own?.onMessage(message);
+    if (this.#keeper === undefined || message.kind !== "append-entries-response") return;
+    this.#rooms.calls.admission.onAcknowledged();
   }
 
   /** A leader has called `askWitness`. A member with state only shows that it knows the method. */

@@ -1,5 +1,5 @@
 // The rules that keep every entry on enough machines, although a witness has no snapshot to give.
-import { type ConfState, type LogIndex, type NodeId, quorum } from "@quorate/core";
+import { type ConfState, type LogIndex, type NodeId, none, quorum } from "@quorate/core";
 
 /** What a leader knows of the voters. */
 export interface Holdings {
@@ -8,25 +8,27 @@ export interface Holdings {
   matchIndexOf(id: NodeId): LogIndex;
 }
 
-/** The voters with state, in both halves of all `configurations`. */
-export function votersWithState(
-  configurations: readonly ConfState[],
-  { isWitness }: Pick<Holdings, "isWitness">,
-): NodeId[] {
-  const voters = configurations.flatMap((each) => [...each.voters, ...each.votersOutgoing]);
-  return [...new Set(voters)].filter((id) => !isWitness(id));
-}
-
-/** The index up to which a witness may drop its log: no voter with state will ask it for those entries. */
+/**
+ * The index up to which a witness may drop its log: in both halves of all `configurations`, every majority
+ * has those entries on a voter with state. Among three voters, both members must have them.
+ */
 export function droppableIndex(
   configurations: readonly ConfState[],
   commitIndex: LogIndex,
   holdings: Holdings,
 ): LogIndex {
-  const matchIndexes = votersWithState(configurations, holdings).map((id) =>
-    holdings.matchIndexOf(id),
-  );
-  return Math.min(commitIndex, ...matchIndexes);
+  const halves = configurations.flatMap((each) => [each.voters, each.votersOutgoing]);
+  return Math.min(commitIndex, ...halves.map((voters) => heldIndex(voters, holdings)));
+}
+
+/** The last index for which `votersLacking` is empty. */
+function heldIndex(voters: readonly NodeId[], holdings: Holdings): LogIndex {
+  const withState = voters.filter((id) => !holdings.isWitness(id));
+  const witnessCount = voters.length - withState.length;
+  if (witnessCount === 0) return Infinity;
+  const matchIndexes = withState.map((id) => holdings.matchIndexOf(id)).sort((a, b) => a - b);
+  const lackingCountMax = Math.max(0, quorum(voters.length) - witnessCount - 1);
+  return matchIndexes[lackingCountMax] ?? none;
 }
 
 /**
