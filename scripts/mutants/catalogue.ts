@@ -55,6 +55,7 @@ import { versionMutants } from "./version-mutants.ts";
 import { voteMutants } from "./vote-mutants.ts";
 import { witnessLogMutants } from "./witness/log.ts";
 import { witnessRoleMutants } from "./witness/role.ts";
+import { witnessSkippingMutants } from "./witness/skipping.ts";
 
 /** All mutants, in the order in which they are run and shown. */
 export const catalogue: readonly Mutant[] = [
@@ -78,6 +79,7 @@ export const catalogue: readonly Mutant[] = [
   ...retirementMutants,
   ...witnessLogMutants,
   ...witnessRoleMutants,
+  ...witnessSkippingMutants,
   ...readMutants,
   ...followerReadMutants,
   ...writeMutants,

@@ -18,6 +18,12 @@ export const group: Pick<TestedMutant, "level" | "tests"> = {
 /** A test of the leader's part alone must find the mutant. */
 export const keeper: typeof group = { level: "unit", tests: [`${runtime}/witness/keeper.test.ts`] };
 
+/** A test of a witness with a narrow link or a small disk must find the mutant. */
+export const small: typeof group = {
+  level: "unit",
+  tests: ["packages/runtime/test/small-witness.test.ts"],
+};
+
 /** A test of who leads must find the mutant. */
 export const leading: typeof group = {
   level: "unit",

@@ -10,7 +10,7 @@ export const witnessLogMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/rules.ts`,
-        find: "Math.min(commitIndex, ...matchIndexes)",
+        find: "Math.min(commitIndex, ...halves.map((voters) => heldIndex(voters, holdings)))",
         replace: "commitIndex",
       },
     ],
@@ -23,8 +23,8 @@ export const witnessLogMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/rules.ts`,
-        find: "[...each.voters, ...each.votersOutgoing]",
-        replace: "each.voters",
+        find: "[each.voters, each.votersOutgoing]",
+        replace: "[each.voters]",
       },
     ],
     why: "The witness drops what a voter of the old half lacks.",
@@ -35,7 +35,7 @@ export const witnessLogMutants: readonly Mutant[] = [
     property: "DUR",
     patches: [
       {
-        file: `${runtime}/witness/keeper.ts`,
+        file: `${runtime}/witness/group-view.ts`,
         find: "[node.confState, ...changes.flatMap(({ data }) => decodeConfChange(data).result ?? [])]",
         replace: "[node.confState]",
       },
@@ -159,8 +159,8 @@ export const witnessLogMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/keeper.ts`,
-        find: "this.#toldIndex, snapshot?.index ?? none)",
-        replace: "this.#toldIndex)",
+        find: "skippableIndex, snapshot?.index ?? none)",
+        replace: "skippableIndex)",
       },
     ],
     why: "A change forgets what a new witness has skipped.",
@@ -198,7 +198,7 @@ export const witnessLogMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/snapshots/sender.ts`,
-        find: "witnesses.keeper?.maySkip(peer, newest.snapshot.index) === true",
+        find: "witnesses.keeper?.allowSkip(peer, one.snapshot.index) === true",
         replace: "true",
       },
     ],
@@ -237,8 +237,8 @@ export const witnessLogMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/keeper.ts`,
-        find: "if (this.#volume + entryOverheadBytes + bytes <= volumeMax) continue;",
-        replace: "if (bytes >= 0) continue;",
+        find: "offer !== undefined && volume + addedBytes <= offer.volumeMax",
+        replace: "offer !== undefined",
       },
     ],
     why: "Commands fill the disk of the witness, and the dead voter can never be removed.",

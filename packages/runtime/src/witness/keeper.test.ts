@@ -101,6 +101,10 @@ describe("a witness may drop", () => {
     expect([toldAfter(1), toldAfter(1)]).toEqual([40, 70]);
   });
 
+  test("what all but one of four members have", () => {
+    expect(kept([1, 2, 3, 4, 9], { 2: 40, 3: 60 }).toldAfter(2)).toBe(60);
+  });
+
   test("nothing that an outgoing voter lacks", () => {
     const { node, toldAfter } = kept([1, 3, 9], { 2: 40 });
     node.confState = { ...node.confState, votersOutgoing: [1, 2, 9] };
@@ -135,6 +139,23 @@ describe("a voter that is to vote beside a witness must have", () => {
     expect(toldAfter(2)).toBe(40);
     expect(keeper.checkVoters([1, 3, 9])?.code).toBe("unavailable");
     expect(keeper.checkVoters([1, 4, 9])).toBeUndefined();
+  });
+
+  test("what the witness has skipped", () => {
+    const { keeper } = kept([1, 2, 9], { 3: 69, 4: 70 });
+    expect(keeper.allowSkip(9, 70)).toBe(true);
+    expect(keeper.checkVoters([1, 3, 9])?.code).toBe("unavailable");
+    expect(keeper.checkVoters([1, 4, 9])).toBeUndefined();
+  });
+
+  test("what a lagging witness may yet skip, as of the first check under these voters", () => {
+    const matched = { 3: 99, 9: 20 };
+    const { node, keeper } = kept([1, 2, 9], matched);
+    expect(keeper.checkVoters([1, 3, 9])?.code).toBe("unavailable");
+    [matched[3], node.commitIndex] = [100, 200];
+    expect(keeper.checkVoters([1, 3, 9])).toBeUndefined();
+    node.confIndex = 150;
+    expect(keeper.checkVoters([1, 3, 9])?.code).toBe("unavailable");
   });
 
   test("what the leader's snapshot covers, unless every majority has it anyway", () => {
@@ -191,6 +212,35 @@ test("commands wait for a witness that is needed and silent, whatever it has las
   expect([keeper.holdsCommands, keeper.checkCommand(2000)]).toEqual([true, undefined]);
   silent.delete(9);
   expect([keeper.holdsCommands, keeper.checkCommand(2000)]).toEqual([false, "wait"]);
+});
+
+describe("while a member has yet to acknowledge the last entry", () => {
+  /** Appends entry 101, and returns a function by which node 2 acknowledges it. */
+  function pending(roomBytes?: number) {
+    const matched = { 2: 100 };
+    const { node, keeper, answer } = kept([1, 2, 9], matched);
+    answer(2);
+    keeper.checkCommand(0);
+    if (roomBytes !== undefined) answer(9, roomBytes);
+    node.lastIndex = 101;
+    keeper.onTicks(1);
+    const acknowledge = (): void => void ([matched[2], node.commitIndex] = [101, 101]);
+    return { keeper, answer, acknowledge };
+  }
+
+  test("a command that the witness could never take waits for that member", () => {
+    const { keeper, acknowledge } = pending(1_000_000);
+    expect(keeper.checkCommand(2_000_000)).toBe("wait");
+    acknowledge();
+    expect(keeper.checkCommand(2_000_000)).toBeUndefined();
+  });
+
+  test("a new leader takes only small commands until it has an offer", () => {
+    const { keeper, answer } = pending();
+    expect([keeper.checkCommand(1000), keeper.checkCommand(100_000)]).toEqual([undefined, "wait"]);
+    answer(9, 1_000_000);
+    expect(keeper.checkCommand(100_000)).toBeUndefined();
+  });
 });
 
 test("a first witness is called, and may vote, once the other members have answered", () => {

@@ -1,0 +1,162 @@
+import type { Mutant } from "../mutant.ts";
+import { keeper, runtime, small } from "./catchers.ts";
+
+/** Bugs in what a witness with a narrow link or a small disk skips, and in what its leader appends. */
+export const witnessSkippingMutants: readonly Mutant[] = [
+  {
+    id: "M19-two-members-may-lack",
+    ...keeper,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/rules.ts`,
+        find: "quorum(voters.length) - witnessCount - 1",
+        replace: "quorum(voters.length) - witnessCount",
+      },
+    ],
+    why: "The witness drops what some majority has on no voter with state.",
+  },
+  {
+    id: "M19-change-ignores-skipped",
+    ...keeper,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "this.#toldIndex, this.#skippedIndex)",
+        replace: "this.#toldIndex)",
+      },
+    ],
+    why: "A new voter lacks what the witness has skipped.",
+  },
+  {
+    id: "M19-change-ignores-next-skip",
+    ...keeper,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "goneIndex, skippableIndex,",
+        replace: "goneIndex,",
+      },
+    ],
+    why: "Between two changes, the witness skips what only the voters before the first one have.",
+  },
+  {
+    id: "M20-lagging-witness-never-skips",
+    ...small,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/feed.ts`,
+        find: "reach < dueIndex || isFar",
+        replace: "isFar",
+      },
+    ],
+    why: "A witness on a narrow link stays behind for as long as the backlog takes.",
+  },
+  {
+    id: "M20-needed-witness-skips-late",
+    ...small,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/feed.ts`,
+        find: "(isNewPeriod || this.isNeeded)",
+        replace: "isNewPeriod",
+      },
+    ],
+    why: "After the failure of a member, writes wait for the next period.",
+  },
+  {
+    id: "M20-snapshot-behind-entries",
+    ...small,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/feed.ts`,
+        find: "options.network.dropAppends(this.id);",
+        replace: "",
+      },
+    ],
+    why: "The snapshot waits behind the entries that it replaces.",
+  },
+  {
+    id: "M20-sent-beyond-offer",
+    ...small,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/feed.ts`,
+        find: "if (!this.#isOverOffer()) return false;",
+        replace: "if (this.id > none) return false;",
+      },
+    ],
+    why: "Two sound members fill the disk of their witness.",
+  },
+  {
+    id: "M20-limit-only-when-needed",
+    ...small,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "(feed.lacksRoom && !feed.isNeeded)",
+        replace: "!feed.isNeeded",
+      },
+    ],
+    why: "While a frozen member seems to keep up, the leader appends more than the witness can take.",
+  },
+  {
+    id: "M20-full-witness-limits-members",
+    ...small,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "isShort && this.#hasRoomAhead(0, 0)",
+        replace: "false",
+      },
+    ],
+    why: "A witness without room stops two sound members.",
+  },
+  {
+    id: "M20-limit-lifted-at-once",
+    ...keeper,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "isShort && this.#hasRoomAhead(0, 0)",
+        replace: "isShort",
+      },
+    ],
+    why: "A shrinking offer lifts the limit while a member is frozen.",
+  },
+  {
+    id: "M20-first-offer-not-awaited",
+    ...keeper,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "this.#periodIndex === none && this.#view.isHeard(feed.id)",
+        replace: "false",
+      },
+    ],
+    why: "A new leader appends more than the witness can take before it has asked.",
+  },
+  {
+    id: "M20-lagging-witness-counted",
+    ...small,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/explain/peers.ts`,
+        find: "if (isWitnessBehind(status, voter)) return false;",
+        replace: "",
+      },
+    ],
+    why: "The status says that a voter may be lost, although the witness is behind.",
+  },
+];
