@@ -171,6 +171,18 @@ longTest.each(["leader", "follower"])(
   },
 );
 
+test("a session repeats no command that takes as long as those before it", async () => {
+  const cluster = await slowGroup({}, () => 400);
+  const { replica } = at(cluster.followers, 0);
+  const session = await cluster.done(openSession(replica, { clock: cluster.clock }));
+  for (const text of ["a", "b"]) await cluster.done(session.propose(text));
+  await cluster.run(1000);
+  const before = replica.status().last.index;
+  await cluster.done(session.propose("x", { timeoutMs: 600 }));
+  await cluster.run(1000);
+  expect(replica.status().last.index - before).toBe(1);
+});
+
 test.each(["leader", "follower"])(
   "a session at a %s repeats no command that waits",
   async (role) => {

@@ -138,6 +138,12 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     );
   }
 
+  /** See `Strain.commandDelayMs`. */
+  get delayMs(): number {
+    const window = this.ensureWindow();
+    return window.isStalled(this.#rooms.clock.now(), "first") ? 0 : window.delayMs;
+  }
+
   /** Whether many bytes are in flight, and commands take far longer than the fixed delay. */
   get hasBytesQueued(): boolean {
     const { weight, delayMs, fixedMs } = this.ensureWindow();

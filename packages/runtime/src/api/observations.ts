@@ -164,6 +164,8 @@ export interface Strain {
    * @internal
    */
   readonly isCongested?: boolean | undefined;
+  /** How long the latest commands have taken; 0 if those in flight have stalled. @internal */
+  readonly commandDelayMs?: number | undefined;
   /** How long the oldest read has been waiting. */
   readonly readStalledMs: number;
   /** How long the current write to the log has taken, counted in ticks. */

@@ -124,6 +124,7 @@ const strain: Field<"strain"> = objectOf({
   runningCall: optional(text),
   applyOverloadedMs: optional(figure),
   isCongested: optional(flag),
+  commandDelayMs: optional(figure),
   applyBlockedMs: optional(figure),
   readStalledMs: figure,
   writingMs: figure,

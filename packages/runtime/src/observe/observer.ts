@@ -159,6 +159,7 @@ export class Observer {
       runningCall: state.queue.running,
       applyOverloadedMs: this.bottlenecks.applyOverloadedMs,
       isCongested: calls.admission.isCongested,
+      commandDelayMs: calls.admission.delayMs,
       applyBlockedMs: state.pace.repeatedBlockMs,
       readStalledMs: this.#read.lastedMs(now),
       writingMs: writingTicks * this.#rooms.options.tickMs,

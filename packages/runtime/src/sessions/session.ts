@@ -78,7 +78,8 @@ export interface Session {
   /**
    * Like `propose` of a replica, but it tries again, until the deadline, when the outcome of an attempt is
    * unknown, when another leader's entry has taken its place, or when no answer has come in half of the
-   * remaining time. Many calls may be in progress at once.
+   * remaining time. Many calls may be in progress at once. If an attempt is lost while later commands
+   * arrive, its command takes effect after them.
    *
    * Rejects with "not-applied" as a replica does, and with `busy` if the oldest unfinished command is 1024
    * commands back. Rejects with "unknown" if time runs out, or the replica stops, after an attempt that may

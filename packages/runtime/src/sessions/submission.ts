@@ -3,6 +3,7 @@ import type { Clock, Timer } from "../api/ports.ts";
 import type { Applied, CallOptions, TermOption } from "../api/replica.ts";
 import type { ReplicaStatus } from "../api/status.ts";
 import { checkTerm, onRepeat, type ProposalOptions } from "../options/call.ts";
+import { fixedSpread } from "../queues/cost-model.ts";
 import type { Line } from "../queues/line.ts";
 import { retrying, routinely } from "../time/routine.ts";
 import { Scope } from "../time/scope.ts";
@@ -232,12 +233,14 @@ class Submission {
   }
 
   /** Makes another attempt if there is no answer in half of the time that is left, which is `leftMs`. */
-  #repeatIfSilent(leftMs: number): void {
+  #repeatIfSilent(leftMs: number, waitedMs = 0): void {
     if (leftMs < silenceMsMin) return;
     this.#next = this.#submitter.clock.setTimer(leftMs / 2, () => {
       // The node that has the command may have lost it, so it is repeated, and the first answer counts. But
       // if the command is known to wait in a queue, another attempt would only add to the load.
-      if (isKnownToWait(this.#submitter.replica)) this.#repeatIfSilent(leftMs / 2);
+      const silentMs = waitedMs + leftMs / 2;
+      if (isKnownToWait(this.#submitter.replica, silentMs))
+        this.#repeatIfSilent(leftMs / 2, silentMs);
       else void this.attempt();
     });
     routinely(this.#next, retrying);
@@ -251,12 +254,14 @@ interface Caller {
   reject(error: unknown): void;
 }
 
-/** Whether a command is more likely to wait, for a leader or behind others, than to be lost. */
-function isKnownToWait(replica: Proposer): boolean {
+/** Whether a command that has had no answer for `silentMs` is more likely to be on its way than to be lost. */
+function isKnownToWait(replica: Proposer, silentMs: number): boolean {
   const waitsForLeader = replica.waitsForLeader?.();
   if (waitsForLeader === true) return true;
   const status: Partial<ReplicaStatus> | undefined = replica.status?.();
-  return status?.strain?.isCongested === true || (waitsForLeader ?? status?.leader === none);
+  const { isCongested = false, commandDelayMs = 0 } = status?.strain ?? {};
+  if (isCongested || silentMs < fixedSpread * commandDelayMs) return true;
+  return waitsForLeader ?? status?.leader === none;
 }
 
 function resultOf({ index, result }: Applied): SessionResult {
