@@ -218,11 +218,4 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "Among throttled processes, a disk whose syncs take 54 ms longer than the others is not reported, as " +
       "in 0.8.0. 0.7.0 reports it as slow, although it delays no call.",
   },
-  {
-    days: ["bad:158678234"],
-    failure: /^late-to-serve: phase 2, .* the leader reaches the third member at 0.5 Mbit/,
-    cause:
-      "Whenever a follower's window has run empty, it assumes again that its link carries 2 Mbit/s. On a " +
-      "narrower link, its large commands then fail for 20 s, against 35 s in 0.8.0 and 10 s in 0.7.0.",
-  },
 ];

@@ -104,7 +104,8 @@ export class HealthMonitor {
       return true;
     }
     // Commands that arrive no faster than the leader's links carry them can fill those links without waiting.
-    if (calls.admission.hasBytesQueued) return true;
+    // So can those with short timeouts, of which the excess is refused at once.
+    if (calls.admission.hasBytesQueued || calls.admission.refusingMs > 0) return true;
     return membersOf(node.confState).some(
       (id) => options.network.queuedBytes(id) > smallFrameBytesMax,
     );

@@ -115,3 +115,15 @@ test("a longer fixed delay is not taken for a lower rate, although all commands 
   const counts = [1, 20, 20, 20].map((countMax) => trip(100_000, countMax, 1200));
   expect(counts.at(-1)).toBe(20);
 });
+
+test("a light load gets no allowance while commands take half as long as the next one may", () => {
+  const window = new CommandWindow({ queueMs: leaderQueueMs });
+  window.serve(window.enter(100, 0), 1);
+  const flight = window.enter(25_000, 1);
+  window.join(flight, 25_000, 0);
+  window.serve(flight, 41);
+  window.enter(60_000, 100);
+  expect(window.hasRoom(20_000, 70, { now: () => 110 })).toBe(true);
+  expect(window.hasRoom(20_000, 70, { now: () => 140 })).toBe(false);
+  expect(window.hasRoom(20_000, 5000, { now: () => 140 })).toBe(true);
+});

@@ -1,6 +1,6 @@
 import { assert, none } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
-import { CostModel, fixedSpread } from "./cost-model.ts";
+import { contrastMin, CostModel, fixedSpread } from "./cost-model.ts";
 
 /**
  * - `calm`: no command waits for room in the window.
@@ -240,7 +240,7 @@ export class CommandWindow {
     const spareMs = this.#spareMs(leftMs);
     // A second command keeps the group busy while the first is answered, so it only needs the time.
     const queueMs = count === 1 ? Infinity : this.#queueMs();
-    if (!this.#fitsWeight(weight, Math.min(queueMs, spareMs), leftMs)) return false;
+    if (!this.#fitsWeight(weight, Math.min(queueMs, spareMs), leftMs, clock)) return false;
     const { apply } = this.#options;
     if (apply === undefined) return true;
     return this.#fitsApply(apply.cost, Math.min(queueMs, this.#workMs(apply, spareMs)), clock);
@@ -374,18 +374,27 @@ export class CommandWindow {
   }
 
   /** Whether links and disks take another `weight` within `queueMs`. */
-  #fitsWeight(weight: number, queueMs: number, leftMs: number): boolean {
+  #fitsWeight(weight: number, queueMs: number, leftMs: number, clock: Pick<Clock, "now">): boolean {
     const cost = this.#cost;
     if (this.#weight < smallWeight) return true;
     const fits = this.#weight + weight <= cost.amountWithin(queueMs);
     const isOverloaded = this.#state === "overloaded";
-    if (!isOverloaded && !this.#hasQueued && this.isLight) return true;
+    const isAssumed = !isOverloaded && !this.#hasQueued && this.isLight;
+    if (isAssumed && (fits || !this.#isOverdue(leftMs, clock))) return true;
     if (this.#weight < this.#hurriedWeight && this.#isUntried) return true;
     if (this.#needsContrast(weight, leftMs)) return true;
     if (!isOverloaded && !this.hasStandingQueue) return fits;
     // One command at a time cannot show how much of its delay is fixed, so a second one may enter.
     if (this.#count === 1 && !cost.hasLine && leftMs > 2 * this.#latestMs) return true;
     return fits && this.#weight + weight <= cost.provenRate * overloadedShare * leftMs;
+  }
+
+  /** Whether commands already queue for half as long as one with `leftMs` may, so that no load is light. */
+  #isOverdue(leftMs: number, clock: Pick<Clock, "now">): boolean {
+    const cost = this.#cost;
+    const fixedMs = fixedSpread * this.fixedMs;
+    const delayMs = Math.max(this.#delayMs, this.oldestMs(clock.now()));
+    return cost.isSteep && delayMs - fixedMs > Math.max(0, leftMs - fixedMs) / 2;
   }
 
   /** Whether no round trip has shown what the assumed weight takes. */
@@ -472,7 +481,8 @@ export class CommandWindow {
   #hasJumped(weight: number, ms: number): boolean {
     const cost = this.#cost;
     if (!cost.hasLine || this.#state === "overloaded") return false;
-    return 2 * weight <= cost.largestAmount && ms > cost.longestMs(weight) && this.#showsQueue(ms);
+    const isSlower = ms > contrastMin * cost.longestMs(weight) && this.#showsQueue(ms);
+    return isSlower && 2 * weight <= cost.largestAmount;
   }
 
   /** The flights from `oldest` to `newest` have been served at once, of `count` commands in flight. */
