@@ -17,11 +17,11 @@ const stateMachine = {
 } as const;
 
 /** Node 1 leads. The links of the witness carry `bytesPerMs`, and its disk has `capacityBytes`. */
-async function group({ bytesPerMs = Infinity, capacityBytes = 2 ** 30 }) {
-  const cluster = newCluster(3, { segmentBytes: 64 * 1024 });
+async function group({ bytesPerMs = Infinity, capacityBytes = 2 ** 30, size = 3 }) {
+  const cluster = newCluster(size, { segmentBytes: 64 * 1024 });
   const links = new NarrowLinks();
   const networkOf = (id: number) => links.wrap(id, cluster.hub.network(id), cluster.clock);
-  for (const id of [1, 2]) {
+  for (const id of cluster.voters.filter((each) => each !== 3)) {
     await startMember(cluster, id, { stateMachine, network: networkOf(id), leadsFirst: id === 1 });
   }
   const disk = new MemoryDisk({ capacityBytes });
@@ -116,10 +116,43 @@ describe("a witness with a small disk", () => {
     },
   );
 
-  test("sets no limit to commands that it could never take", async () => {
+  test("is not filled behind one command that exceeds its offer", async () => {
+    const { cluster, leader, other, witness } = await group({ capacityBytes });
+    cluster.hub.meddle(({ from, to }) => (from === other.id || to === other.id ? 0 : 1));
+    cluster.propose(leader, text.repeat(16));
+    await importFor(cluster, leader, 400);
+    expect(witness.replica.status().state).toBe("running");
+  });
+
+  test("is sent what exceeds its offer, if the other member answers but cannot write", async () => {
+    const { cluster, leader, other } = await group({ capacityBytes });
+    other.disk.holdsSyncs = true;
+    await cluster.write(leader, text.repeat(16));
+  });
+
+  test("is not filled while it helps two members of three to commit", async () => {
+    const { cluster, leader, witness } = await group({ capacityBytes, size: 4 });
+    const states = new Set<string>();
+    witness.replica.subscribe(() => states.add(witness.replica.status().state));
+    cluster.kill(4);
+    expect(await importFor(cluster, leader, 2000)).toContain("resolved");
+    expect(states).not.toContain("full");
+  });
+
+  test("does not keep back commands that it could never take", async () => {
     const { cluster, leader } = await group({ capacityBytes });
     const calls = Array.from({ length: 3 }, () => cluster.propose(leader, text.repeat(30)));
     await cluster.within(500, () => calls.every(({ code }) => code === "resolved"));
+  });
+
+  test("sets no limit once other files have nearly filled it", async () => {
+    const { cluster, leader, disk } = await group({ capacityBytes });
+    disk.capacityBytes = disk.bytes + 50_000;
+    await cluster.run(1500);
+    await importFor(cluster, leader, 300);
+    const { lastIndex } = leader.raft;
+    for (let count = 0; count < 10; count++) cluster.propose(leader, text);
+    expect(leader.raft.lastIndex).toBe(lastIndex + 10);
   });
 
   test("serves again without a restart, once other files have left its disk", async () => {

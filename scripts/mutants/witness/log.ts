@@ -49,7 +49,7 @@ export const witnessLogMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/keeper.ts`,
-        find: "if (commitIndex < this.#startIndex) return;",
+        find: "if (this.#view.mayMissChange()) return;",
         replace: "",
       },
     ],
@@ -172,8 +172,8 @@ export const witnessLogMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/keeper.ts`,
-        find: "this.#startIndex, this.#toldIndex,",
-        replace: "this.#startIndex,",
+        find: "this.#view.startIndex, this.#toldIndex,",
+        replace: "this.#view.startIndex,",
       },
     ],
     why: "A new voter lacks what the witness has dropped.",
@@ -185,7 +185,7 @@ export const witnessLogMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/keeper.ts`,
-        find: "Math.max(this.#startIndex, this.#toldIndex,",
+        find: "Math.max(this.#view.startIndex, this.#toldIndex,",
         replace: "Math.max(this.#toldIndex,",
       },
     ],

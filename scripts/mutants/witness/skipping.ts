@@ -62,7 +62,7 @@ export const witnessSkippingMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/feed.ts`,
-        find: "(isNewPeriod || this.isNeeded)",
+        find: "(isNewPeriod || this.isUrgent)",
         replace: "isNewPeriod",
       },
     ],
@@ -114,11 +114,11 @@ export const witnessSkippingMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/keeper.ts`,
-        find: "isShort && this.#hasRoomAhead(0, 0)",
-        replace: "false",
+        find: "feed.lacksRoom = isShort;",
+        replace: "",
       },
     ],
-    why: "A witness without room stops two sound members.",
+    why: "A witness without room lets two sound members take only one command at a time.",
   },
   {
     id: "M20-limit-lifted-at-once",
@@ -127,11 +127,11 @@ export const witnessSkippingMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/keeper.ts`,
-        find: "isShort && this.#hasRoomAhead(0, 0)",
-        replace: "isShort",
+        find: 'if (!this.#hasRoomAhead(0, 0)) return "wait";',
+        replace: "",
       },
     ],
-    why: "A shrinking offer lifts the limit while a member is frozen.",
+    why: "What exceeds the room of the witness is appended while a member is frozen.",
   },
   {
     id: "M20-first-offer-not-awaited",
@@ -158,5 +158,57 @@ export const witnessSkippingMutants: readonly Mutant[] = [
       },
     ],
     why: "The status says that a voter may be lost, although the witness is behind.",
+  },
+  {
+    id: "M19-skips-despite-hidden-change",
+    ...keeper,
+    property: "DUR",
+    patches: [
+      {
+        file: `${runtime}/witness/group-view.ts`,
+        find: "!this.mayMissChange() ||",
+        replace: "true ||",
+      },
+    ],
+    why: "A new leader lets the witness skip what the new voter of its predecessor's change lacks.",
+  },
+  {
+    id: "M20-large-command-lifts-limit",
+    ...small,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "feed.lacksRoom = isShort;",
+        replace: "feed.lacksRoom = true;",
+      },
+    ],
+    why: "Small commands follow a large one, and fill the disk of the witness.",
+  },
+  {
+    id: "M20-stuck-member-unnoticed",
+    ...small,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "(isNeeded || isStuck)",
+        replace: "isNeeded",
+      },
+    ],
+    why: "Entries are kept from the witness for ever, since a member that cannot write seems to keep up.",
+  },
+  {
+    id: "M20-needed-witness-gets-more",
+    ...small,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "!feed.isUrgent && !isShort",
+        replace: "!isShort",
+      },
+    ],
+    why: "A witness that cannot skip is sent more than it has offered to take.",
   },
 ];

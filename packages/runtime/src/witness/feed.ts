@@ -18,6 +18,8 @@ export class WitnessFeed {
   offer: Offer | undefined;
   /** Whether nothing is committed without this witness, as of the last tick. */
   isNeeded = false;
+  /** Whether it is needed, or entries have gone uncommitted for so long that it may be. */
+  isUrgent = false;
   /** Whether it is so short of room that it sets no limit to the members. */
   lacksRoom = false;
   readonly #rooms: RoomsWith<"snapshots">;
@@ -53,11 +55,11 @@ export class WitnessFeed {
     if (!this.#isOverOffer()) return false;
     // Whatever is not committed has room, since the leader appends no more than that.
     const { commitIndex } = this.#rooms.node;
-    return !this.isNeeded || this.#wouldSkip(commitIndex);
+    return !this.isUrgent || this.#wouldSkip(commitIndex);
   }
 
   /**
-   * Lets the witness skip if that is due. A sound one has `dueIndex`. While it is not needed, it skips at most
+   * Lets the witness skip if that is due. A sound one has `dueIndex`. Unless it is urgent, it skips at most
    * once in a period. Returns whether its offer has become outdated.
    */
   onTicks(count: Ticks, dueIndex: LogIndex, isNewPeriod: boolean): boolean {
@@ -71,10 +73,10 @@ export class WitnessFeed {
     const hasSkipped = this.#skip !== undefined;
     this.#skip = undefined;
     // The offer from before a skip says nothing about the next one.
-    if (hasSkipped && !this.isNeeded) return true;
-    const isFar = this.isNeeded && view.appliedBytesAfter(reach) > smallBytes;
+    if (hasSkipped && !this.isUrgent) return true;
+    const isFar = this.isUrgent && view.appliedBytesAfter(reach) > smallBytes;
     const isDue = reach < dueIndex || isFar || this.#isOverOffer();
-    if (isDue && (isNewPeriod || this.isNeeded) && view.isHeard(this.id)) this.#beginSkip();
+    if (isDue && (isNewPeriod || this.isUrgent) && view.isHeard(this.id)) this.#beginSkip();
     return hasSkipped || (this.offer?.matchIndex === none && this.#matchIndex() > none);
   }
 

@@ -9,17 +9,31 @@ import {
 } from "@quorate/core";
 import type { RoomsWith } from "../base/rooms.ts";
 import { entryOverheadBytes } from "./offers.ts";
-import { droppableIndex, type Holdings, mayLackInJoint, needsWitness } from "./rules.ts";
+import {
+  droppableIndex,
+  type Holdings,
+  mayLackInJoint,
+  mayLackUnderAnyChange,
+  needsWitness,
+} from "./rules.ts";
 
 type UsedRooms = RoomsWith<"network" | "state" | "snapshots" | "calls" | "members">;
 
 /** What a leader can tell of its group at this moment, in the terms of the rules for witnesses. */
 export class GroupView {
   readonly isWitness = (id: NodeId): boolean => this.#rooms.members.isWitness(id);
+  /** An entry of this term. Whatever an earlier leader has let a witness drop or skip comes before it. */
+  readonly startIndex: LogIndex;
   readonly #rooms: UsedRooms;
 
   constructor(rooms: UsedRooms) {
     this.#rooms = rooms;
+    this.startIndex = rooms.node.lastIndex;
+  }
+
+  /** Whether a change of members that this leader's log lacks may still be committed. */
+  mayMissChange(): boolean {
+    return this.#rooms.node.commitIndex < this.startIndex;
   }
 
   /** The witnesses among the members, learners included. */
@@ -57,9 +71,11 @@ export class GroupView {
    */
   maySkip(id: NodeId, index: LogIndex): boolean {
     const holdings = this.holdings();
-    return this.#configurations()
-      .filter((each) => isJoint(each) && each.voters.includes(id))
-      .every((joint) => mayLackInJoint(joint, id, index, holdings));
+    return this.#configurations().every((each) =>
+      isJoint(each)
+        ? !each.voters.includes(id) || mayLackInJoint(each, id, index, holdings)
+        : !this.mayMissChange() || mayLackUnderAnyChange(each, id, index, holdings),
+    );
   }
 
   holdings(): Holdings {

@@ -176,6 +176,24 @@ test("a witness is not sent a snapshot that a joint configuration, even a propos
 });
 
 test.for([
+  { voters: [1, 2, 9], learners: [], lagging: 2, maySkip: true },
+  { voters: [1, 2, 3, 9], learners: [], lagging: 2, maySkip: true },
+  { voters: [1, 2, 9], learners: [4], lagging: 2, maySkip: true },
+  { voters: [1, 2, 9], learners: [4], lagging: 4, maySkip: false },
+  { voters: [1, 2, 3, 4, 9], learners: [], lagging: 2, maySkip: false },
+])(
+  "a new leader allows for a joint change that its log lacks: $voters and $learners, without $lagging",
+  ({ voters, learners, lagging, maySkip }) => {
+    const { node, keeper } = kept(voters, { [lagging]: 0 });
+    node.confState = { ...node.confState, learners };
+    node.commitIndex = 9;
+    expect(keeper.allowSkip(9, 9)).toBe(maySkip);
+    node.commitIndex = 10;
+    expect(keeper.allowSkip(9, 9)).toBe(true);
+  },
+);
+
+test.for([
   { outgoing: [1, 2, 9], voters: [1, 2, 9], lagging: [2], maySkip: true },
   { outgoing: [1, 2, 9], voters: [2, 3, 9], lagging: [2], maySkip: true },
   { outgoing: [1, 2, 9], voters: [1, 3, 9], lagging: [3], maySkip: false },

@@ -30,8 +30,6 @@ export class WitnessKeeper {
   readonly term: Term;
   readonly #rooms: UsedRooms;
   readonly #view: GroupView;
-  /** An entry of this term. Whatever an earlier leader has let a witness drop or skip comes before it. */
-  readonly #startIndex: LogIndex;
   /** Whether each member that has answered on its present connection knows witnesses. */
   readonly #answers = new Map<NodeId, boolean>();
   /** One for each witness among the members, as of the last tick. */
@@ -50,7 +48,10 @@ export class WitnessKeeper {
   /** What was committed when this period began, and when the one before did. A sound voter has the latter. */
   #periodIndex: LogIndex = none;
   #dueIndex: LogIndex = none;
-  /** Since when a voter with state has kept that index from growing, and what was committed then. */
+  /** The same for what was appended. If the latter is not committed, the members may be unable to. */
+  #appendedIndex: LogIndex = none;
+  #overdueIndex: LogIndex = none;
+  /** Since when a voter with state has kept the told index from growing, and what was committed then. */
   #stall: { readonly since: number; readonly index: LogIndex; readonly volume: number } | undefined;
   #refusedAt = -Infinity;
 
@@ -58,8 +59,7 @@ export class WitnessKeeper {
     this.#rooms = rooms;
     this.#view = new GroupView(rooms);
     this.term = rooms.node.term;
-    this.#startIndex = rooms.node.lastIndex;
-    this.#tail.reset(this.#startIndex, this.#view.volume());
+    this.#tail.reset(rooms.node.lastIndex, this.#view.volume());
     this.#noteNeeded();
     this.#askOthers();
     this.#askWitnesses(false);
@@ -162,13 +162,15 @@ export class WitnessKeeper {
       return isAwaited && !this.#hasRoomAhead(bytes, smallBytes) ? "wait" : undefined;
     }
     const aheadBytes = aheadBytesOf(offer);
-    const isShort = aheadBytes < Math.max(smallBytes, bytes);
-    if ((feed.isNeeded || !isShort) && this.#hasRoomAhead(bytes, aheadBytes)) return undefined;
+    const isShort = aheadBytes < smallBytes;
+    // A witness that helps to commit cannot skip, so it has no room but its offer.
+    if (!feed.isUrgent && !isShort && this.#hasRoomAhead(bytes, aheadBytes)) return undefined;
     this.#noteNeeded();
     if (feed.isNeeded) return this.#refusalForRoom(feed, offer) ?? "wait";
-    // The limit goes only once the members have shown that they are sound, by committing everything alone.
-    feed.lacksRoom = isShort && this.#hasRoomAhead(0, 0);
-    return feed.lacksRoom ? undefined : "wait";
+    // What the witness has no room for passes only once the members have committed everything alone.
+    if (!this.#hasRoomAhead(0, 0)) return "wait";
+    feed.lacksRoom = isShort;
+    return undefined;
   }
 
   /** Whether with `bytes` more, at most `bytesMax` lie beyond what the group can do without a witness. */
@@ -222,7 +224,7 @@ export class WitnessKeeper {
     // It may yet skip what earlier voters have committed, whose majorities need not meet those of the next.
     const { index } = this.#inherited;
     const skippableIndex = this.#view.holdings().matchIndexOf(id) < index ? index : none;
-    const goneIndex = Math.max(this.#startIndex, this.#toldIndex, this.#skippedIndex);
+    const goneIndex = Math.max(this.#view.startIndex, this.#toldIndex, this.#skippedIndex);
     return Math.max(goneIndex, skippableIndex, snapshot?.index ?? none);
   }
 
@@ -244,8 +246,8 @@ export class WitnessKeeper {
     const { commitIndex } = node;
     this.#ticks = 0;
     [this.#dueIndex, this.#periodIndex] = [this.#periodIndex, commitIndex];
-    // Until then, a change of members that this log lacks may still be committed.
-    if (commitIndex < this.#startIndex) return;
+    [this.#overdueIndex, this.#appendedIndex] = [this.#appendedIndex, node.lastIndex];
+    if (this.#view.mayMissChange()) return;
     const index = (this.#droppableIndex = this.#view.droppableIndex());
     const volume = this.#view.volume();
     const isStalled = index < commitIndex && index <= this.#nextIndex;
@@ -264,7 +266,12 @@ export class WitnessKeeper {
     this.#feeds = view
       .witnesses()
       .map((id) => this.#feedOf(id) ?? new WitnessFeed(this.#rooms, view, id));
-    for (const feed of this.#feeds) feed.isNeeded = isNeeded && this.#votes(feed.id);
+    // A member whose disk is stuck still has all that is committed, as long as the witness is sent nothing.
+    const isStuck = this.#rooms.node.commitIndex < this.#overdueIndex;
+    for (const feed of this.#feeds) {
+      feed.isNeeded = isNeeded && this.#votes(feed.id);
+      feed.isUrgent = (isNeeded || isStuck) && this.#votes(feed.id);
+    }
   }
 
   #feedOf(id: NodeId): WitnessFeed | undefined {

@@ -67,6 +67,23 @@ export function mayLackInJoint(
   return lackingCount + 1 < quorum(voters.length);
 }
 
+/**
+ * Whether `witness` can do without the committed entry at `index`, whatever joint change an earlier leader has
+ * proposed after `confState`. Any of its members may be among the new voters, so all must hold that entry.
+ */
+export function mayLackUnderAnyChange(
+  { voters, learners }: ConfState,
+  witness: NodeId,
+  index: LogIndex,
+  holdings: Holdings,
+): boolean {
+  // Among up to four voters, nothing is committed without the witness unless all the others have it.
+  const allHold = voters.includes(witness) && voters.length - 1 <= quorum(voters.length);
+  return (allHold ? learners : [...voters, ...learners]).every(
+    (id) => holdings.isWitness(id) || holdings.matchIndexOf(id) >= index,
+  );
+}
+
 /** Whether the voters with state that `keepUp` are no majority, in some half of the configuration. */
 export function needsWitness(
   { voters, votersOutgoing }: ConfState,
