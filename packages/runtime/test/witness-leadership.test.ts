@@ -1,9 +1,9 @@
 // Two members with state and a witness, which is node 3 unless a test says otherwise.
 import { describe, expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { Watched } from "./cluster.ts";
+import { type ClusterOptions, Watched } from "./cluster.ts";
 import { textOf } from "./journal.ts";
-import { change, newCluster } from "./led.ts";
+import { change, newCluster, tickMs } from "./led.ts";
 import { eager, startMember, startWitness, witnessed, writeMany } from "./witnessed.ts";
 
 describe("a witness and the leadership", () => {
@@ -127,4 +127,90 @@ describe("a witness and the leadership", () => {
     }
     expect(leader.replica.status().slowMembers).toBeUndefined();
   });
+});
+
+describe("a witness whose other member is cut off from the leader", () => {
+  const leases: ClusterOptions = { raft: { leaseReads: true } };
+  const timeoutMs = 1000;
+
+  /** Returns a group whose other member has asked for votes once. Its later requests get lost. */
+  async function asked(options: ClusterOptions = {}, { lagsFirst = true } = {}) {
+    const group = await witnessed(3, options);
+    const { cluster, leader, other, witness } = group;
+    await cluster.run(1500);
+    const seen = { requestCount: 0, campaignCount: 0 };
+    cluster.links.loses = ({ kind, from, to }) => {
+      if (kind === "pre-vote" && from === witness.id) seen.campaignCount++;
+      if (kind === "pre-vote" && to === witness.id) return seen.requestCount++ > 0;
+      return from === leader.id && to === other.id;
+    };
+    if (lagsFirst) await writeMany(cluster, leader, 5);
+    await cluster.until(() => seen.requestCount > 0);
+    if (!lagsFirst) await writeMany(cluster, leader, 5);
+    await cluster.run(3 * tickMs);
+    expect(seen.campaignCount).toBe(0);
+    return { ...group, seen };
+  }
+
+  test.for([true, false])(
+    "campaigns as soon as the leader is killed, if that member has asked before (behind by then: %s)",
+    async (lagsFirst) => {
+      const { cluster, leader, other } = await asked({}, { lagsFirst });
+      cluster.kill(leader.id);
+      await cluster.within(50, () => other.raft.role === "leader");
+      expect(await cluster.read(other)).toHaveLength(5);
+    },
+  );
+
+  test("campaigns as soon as its lease has ended, if the leader falls silent", async () => {
+    const { cluster, leader, other, seen } = await asked(leases);
+    await cluster.write(leader, "last");
+    cluster.clockOf(leader.id).pause();
+    await cluster.run(timeoutMs - tickMs - 20);
+    expect(seen.campaignCount).toBe(0);
+    await cluster.within(tickMs + 50, () => other.raft.role === "leader");
+  });
+
+  test("keeps the lease that it may owe after a restart, and campaigns when that ends", async () => {
+    const { cluster, leader, other, witness, seen } = await asked(leases);
+    cluster.kill(leader.id);
+    await startWitness(cluster, witness.id, {}, cluster.kill(witness.id).main);
+    await cluster.run(2 * tickMs);
+    seen.requestCount = 0;
+    other.raft.campaign();
+    other.rooms.loop.wake();
+    await cluster.run(timeoutMs - 3 * tickMs);
+    expect([seen.requestCount > 0, seen.campaignCount]).toEqual([true, 0]);
+    await cluster.within(tickMs + 50, () => other.raft.role === "leader");
+  });
+
+  test("asks once for each request, and not at every tick", async () => {
+    const { cluster, leader, other, witness, seen } = await asked({ earlyElections: false });
+    cluster.kill(other.id);
+    cluster.kill(leader.id);
+    await cluster.until(() => witness.raft.role === "pre-candidate");
+    await cluster.run(5 * tickMs);
+    expect([seen.campaignCount, witness.replica.status().electionElapsedTicks]).toEqual([0, 5]);
+  });
+
+  test.for(["has long caught up", "has led since"])(
+    "leaves the next election to that member if it %s",
+    async (since) => {
+      const { cluster, leader, other, witness, seen } = await asked();
+      cluster.links.loses = undefined;
+      if (since === "has led since") {
+        await cluster.done(leader.replica.transferLeadership(other.id));
+        await cluster.done(other.replica.transferLeadership(leader.id));
+      }
+      await cluster.run(since === "has led since" ? tickMs : 3 * timeoutMs);
+      // A new request would tell the witness that the member has caught up.
+      cluster.links.loses = ({ kind, from }) => {
+        if (kind === "pre-vote" && from === witness.id) seen.campaignCount++;
+        return kind === "pre-vote";
+      };
+      cluster.kill(leader.id);
+      await cluster.run(timeoutMs);
+      expect(seen.campaignCount).toBe(0);
+    },
+  );
 });

@@ -72,6 +72,7 @@ export class ReplicaTicks {
       const isHeld = leadership.own.isFrozen || leadership.turn?.holdsTick() === true;
       const passing = isHeld ? 0 : unheld;
       for (let tick = 0; tick < passing; tick++) node.tick();
+      if (passing > 0) this.#rooms.witnesses.own?.campaignIfDue();
     }
     loop.wake();
   }

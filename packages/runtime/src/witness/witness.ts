@@ -1,4 +1,5 @@
 import {
+  type EntryId,
   isUpToDate,
   type LogIndex,
   type Message,
@@ -6,6 +7,7 @@ import {
   none,
   orElse,
   RaftError,
+  type Term,
   type Ticks,
 } from "@quorate/core";
 import type { Call } from "@quorate/wire";
@@ -15,6 +17,9 @@ import { decodeDroppable, encodeRoom } from "./messages.ts";
 
 /** After this many election timeouts without a leader, every voter with state has had its chance. */
 const patienceTimeouts = 2;
+
+/** A voter without a leader asks for votes at least every two election timeouts. One more allows for delays. */
+const rivalTimeouts = 3;
 
 /** A witness stops leading once no voter has come closer for this many election timeouts. */
 const fruitlessTimeouts = 10;
@@ -38,8 +43,15 @@ export class Witness {
   #isAdmitted = false;
   #isMeasuring = false;
   #leaderlessTicks: Ticks = 0;
-  /** Whether a candidate with a shorter log has asked, since this node last had a leader. */
-  #hasRefused = false;
+  /**
+   * The *rivals*: the nodes that have lately asked for a vote, with the ends of their logs. One that is cut off
+   * from the leader asks while this node still follows, and then not again for up to two election timeouts.
+   */
+  readonly #rivals = new Map<NodeId, { readonly last: EntryId; ageTicks: Ticks }>();
+  /** The latest term in which this node has heard from a leader. */
+  #ledTerm: Term = none;
+  /** Whether this node has yet to campaign, if it loses its leader and a rival has a shorter log. */
+  #isCampaignDue = false;
   /** While this node leads: how much its followers have in sum, and for how long that has not grown. */
   #progress = { sum: 0, idleTicks: 0 };
 
@@ -67,34 +79,64 @@ export class Witness {
     if (kind !== "pre-vote") return false;
     const hasWaited =
       this.#leaderlessTicks >= patienceTimeouts * this.#rooms.options.electionTimeoutTicks;
-    return this.#rooms.node.lastIndex === none || !(hasWaited || this.#hasRefused);
+    return this.#rooms.node.lastIndex === none || !(hasWaited || this.#outranksRival());
   }
 
   /** The core has taken `message`. */
   onMessage(message: Message): void {
     const { node } = this.#rooms;
-    if (node.leader !== none) {
-      if (message.from === node.leader) [this.#leaderlessTicks, this.#hasRefused] = [0, false];
-    } else if (message.kind === "pre-vote" || message.kind === "request-vote") {
-      if (isUpToDate(message.last, node.status().last)) return;
-      this.#hasRefused = true;
-      // Another campaign would cut short the one that waits for its votes.
-      if (node.role !== "candidate") node.campaign();
+    if (message.kind === "pre-vote" || message.kind === "request-vote") {
+      this.#rivals.set(message.from, { last: message.last, ageTicks: 0 });
+      // A rival that can get this node's vote is left to win.
+      this.#isCampaignDue = !isUpToDate(message.last, node.status().last);
+      this.campaignIfDue();
+    } else if (message.from === node.leader) {
+      // The rivals in an earlier election may well follow the winner.
+      if (node.term !== this.#ledTerm) this.#rivals.clear();
+      this.#ledTerm = node.term;
+      this.#leaderlessTicks = 0;
+      this.#isCampaignDue = true;
     }
   }
 
+  /**
+   * Campaigns if this node has lost its leader, and a rival cannot win its vote. Call this after the core's
+   * ticks too: the core does not campaign while it owes a lease, so the campaign stays due until then.
+   */
+  campaignIfDue(): void {
+    const { node, options } = this.#rooms;
+    const hasLeader = node.leader !== none && this.#leaderlessTicks < options.electionTimeoutTicks;
+    // Another campaign would cut short the one that waits for its votes.
+    if (!this.#isCampaignDue || hasLeader || node.role === "candidate") return;
+    if (!this.#outranksRival()) return;
+    node.campaign();
+    this.#isCampaignDue = node.role === "follower";
+  }
+
+  /** Whether the log of a rival was shorter than this node's is now. */
+  #outranksRival(): boolean {
+    if (this.#rivals.size === 0) return false;
+    const own = this.#rooms.node.status().last;
+    return [...this.#rivals.values()].some(({ last }) => !isUpToDate(last, own));
+  }
+
   onTicks(count: Ticks): void {
-    const { node } = this.#rooms;
+    const { node, options } = this.#rooms;
+    for (const [id, rival] of this.#rivals) {
+      rival.ageTicks += count;
+      if (rival.ageTicks >= rivalTimeouts * options.electionTimeoutTicks) this.#rivals.delete(id);
+    }
     if (node.role !== "leader") {
       this.#leaderlessTicks += count;
       this.#progress = { sum: 0, idleTicks: 0 };
       return;
     }
-    [this.#leaderlessTicks, this.#hasRefused] = [0, false];
+    this.#leaderlessTicks = 0;
+    this.#rivals.clear();
     const sum = node.status().progress.reduce((total, peer) => total + peer.matchIndex, 0);
     const idleTicks = sum > this.#progress.sum ? 0 : this.#progress.idleTicks + count;
     this.#progress = { sum, idleTicks };
-    if (idleTicks >= fruitlessTimeouts * this.#rooms.options.electionTimeoutTicks) node.stepDown();
+    if (idleTicks >= fruitlessTimeouts * options.electionTimeoutTicks) node.stepDown();
   }
 
   /** Why a command or a change of members that another member has sent here is not taken. */
