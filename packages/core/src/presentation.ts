@@ -10,6 +10,7 @@ export type Section =
   | "the-data-is-gone-after-a-restart"
   | "calls-fail-because-there-is-no-leader"
   | "a-member-is-unreachable-or-falls-behind"
+  | "a-witness-does-not-fit-its-group"
   | "one-member-is-slow"
   | "members-have-different-timeouts"
   | "one-more-failure-would-stop-the-group"

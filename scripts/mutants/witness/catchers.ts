@@ -29,3 +29,9 @@ export const leading: typeof group = {
   level: "unit",
   tests: ["packages/runtime/test/witness-leadership.test.ts"],
 };
+
+/** A test of the founding of a group must find the mutant. */
+export const founding: typeof group = {
+  level: "unit",
+  tests: ["packages/runtime/test/witness-founding.test.ts"],
+};

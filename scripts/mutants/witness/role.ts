@@ -1,5 +1,5 @@
 import type { Mutant } from "../mutant.ts";
-import { group, keeper, leading, runtime, simulated } from "./catchers.ts";
+import { founding, group, keeper, leading, runtime, simulated } from "./catchers.ts";
 
 /** Bugs in when a witness leads and in who takes one, and in the option `ifTerm`. */
 export const witnessRoleMutants: readonly Mutant[] = [
@@ -15,6 +15,83 @@ export const witnessRoleMutants: readonly Mutant[] = [
       },
     ],
     why: "A witness founds the group.",
+  },
+  {
+    id: "M21-leader-erases-rivals",
+    ...leading,
+    property: "AVAIL",
+    patches: [
+      {
+        file: `${runtime}/witness/witness.ts`,
+        find: "if (node.term !== this.#ledTerm) this.#rivals.clear();",
+        replace: "this.#rivals.clear();",
+      },
+    ],
+    why: "A request that has arrived before the leader's last message is forgotten, and writes wait for the next.",
+  },
+  {
+    id: "M21-rivals-outlast-election",
+    ...leading,
+    property: "AVAIL",
+    patches: [
+      {
+        file: `${runtime}/witness/witness.ts`,
+        find: "if (node.term !== this.#ledTerm) this.#rivals.clear();",
+        replace: "",
+      },
+    ],
+    why: "A witness takes the winner of an election for a member that lags, and campaigns beside it.",
+  },
+  {
+    id: "M21-rivals-stay",
+    ...leading,
+    property: "AVAIL",
+    patches: [
+      { file: `${runtime}/witness/witness.ts`, find: "rival.ageTicks += count;", replace: "" },
+    ],
+    why: "A witness campaigns beside a member that has long caught up.",
+  },
+  {
+    id: "M21-campaigns-beside-leader",
+    ...leading,
+    property: "AVAIL",
+    patches: [{ file: `${runtime}/witness/witness.ts`, find: " || hasLeader", replace: "" }],
+    why: "A member that is cut off makes the witness leave a sound leader.",
+  },
+  {
+    id: "M21-waits-beyond-lease",
+    ...leading,
+    property: "AVAIL",
+    patches: [
+      {
+        file: `${runtime}/loop/ticks.ts`,
+        find: "this.#rooms.witnesses.own?.campaignIfDue();",
+        replace: "{}",
+      },
+    ],
+    why: "A campaign that a lease has put off waits for the election timer.",
+  },
+  {
+    id: "M21-campaigns-at-every-tick",
+    ...leading,
+    property: "AVAIL",
+    patches: [
+      {
+        file: `${runtime}/witness/witness.ts`,
+        find: 'this.#isCampaignDue = node.role === "follower";',
+        replace: "",
+      },
+    ],
+    why: "A witness begins its campaign anew at every tick.",
+  },
+  {
+    id: "M21-campaigns-in-lease",
+    ...leading,
+    property: "LIN",
+    patches: [
+      { file: "packages/core/src/raft-node.ts", find: " || owesLease(this.#state)", replace: "" },
+    ],
+    why: "A witness that has restarted asks for votes while a leader may count on it.",
   },
   {
     id: "M21-takes-commands",
@@ -115,6 +192,28 @@ export const witnessRoleMutants: readonly Mutant[] = [
       },
     ],
     why: "Two witnesses can be a majority without any state.",
+  },
+  {
+    id: "M22-two-witnesses-found",
+    ...founding,
+    property: "DUR",
+    patches: [
+      { file: `${runtime}/members/members.ts`, find: " || this.refusesFounding", replace: "" },
+    ],
+    why: "A group is founded with two witnesses, although its founders know that.",
+  },
+  {
+    id: "M22-founded-group-refused",
+    ...founding,
+    property: "AVAIL",
+    patches: [
+      {
+        file: `${runtime}/members/members.ts`,
+        find: "if (lastIndex !== none || !this.#isNew() || this.founded !== undefined) return false;",
+        replace: "",
+      },
+    ],
+    why: "A group that has data is told to start its nodes with empty directories.",
   },
   {
     id: "M22-only-a-witness-left",

@@ -85,3 +85,10 @@ test("a finding about a job adds a sentence, and one about the group changes the
     /^The group needs attention\.\n/,
   );
 });
+
+test("a witness that gets no entries is no spare voter", () => {
+  const refused = { severity: "warning", message: "", remedy: "", peers: [3] } as const;
+  expect(said([node(1), node(2)], [{ code: "witness_refused", ...refused }])).toMatch(
+    /next loss: If a voter is lost/,
+  );
+});

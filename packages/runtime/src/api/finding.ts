@@ -40,6 +40,7 @@ export const findingCodes = [
   "catalog_unavailable",
   "copy_unclaimed",
   // Why there is no leader, or no stable one.
+  "too_many_witnesses",
   "no_majority",
   "instance_stranded",
   "partitioned",
@@ -67,6 +68,7 @@ export const findingCodes = [
   "peer_unreachable",
   "peer_silent",
   "peer_stalled",
+  "witness_refused",
   "instance_silent",
   "member_slow",
   "timing_differs",
@@ -74,6 +76,7 @@ export const findingCodes = [
   "witness_log_grows",
   "witness_behind",
   "no_spare_voter",
+  "state_on_one_voter",
   "voters_not_spread",
   "copies_not_spread",
   // Why calls are refused, or wait.

@@ -304,6 +304,8 @@ export const statusShape: Shape<ReplicaStatus> = objectOf<ReplicaStatus>({
   slowMembers: optional(slowMembersShape),
   lastHandover: optional(handoverShape),
   isWitness: optional(flag),
+  witnesses: optional(ids),
+  refusesFounding: optional(flag),
   witnessTrouble: optional(witnessTrouble),
   fileTrouble: optional(
     objectOf({

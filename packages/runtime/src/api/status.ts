@@ -61,6 +61,10 @@ export interface ReplicaStatus extends Status, ReplicaFigures, Observations {
   readonly slowMembers?: readonly SlowMember[] | undefined;
   /** True if this replica is a witness, and otherwise undefined. */
   readonly isWitness?: boolean | undefined;
+  /** The members that this replica knows to be witnesses, if any are. @internal */
+  readonly witnesses?: readonly NodeId[] | undefined;
+  /** True while this replica founds no group, because several founders are witnesses. @internal */
+  readonly refusesFounding?: boolean | undefined;
   /** What this leader knows to be wrong with a witness. @internal */
   readonly witnessTrouble?: WitnessTrouble | undefined;
   /** The latest handover that this replica has begun or was told of, unless it has failed. @internal */

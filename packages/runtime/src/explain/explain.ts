@@ -11,6 +11,7 @@ import { explainOverload } from "./overload.ts";
 import { explainLinks, explainPeers, explainWork } from "./peers.ts";
 import { explainSlowness } from "./slowness.ts";
 import { explainTiming } from "./timing.ts";
+import { explainVoterKinds } from "./voter-kinds.ts";
 import { explainWitness } from "./witness.ts";
 import { explainWitnessBehind } from "./witness-behind.ts";
 import { type Finding, ranked } from "../api/finding.ts";
@@ -49,6 +50,7 @@ export function explain(given: ReplicaStatus): readonly Finding[] {
       : explainForming({ ...status, forming })),
     ...explainSlowness(status),
     ...explainTiming(status),
+    ...explainVoterKinds(status),
     ...explainWitness(status),
     ...explainWitnessBehind(status),
     ...explainWork(status),

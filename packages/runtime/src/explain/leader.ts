@@ -23,6 +23,8 @@ export function explainLeader(status: ReplicaStatus): readonly Finding[] {
   const { role, leader, confState, id } = status;
   if (role === "leader") return [];
   if (leader !== none) return leaderSilent(status);
+  // No election is meant to succeed, and `too_many_witnesses` says why.
+  if (status.refusesFounding === true) return [];
   if (!votersIn(confState).includes(id)) return [notAVoter(status)];
   const missing = noMajority(status);
   if (missing !== undefined) return [missing];

@@ -83,6 +83,8 @@ function peer(status: ReplicaStatus, contact: PeerContact): readonly Finding[] {
     ];
   }
   if (stalledMs <= 2 * electionTimeoutMs || isSentSnapshot(status, other)) return [];
+  // A witness that gets no entries has a finding that says why.
+  if (status.witnessTrouble?.id === other && status.witnessTrouble.refusal !== undefined) return [];
   // A leader that cannot read its log holds the follower up itself, and has a finding for that.
   if (status.failingTasks?.some(({ name }) => name === "read-log") === true) return [];
   const { matchIndex = none } = status.progress.find((one) => one.id === other) ?? {};

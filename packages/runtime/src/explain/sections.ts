@@ -61,6 +61,12 @@ const findings: readonly (readonly [Section, ...FindingCode[]])[] = [
     "snapshot_under_way",
     "witness_log_grows",
   ],
+  [
+    "a-witness-does-not-fit-its-group",
+    "too_many_witnesses",
+    "witness_refused",
+    "state_on_one_voter",
+  ],
   ["one-member-is-slow", "member_slow"],
   ["members-have-different-timeouts", "timing_differs"],
   [

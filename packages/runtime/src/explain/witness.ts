@@ -15,7 +15,7 @@ export function explainWitness({ id: leader, witnessTrouble }: ReplicaStatus): r
   if (refusal !== undefined) {
     const message = `Node ${leader} gives no entries to node ${id}: ${refusal}.`;
     const remedy = `Remove the cause, or remove node ${id} from the group.`;
-    return [{ code: "peer_stalled", severity: "warning", message, remedy, peers: [id] }];
+    return [{ code: "witness_refused", severity: "warning", message, remedy, peers: [id] }];
   }
   if (growth === undefined) return [];
   const { lacking, forMs, entryCount, bytesPerMs, roomBytes, refusedAgoMs = Infinity } = growth;

@@ -32,6 +32,8 @@ export function replicaStatusOf(status: Status, rooms: Rooms): ReplicaStatus {
     memory: memory.use,
     format: gate?.format,
     isWitness: options.isWitness,
+    witnesses: rooms.members.witnesses(),
+    refusesFounding: rooms.members.refusesFounding || undefined,
     witnessTrouble: rooms.witnesses.trouble,
     fileTrouble: rooms.fileWatch?.trouble,
     failingTasks: rooms.background.failing(),

@@ -140,10 +140,24 @@ export class Members {
     return [...this.#claims.values()].find(({ node }) => node.origin !== undefined)?.node;
   }
 
-  /** Whether `message` asks for votes for a node without a log, which would begin another group. */
+  /**
+   * Whether this node has no log, and helps to begin none, since several founders are witnesses. It knows only
+   * of those that have connected, so a majority that starts before the second witness still founds the group.
+   */
+  get refusesFounding(): boolean {
+    const { lastIndex, confState } = this.#rooms.node;
+    if (lastIndex !== none || !this.#isNew() || this.founded !== undefined) return false;
+    return confState.voters.filter((id) => this.isWitness(id)).length > 1;
+  }
+
+  /**
+   * Whether `message` asks for votes for a node without a log, which would begin another group, or one with
+   * too many witnesses.
+   */
   isFutile(message: Message): boolean {
     const isCandidacy = message.kind === "pre-vote" || message.kind === "request-vote";
-    return isCandidacy && message.last.index === none && this.founded !== undefined;
+    if (!isCandidacy || message.last.index !== none) return false;
+    return this.founded !== undefined || this.refusesFounding;
   }
 
   /** Where the group began; undefined until the log says so. */
@@ -168,6 +182,13 @@ export class Members {
   isWitness(id: NodeId): boolean {
     if (!this.#mayHaveWitness) return false;
     return isOfWitness(incarnationOf(this.#latest.table, id) ?? this.#recorder.incarnationOf(id));
+  }
+
+  /** Returns the members of the core's configuration that are known to be witnesses; undefined if none is. */
+  witnesses(): readonly NodeId[] | undefined {
+    if (!this.#mayHaveWitness) return undefined;
+    const ids = membersOf(this.#rooms.node.confState).filter((id) => this.isWitness(id));
+    return ids.length === 0 ? undefined : ids;
   }
 
   /** Returns the members of the core's configuration that have a state machine, which a witness has not. */

@@ -2,7 +2,7 @@ import { type ConfState, type NodeId, quorum } from "@quorate/core";
 import type { Finding } from "../api/finding.ts";
 import type { GroupUpdate } from "../api/group-update.ts";
 import { spareVoters } from "../base/majority.ts";
-import { hasBadDisk, isWitnessBehind } from "../explain/loss.ts";
+import { hasBadDisk } from "../explain/loss.ts";
 import { capitalized, named } from "../explain/words.ts";
 import type { GroupCondition } from "./condition.ts";
 import { isUp, presentStatuses } from "./members.ts";
@@ -66,14 +66,17 @@ export function voterCountsOf(
   const { voters } = confState;
   const cannotWrite = (id: NodeId): boolean =>
     presentStatuses(update).some((status) => status.id === id && hasBadDisk(status));
-  const isBehind = (id: NodeId): boolean =>
-    presentStatuses(update).some((status) => isWitnessBehind(status, id));
+  const isUnreliable = (id: NodeId): boolean =>
+    update.findings.some(
+      ({ code, peers }) =>
+        (code === "witness_refused" || code === "witness_behind") && peers?.[0] === id,
+    );
   return {
     all: voters.length,
     working: voters.filter(works).length,
     hasMajority: spareVoters(confState, works) >= 0,
     withBadDisk: voters.filter(works).filter(cannotWrite),
-    spare: spareVoters(confState, (id) => works(id) && !cannotWrite(id) && !isBehind(id)),
+    spare: spareVoters(confState, (id) => works(id) && !cannotWrite(id) && !isUnreliable(id)),
   };
 }
 
