@@ -71,6 +71,28 @@ test("a slow member is told once, whoever leads and however the traffic comes an
   expect(run(60, { slowMembers })).toHaveLength(1);
 });
 
+test("the warnings about a witness have codes that say what is the case", async () => {
+  const { replica } = (await Cluster.ready(3)).leader;
+  const sound = replica.status();
+  const [told, looks] = [new Array<string>(), new ManualClock()];
+  new ReplicaWarnings((error) => told.push(error.message), looks).watch(replica);
+  const status = vi.spyOn(replica, "status");
+  const run = (changes: object): string[] => {
+    status.mockReturnValue({ ...sound, ...changes });
+    looks.advance(30_000);
+    return told.splice(0);
+  };
+  const growth = { lacking: [2], forMs: 60_000, entryCount: 9, bytesPerMs: 1, roomBytes: 2 ** 40 };
+  expect(run({ witnessTrouble: { id: 3, growth } })).toEqual(saying(/^unavailable: .*keeps all/));
+  expect(run({ witnessTrouble: { id: 3, growth: { ...growth, refusedAgoMs: 0 } } })).toEqual(
+    saying(/^disk_full: .*refuses commands/),
+  );
+  expect(run({ witnessTrouble: { id: 3, refusal: "it polls" } })).toEqual(
+    saying(/^invalid_options: .*gives no entries to node 3/),
+  );
+  expect(run({ witnesses: [2, 3] })).toEqual(saying(/^invalid_options: Nodes 2, 3 are witnesses/));
+});
+
 test("a save that keeps throwing is told once, and again only after it has worked", async () => {
   const cluster = new Cluster(1, { ...slow, snapshotEveryCount: 1 });
   const stateMachine = new Ledger();

@@ -57,6 +57,7 @@ const stalled: Rule = { subject: "state machine", code: "unavailable", afterCoun
 const longRestore: Rule = { ...stalled, afterCount: 30 };
 const peerAway: Rule = { subject: "peer", code: "unavailable", afterCount: 120 };
 const peerNeverHeard: Rule = { ...peerAway, afterCount: 30 };
+const witnessFull: Rule = { subject: "witness's disk", code: "disk_full", afterCount: 1 };
 
 const rules: { readonly [Code in FindingCode]?: Rule } = {
   states_differ: { subject: "states", code: "diverged", afterCount: 1 },
@@ -86,8 +87,13 @@ const rules: { readonly [Code in FindingCode]?: Rule } = {
   peer_unreachable: peerAway,
   peer_silent: peerAway,
   peer_stalled: peerAway,
-  witness_log_grows: { subject: "witness", code: "disk_full", afterCount: 1 },
   witness_behind: { subject: "slow witness", code: "unavailable", afterCount: 10 },
+  witness_refused: { subject: "refused witness", code: "invalid_options", afterCount: 2 },
+  too_many_witnesses: { subject: "witnesses", code: "invalid_options", afterCount: 1 },
+  // A group passes through this state if a member is removed before its successor is added.
+  state_on_one_voter: { subject: "one state", code: "invalid_options", afterCount: 10 },
+  // What is wrong is that a member is missing, until the witness has no more room.
+  witness_log_grows: { subject: "witness", code: "unavailable", afterCount: 1 },
   no_spare_voter: { subject: "spare voter", code: "unavailable", afterCount: 60 },
 };
 
@@ -269,6 +275,7 @@ function isAlive({ state }: ReplicaStatus): boolean {
 
 function ruleOf({ code, severity, peers }: Finding, status: ReplicaStatus): Rule | undefined {
   if (severity === "info" || (severity === "warning" && onlyAsErrors.has(code))) return undefined;
+  if (code === "witness_log_grows" && severity === "error") return witnessFull;
   const rule = rules[code];
   if (rule === stalled && status.strain.runningCall === "restore") return longRestore;
   if (status.forming !== undefined) {
