@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { Cluster } from "../../cli/test/cluster.ts";
+import { startCommand } from "../../cli/test/command-process.ts";
 import { Load } from "../../cli/test/load.ts";
 import { expectAccessible, openPage } from "./browser.ts";
 import { overflows, press, sees, verdict } from "./live-page.ts";
@@ -119,4 +120,27 @@ test("an operator takes a snapshot, hands over, and changes members", async () =
   await press(dialog, "Take it");
   await press(dialog, "Stop waiting");
   await sees(dialog.getByRole("alert"), "The outcome is unknown");
+});
+
+test("the page and quorate status mark a witness, and say that a store takes none", async () => {
+  const { nodes } = await Cluster.prepare(3, []);
+  const [first, second, third] = nodes;
+  if (!first || !second || !third) throw new Error("there are three nodes");
+  const list = nodes.map(({ id, address }) => `${id}=${address}`).join(",");
+  startCommand(["witness", "--id", "3", "--cluster", list, "--data-dir", third.dataDir]);
+  first.start();
+  second.start();
+  await first.process.printed(/node \d leads/);
+  const page = await openPage(first.url);
+  await sees(page.locator(".members"), "voter (witness)");
+  await sees(page.locator(".members"), "Node 3 is a witness, which gives no report.");
+  await sees(page.locator(".node .role"), /^witness$/);
+  await sees(page.locator(".findings"), /gives no entries to node 3: node 3 is a witness, but/);
+  await press(page, "Hand leadership over…");
+  await page.getByRole("dialog").waitFor();
+  expect(await page.locator("option", { hasText: "Node 3" }).count()).toBe(0);
+
+  const status = startCommand(["status", "--endpoints", `${first.url},${second.url}`]);
+  await status.exited;
+  expect(status.stdout).toMatch(/since index \d+; node 3 is a witness\n/);
 });

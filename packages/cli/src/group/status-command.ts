@@ -168,7 +168,7 @@ function roleOf(status: NodeStatus): string {
   const votes = voters.includes(id) || votersOutgoing.includes(id);
   const other = learners.includes(id) ? "learner" : "not a member";
   const name = role === "leader" ? colors.green(role) : votes ? role : other;
-  const notes: string[] = [];
+  const notes: string[] = status.isWitness === true ? ["witness"] : [];
   if (state !== "running") {
     notes.push(diskLacks === undefined ? state : `${state}: no room for ${lacked[diskLacks]}`);
   }
@@ -183,9 +183,10 @@ function groupLines(statuses: readonly NodeStatus[]): string[] {
   const [first, ...others] = statuses;
   if (first === undefined) return [];
   const newest = others.reduce((a, b) => (b.appliedIndex > a.appliedIndex ? b : a), first);
-  const { confState, confIndex } = newest;
+  const { confState, confIndex, witnesses = [] } = newest;
+  const marks = witnesses.map((id) => `; node ${id} is a witness`).join("");
   return [
-    `${describeConfState(confState)}; since index ${confIndex}`,
+    `${describeConfState(confState)}; since index ${confIndex}${marks}`,
     ...formingLines(statuses),
     ...storeLines(statuses),
     ...toleranceLines(statuses),

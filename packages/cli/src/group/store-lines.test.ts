@@ -20,6 +20,13 @@ test("storeLines has a remedy for each node that holds the format back", () => {
   );
 });
 
+test("storeLines does not ask for an upgrade of a witness", () => {
+  const store = storeOf({ used: 1, newest: 2, waitsFor: [{ id: 3, newest: 1 }] });
+  const [, why, remedy] = storeLines([{ id: 1, appliedIndex: 9, store, witnesses: [3] }]);
+  expect(why).toContain("node 3 is a witness");
+  expect(remedy).toContain("Replace node 3 by a server.");
+});
+
 test("storeLines tells a node of 0.3.0 from one that is limited to its format", () => {
   const store = storeOf({ used: 3, newest: 3, waitsFor: [] });
   const said = ["0.3.0", "0.4.0"].map((version, at) => ({

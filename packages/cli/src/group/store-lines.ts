@@ -2,7 +2,9 @@ import type { NodeStatus } from "@quorate/client";
 import type { NodeId } from "@quorate/core";
 import { storeFormat, type StoreStatus } from "@quorate/store";
 
-type Said = Pick<NodeStatus, "id" | "appliedIndex" | "store"> & { readonly version?: string };
+type Said = Pick<NodeStatus, "id" | "appliedIndex" | "store" | "witnesses"> & {
+  readonly version?: string;
+};
 
 /** The store according to the node that has applied most, and who keeps it from using a newer format. */
 export function storeLines(statuses: readonly Said[]): string[] {
@@ -25,6 +27,9 @@ export function storeLines(statuses: readonly Said[]): string[] {
             `Upgrade node ${id}, or restart it without --format-max.`,
           ],
     );
+  }
+  for (const id of statuses.flatMap(({ witnesses }) => witnesses ?? [])) {
+    if (holders.has(id)) holders.set(id, ["is a witness", `Replace node ${id} by a server.`]);
   }
   // What a node says about itself is more exact. Servers of 0.2.0 give their version as 0.1.0.
   for (const { id, version, store: own } of used < storeFormat ? statuses : []) {

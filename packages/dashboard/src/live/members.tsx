@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import type { GroupUpdate, MemberUpdate, ReplicaStatus, ShownInstance } from "@quorate/runtime";
+import type { GroupUpdate, MemberUpdate, ReplicaStatus } from "@quorate/runtime";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { formatCount } from "../parts/format.ts";
@@ -7,6 +7,7 @@ import { servedBy } from "../parts/served.ts";
 import { sentence, size } from "./calls/words.ts";
 import { stateTones } from "./forming-cards.tsx";
 import { type Operation, OperationDialog } from "./operations.tsx";
+import { isWitnessIn } from "./scene.ts";
 import type { Verdict } from "./verdict.ts";
 
 interface MembersProps {
@@ -59,11 +60,7 @@ export function Members({ update, verdict, selected, mayWrite }: MembersProps): 
     const { id, role } = member;
     return (
       <tr key={id} aria-current={id === selected}>
-        <Cells
-          member={member}
-          isLagging={verdict.lags.has(id)}
-          instance={forming?.instances.get(id)}
-        />
+        <Cells member={member} verdict={verdict} isWitness={isWitnessIn(update, id)} />
         {mayWrite && (
           <td class="changes">
             {role === "learner" && button("Promote", { kind: "promote", id })}{" "}
@@ -131,13 +128,15 @@ function Head(props: { readonly names: readonly string[]; readonly mayWrite: boo
 
 interface CellsProps {
   readonly member: MemberUpdate;
-  readonly isLagging: boolean;
-  /** Undefined in a group of fixed members. */
-  readonly instance: ShownInstance | undefined;
+  readonly verdict: Verdict;
+  readonly isWitness: boolean;
 }
 
-function Cells({ member, isLagging, instance }: CellsProps): VNode {
+function Cells({ member, verdict, isWitness }: CellsProps): VNode {
   const { id, role, address, version, priority, status, silence } = member;
+  const isLagging = verdict.lags.has(id);
+  // Undefined in a group of fixed members.
+  const instance = verdict.forming?.instances.get(id);
   const state = silence && instance?.state === "silent" ? undefined : instance?.state;
   const present = silence ? undefined : status;
   return (
@@ -154,7 +153,10 @@ function Cells({ member, isLagging, instance }: CellsProps): VNode {
         {silence && <small class="muted">{silence.reason}</small>}
         {instance?.waitsFor && <small class="muted">{sentence(instance.waitsFor)}</small>}
       </td>
-      <td>{role === "none" ? "not a member" : role}</td>
+      <td>
+        {role === "none" ? "not a member" : role}
+        {isWitness && " (witness)"}
+      </td>
       {instance &&
         [instance.name ?? "", instance.zone, instance.host].map((place) => (
           <td>

@@ -7,6 +7,7 @@ import { call } from "./calls/call.ts";
 import { Dialog } from "./calls/dialog.tsx";
 import { size } from "./calls/words.ts";
 import { AddDialog, ChangeDialog } from "./change.tsx";
+import { isWitnessIn } from "./scene.ts";
 
 /** Something that an operator is about to do. */
 export type Operation =
@@ -60,7 +61,8 @@ export function OperationDialog(props: GroupProps & { readonly operation: Operat
 function TransferDialog({ update, leader, onClose }: GroupProps): VNode {
   const [to, setTo] = useState("");
   const others = update.members.filter(
-    ({ id, role }) => role === "voter" && (id !== leader || String(id) === to),
+    ({ id, role }) =>
+      role === "voter" && !isWitnessIn(update, id) && (id !== leader || String(id) === to),
   );
   const run = async (signal: AbortSignal): Promise<string> => {
     const body = to === "" ? {} : { to: Number(to) };

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { historyOf, member, update } from "../../test/updates.ts";
+import { roleIn } from "../scene/facts.ts";
 import { sceneOf } from "./scene.ts";
 
 const down = { silence: { kind: "down", reason: "" } } as const;
@@ -59,4 +60,13 @@ test("sceneOf counts only the votes of the present campaign", () => {
   ];
   const { nodes } = sceneOf(historyOf(update(0, ...members)));
   expect(nodes.map(({ votes }) => votes)).toEqual([[1, 5], [], [3, 5], [4]]);
+});
+
+test.for([
+  ["witness", unseen],
+  ["witness, down", down],
+] as const)("a node that another member knows as a witness is called %s", ([role, silence]) => {
+  const leader = member(1, 9, { status: { witnesses: [3], voters: [] } });
+  const scene = sceneOf(historyOf(update(0, leader, member(3, 0, silence))));
+  expect(scene.nodes.map((node) => roleIn(scene, node))).toEqual(["leader", role]);
 });

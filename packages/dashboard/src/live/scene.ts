@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import { presentStatuses, type ReplicaStatus } from "@quorate/runtime";
+import { type GroupUpdate, presentStatuses, type ReplicaStatus } from "@quorate/runtime";
 import type { Scene, SceneNode, TermRun } from "../scene/scene.ts";
 import type { GroupHistory } from "./history.ts";
 
@@ -14,6 +14,7 @@ export function sceneOf({ update, termStarts }: GroupHistory): Scene {
       status,
       terms: status ? termsOf(status, termStarts) : [],
       votes: status && presence === "up" ? votesOf(status) : [],
+      isWitness: isWitnessIn(update, id),
     };
   });
   // That nothing reaches a node that is down goes without saying.
@@ -24,6 +25,11 @@ export function sceneOf({ update, termStarts }: GroupHistory): Scene {
       .map(({ id }) => ({ from, to: id })),
   );
   return { nodes, cuts, messages: [] };
+}
+
+/** Whether any member has reported that node `id` is a witness. A node never changes its kind. */
+export function isWitnessIn({ members }: GroupUpdate, id: NodeId): boolean {
+  return members.some(({ status }) => status?.witnesses?.includes(id) === true);
 }
 
 /**

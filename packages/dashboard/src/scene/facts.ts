@@ -22,7 +22,14 @@ export function confStateIn({ nodes }: Scene): ConfState | undefined {
 }
 
 /** What a node is, in a word or two. */
-export function roleIn(scene: Scene, { id, presence, status }: SceneNode): string {
+export function roleIn(scene: Scene, node: SceneNode): string {
+  const role = raftRoleIn(scene, node);
+  if (node.isWitness !== true) return role;
+  // A witness gives no report, so it is usual that it is not seen.
+  return role === "not seen" ? "witness" : `witness, ${role}`;
+}
+
+function raftRoleIn(scene: Scene, { id, presence, status }: SceneNode): string {
   if (presence === "down") return status === undefined && isSpare(scene, id) ? "no member" : "down";
   if (presence === "unseen" || status === undefined) {
     const isFollowed = scene.nodes.some(

@@ -24,6 +24,8 @@ export interface SceneNode {
   readonly terms: readonly TermRun[];
   /** Whose votes it has got in its present or winning campaign, including its own. */
   readonly votes: readonly NodeId[];
+  /** Whether it is a witness. Only a live group tells. */
+  readonly isWitness?: boolean;
 }
 
 /** Successive entries of one term; `first` and `last` are both included. */

@@ -93,7 +93,9 @@ function silenceIn(
     const reason = `Node ${own.id} is connected to no voter through which it could ask node ${source.id}.`;
     return { kind: "unseen", reason };
   }
-  return source.silence(own.id, sources);
+  const silence = source.silence(own.id, sources);
+  if (silence.kind === "down" || own.witnesses?.includes(source.id) !== true) return silence;
+  return { kind: "unseen", reason: `Node ${source.id} is a witness, which gives no report.` };
 }
 
 /** How much of each history one viewer has been told. */
