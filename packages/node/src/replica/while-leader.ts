@@ -11,8 +11,11 @@ import { printWarning } from "../system/warnings.ts";
  * may no longer acknowledge. Work that throws before then is reported to `onError`, and starts again after a
  * pause. Work that returns waits for the next leadership, and its signal still aborts at the end of this one.
  *
- * Runs of one call never overlap. But a leader that was paused learns late of its successor, so give each
- * command the option `ifTerm: term`.
+ * Runs of one call never overlap. But whenever a leader is cut off or paused, it learns late of its successor,
+ * so the work runs on two machines for a while. Give each command the option `ifTerm: term`, which protects
+ * the replicated state. Send `term` to any other system too, and let that refuse a lower term than it has seen.
+ *
+ * Work that keeps throwing stays on this replica. To let another one try, call `replica.transferLeadership()`.
  */
 export function whileLeader(
   replica: Pick<Replica<never, unknown>, "status" | "subscribe">,
