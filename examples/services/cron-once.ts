@@ -1,4 +1,5 @@
 // A decorator that takes the place of `@Cron` of @nestjs/schedule. Copy this file into your service.
+// It takes recurring cron expressions, and does not replace `@Interval` or `@Timeout`.
 import { Inject } from "@nestjs/common";
 import { Cron, type CronOptions, SchedulerRegistry } from "@nestjs/schedule";
 import { defaultStore } from "quorate";

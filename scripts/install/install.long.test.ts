@@ -262,7 +262,7 @@ describe("a project that was written for the seven packages of 0.1.0", () => {
   });
 
   test("the oldest TypeScript compiles the declarations, and the programs of all releases", async () => {
-    const guide = readFileSync(join(root, "docs/guides/install.md"), "utf8");
+    const guide = readFileSync(join(root, "docs/reference/compatibility.md"), "utf8");
     expect(oldest[0]).toContain(`@${/TypeScript (\d+\.\d+) or newer/.exec(guide)?.[1]}.`);
 
     await addPackages(folder, oldest);

@@ -40,15 +40,13 @@ function loadedWith(folder: string, name: string): readonly string[] {
 }
 
 describe("the command that installs from a clone", () => {
-  test.for(["docs/start/tutorial.md", "docs/guides/install.md"])(
-    "is the same in %s as in the README, whose line a platform runs",
-    (page) => {
-      const commandIn = (path: string): string | undefined =>
-        /^(npm .*?install\S*) \.\.\//m.exec(readFileSync(join(root, path), "utf8"))?.[1];
-      expect(commandIn(page)).toMatch(/install\.js$/);
-      expect(commandIn(page)).toBe(commandIn("README.md"));
-    },
-  );
+  test("is the same in the tutorial as in the README, whose line a platform runs", () => {
+    const page = "docs/start/tutorial.md";
+    const commandIn = (path: string): string | undefined =>
+      /^(npm .*?install\S*) \.\.\//m.exec(readFileSync(join(root, path), "utf8"))?.[1];
+    expect(commandIn(page)).toMatch(/install\.js$/);
+    expect(commandIn(page)).toBe(commandIn("README.md"));
+  });
 
   test.for([
     { args: [], message: "usage: " },

@@ -106,7 +106,7 @@ async function smallRepositoryIn(parent: string): Promise<string> {
 }
 
 function commandsForGitUrl(repository: string): string {
-  const commands = commandsIn("docs/guides/install.md", "git+file:");
+  const commands = commandsIn("docs/start/tutorial.md", "git+file:");
   return commands.replace("/PATH/TO/quorate", () => repository);
 }
 

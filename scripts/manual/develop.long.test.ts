@@ -1,9 +1,23 @@
+// What the tutorial says about breakpoints.
 import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
 import type { Subprocess } from "../processes/group.ts";
 import { testProcesses } from "../processes/of-test.ts";
-import { emptyProject, inProject, savedBlock } from "./project.ts";
+import { emptyProject, inProject } from "./project.ts";
+
+const program = `
+  import { defaultStore } from "quorate";
+
+  const store = await defaultStore();
+  console.log("start number", await store.increment("starts"));
+
+  await store.withLock("report", ({ signal }) => {
+    debugger;
+    console.log(signal.aborted ? "the lock is lost" : "the lock is held");
+  });`;
 
 /** Attaches a debugger. The returned function sends it a command, and waits for the named event. */
 async function debuggerOf(process: Subprocess) {
@@ -22,7 +36,8 @@ async function debuggerOf(process: Subprocess) {
 test("the only voter keeps voting at a breakpoint, and loses its lock", async () => {
   const processes = testProcesses();
   const folder = emptyProject(processes);
-  const app = savedBlock("docs/guides/develop.md", "app.mjs", folder);
+  const app = join(folder, "app.mjs");
+  writeFileSync(app, program);
   const options = inProject(folder, { QUORATE_DISCOVER: "local" });
   const first = processes.node(["--inspect-brk=127.0.0.1:0", app], options);
   const send = await debuggerOf(first);

@@ -1,4 +1,4 @@
-// Runs both programs of docs/guides/service.md as three processes.
+// Runs both ticket services of docs/guides/embed.md as three processes.
 import { assert, expect, test } from "vitest";
 import { until } from "../../packages/node/test/until.ts";
 import { filesBeside } from "../examples.ts";
@@ -53,7 +53,7 @@ async function leaderOf(members: readonly Subprocess[]): Promise<Subprocess> {
 function starterOf(name: string): (count: number) => Promise<Subprocess[]> {
   const processes = testProcesses();
   const folder = emptyProject(processes);
-  const blocks = blocksOf("docs/guides/service.md");
+  const blocks = blocksOf("docs/guides/embed.md");
   const block = blocks.find(({ code }) => code.includes(`${name}(`));
   if (block === undefined) throw new Error(`no program calls ${name}`);
   saveFiles(filesBeside(block, blocks), folder);

@@ -1,6 +1,31 @@
 /*
- * The protocol of docs/internals/arbiter.md, for three voters and a newcomer. This file lists every step that can
- * happen. docs/internals/model.md says what is abstracted, and bounds.ts defines the bounds.
+ * The protocol of docs/internals/forming.md, for three voters and a newcomer. This file lists every step that can
+ * happen. bounds.ts defines the bounds, and docs/internals/models.md lists them.
+ *
+ * - oneGroup: The old group acknowledges no call that it has committed after a successor began, and no second
+ *   successor begins beside a first. Nothing is asserted after a takeover without a promise. Nor are the calls of a
+ *   group on restored disks checked, until it has written a claim.
+ * - majorityServes: If the faults stop before a takeover, any majority serves after a fixed series of steps, both
+ *   with and without the target. The series starts from states with no write of a claim under way and no valid
+ *   permit. Without the target, a group may pause if a needed voter is absent or has promised, or if the group may
+ *   have released its claim.
+ * - dataKept: Pruning never removes the target's last copy of a write. A successor has all writes of the newest
+ *   backup, and of the best reachable log unless that backup is of a later group. After a release, it has every
+ *   acknowledged write. After disks were restored, only pruning is checked.
+ *
+ * For example, without the guard quietTime a voter may confirm its leader, promise, and let a successor take over at
+ * once. The leader then acknowledges a call while that confirmation is still valid, which violates oneGroup.
+ *
+ * The model simplifies these things:
+ *
+ * - Raft is one committed state, of which each voter has a copy that may lag. There are no uncommitted entries, and
+ *   the voters never change.
+ * - The network and discovery do not appear. Instead, a leader may take voters for silent at any time, and a voter
+ *   may promise although it has a leader.
+ * - The target is its newest claim and a list of backups. A write is sent, takes effect and is answered in three
+ *   steps. At most one late write is under way.
+ * - Successors begin, save, prune and die, but their own leases are not modelled.
+ * - Disks are all copied at one moment, and restored together, once.
  */
 
 #include "defined.pml" /* written by spin.ts */

@@ -1,6 +1,20 @@
 /*
  * Three instances without a log, which found an empty group or restore a backup, as in docs/internals/forming.md.
  * They are numbered in the order of their tokens. Each may have any of the targets below, and no rule knows which.
+ *
+ * - dataKept: No instance whose target has a backup founds an empty group, even if it cannot read the target. No
+ *   instance restores a backup once it has heard of a different one.
+ * - oneGroup: No two groups begin in one target, and no instance founds two. No founder has a target that another
+ *   group has held from the start.
+ * - waitsEnd: If the instances find exactly one backup, and have all heard from one another, one of them may restore
+ *   it.
+ *
+ * There are three exceptions. An instance restores its backup before another has announced a different one.
+ * Instances found an empty group while they cannot see the only instance with a backup. And instances that neither
+ * share a target nor see one another found two groups.
+ *
+ * Backups never change, and groups never end. The model has no restarts, orders or `mayFound`, and no founder
+ * withdraws from a silent proposer.
  */
 
 #include "defined.pml" /* written by spin.ts */

@@ -1,7 +1,20 @@
 /*
  * Groups that were continued by an order, have taken over, or are strangers, and what their members do when they meet.
- * See docs/internals/succession.md. Each group has two members, and needs both for its majority. Groups are numbered
- * by their age. A set of claims has one bit for the last claim of each group, and one for an outdated claim of group 0.
+ * See "Successors and strangers" in docs/internals/forming.md.
+ *
+ * Each group has two members, and needs both for its majority. Groups are numbered by their age. A set of claims has
+ * one bit for the last claim of each group, and one for an outdated claim of group 0.
+ *
+ * - oneRemains: No two groups each lose a member or their claim to the other. A group with a leader and a lease
+ *   loses no member. While it serves, the leader of every related group that serves would give way to it.
+ * - dataKept: No member joins a stranger, or a leader that knows its group to be replaced.
+ *
+ * The exceptions are that a child serves beside its parent, and that neither gives way while the child bids and the
+ * parent has no lease.
+ *
+ * A join takes one step, after which that member plays no part. A leader that sends a bid knows whether its follower
+ * still backs it. Related groups share one target, and the first group has a claim, so groups that never had a
+ * target are not covered.
  */
 
 #include "defined.pml" /* written by spin.ts */

@@ -2,6 +2,20 @@
  * A rollout that moves a group to another target, which may be unreadable. The old instances are 0, 1 and 2, and the
  * new ones follow. Waivers arrive one by one, while voters leave and leaders change. Unlike in the other models, the
  * leader makes exactly the record that its rules ask for. Only the current round matters, so rounds have no numbers.
+ *
+ * These are asserted whenever nobody is silent, and a leader that stays has a majority and nothing left to do for
+ * its lease:
+ *
+ * - majorityServes: The leader can write a claim, or every needed member still runs.
+ * - waitsEnd: Unless the group pauses, the lease record keeps no old instance from leaving, and no new one from
+ *   becoming ready.
+ *
+ * In each exception, a needed voter is killed, a new instance becomes the leader, and the group pauses until an old
+ * instance leads or an operator gives an order. The model excuses such a pause if no new instance was ready before
+ * the kill, or if voters were named while the new instance was silent. In unmountedRollout, it excuses every pause
+ * after a kill.
+ *
+ * The old target never fails, nobody promises, at least one voter stays, and no learner is removed.
  */
 
 #include "defined.pml" /* written by spin.ts */

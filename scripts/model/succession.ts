@@ -1,4 +1,4 @@
-// The bounds of the two models of docs/internals/succession.md.
+// The bounds of the two models of "Successors and strangers" in docs/internals/forming.md.
 
 /** What may happen in one search of targets.pml. The voters are 0, which leads at first, 1 and 2. */
 export interface TargetBounds {

@@ -1,6 +1,22 @@
 /*
- * One group of three voters with two targets, as in docs/internals/succession.md. People copy, seed and empty targets,
+ * One group of three voters with two targets, as in docs/internals/forming.md. People copy, seed and empty targets,
  * and give voters another one. arbiter.pml checks permits, deposed leaders and late renewals, so here a renewal is one step.
+ *
+ * - oneGroup: After a takeover with a promise, in either target, the old leader has neither a lease nor all
+ *   confirmations.
+ * - oneRemains: After such a takeover, or any takeover of the latest confirmed claim, every voter that hears of it
+ *   considers its group replaced.
+ * - dataKept: No voter concludes that from a group that took no claim, or took an older claim than the voter was
+ *   told of. No leader writes on top of another group's claim.
+ * - majorityServes: A leader with a setting that `home` lists may renew in the intact target in which the voters
+ *   were named. Until an operator interferes or a new group begins, any named voter may renew as the leader.
+ *
+ * The exceptions are the protocol's limits for copied and emptied targets, and a pause in the new target because a
+ * voter has promised in the old one. Once an unchanged setting has switched targets after a copy, or a target was
+ * emptied during a takeover, oneGroup and parts of oneRemains and majorityServes are no longer asserted.
+ *
+ * No voter knows to which target its setting leads. Only the current leader writes claims, and no claim is released.
+ * Waivers arrive together. A copy goes only into an empty target that no voter uses.
  */
 
 #include "defined.pml" /* written by spin.ts */

@@ -4,7 +4,10 @@ const finder = "packages/wal/src/log/missing.ts";
 const rescue = "packages/runtime/src/disk/rescue.ts";
 const loop = "packages/runtime/src/loop/loop.ts";
 const ofFinder = { level: "unit", tests: ["packages/wal/src/log/missing.test.ts"] } as const;
-const ofReplica = { level: "unit", tests: ["packages/runtime/test/deleted-log.test.ts"] } as const;
+const ofReplica = {
+  level: "unit",
+  tests: ["packages/runtime/test/deleted-log.test.ts", "packages/runtime/test/file-watch.test.ts"],
+} as const;
 
 /** Bugs in how a replica notices that files of its log were deleted, and in how it then ends. */
 export const deletionMutants: readonly Mutant[] = [

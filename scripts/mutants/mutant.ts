@@ -39,7 +39,7 @@ export interface SimulatedMutant extends Described {
    * `witness`: groups with a witness.
    */
   readonly level: "core" | "whole" | "store" | "users" | "witness";
-  /** The number of a search in `docs/internals/exploration.md` that must find it, too. */
+  /** The number of a search in `docs/internals/models.md` that must find it, too. */
   readonly explored: number | false;
 }
 

@@ -139,7 +139,7 @@ function catcherTable(entries: readonly Entry[]): string {
     return [name, caught.filter(({ detail }) => start.test(detail)).length];
   });
   const count = caught.filter(({ detail }) => detail.includes("; search: ")).length;
-  const explored = `The [exhaustive search](exploration.md) must find ${count} of them too, and does.`;
+  const explored = `The [exhaustive search](models.md) must find ${count} of them too, and does.`;
   return `${tableOf(["caught by", "mutants"], rows)}\n\n${explored}`;
 }
 

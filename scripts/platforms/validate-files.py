@@ -1,4 +1,4 @@
-"""Checks the platforms' files in the manual with those platforms' own schemas. It uses no network.
+"""Checks the files in examples/deploy with their platforms' own schemas. It uses no network.
 
     pip install kubernetes-validate botocore     # and put docker, docker-compose and systemd-analyze on the PATH
     python3 scripts/platforms/validate-files.py  # 3.11 or newer
@@ -6,7 +6,6 @@
 
 import json
 import os
-import re
 import subprocess
 import sys
 import tempfile
@@ -17,13 +16,7 @@ from botocore.loaders import Loader
 from botocore.model import ServiceModel
 from botocore.validate import validate_parameters
 
-PAGES = Path(__file__).resolve().parents[2] / "docs" / "platforms"
-
-
-def block(page, heading, language):
-    """The first code block of that language after the heading."""
-    text = (PAGES / page).read_text()
-    return re.search(rf"^#+ {heading}$.*?^```{language}\n(.*?)^```$", text, re.M | re.S)[1]
+FOLDER = Path(__file__).resolve().parents[2] / "examples" / "deploy"
 
 
 def tool(*words, name="file.yaml"):
@@ -59,27 +52,30 @@ kubernetes = tool("kubernetes-validate", "--strict", "FILE")
 compose = tool("docker-compose", "--file", "FILE", "config")
 swarm = tool("docker", "stack", "config", "--compose-file", "FILE")
 systemd = tool("systemd-analyze", "verify", "--recursive-errors=no", "FILE", name="app.service")
+shell = tool("sh", "-n", "FILE", name="file.sh")
 
 FILES = [
-    ("kubernetes.md", "An application as a Deployment", "yaml", kubernetes),
-    ("kubernetes.md", "Fixed members", "yaml", kubernetes),
-    ("kubernetes.md", "The servers' manifest", "yaml", kubernetes),
-    ("docker.md", "Docker Compose", "yaml", compose),
-    ("docker.md", "Docker Swarm", "yaml", swarm),
-    ("docker.md", "Fixed members with Docker Compose", "yaml", compose),
-    ("ecs.md", "The task definition", "json", ecs),
-    ("fly.md", "The configuration", "toml", fly),
-    ("systemd.md", "The unit", "ini", systemd),
-    ("systemd.md", "Fixed members", "ini", systemd),
+    ("kubernetes.yaml", kubernetes),
+    ("kubernetes-fixed-members.yaml", kubernetes),
+    ("kubernetes-servers.yaml", kubernetes),
+    ("kubernetes-secret.sh", shell),
+    ("compose.yaml", compose),
+    ("compose-fixed-members.yaml", compose),
+    ("swarm.yaml", swarm),
+    ("ecs-task.json", ecs),
+    ("fly.toml", fly),
+    ("systemd.service", systemd),
+    ("systemd-fixed-members.service", systemd),
+    ("ecosystem.json", json.loads),
 ]
 
 failed_count = 0
-for page, heading, language, check in FILES:
+for name, check in FILES:
     try:
-        check(block(page, heading, language))
-        print(f"ok   {page}: {heading}")
+        check((FOLDER / name).read_text())
+        print(f"ok   {name}")
     except Exception as error:
         failed_count += 1
-        print(f"FAIL {page}: {heading}\n{error}")
+        print(f"FAIL {name}\n{error}")
 print(f"{len(FILES) - failed_count} passed, {failed_count} failed")
 sys.exit(1 if failed_count else 0)

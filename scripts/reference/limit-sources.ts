@@ -46,16 +46,12 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   },
   "coordinate/src/jobs/records.ts": {
     "Requested runs that wait": "requestCountMax",
-    "Characters recorded of the last result or error": "recordedLengthMax",
-  },
-  "coordinate/src/link/window.ts": {
-    "Data on its way to or from the store's thread": "windowBytes",
-    "Calls that wait for a thread that does not respond": "unreadBytesMax",
+    "Characters recorded of a job's last result or error": "recordedLengthMax",
   },
   "coordinate/src/locks/claims.ts": {
-    "Length of a name": "nameBytesMax",
-    "Shortest `ttlMs`": "ttlMsMin",
-    "Waiting calls of one store": "waitingCountMax",
+    "Length of the name of a lock, a leader or a presence": "nameBytesMax",
+    "Shortest `ttlMs` of a lock": "ttlMsMin",
+    "Calls of one store that wait for a lock": "waitingCountMax",
   },
   "coordinate/src/locks/lists.ts": {
     "Holders, waiters or members listed for one name": "placeCountMax",
@@ -77,7 +73,6 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   },
   "forming/src/rules/limits.ts": {
     "Members of a group that forms itself": "instanceCountMax",
-    "Wait of a stopping voter for its replacement": "leave",
   },
   "host/src/api/ids.ts": {
     "Highest id of a host with many groups": "hostIdMax",
@@ -93,16 +88,6 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   "node/src/logins/password-thread.ts": {
     "Logins that wait for their password check": "passwordQueueCountMax",
   },
-  "node/src/network/handshake.ts": {
-    "Size of a frame during the handshake": "handshakeFrameBytesMax",
-  },
-  "node/src/network/options.ts": {
-    "Time for a name lookup, and again for a handshake": "options.handshakeTimeoutMs",
-    "Handshakes in progress": "options.handshakeCountMax",
-    "Size of a frame": "options.frameBytesMax",
-    "Data queued for one member": "options.sendQueueBytesMax ?? Math.max(",
-    "Silence until a connection is replaced": "options.deadConnectionMs",
-  },
   "node/src/system/process-memory.ts": {
     "Allowance for the process": "baseBytes",
     "Allowance for the store's thread": "threadBytes",
@@ -111,32 +96,10 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   "node/src/system/watched-files.ts": {
     "Size of a token file or certificate file": "fileBytesMax",
   },
-  "runtime/src/digests/digests.ts": {
-    "Digests that a member keeps": "keptDigestCount",
-  },
-  "runtime/src/network/peer-book.ts": {
-    "Connected nodes that are not known as members": "guestCountDefault",
-  },
-  "runtime/src/options/digests.ts": {
-    "Log entries between comparisons": "everyCountDefault",
-  },
   "runtime/src/options/replica.ts": {
     "Size of one write": "commandBytesDefault",
-    "Timeout of a change of members": "options.memberTimeoutMs",
-    "Length of a tick": "options.tickMs",
-    "Ticks in an election timeout": "electionTimeoutTicks",
-    "Pending writes on a member": "options.proposalCountMax",
-    "Size of pending writes on a member": "options.proposalBytesMax ?? Math.min(",
-    "Pending reads on a member": "options.readCountMax",
-    "Wait for the repair of a damaged log": "repairTimeoutMs",
-    "Largest size to which the reserve grows": "reserveBytes ?? segmentBytes",
-    "Size of the flight recorder": "options.flightRecorderBytes",
   },
   "runtime/src/queues/call-queue.ts": { "Writes that wait in a store or a client": "weightMax" },
-  "runtime/src/options/snapshots.ts": {
-    "Log entries between snapshots": "options.snapshotEveryCount",
-    "Size of the log between snapshots": "options.snapshotEveryBytes",
-  },
   "runtime/src/sessions/limits.ts": {
     "Length of an idempotency key": "onceKeyBytesMax",
     "Idempotency keys and sessions together": "sessionCountMax",
@@ -150,7 +113,6 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   },
   "server/src/http/admission/control.ts": {
     "Requests per second from one address": "perSecond",
-    "Addresses whose rate is tracked": "limits.clientCountMax",
     "Requests in progress": "limits.requestCountMax",
   },
   "server/src/http/admission/tokens.ts": {
@@ -159,9 +121,6 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   "server/src/http/answers.ts": {
     "Body of an administrative request": "adminBytesMax",
   },
-  "server/src/http/request-body.ts": {
-    "Body that is read and discarded after a refusal": "discardBytesMax",
-  },
   "server/src/http/server.ts": {
     "Size of a request's headers": "options.headBytesMax",
     "Time until an idle connection is closed": "options.idleTimeoutMs",
@@ -169,15 +128,11 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
     "Time for a whole request to arrive": "options.requestTimeoutMs",
   },
   "server/src/http/service.ts": {
-    "Bodies of all requests in progress": "Math.min(",
     "Downloads of snapshots and flight records in progress": "options.snapshotCountMax",
   },
   "server/src/http/watches.ts": {
     "Watches from one address": "watchesPerClientMax",
     "Watches in total": "watchCountMax",
-  },
-  "server/src/overview/report.ts": {
-    "Size of a member's report for the dashboard": "reportBytesMax",
   },
   "store/src/group/departure.ts": {
     "Wait of a closing member for the work of others": "stayMsMax",
@@ -200,12 +155,6 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
     "Results of a transaction": "resultBytesMax",
     "Longest TTL": "ttlMsMax",
     "Users and roles together": "adminBytesMax",
-    "Changes in the history": "countMax",
-    "Size of the history": "bytesMax",
-  },
-  "store/src/watches/backlog.ts": {
-    "Changes that the store's thread keeps for all watches": "backlogBytesMax",
-    "Time for which it keeps them for a watch that is not read": "unreadMsMax",
   },
   "store/src/watches/hub.ts": {
     "Watches of a member": "watchCountMax",

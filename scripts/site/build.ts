@@ -157,7 +157,7 @@ function listedChapters(): readonly Chapter[] {
 }
 
 function documented(): ReturnType<typeof subpathsIn> {
-  return subpathsIn(textAt("docs/guides/install.md"));
+  return subpathsIn(textAt("docs/reference/compatibility.md"));
 }
 
 function textAt(path: string): string {

@@ -24,8 +24,7 @@ export const floorPlan: FloorPlan = {
       "declares what callers see and give: `Replica`, `StateMachine`, the ports, status, events and findings.",
     "options/": "holds the defaults and the checks of options.",
     "time/":
-      "holds timeouts, ticks, alerts and asynchronous contexts, " +
-      "and slows an idle group down (`docs/internals/forming.md`).",
+      "holds timeouts, ticks, alerts and asynchronous contexts, and slows an idle group down.",
     "queues/":
       "holds the queue for writes, with its window and its model of cost. Replicas, " +
       "sessions, threads, hosts and clients share it (`docs/internals/overload.md`).",
@@ -38,9 +37,9 @@ export const floorPlan: FloorPlan = {
       "for real and simulated networks alike (`docs/internals/links.md`).",
     "state/":
       "has the only access to the state machine, deals with a slow one, and frees the " +
-      "buffers of commands (`docs/internals/state-machines.md`, `docs/internals/log.md`).",
+      "buffers of commands (`docs/internals/log.md`).",
     "snapshots/":
-      "takes, sends and receives snapshots, and compacts the log (`docs/internals/snapshots.md`).",
+      "takes, sends and receives snapshots, and compacts the log (`docs/internals/log.md`).",
     "disk/":
       "writes entries in batches, reads old ones, keeps the budget of a " +
       "small disk, and deals with a full one (`docs/internals/log.md`).",
@@ -48,7 +47,7 @@ export const floorPlan: FloorPlan = {
       "decides whether a command enters the log, waits or is refused (`docs/internals/overload.md`).",
     "calls/":
       "keeps pending proposals and reads, and forwards them to the leader (`docs/internals/reads.md`).",
-    "sessions/": "lets a repeated command take effect once (`docs/internals/sessions.md`).",
+    "sessions/": "lets a repeated command take effect once (`docs/internals/reads.md`).",
     "versions/":
       "keeps a command or a format out of the log while a member lacks it (`docs/internals/upgrades.md`).",
     "members/":
@@ -107,10 +106,10 @@ export const floorPlan: FloorPlan = {
     "rules/": "decides who founds, joins, votes, acknowledges or continues, in pure functions.",
     "backup/":
       "holds the port of a backup target and its files. It decides who may write " +
-      "there, saves backups, and watches a claim (`docs/internals/backups.md`).",
+      "there, saves backups, and watches a claim (`packages/forming/FORMAT.md`).",
     "lease/":
       "holds a member's part in the lease: the leader's record and claims, a voter's right " +
-      "to take over, and the gate that every answer passes (`docs/internals/arbiter.md`).",
+      "to take over, and the gate that every answer passes (`docs/internals/forming.md`).",
     "./": "holds `Instance`, which carries the rules out with one replica after another.",
   },
   store: {
@@ -129,7 +128,7 @@ export const floorPlan: FloorPlan = {
     "machine/": "holds `StoreMachine`, which applies entries to the state.",
     "counters/":
       "holds the table in shared memory from which an application " +
-      "reads counts without waiting (`docs/internals/tolerance.md`).",
+      "reads counts without waiting (`docs/internals/store.md`).",
     "watches/": "knows who watches which keys, and what each watcher has yet to read.",
     "group/":
       "asks the other members, waits, and runs background work. It knows " +
@@ -145,7 +144,7 @@ export const floorPlan: FloorPlan = {
       "holds the calls of a `Store` over any `RawStore`: codecs, `update`, lists and watches to iterate, and " +
       "leases that renew themselves. The next rooms share its pool of leases and its follower of a range.",
     "limits/":
-      "holds counters, and rate limits that are exact or have a tolerance (`docs/internals/tolerance.md`).",
+      "holds counters, and rate limits that are exact or have a tolerance (`docs/internals/store.md`).",
     "mirror/":
       "holds `store.mirror`, a local copy of some keys, with the watch and the checks that keep it current.",
     "locks/":
@@ -162,7 +161,7 @@ export const floorPlan: FloorPlan = {
       "two threads, in one batch for each turn of the event loop.",
     "remote/":
       "runs a member on a thread of its own. It holds the protocol on a link, the member's side, and " +
-      "the objects that stand for the member on the application's side (`docs/internals/thread.md`).",
+      "the objects that stand for the member on the application's side (`docs/internals/store.md`).",
   },
   // The rooms from `plan/` to `explore/` run the core alone, and those in `whole/` run whole replicas.
   sim: {
@@ -245,7 +244,7 @@ export const floorPlan: FloorPlan = {
     "thread/":
       "holds a worker thread with a `Link` to it, the threads for its " +
       "files, and the last steps of a process that exits or gets a signal.",
-    "backup/": "offers a directory and S3 as targets for backups (`docs/internals/backups.md`).",
+    "backup/": "offers a directory and S3 as targets for backups (`packages/forming/FORMAT.md`).",
     "forming/":
       "holds an instance of a group that forms itself, with discovery " +
       "and its port, and `startReplica` for both kinds of members.",
@@ -318,10 +317,10 @@ export const floorPlan: FloorPlan = {
       "holds the options of `openStore`, and runs the member that they describe on the current thread.",
     "scripts/":
       "serves scripts inside an instance. It holds a member's socket, decides who " +
-      "counts as a script, and has the script's client (`docs/guides/scripts.md`).",
+      "counts as a script, and has the script's client (`docs/guides/deploy.md`).",
     "thread/":
       "runs the member on a thread of its own. It holds that thread's program, and the " +
-      "options, observers and viewers that cross to it (`docs/internals/thread.md`).",
+      "options, observers and viewers that cross to it (`docs/internals/store.md`).",
     "./":
       "holds `schedule`, `defaultStore` and `openStore`, what all copies of the library in " +
       "a process share, and the entries of `quorate` that have no package of their own.",

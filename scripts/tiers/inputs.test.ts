@@ -63,6 +63,11 @@ test("a test that imports the bundle has all of the product as inputs, but no ot
   expect(inputs.filter((path) => /other|helper|page/.test(path))).toEqual([]);
 });
 
+test("a stage that reads a folder of the manual has its pages as inputs, and no others", () => {
+  const inputs = inputsOf("", { "docs/start/other.md": "" }, ["docs/guides"]);
+  expect(inputs.filter((path) => path.startsWith("docs/"))).toEqual(["docs/guides/page.md"]);
+});
+
 test("a list in a folder that a stage reads makes inputs of the tests in it", () => {
   const list = { "scripts/mutants/list.ts": `const tests = ["${start}"];` };
   const reads = ["scripts/mutants/list.ts", "scripts/mutants"];
@@ -96,8 +101,12 @@ longTest("in this repository, a change repeats the stages that it can affect", (
   expect(unaffected("packages/core/src/log.ts")).toEqual(["platform-files", "models"]);
   expect(affected("scripts/model/arbiter.pml")).toEqual(["models"]);
   expect(affected("packages/cli/test/e2e/roll.long.test.ts")).toEqual(["long-cli"]);
-  expect(affected("docs/platforms/fly.md")).toEqual(["platform-files"]);
-  expect(affected("docs/internals/exploration.md")).toContain("exploration");
+  expect(affected("docs/guides/platforms.md")).toEqual([]);
+  // Like every example, a manifest counts as part of the product.
+  expect(affected("examples/deploy/fly.toml").toSorted()).toEqual(
+    ["platform-files", ...affected("examples/recipes/webhook.ts")].toSorted(),
+  );
+  expect(affected("docs/internals/models.md")).toContain("exploration");
   expect(unaffected("packages/cli/src/main.ts")).toEqual(
     expect.arrayContaining(["exploration", "long-sim"]),
   );

@@ -126,7 +126,7 @@ function platformStages(): readonly TierStage[] {
   const runtimes = /^(node-2[024]|deno|bun|browser|thread-in-.*)$/;
   const tools = /^(nest|jest-29|bundlers|bundled-threads|vitest-and-tsx|pm2)$/;
   const validator = "scripts/platforms/validate-files.py";
-  const validate = { command: ["python3", validator], reads: [validator, "docs/platforms"] };
+  const validate = { command: ["python3", validator], reads: [validator, "examples/deploy"] };
   return [
     {
       ...stage("platform-files", "waits", 10, validate, [

@@ -14,13 +14,14 @@ function ranged(count: number, ...entries: readonly (readonly [string, string])[
   };
 }
 
-test("the docs mark exactly the known differences as met by the comparison", async () => {
-  const pages = ["reference/etcd.md", "internals/apis.md"].map((path) =>
-    readFile(new URL(`../../../docs/${path}`, import.meta.url), "utf8"),
-  );
-  const page = (await Promise.all(pages)).join("");
-  const marked = [...page.matchAll(/^\| ([^|]+) † \|/gm)].map(([, name]) => name);
-  expect(new Set(marked)).toEqual(new Set(knownDifferences.map(({ name }) => name)));
+test("the guide marks exactly the known differences that no comment describes as minor", async () => {
+  const page = await readFile(new URL("../../../docs/guides/etcd.md", import.meta.url), "utf8");
+  const source = await readFile(new URL("known.ts", import.meta.url), "utf8");
+  const described = [
+    ...page.matchAll(/^\| ([^|]+) † \|/gm),
+    ...source.matchAll(/\/\/ Minor: .+\n(?: *\/\/.*\n)* *name: "(.+)",/g),
+  ].map(([, name]) => name);
+  expect(new Set(described)).toEqual(new Set(knownDifferences.map(({ name }) => name)));
 });
 
 test("ties excuse another order only among equals, and only in long ranges", () => {

@@ -27,7 +27,7 @@ export interface Difference {
 
 /** A way in which Quorate is meant to differ. */
 export interface KnownDifference {
-  /** As in the tables of differences in `docs/reference/etcd.md` and `docs/internals/apis.md`. */
+  /** As in the tables of `docs/guides/etcd.md`, unless a comment that begins with `Minor:` describes it. */
   readonly name: string;
   readonly explains: (difference: Difference) => boolean;
   /** Whether the stores differ afterwards, which ends the episode. */
@@ -37,11 +37,13 @@ export interface KnownDifference {
 /** All differences that the comparison lets pass. */
 export const knownDifferences: readonly KnownDifference[] = [
   {
+    // Minor: etcd returns them in any order, and Quorate in byte order, since all members must answer alike.
     name: "keys that sort alike",
     explains: (difference) => isSameWhenBlurred(difference, blurTies),
     diverges: false,
   },
   {
+    // Quorate does the same as for a request with an explicit order.
     name: "`limit` with a sort target but no order",
     explains: (difference) =>
       isSameWhenBlurred(difference, (request, answer) =>
@@ -50,6 +52,7 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: false,
   },
   {
+    // In protobuf, an empty field is the same as an absent one.
     name: "a `range_end` that is sent, but empty",
     explains: ({ step, etcd, quorate }) =>
       (isCall(step, "Range") || (isCall(step, "Txn") && onlyReads(step.request))) &&
@@ -59,6 +62,7 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: false,
   },
   {
+    // Members keep results in memory, for retries.
     name: "what a write returns",
     explains: ({ etcd, quorate }) =>
       says(quorate, "request is too large") &&
@@ -67,6 +71,8 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: true,
   },
   {
+    // Minor: etcd names the size as protobuf, and the limit. Quorate never reads the rest of the request, so
+    // it names the bytes read so far, and 4/3 of the limit.
     name: "the two sizes in `message larger than max`, for JSON",
     explains: ({ step, etcd, quorate }) => {
       const sizeless = (outcome: Outcome): string =>
@@ -76,18 +82,22 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: false,
   },
   {
+    // Quorate applies the same rule as without nesting.
     name: "a nested put, and a later nested delete of its key",
     explains: ({ step, quorate }) =>
       isCall(step, "Txn") && hasOverlookedOverlap(step.request) && says(quorate, "duplicate key"),
     diverges: true,
   },
   {
+    // Minor: etcd crashes. No request may stop a member, so this one fails with `key not found`.
     name: "`ignore_value` or `ignore_lease` after a delete of that key",
     explains: ({ step, quorate }) =>
       isCall(step, "Txn") && keepsDeletedKey(step.request) && says(quorate, "key not found"),
     diverges: true,
   },
   {
+    // Minor: etcd usually fails it as compacted. Quorate reads the current revision, as outside a
+    // transaction.
     name: "a negative revision in a transaction's read",
     explains: ({ step, etcd, quorate }) =>
       isCall(step, "Txn") &&
@@ -97,6 +107,7 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: true,
   },
   {
+    // Minor: etcd fails it as compacted. Quorate does nothing, since there is nothing before revision 0.
     name: "compacting to revision 0 again",
     explains: ({ step, etcd, quorate }) =>
       isCall(step, "Compact") &&
@@ -106,6 +117,7 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: false,
   },
   {
+    // The store forgets the position of a key in a compacted transaction.
     name: "`HashKV` after a compaction",
     explains: ({ step, etcd, quorate }) => {
       const compacted = etcd.answer?.["compact_revision"];
@@ -118,6 +130,8 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: false,
   },
   {
+    // Minor: etcd's hash may be from before the compaction. Quorate's is not, and so is the same after a
+    // restart.
     name: "`HashKV` at a revision of a recent compaction",
     explains: ({ step, etcd, quorate }) => {
       if (!isCall(step, "HashKV") || etcd.answer === undefined) return false;
@@ -128,6 +142,7 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: false,
   },
   {
+    // Nobody may read without permission.
     name: "a watch whose user loses the permission",
     explains: ({ quorate }) =>
       Object.values(messageOf(quorate["watches"]))
@@ -138,11 +153,14 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: true,
   },
   {
+    // Minor: etcd's answer depends on the shape of an internal tree. Only the stored rules should decide, so
+    // in Quorate the permission for the range's first key does.
     name: "the permission for a range that ends before it begins",
     explains: ({ step, etcd }) => hasBackwardRange(step.request) && says(etcd, "permission denied"),
     diverges: true,
   },
   {
+    // Minor: etcd refuses them. Quorate answers them, since its reads do not go through the log.
     name: "nested reads during the alarm `CORRUPT`",
     explains: ({ step, etcd, quorate }) =>
       isCall(step, "Txn") &&
@@ -152,6 +170,7 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: false,
   },
   {
+    // Minor: etcd stores it, to no effect. It can only be a mistake, so Quorate refuses it.
     name: "a permission of an unknown type",
     explains: ({ step, quorate }) =>
       isCall(step, "RoleGrantPermission") &&
@@ -160,12 +179,15 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: true,
   },
   {
+    // Minor: etcd lists them in any order if a role has more than 12 permissions. Quorate lists them in the
+    // order of their grants, since all members must answer alike.
     name: "permissions that begin at the same key",
     explains: ({ step, etcd, quorate }) =>
       isCall(step, "RoleGet") && isDeepStrictEqual(withTiesSorted(etcd), withTiesSorted(quorate)),
     diverges: false,
   },
   {
+    // Minor: etcd fails to unmarshal it. Quorate ignores it, as both do over gRPC.
     name: "a negative filter for a watch, in JSON",
     explains: ({ step, etcd, quorate }) =>
       step.kind === "call" &&
@@ -176,6 +198,7 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: false,
   },
   {
+    // Minor: etcd answers it without a login. Quorate refuses it, since only users may learn the revision.
     name: "a transaction without keys, from nobody",
     explains: ({ step, quorate }) =>
       isCall(step, "Txn") && namesNoKey(step.request) && says(quorate, "user name is empty"),
@@ -190,6 +213,7 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: true,
   },
   {
+    // Minor: etcd lists it. It has no meaning, so Quorate does not raise it.
     name: "an alarm of an unknown type",
     explains: ({ step, etcd, quorate }) =>
       isCall(step, "Alarm") &&
@@ -199,6 +223,7 @@ export const knownDifferences: readonly KnownDifference[] = [
     diverges: true,
   },
   {
+    // Minor: etcd crashes. No request may stop a member, so nothing happens in Quorate.
     name: "an unknown action for alarms",
     explains: ({ step, etcd, quorate }) =>
       isCall(step, "Alarm") &&

@@ -1,3 +1,15 @@
+// Compares Quorate with etcd, and reports each difference in answers, statuses or error texts that known.ts
+// lacks. An episode sends valid and invalid requests one after the other, over gRPC or JSON. In a fifth of
+// the episodes, Quorate has three members. The comparison leaves out:
+//
+// - changes of members, snapshots, waiting for locks, the expiry of leases, and failures, which other tests
+//   cover;
+// - values that are each server's own, such as ids, terms, tokens, `Hash` and `Status`;
+// - whatever depends on timing, such as the remaining time of a lease and the batching of events;
+// - the order of leases, of their keys and of alarms, which etcd leaves open, and duplicate permissions.
+//
+// No test runs h2spec or Kubernetes' `TestCompact`. h2spec objects that a port without TLS takes an invalid
+// preface for HTTP/1.1. `TestCompact` fails on a slow disk, since it allows 100 ms for two synced writes.
 import { isDeepStrictEqual, parseArgs } from "node:util";
 import { etcdBuild, quorateProgram } from "@quorate/bench/etcd-group";
 import { buildPeers, type PeerProgram } from "@quorate/bench/peer-builds";

@@ -40,7 +40,8 @@ export const claimWaitMs = 30_000;
  *
  * `discover` is used only if the variables name no group, `mayFound` only if they do not forbid
  * founding one, and `backup` and `backupIntervalMs` only if their variables are not set. These must
- * be given before the store begins to open. A warning names each option that is not used.
+ * be given before the store begins to open, which the first call of `schedule` also causes. A warning
+ * names each option that is not used.
  */
 export type DefaultStoreOptions = Pick<OpenStoreOptions, "onError"> &
   Partial<

@@ -41,6 +41,9 @@ const everyMethod: Record<Exclude<keyof QuorateStore, "raw" | symbol>, true> = {
  * `invalid_argument`, except for `close`, which does nothing. The views that `as` returns use the
  * same `methods`.
  *
+ * The methods replace only the calls that your own code makes. For example, the `withLock` of
+ * `rest` does not call a faked `lock`.
+ *
  * @example
  * ```ts
  * import { openStore } from "quorate";

@@ -66,6 +66,9 @@ const applicationId = Math.floor(performance.timeOrigin * 1000) + process.pid;
  * If a store with `cluster` or `discover` fails for good, the process exits with status 1 after 15
  * seconds, unless the program closes the store by then, or listens with `store.replica.subscribe`.
  *
+ * A group of one can grow later. Open its store with `id: 1` and a `cluster`, open each new member
+ * with `join: true`, and call `store.replica.members.add({ id, address })`.
+ *
  * @example
  * ```ts
  * import { openStore } from "quorate";

@@ -14,8 +14,8 @@ const replacementCount = sized(9, 9, 300);
 
 /** The program of the guide, with a job of one second, and a line that stands for a probe of readiness. */
 async function program(): Promise<string> {
-  const guide = await readFile(join(root, "docs/guides/shutdown.md"), "utf8");
-  const code = /## Fixed members[^]*?```ts\n([^]*?)```/.exec(guide)?.[1];
+  const guide = await readFile(join(root, "docs/guides/deploy.md"), "utf8");
+  const code = /### Fixed members and clients[^]*?```ts\n([^]*?)```/.exec(guide)?.[1];
   expect(code).toContain('schedule("* * * * * *"');
   const probe = 'await (await defaultStore()).get("probe", { timeoutMs: 60_000 });';
   return `${code}\n${probe}\nconsole.log("ready");`;

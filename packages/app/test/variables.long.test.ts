@@ -1,4 +1,4 @@
-// Real processes that are configured by the variables of docs/reference/variables.md.
+// Real processes that are configured by the variables of docs/reference/configuration.md.
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,9 +1,51 @@
 import { expect, test } from "vitest";
+import { unwrapped } from "../../../scripts/reference/page.ts";
+import { commands } from "./commands.ts";
 import { runHere } from "./run-here.ts";
 
 async function helpOf(command: string): Promise<string> {
   return (await runHere([...command.split(" "), "--help"])).stdout;
 }
+
+/** `quorate local` gives these to the servers that it starts. */
+const hiddenFlags = ["serve --etcd-optional", "serve --exit-with-parent"];
+
+// `quorate etcd` has a parser and a help of its own.
+const parsed = commands.filter(([name]) => name !== "etcd");
+
+test.for(parsed)("the help of %s explains its arguments and flags", async ([name, command]) => {
+  const help = unwrapped(await helpOf(name));
+  expect(command.description()).not.toBe("");
+  expect(help).toContain(`Usage: quorate ${name} ${command.usage()} ${command.description()}`);
+  for (const option of command.options) {
+    const { argChoices = [], description, envVar, flags, long = "" } = option;
+    if (hiddenFlags.includes(`${name} ${long}`)) continue;
+    expect(description, flags).not.toBe("");
+    const opening = ` ${flags} ${description}`;
+    expect(help).toContain(opening);
+    const [notes] = /^ \(.*?\)/.exec(help.split(opening)[1] ?? "") ?? [""];
+    const value: unknown = option.defaultValue;
+    const isShown = typeof value === "string" || typeof value === "number";
+    for (const word of [argChoices, envVar ?? [], isShown ? String(value) : []].flat()) {
+      expect(notes, flags).toContain(word);
+    }
+  }
+});
+
+test.for(parsed)("the examples in the help of %s use flags that exist", async ([name]) => {
+  const examples = (await helpOf(name)).replaceAll("\\\n", "").match(/(?<=\$ quorate ).*/g) ?? [];
+  for (const example of examples) {
+    const [, command] = commands.findLast(([one]) => `${example} `.startsWith(`${one} `)) ?? [];
+    const flags = command?.options.map(({ long }) => long);
+    expect(flags, example).toEqual(expect.arrayContaining(example.match(/--[a-z-]+/g) ?? []));
+  }
+});
+
+test("the help of status says that its exit status is no verdict on health", async () => {
+  const help = await helpOf("status");
+  expect(help).toContain("does not say whether the group is healthy");
+  expect(help).not.toContain("a condition on keys");
+});
 
 test("the help of lock and lead lists their own exit statuses", async () => {
   const [lock, lead] = [await helpOf("lock"), await helpOf("lead")];

@@ -1,114 +1,47 @@
 // The manual's pages on the command, compared with the definitions of its commands and flags.
-import { Command, type Option } from "commander";
 import { expect, test } from "vitest";
-import { codeIn, rowsIn, sectionsIn, textOf, under } from "../../../scripts/reference/page.ts";
-import { refusedFlags, usedFlags } from "../src/etcd/flags.ts";
-import { commandGroups } from "../src/main.ts";
+import { quantityOf } from "../../../scripts/reference/numbers.ts";
+import { codeIn, rowsIn, textOf, under } from "../../../scripts/reference/page.ts";
 import { exitStatus } from "../src/shell/exit-status.ts";
+import { commands } from "./commands.ts";
 
 const page = textOf("docs/reference/command.md");
-const etcdPage = textOf("docs/reference/etcd.md");
 
-const program = new Command("quorate");
-for (const { load } of commandGroups) for (const add of await load()) add(program, () => {});
-const commands = commandsBelow(program, "quorate");
-
-/** All commands and subcommands, each with its whole name. */
-function commandsBelow(parent: Command, prefix: string): (readonly [string, Command])[] {
-  return parent.commands.flatMap((command) => {
-    const name = `${prefix} ${command.name()}`;
-    return [[name, command] as const, ...commandsBelow(command, name)];
-  });
+/** What the help gives as the default of a flag. */
+function defaultIn(help: string): string {
+  return /\((?:default|at first)[^:]*: (.*)\)/.exec(help)?.[1] ?? "";
 }
 
-/** The flags in the tables of `text`, each with what it takes, and with its explanation. */
-function flagsIn(text: string): (readonly [string, string])[] {
-  return rowsIn(text).flatMap(([first = "", meaning = ""]) =>
-    codeIn(first)
-      .filter((code) => code.startsWith("--"))
-      .map((flag) => [flag, meaning] as const),
-  );
+/** The quantity with which `text` begins; NaN if there is none. */
+function leadingQuantity(text: string): number {
+  return quantityOf(/^\d+(,\d+)*( (MiB|ms|s|min)\b)?/.exec(text)?.[0] ?? "");
 }
 
-/** The flags in the section of a command, and in the shared tables that it links to. */
-function documentedFlags(name: string): (readonly [string, string])[] {
-  const own = under(page, name);
-  const shared = [...own.matchAll(/\]\(#(\w)(\w*)-flags\)/g)].map(([, first = "", rest = ""]) =>
-    under(page, `${first.toUpperCase()}${rest} flags`),
-  );
-  return [own, ...shared].flatMap(flagsIn);
-}
-
-/** A command about a single node takes one endpoint, which its section says in words. */
-function spelled({ flags }: Option): string {
-  return flags === "--endpoints <url>" ? "--endpoints <url,...>" : flags;
-}
-
-/** The numbers in `text`, without their separators. */
-function numbersIn(text: string): string[] {
-  return text.replaceAll(/(?<=\d),(?=\d{3})/g, "").match(/\d+(\.\d+)?/g) ?? [];
-}
-
-/** The numbers that the help gives as the default of a flag. */
-function defaultsIn(help: string): string[] {
-  return numbersIn(/\((?:default|at first)[^:]*: (.*)\)/.exec(help)?.[1] ?? "");
-}
-
-test("the reference has a section for each command, and for no other", () => {
-  const titles = sectionsIn(page).map(({ title }) => title);
-  expect(titles.filter((title) => title.startsWith("quorate ")).toSorted()).toEqual(
-    commands.map(([name]) => name).toSorted(),
-  );
+test("the reference names each command once, and no other", () => {
+  const named = rowsIn(under(page, "Commands")).flatMap(([names = ""]) => codeIn(names));
+  const runnable = commands.filter(([, command]) => command.commands.length === 0);
+  expect(named.toSorted()).toEqual(runnable.map(([name]) => name).toSorted());
 });
 
-test("the overview names each command, and no other", () => {
-  const named = rowsIn(sectionsIn(page)[0]?.text ?? "").flatMap(([, names = ""]) => codeIn(names));
-  expect(named.toSorted()).toEqual(commandGroups.flatMap(({ names }) => names).toSorted());
-});
-
-test.for(commands)("the reference has the arguments and flags of %s", ([name, command]) => {
-  const options = command.options.filter(({ hidden }) => !hidden);
-  const documented = documentedFlags(name);
-  expect(documented.map(([flag]) => flag).toSorted()).toEqual(options.map(spelled).toSorted());
-
-  for (const option of options) {
-    const meaning = new Map(documented).get(spelled(option)) ?? "";
-    const { argChoices = [], envVar, description, flags } = option;
-    const value: unknown = option.defaultValue;
-    const words = [argChoices, envVar ?? [], typeof value === "string" ? value : []].flat();
-    expect(codeIn(meaning), flags).toEqual(expect.arrayContaining(words));
-    const numbers = typeof value === "number" ? [String(value)] : defaultsIn(description);
-    expect(numbersIn(meaning), flags).toEqual(expect.arrayContaining(numbers));
+test("the table of settings has flags that serve has, with the defaults of its help", () => {
+  const settings = rowsIn(textOf("docs/reference/configuration.md")).filter(
+    (row) => row.length === 5,
+  );
+  const options = new Map(commands).get("serve")?.options ?? [];
+  for (const [, , flags = "", byDefault = ""] of settings) {
+    for (const flag of codeIn(flags)) {
+      const option = options.find(({ long }) => long === flag);
+      expect(option, flag).toBeDefined();
+      const value: unknown = option?.defaultValue;
+      const help = typeof value === "number" ? String(value) : defaultIn(option?.description ?? "");
+      if (!Number.isNaN(leadingQuantity(help))) {
+        expect(leadingQuantity(byDefault), flag).toBe(leadingQuantity(help));
+      }
+    }
   }
-
-  // The arguments of `jobs` mean different things, so its section lists each form.
-  if (command.registeredArguments.length === 0 || name === "quorate jobs") return;
-  const usage = command.usage().replace(/^\[options\] /, "");
-  expect(codeIn(under(page, name))).toContain(`${name} ${usage}`);
 });
 
 test("the reference explains each exit status, and no other", () => {
   const listed = rowsIn(under(page, "Exit statuses")).map(([status]) => Number(status));
   expect(listed).toEqual([...new Set(Object.values(exitStatus))]);
-});
-
-test("the reference has the flags of quorate etcd that have an effect, with their defaults", () => {
-  const documented = flagsIn(under(etcdPage, "Flags that have an effect"));
-  const defined = Object.entries(usedFlags).map(
-    ([name, help]) => [`--${name} ${/^<.*?>/.exec(help)?.[0] ?? ""}`.trim(), help] as const,
-  );
-  expect(documented.map(([flag]) => flag).toSorted()).toEqual(
-    defined.map(([flag]) => flag).toSorted(),
-  );
-  for (const [flag, help] of defined) {
-    const meaning = new Map(documented).get(flag) ?? "";
-    expect(numbersIn(meaning), flag).toEqual(expect.arrayContaining(defaultsIn(help)));
-  }
-});
-
-test("the reference has the flags that quorate etcd refuses", () => {
-  const documented = flagsIn(under(etcdPage, "Flags that are refused")).map(([flag]) => flag);
-  expect(documented.toSorted()).toEqual(
-    [...refusedFlags.keys()].map((name) => `--${name}`).toSorted(),
-  );
 });

@@ -40,6 +40,9 @@ function hollowEntry(term: Term, index: LogIndex, length: number): Entry {
  * Successive committed entries without the data of their commands, in four bytes each. It has all that the
  * protocol looks at: their terms, their lengths, and the few entries that are not commands. A command comes
  * back as a *hollow* entry: see `isHollow`.
+ *
+ * A follower refuses an append that repeats one of its entries with other data, since that shows two
+ * different histories. Of a command in here, it can compare only the length.
  */
 export class Outline {
   /** The index of the last entry, or the one before the first. Only the outline changes it. */

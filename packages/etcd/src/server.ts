@@ -1,3 +1,22 @@
+// docs/guides/etcd.md lists where Quorate differs from etcd. conformance/src/etcd-compare/known.ts has the
+// reasons for the differences that a comparison meets, and these are the reasons for the others:
+//
+// - A write that may have been applied is not "unavailable", since the client for Node.js would retry it.
+// - Leases keep their time, since members share renewals and checkpoints.
+// - A candidate whose key is gone does not win, since there could be two leaders. A cancelled `Lock` or
+//   `Campaign` may keep its key, since a retry of the call may already hold the lock.
+// - Simple tokens are signed, so that a login needs no entry in the log. A new password should end old
+//   logins. Logins that wait are limited, since checking passwords must not delay heartbeats.
+// - Origins and host names are checked, since a website could otherwise write to the member.
+// - There is no WebSocket, since streams work over plain HTTP. The missing metrics describe etcd's
+//   internals.
+// - A new voter counts only once it has caught up, so one that never starts cannot cost the quorum.
+// - Nodes announce their own address, which may change, so a peer's certificate need not name it. Neither
+//   certificate of `--auto-tls` and `--peer-auto-tls` authenticates anybody.
+// - A member that is not ready accepts connections, so that it can say what is wrong.
+// - Concurrent snapshots and hashes are limited, since each keeps an old state in memory.
+// - There is no database file for `Hash`, `dbSize` and the quota, and none that etcd could open after
+//   `Downgrade`. Nothing raises `CORRUPT`, since a member whose data has diverged stops by itself.
 import { RaftError } from "@quorate/core";
 import { guardedListener, NodeClock } from "@quorate/node";
 import { StoreMember } from "@quorate/store";

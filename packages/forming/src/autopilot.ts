@@ -156,6 +156,7 @@ export class Autopilot {
     if (knownId !== undefined && knownId > lastIdOf(view)) return notLeading();
     this.#scope.wake();
     const admitted = this.#admissions.enter(address);
+    // A new process applies a long log slowly, so it gets a recent snapshot instead.
     // The snapshot must exist before the answer: the instance then connects, and is sent whatever there is.
     await this.#deps.memberScope.within(snapshotMs, this.#deps.prepareSnapshot()).catch(expected);
     return admitted;

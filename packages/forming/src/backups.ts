@@ -41,7 +41,7 @@ const snapshotMs = 300_000;
 /**
  * The part of an instance that uses its backup target. Without a leader, it watches the newest claim. As the
  * leader, it renews that claim and saves the state at intervals. It also saves as the last instance when it
- * leaves, and when its group gives way. See docs/internals/backups.md.
+ * leaves, and when its group gives way. See packages/forming/FORMAT.md.
  */
 export class Backups<Query, Answer> {
   readonly restorer: Restorer;

@@ -74,6 +74,9 @@ export class Departure<Query, Answer> {
   async #finish(left: Promise<void>): Promise<void> {
     const { clock, life, backups } = this.#deps;
     const leaving = Promise.all([left, this.#leaveAgain()]);
+    // If the instance is killed instead, the heartbeats of its jobs go with their lease, and its session
+    // expires two minutes after its last use. The record of its typed commands is dropped with the next
+    // such record after its removal.
     await Promise.all([new Scope(clock).within(times.lastWork, life.stopWork()), leaving]);
     if (this.#deps.member()?.isInTouch === true) await life.closeSessions(times.lastWrite);
     await backups?.finish();

@@ -29,6 +29,8 @@ const suffixes = { removed: ".removed", yielded: ".abandoned", continued: ".aban
  * The files of an instance: an ordinary log, and a state file that says whether the log is valid. The state
  * file announces each destructive change, so the next start can complete whatever a crash has interrupted.
  *
+ * A log without a state file is a fixed member's, and a state file without a log is ignored.
+ *
  * - **empty:** there is no valid log. Accepting a founding leads to *accepted*, and joining to *member*.
  * - **accepted:** the instance is bound to a founding. It becomes a *member* if that takes place, and
  *   *empty* if it withdraws.

@@ -21,7 +21,10 @@ export class InstanceNetwork extends WrappedNetwork {
   #peers: readonly Peer[] = [];
   /** Returns the replica's configuration. Undefined until the replica runs. */
   #confState: (() => ConfState) | undefined;
-  /** Whether the replica has yet to reach a configuration that includes itself. */
+  /**
+   * Whether the replica has yet to reach a configuration that includes itself. Until then it connects only
+   * to its leader, since handshakes take most of the time of a process whose code is not compiled yet.
+   */
   #isJoining = true;
   readonly #seenAt = new Map<NodeId, string>();
   /** The peers whose addresses have turned out not to lead to them, since they were last connected. */

@@ -1,3 +1,10 @@
+// Under a limit of a few percent of a core, the handshakes of questions alone can take all that an
+// instance has. So a question waits long for its answer, and a slow candidate is asked more rarely,
+// down to once in 30 s. It counts as silent after 4 s, or four times what it usually takes, so that it
+// does not keep coming and going. A leader gets 5 s to let a joiner in, and after a failure twice what
+// that took, up to 30 s, since each lost answer wastes an id. While a majority of the voters answers,
+// instances say that they wait for an election, since the advice for a lost majority would risk writes
+// for nothing. Raft's own times do not stretch.
 import { expected, messageOf, RaftError } from "@quorate/core";
 import { type AbortSignalLike, type Clock, whenAborted } from "@quorate/runtime";
 import { Listing } from "./rules/listing.ts";

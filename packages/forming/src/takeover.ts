@@ -1,5 +1,5 @@
 // Carries out the step by which an instance begins a new group from its own log, or from a backup. The new
-// log becomes valid only once the claim is won. See docs/internals/arbiter.md.
+// log becomes valid only once the claim is won. See docs/internals/forming.md.
 import { assert, expected, RaftError } from "@quorate/core";
 import type { Beginning, Restorer } from "./backup/restorer.ts";
 import { originAfter, refusalOfHook } from "./founding.ts";

@@ -17,7 +17,8 @@ test("the guide shows the ledger that these tests run, unchanged", async () => {
   const guide = await readFile(join(docs, "guides", "embed.md"), "utf8");
   const shown = [...guide.matchAll(/^<!-- file: (\S+) -->\n```ts\n(.*?)^```$/gms)];
   const ledger = await readFile(join(folder, "ledger.ts"), "utf8");
-  expect(shown.map(([, name, code]) => [name, code])).toEqual([["ledger.ts", ledger]]);
+  const ledgers = shown.filter(([, name]) => name === "ledger.ts");
+  expect(ledgers.map(([, , code]) => code)).toEqual([ledger]);
 });
 
 test("the ledger of the guide is written, read in every way, and restored", async () => {

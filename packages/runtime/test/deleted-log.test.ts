@@ -1,92 +1,15 @@
-// Somebody deletes or moves the files of a replica that is running.
-import { at, type NodeId } from "@quorate/core";
+// What a running replica does once it has proof that somebody has deleted its files.
 import { backUpTo, explain } from "@quorate/runtime";
-import { newestSnapshotName, openSnapshot } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { describe, expect, test, vi } from "vitest";
 import { ElectionQueue } from "../src/leadership/election-queue.ts";
 import { ElectionTurn } from "../src/leadership/election-turn.ts";
 import { ManualClock } from "../src/testing/manual-clock.ts";
-import { Cluster, type Member, Watched } from "./cluster.ts";
-import { DeletableDisk } from "./deletable-disk.ts";
-import { DurableLedger, Ledger } from "./ledger.ts";
+import { type Member, Watched } from "./cluster.ts";
+import type { DeletableDisk } from "./deletable-disk.ts";
+import { findingsOf, Scene, segmentsOf, stateOf } from "./deletion-scene.ts";
+import { DurableLedger } from "./ledger.ts";
 
-/** A cluster of ledgers on disks that can be deleted. Node 1 leads. */
-class Scene {
-  readonly cluster: Cluster;
-  readonly #disks = new Map<NodeId, DeletableDisk>();
-  readonly #ledgers = new Map<NodeId, Ledger>();
-
-  private constructor(size: number) {
-    this.cluster = new Cluster(size);
-  }
-
-  static async of(size: number, own: (id: NodeId) => object = () => ({})): Promise<Scene> {
-    const scene = new Scene(size);
-    const { cluster } = scene;
-    for (const id of cluster.voters) {
-      const options = { disk: scene.disk(id), stateMachine: scene.ledger(id), ...own(id) };
-      const first = { leadsFirst: id === 1, leadsAlone: true };
-      await cluster.start(id, undefined, { ...first, ...options });
-    }
-    await cluster.untilLed();
-    await cluster.write(cluster.node(1), "before");
-    await cluster.run(3000);
-    return scene;
-  }
-
-  disk(id: NodeId): DeletableDisk {
-    const disk = this.#disks.get(id) ?? new DeletableDisk();
-    this.#disks.set(id, disk);
-    return disk;
-  }
-
-  ledger(id: NodeId): Ledger {
-    const ledger = this.#ledgers.get(id) ?? new Ledger();
-    this.#ledgers.set(id, ledger);
-    return ledger;
-  }
-
-  /** Writes through node `id` five times a second for `ms`, and returns what was acknowledged. */
-  async writeFor(ms: number, id: NodeId = 1, length = 0): Promise<string[]> {
-    const calls = new Map<string, Watched<unknown>>();
-    for (let passedMs = 0; passedMs < ms; passedMs += 200) {
-      const text = `at ${this.cluster.clock.now()}`.padEnd(length);
-      calls.set(text, this.cluster.propose(this.cluster.node(id), text));
-      await this.cluster.run(200);
-    }
-    return [...calls].flatMap(([text, { code }]) => (code === "resolved" ? [text] : []));
-  }
-
-  /** Writes once, and lets time pass until node `id` has the proof. */
-  async untilProof(id: NodeId, writer: NodeId = id): Promise<void> {
-    await this.cluster.write(this.cluster.node(writer), "after");
-    const { fileWatch } = this.cluster.node(id).replica;
-    await this.cluster.within(2500, () => fileWatch?.trouble?.isDeleted === true, 1);
-  }
-
-  untilFailed(...ids: readonly NodeId[]): Promise<void> {
-    const hasFailed = (id: NodeId): boolean => stateOf(this.cluster.node(id)) === "failed";
-    return this.cluster.within(6000, () => ids.every(hasFailed));
-  }
-
-  /** The commands in the one state that node `id` has saved. */
-  async saved(id: NodeId): Promise<readonly string[]> {
-    const { saved } = this.disk(id);
-    expect(saved).toHaveLength(1);
-    const disk = at(saved, 0);
-    const { reader } = await openSnapshot(disk, (await newestSnapshotName(disk)) ?? "none");
-    const ledger = new Ledger();
-    await ledger.snapshots.restore(reader.chunks());
-    return ledger.commands;
-  }
-}
-
-const stateOf = ({ replica }: Member): string => replica.status().state;
-const findingsOf = ({ replica }: Member): string[] =>
-  explain(replica.status()).map(({ severity, code }) => `${severity} ${code}`);
-const segmentsOf = ({ names }: DeletableDisk): string[] =>
-  names.filter((name) => name.endsWith(".wal"));
 const snapshotOf = ({ names }: DeletableDisk): string =>
   names.findLast((name) => name.endsWith(".snap")) ?? "none";
 
@@ -397,83 +320,5 @@ test.for([0, 700, 1500])(
     const states = await Promise.all(savers.map((id) => scene.saved(id)));
     const [longest] = states.toSorted((a, b) => b.length - a.length);
     expect(longest).toEqual(expect.arrayContaining(acknowledged));
-  },
-);
-
-describe("without proof, a member goes on", () => {
-  test("and warns until its directory is moved back", async () => {
-    const scene = await Scene.of(1);
-    const disk = scene.disk(1);
-    disk.atPath = undefined;
-    expect(await scene.writeFor(5000)).toHaveLength(25);
-    expect(findingsOf(scene.cluster.node(1))).toEqual(["warning log_files_missing"]);
-    disk.atPath = disk;
-    await scene.cluster.run(1100);
-    expect(findingsOf(scene.cluster.node(1))).toEqual([]);
-  });
-
-  test("if another log has taken the place of its directory", async () => {
-    const [scene, other] = [await Scene.of(1), await Scene.of(1)];
-    await scene.cluster.done(scene.cluster.node(1).replica.snapshot());
-    scene.disk(1).atPath = other.disk(1);
-    expect(await scene.writeFor(5000)).toHaveLength(25);
-    expect(findingsOf(scene.cluster.node(1))).toEqual(["warning log_files_missing"]);
-  });
-
-  test("and warns if only segments are gone that its snapshot covers", async () => {
-    const scene = await Scene.of(1);
-    await scene.writeFor(4000, 1, 1000);
-    await scene.cluster.done(scene.cluster.node(1).replica.snapshot());
-    scene.disk(1).delete(at(segmentsOf(scene.disk(1)), 0));
-    expect(await scene.writeFor(5000)).toHaveLength(25);
-    expect(findingsOf(scene.cluster.node(1))).toEqual(["warning log_files_missing"]);
-  });
-
-  test.for(["counts nothing", "fails"] as const)("in silence, if stat %s", async (stat) => {
-    const disk = Object.assign(new DeletableDisk(), { stat });
-    const scene = await Scene.of(1, () => ({ disk }));
-    expect(await scene.writeFor(5000)).toHaveLength(25);
-    expect(findingsOf(scene.cluster.node(1))).toEqual([]);
-  });
-
-  test("in silence, while it removes and reuses files by itself", async () => {
-    const scene = await Scene.of(3, () => ({ snapshotEveryCount: 4, snapshotTailCount: 0 }));
-    for (let round = 0; round < 20; round++) {
-      expect(await scene.writeFor(600, 1, 5000)).toHaveLength(3);
-      expect(scene.cluster.nodes.flatMap(findingsOf)).toEqual([]);
-    }
-    expect(segmentsOf(scene.disk(1))[0]).not.toMatch(/^0+1\./);
-  });
-});
-
-test("an idle group checks nothing, and a busy one once a second", async () => {
-  const scene = await Scene.of(3);
-  const counts = (): number[] => [1, 2, 3].map((id) => scene.disk(id).statCount);
-  const before = counts();
-  await scene.cluster.run(20_000, 100);
-  expect(counts()).toEqual(before);
-  await scene.writeFor(5000);
-  expect(counts().every((count, place) => count - at(before, place) <= 5)).toBe(true);
-});
-
-test("no write waits for a check that hangs, and neither does close", async () => {
-  const scene = await Scene.of(1);
-  scene.disk(1).stat = "hangs";
-  expect(await scene.writeFor(5000)).toHaveLength(25);
-  await scene.cluster.close();
-});
-
-test.for([0, 500, 990])(
-  "a replica that closes just after a deletion, %i ms after a write, sees nothing",
-  async (ms) => {
-    const scene = await Scene.of(1);
-    const member = scene.cluster.node(1);
-    await scene.cluster.write(member, "a");
-    await scene.cluster.run(ms);
-    scene.disk(1).delete();
-    expect(await scene.writeFor(800)).toHaveLength(4);
-    expect(findingsOf(member)).toEqual([]);
-    await scene.cluster.close();
-    expect([stateOf(member), scene.disk(1).saved]).toEqual(["closed", []]);
   },
 );

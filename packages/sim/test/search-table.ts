@@ -4,7 +4,7 @@ import { expect } from "vitest";
 import type { Bound } from "../src/explore/bound.ts";
 import { runSearch, type Search, searches } from "./searches.ts";
 
-const page = new URL("../../../docs/internals/exploration.md", import.meta.url);
+const page = new URL("../../../docs/internals/models.md", import.meta.url);
 
 /** The cells of the page's rows that begin with the number of a search, in the order of those numbers. */
 export function documentedRows(): readonly (readonly string[])[] {
@@ -51,7 +51,5 @@ export function expectAsDocumented(number: number): void {
     expect(situations?.get(situation) ?? 0, situation).toBeGreaterThan(0);
   }
   const documented = documentedRows()[number - 1]?.at(-1);
-  expect(states.toLocaleString("en-US"), "the states in docs/internals/exploration.md").toBe(
-    documented,
-  );
+  expect(states.toLocaleString("en-US"), "the states in docs/internals/models.md").toBe(documented);
 }

@@ -35,7 +35,7 @@ function search(
 }
 
 /**
- * All searches that `docs/internals/exploration.md` quotes. That page and the mutants name a search by its
+ * All searches that `docs/internals/models.md` quotes. That page and the mutants name a search by its
  * place in this list, from 1 on, so add new ones at the end.
  */
 export const searches: readonly Search[] = [

@@ -1,27 +1,18 @@
 import type { Store } from "quorate";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { importedBlock } from "../imported.ts";
+import { addTask, runTasks } from "../../../examples/recipes/delayed-task.ts";
 import { recipeGroup } from "./group.ts";
-
-interface Recipe {
-  readonly addTask: (store: Store, time: number, task: { id: string }) => Promise<void>;
-  readonly runTasks: (
-    store: Store,
-    handle: (task: { id: string }, signal: AbortSignal) => Promise<void>,
-  ) => unknown;
-}
 
 /**
  * Three instances that run tasks. The first attempt at "throws" throws, and that at "hangs" hangs.
  * A task below "slow/" takes seven seconds, and heeds its signal.
  */
 async function running() {
-  const recipe = await importedBlock<Recipe>("docs/recipes/delayed-task.md", "tasks.ts");
   const group = await recipeGroup();
   const startMs = group.now;
   const runs: { id: string; second: number; instance: number }[] = [];
   const start = (store: Store, instance: number) =>
-    recipe.runTasks(store, async ({ id }, signal) => {
+    runTasks(store, async ({ id }, signal) => {
       const isFirst = runs.every((run) => run.id !== id);
       runs.push({ id, second: Math.floor((group.now - startMs) / 1000), instance });
       if (isFirst && id === "throws") throw new Error("on purpose");
@@ -33,7 +24,7 @@ async function running() {
     });
   group.stores.forEach(start);
   const add = (id: string, second: number) =>
-    recipe.addTask(group.stores[0], startMs + 1000 * second, { id });
+    addTask(group.stores[0], startMs + 1000 * second, { id, data: null });
   return { group, runs, start, add };
 }
 

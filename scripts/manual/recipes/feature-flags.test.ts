@@ -1,18 +1,11 @@
-import type { Store } from "quorate";
 import { expect, test } from "vitest";
+import { openFlags } from "../../../examples/recipes/feature-flags.ts";
 import { longTest } from "../../suite/effort.ts";
-import { importedBlock } from "../imported.ts";
 import { recipeGroup } from "./group.ts";
-
-type IsEnabled = (flag: string, userId: string) => boolean;
 
 const users = Array.from({ length: 400 }, (_, number) => `user-${number}`);
 
 async function opened() {
-  const { openFlags } = await importedBlock<{ openFlags: (store: Store) => Promise<IsEnabled> }>(
-    "docs/recipes/feature-flags.md",
-    "flags.ts",
-  );
   const group = await recipeGroup();
   const instances = await Promise.all(group.stores.map(openFlags));
   /** For each instance, the users who have the feature. */
@@ -21,7 +14,7 @@ async function opened() {
     await group.stores[2].put("flags/f", value);
     await group.advance("1s");
   };
-  return { group, openFlags, instances, enabled, set };
+  return { group, instances, enabled, set };
 }
 
 longTest("all instances choose the same users, who keep the feature as it spreads", async () => {
@@ -50,7 +43,7 @@ longTest("an instance that is cut off keeps its flags, and catches up", async ()
 });
 
 test("flags outlast the crash of a majority, but cannot be loaded meanwhile", async () => {
-  const { group, openFlags, instances, enabled, set } = await opened();
+  const { group, instances, enabled, set } = await opened();
   await set(100);
   await group.crash(0);
   await group.crash(1);

@@ -1,18 +1,10 @@
 import { createRequire } from "node:module";
 import type { Store } from "quorate";
 import { expect, onTestFinished, test } from "vitest";
+import { rewriteReport } from "../../../examples/recipes/fencing-token.ts";
 import { blocksOf } from "../blocks.ts";
-import { importedBlock } from "../imported.ts";
 import { outcomeOf, recipeGroup } from "./group.ts";
-
-interface Recipe {
-  readonly rewriteReport: (
-    store: Store,
-    db: { query(sql: string, values: unknown[]): Promise<{ rows: unknown[] }> },
-    id: string,
-    rewrite: (body: string) => Promise<string>,
-  ) => Promise<void>;
-}
+import { shipped } from "./shipped.ts";
 
 /** As much of sql.js, which is SQLite in WebAssembly, as is used here. It ships no types. */
 interface Sqlite {
@@ -22,14 +14,12 @@ interface Sqlite {
 
 const require = createRequire(import.meta.url);
 const loadSqlite = require("sql.js") as () => Promise<{ Database: new () => Sqlite }>;
-const page = "docs/recipes/fencing-token.md";
 
 /** Three instances and a database with one empty report. */
 async function connected() {
-  const { rewriteReport } = await importedBlock<Recipe>(page, "reports.ts");
   const sqlite = new (await loadSqlite()).Database();
   onTestFinished(() => sqlite.close());
-  sqlite.exec(blocksOf(page).find(({ language }) => language === "sql")?.code ?? "");
+  sqlite.exec(shipped("fencing-token.sql"));
   sqlite.exec("INSERT INTO reports (id, body) VALUES ('r', '')");
   const group = await recipeGroup();
   /** Appends `letter` in 20 seconds. The first statement is under way for `delayMs`. */
@@ -38,7 +28,9 @@ async function connected() {
     const query = async (sql: string, values: unknown[]) => {
       await group.sleep(delays.pop() ?? 0);
       const named = Object.fromEntries(values.map((value, at) => [`$${at + 1}`, value]));
-      return { rows: (sqlite.exec(sql, named)[0]?.values ?? []).map(([body]) => ({ body })) };
+      return {
+        rows: (sqlite.exec(sql, named)[0]?.values ?? []).map(([body]) => ({ body: String(body) })),
+      };
     };
     return outcomeOf(
       rewriteReport(store, { query }, "r", (body) => group.sleep("20s").then(() => body + letter)),
@@ -84,4 +76,11 @@ test("a former holder whose read arrives late does not shut out the next holder"
   const next = append(group.stores[1], "b");
   await group.advance("2m");
   expect([await late, await next, body()]).toEqual(["rejected", "resolved", "b"]);
+});
+
+test("the guide to locks shows the statements of the recipe", () => {
+  const block = blocksOf("docs/guides/locks.md").find(({ language }) => language === "sql");
+  const statements = block?.code.match(/^UPDATE [^;]*/gm);
+  expect(statements).toHaveLength(2);
+  expect(statements).toEqual(shipped("fencing-token.ts").match(/(?<=")UPDATE [^"]*/g));
 });

@@ -1,15 +1,10 @@
-import type { Store, StoreChange, StoreEntry } from "quorate";
+import type { Store } from "quorate";
 import { fakeStore } from "quorate/testing";
 import { expect, test, vi } from "vitest";
+import { listen } from "../../../examples/recipes/listener.ts";
 import { longTest } from "../../suite/effort.ts";
 import { importedBlock } from "../imported.ts";
 import { recipeGroup } from "./group.ts";
-
-type Event = StoreChange | { kind: "reset"; entries: StoreEntry[] };
-
-interface Recipe {
-  readonly listen: (store: Store, prefix: string) => AsyncGenerator<Event, undefined>;
-}
 
 interface Subscriber {
   readonly subscribe: (
@@ -21,12 +16,11 @@ interface Subscriber {
 
 /** Three instances with the key `r/a`. The first has a listener, which runs only during `next`. */
 async function listening() {
-  const { listen } = await importedBlock<Recipe>("docs/recipes/listener.md", "listen.ts");
   const group = await recipeGroup();
   const [reader, writer] = group.stores;
   await writer.put("r/a", 1);
   const events = listen(reader, "r/");
-  return { group, listen, reader, writer, next: async () => (await events.next()).value };
+  return { group, reader, writer, next: async () => (await events.next()).value };
 }
 
 const resetTo = (key: string) => ({ kind: "reset", entries: [{ key }] });
@@ -57,7 +51,7 @@ longTest("a listener that starts during an outage waits for its end", async () =
 });
 
 longTest("a listener ends with its store, and does not retry a wrong call", async () => {
-  const { group, listen, reader, next } = await listening();
+  const { group, reader, next } = await listening();
   await expect(listen(fakeStore({}), "r/").next()).rejects.toMatchObject({
     code: "invalid_argument",
   });
@@ -71,7 +65,7 @@ longTest("a listener ends with its store, and does not retry a wrong call", asyn
 
 longTest("the subscriber for pub/sub reports a gap, and carries on", async () => {
   const { subscribe } = await importedBlock<Subscriber>(
-    "docs/coming-from/redis.md",
+    "docs/start/coming-from.md",
     "subscribe.ts",
   );
   const group = await recipeGroup();

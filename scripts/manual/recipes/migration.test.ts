@@ -1,19 +1,11 @@
 import type { Store } from "quorate";
 import { expect, test } from "vitest";
+import { migrate } from "../../../examples/recipes/migration.ts";
 import { longTest } from "../../suite/effort.ts";
-import { importedBlock } from "../imported.ts";
 import { outcomeOf, recipeGroup } from "./group.ts";
-
-interface Recipe {
-  readonly migrate: (
-    store: Store,
-    migrations: readonly { name: string; run: () => Promise<void> }[],
-  ) => Promise<void>;
-}
 
 /** Three instances that start together, with two migrations of two minutes each. */
 async function deployed() {
-  const { migrate } = await importedBlock<Recipe>("docs/recipes/migration.md", "migrate.ts");
   const group = await recipeGroup();
   const events: string[] = [];
   const runners: number[] = [];

@@ -1,28 +1,18 @@
 import type { Store } from "quorate";
 import { expect, test } from "vitest";
-import { importedBlock } from "../imported.ts";
+import { consumePartitions } from "../../../examples/recipes/partitions.ts";
 import { outcomeOf, recipeGroup } from "./group.ts";
-
-interface Recipe {
-  readonly consumePartitions: (
-    store: Store,
-    instance: string,
-    partitions: readonly string[],
-    consume: (partition: string, offset: number) => Promise<number>,
-  ) => Promise<void>;
-}
 
 const partitions = Array.from({ length: 12 }, (_, number) => String(number));
 
 /** Three instances that take two seconds for each message. */
 async function consuming() {
-  const recipe = await importedBlock<Recipe>("docs/recipes/partitions.md", "partitions.ts");
   const group = await recipeGroup();
   const begun: { partition: string; offset: number; instance: number }[] = [];
   const handled: typeof begun = [];
   const start = (store: Store, instance: number) =>
     outcomeOf(
-      recipe.consumePartitions(store, `web-${instance}`, partitions, async (partition, offset) => {
+      consumePartitions(store, `web-${instance}`, partitions, async (partition, offset) => {
         begun.push({ partition, offset, instance });
         await group.sleep("2s");
         handled.push({ partition, offset, instance });

@@ -2,17 +2,13 @@ import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import express from "express";
 import session from "express-session";
-import type { Store } from "quorate";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { SessionStore } from "../../../examples/recipes/sessions.ts";
 import { fetchFresh } from "../../processes/fetch.ts";
 import { testProcesses } from "../../processes/of-test.ts";
-import { importedBlock } from "../imported.ts";
-import { emptyProject, inProject, savedBlock } from "../project.ts";
+import { emptyProject, inProject, saveFiles } from "../project.ts";
 import { recipeGroup } from "./group.ts";
-
-interface Recipe {
-  readonly SessionStore: new (store: Store) => session.Store;
-}
+import { shipped } from "./shipped.ts";
 
 /** An application whose sessions last a minute. A request to `/slow` waits for `meanwhile`. */
 function application(store: session.Store, meanwhile: () => Promise<unknown>) {
@@ -40,7 +36,6 @@ function application(store: session.Store, meanwhile: () => Promise<unknown>) {
 
 /** Three instances, at `/0` to `/2`, and a browser that has logged in at the first. */
 async function loggedIn() {
-  const { SessionStore } = await importedBlock<Recipe>("docs/recipes/sessions.md", "sessions.ts");
   const group = await recipeGroup();
   // Cookies are dated with `Date.now`, which must follow the group's virtual time.
   const now = vi.spyOn(Date, "now").mockImplementation(() => group.now);
@@ -118,7 +113,7 @@ const browserSession = `
 test("a real process keeps a session whose cookie.expires is false", async () => {
   const processes = testProcesses();
   const folder = emptyProject(processes);
-  savedBlock("docs/recipes/sessions.md", "sessions.ts", folder);
+  saveFiles(new Map([["sessions.ts", { code: shipped("sessions.ts") }]]), folder);
   const app = processes.node(
     ["--input-type=module", "--eval", browserSession],
     inProject(folder, { QUORATE_DISCOVER: "local" }),

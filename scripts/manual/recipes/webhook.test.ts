@@ -1,17 +1,12 @@
 import type { Store } from "quorate";
 import { fakeStore } from "quorate/testing";
 import { expect, test } from "vitest";
+import { handleOnce } from "../../../examples/recipes/webhook.ts";
 import { longTest } from "../../suite/effort.ts";
-import { importedBlock } from "../imported.ts";
 import { recipeGroup } from "./group.ts";
-
-interface Recipe {
-  readonly handleOnce: (store: Store, id: string, handle: () => Promise<void>) => Promise<number>;
-}
 
 /** Three instances whose handler takes a second. */
 async function listening() {
-  const { handleOnce } = await importedBlock<Recipe>("docs/recipes/webhook.md", "webhook.ts");
   const group = await recipeGroup();
   const events: string[] = [];
   const handle = async () => {
@@ -25,7 +20,7 @@ async function listening() {
     await group.advance("15s");
     return (await statuses).toSorted((a, b) => a - b);
   };
-  return { group, events, handleOnce, deliver };
+  return { group, events, deliver };
 }
 
 longTest(
@@ -43,7 +38,7 @@ longTest(
 );
 
 test("an event whose instance crashes is not acknowledged until another has handled it", async () => {
-  const { group, events, handleOnce, deliver } = await listening();
+  const { group, events, deliver } = await listening();
   void handleOnce(group.stores[0], "evt_1", () => new Promise(() => void events.push("starts")));
   await group.advance("500ms");
   await group.crash(0);
@@ -53,7 +48,7 @@ test("an event whose instance crashes is not acknowledged until another has hand
 });
 
 longTest("an event whose handler throws is handled at the next attempt", async () => {
-  const { group, events, handleOnce, deliver } = await listening();
+  const { group, events, deliver } = await listening();
   const fail = () => Promise.reject(new Error("on purpose"));
   expect(await handleOnce(group.stores[0], "evt_1", fail)).toBe(503);
   expect(await deliver(group.stores[1])).toEqual([200]);

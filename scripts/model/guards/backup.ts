@@ -34,6 +34,8 @@ export const backupGuards: Guards = {
     "lease/holder.ts LeaseHolder.#permit",
     "lease/member.ts MemberLease.isClosing",
   ],
+  // In the code, only an instance that has been ready takes part in releasing a claim, and none becomes
+  // ready meanwhile.
   sameProcess: [
     "closing",
     "oneGroup",
@@ -164,6 +166,8 @@ export const backupGuards: Guards = {
     "A log knows a claim only if the next term began after its index",
     "rules/lease.ts knows",
   ],
+  // In the code, a voter that has cut its connections may also write on top of a claim of the same shutdown,
+  // although it has missed the term of that claim.
   memberKnowsClaim: [
     "past",
     "dataKept",

@@ -2,7 +2,7 @@ import type { Configuration } from "../bounds.ts";
 import type { FoundingConfiguration, RolloutConfiguration } from "../forming.ts";
 import type { MeetingConfiguration, TargetConfiguration } from "../succession.ts";
 
-/** What the models assert. docs/internals/model.md says what each promise means in each model. */
+/** What the models assert. The head of each model says what each promise means there. */
 export const promises = [
   "oneGroup",
   "majorityServes",

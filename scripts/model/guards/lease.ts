@@ -83,6 +83,8 @@ export const leaseGuards: Guards = {
     "rules/lease.ts nextRecord",
     "lease/holder.ts LeaseHolder.#ask",
   ],
+  // In the code, a claim lapses only if the leader has changed or has failed to renew it, and either leads
+  // to a new round.
   roundAfterPromise: [
     "rounds",
     "majorityServes",
@@ -133,6 +135,8 @@ export const leaseGuards: Guards = {
     "A member checks again before it answers",
     "facade.ts ReplicaFacade.#confirm",
   ],
+  // In the code, a leader refuses a forwarded call of an earlier term, but members up to 0.7.0 name none. So
+  // a permit also ends when its member learns of a new term, or reconnects to the leader.
   callOfTerm: [
     "closing",
     "oneGroup",

@@ -24,6 +24,8 @@ export interface Target {
  * not pile up behind timeouts. It trips if the group has answered nothing for `silenceMsMax`, or for
  * the whole timeout of a call. From then on, one probe at a time waits for the group, and the first
  * that is answered lets calls through again.
+ *
+ * It also trips if this process has known of no leader for `silenceMsMax`.
  */
 export class Breaker {
   readonly #scope: Scope;

@@ -48,6 +48,11 @@ interface ExpressLimitStore {
  * While the group is out of reach, requests fail at once, or pass if the limiter has
  * `passOnStoreError`.
  *
+ * A refused request is only a read, unless the limiter has `skipFailedRequests`,
+ * `skipSuccessfulRequests`, or a `limit` that is a function or 0. Where it is only a read,
+ * `request.rateLimit.used` stops growing at `limit + 2`, and the count of `getKey` at `limit + 1`.
+ * For the exact count, give `limit` as a function. With a tolerance, `used` may skip `limit + 1`.
+ *
  * @example
  * ```ts
  * import express from "express";

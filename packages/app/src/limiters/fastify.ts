@@ -43,6 +43,15 @@ interface Settings {
  *
  * While the group is out of reach, requests fail at once, or pass if the limiter has `skipOnError`.
  *
+ * A refused request is only a read, except with `continueExceeding`, `exponentialBackoff`, a `max`
+ * that is a function, or options for `createRateLimit` or `rateLimit`, and once the limiter has
+ * refunded a request. This store differs from the plugin's own in three ways:
+ *
+ * - A window keeps the length that `timeWindow` gave for its first request, as it does with Redis.
+ * - The option `cache` has no effect.
+ * - `exponentialBackoff` doubles the wait that `Retry-After` announces, but a visitor is let in
+ *   again after one `timeWindow` without a request.
+ *
  * @example
  * ```ts
  * import rateLimit from "@fastify/rate-limit";

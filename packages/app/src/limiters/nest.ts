@@ -44,6 +44,10 @@ const blockMark = 2 * countMax;
  * `prefix` that no other keys have. Its windows are fixed, where those of the throttler's own
  * storage slide. Throws `invalid_argument` if an argument is wrong.
  *
+ * Named throttlers count apart. A refused request is only a read from version 6 of the throttler
+ * on, and a write before. With a tolerance, a blocked visitor can still use up the shares of the
+ * other instances.
+ *
  * @example
  * ```ts
  * import { ThrottlerModule } from "@nestjs/throttler";
@@ -68,7 +72,7 @@ export function nestLimitStore(
     readonly passOnStoreError?: boolean | undefined;
     /**
      * The unit of the throttler's `ttl`. Set `"seconds"` for version 4, whose calls look like those of
-     * version 5.
+     * version 5. Without this option, a `ttl` that is no multiple of 1000 causes a warning.
      *
      * @default "milliseconds"
      */

@@ -24,6 +24,10 @@ let platform: Pick<StorePlatform, "clock" | "encodeText"> | undefined;
  *
  * Nothing changes if `key` has no window, or if its count is below `cost`. Unlike a negative `increment`,
  * a refund therefore never creates a key, and never takes a count below zero.
+ *
+ * A refund applies to the window that is open when it arrives, and never extends it. With a
+ * tolerance, refund a call in the process that allowed it, because the group may not have its count
+ * yet. A refund that rejects may still have taken effect, so do not repeat it.
  */
 export async function refundRateLimit(
   store: Store,

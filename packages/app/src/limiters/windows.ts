@@ -17,7 +17,12 @@ import { Breaker, type Target } from "./breaker.ts";
 import { countersOf, unlessTooOld } from "./counters.ts";
 import { refundRateLimit } from "./refund.ts";
 
-/** A store, the promise of one, or a function that gives either, such as `defaultStore`. */
+/**
+ * A store, the promise of one, or a function that gives either, such as `defaultStore`.
+ *
+ * An adapter also takes a key prefix of 1 to 512 bytes. A request waits for the store until its timeout. A
+ * function that fails is called again at a later request.
+ */
 export type LimitSource = Store | PromiseLike<Store> | (() => Store | PromiseLike<Store>);
 
 /** The options that all adapters have. */

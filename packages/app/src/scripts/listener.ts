@@ -21,6 +21,9 @@ const connectionCountMax = 1024;
  * The HTTP interface of a member at a socket in its data directory, for scripts and commands. It keeps no
  * process alive, and loads the server at the first request. If the directory cannot hold the socket, the
  * member does without, and a script is told that it finds none.
+ *
+ * A member has one if `defaultStore`, `schedule`, or `openStore` with `discover` has opened its store. The
+ * application's thread serves it, so a script's calls wait while the application blocks.
  */
 export class MemberListener {
   readonly #options: AnyStoreOptions;

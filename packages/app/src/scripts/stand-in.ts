@@ -1,6 +1,9 @@
 // A client without jobs or a port may be a worker that succeeds its instance, or a script that outlives
 // it. Nothing tells the two apart, so it takes the directory, and gives that back if the instance's program
 // returns. Whoever wants the directory sends its label to the stand-in's socket, and gets that instance's.
+//
+// A stand-in still ends when its work is done. For that it needs the store's thread, and starts one even
+// with `QUORATE_THREAD=0`. A suspended one cannot give the directory back, and 0.4.0 does not ask for it.
 import { hasCode, ignoreError, orElse, RaftError } from "@quorate/core";
 import { connectInDirectory, listenInDirectory, UnfakedClock } from "@quorate/node";
 import { type AbortSignalLike, Scope } from "@quorate/runtime";

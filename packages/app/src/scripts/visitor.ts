@@ -1,5 +1,8 @@
 // A process that finds its data directory in use is a script, the successor of the process there, or a second
 // instance that was given the same directory by mistake. Only a script is to become a client.
+//
+// If the instance is leaving, is not ready or has no socket, a script waits until it can become a client, or
+// a member. `defaultStore()` eventually rejects with `locked`, whereas `schedule` warns and keeps waiting.
 import { connectStore, type ConnectStoreOptions } from "@quorate/client";
 import { endpointIn, relayOf } from "@quorate/client/internal";
 import type { HookedRawStore, QuorateStore } from "@quorate/coordinate";

@@ -26,7 +26,10 @@ export interface TestGroup<Each = Store> extends Disposes {
   /**
    * The store of each instance, which stays valid across restarts. If a call cannot finish unless
    * time passes, as during an election or without a majority, the call moves the clock as far as it
-   * needs.
+   * needs, by up to an hour.
+   *
+   * A call that waits for a lock first gives the holder real time to release it. Calls without a
+   * timeout, calls inside a job or `lead`, and calls of `raw` never move the clock.
    */
   readonly stores: readonly [Each, Each, Each, ...Each[]];
   /** The time on the group's clock, in milliseconds since 1970. */
@@ -35,6 +38,9 @@ export interface TestGroup<Each = Store> extends Disposes {
   /**
    * Moves the clock forward by `duration`. Resolves when everything that was due has happened, and
    * the work of jobs has ended.
+   *
+   * What is due at the very end happens too, so `advance(0)` waits for a run that `runJob` has
+   * requested.
    */
   advance(duration: number | string): Promise<void>;
   /**
@@ -43,6 +49,9 @@ export interface TestGroup<Each = Store> extends Disposes {
    *
    * Within the work of a job, a lock or a leader, the sleep pauses while its instance is paused,
    * and never resolves once that instance has ended.
+   *
+   * The same holds within the function of `update`. Anywhere else, even after a call of `lock`,
+   * the sleep ends on time whatever happens to the instance.
    */
   sleep(duration: number | string): Promise<void>;
 
@@ -54,9 +63,17 @@ export interface TestGroup<Each = Store> extends Disposes {
   /**
    * Starts an instance again with its data, but without its jobs, locks and watches. If the
    * instance is still running, its store is closed first, as in a deploy.
+   *
+   * The instance's store in `stores`, and its views, remain usable.
    */
   restart(instance: number): Promise<void>;
-  /** Freezes an instance, as a blocked event loop would: none of its timers fire, and it answers nobody. */
+  /**
+   * Freezes an instance, as a blocked event loop would: none of its timers fire, and it answers
+   * nobody.
+   *
+   * A call that the test makes on it rejects with `unavailable`, and may still take effect after
+   * `resume`.
+   */
   pause(instance: number): Promise<void>;
   /** Lets an instance continue that `pause` has frozen. */
   resume(instance: number): Promise<void>;
@@ -71,6 +88,8 @@ export interface TestGroup<Each = Store> extends Disposes {
   /**
    * Makes `defaultStore` and `schedule` use the store of `instance`, by default 0, until the group
    * is closed. Throws `invalid_options` if there is a default store already.
+   *
+   * The jobs of `schedule` end when that instance ends.
    */
   useAsDefault(instance?: number): void;
   /** Ends all instances at once, as `crash` does. Safe to call again. */

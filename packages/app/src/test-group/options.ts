@@ -25,6 +25,10 @@ export interface TestGroupOptions {
    * How long the group's clock stands still while work waits for something outside the group, in
    * real milliseconds. After that, the clock moves on while the work continues.
    *
+   * The clock waits for jobs, for the function of `update`, and for that of `lead` or `withLock`
+   * once its signal has aborted, unless they are in `sleep`. Set 0 if the work waits for a fake
+   * timer, or for a promise that the test resolves later.
+   *
    * @default 2000, with a warning when this time is exceeded
    */
   readonly workWaitMs?: number | undefined;

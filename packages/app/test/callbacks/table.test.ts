@@ -1,5 +1,5 @@
 // @module-tag long
-// Holds the table in docs/reference/callbacks.md. The page says what to expect, and this file where to try.
+// Holds table.md. The table says what to expect, and this file where to try.
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
@@ -152,10 +152,7 @@ const outcomes: Record<string, (run: Run) => Promise<void>> = {
     until("the replica stops", () => scene.hasStopped?.() === true),
 };
 
-const page = readFileSync(
-  new URL("../../../../docs/reference/callbacks.md", import.meta.url),
-  "utf8",
-);
+const page = readFileSync(new URL("table.md", import.meta.url), "utf8");
 
 const rows = page.split("\n").flatMap((line) => {
   const [, functions = "", context = "", hangs = "", throws = ""] = line.split(/ ?\| ?/);
@@ -197,7 +194,7 @@ function isQuick({ name, stage, fault }: Case): boolean {
   return fault === "throws" && stage === stages[name]?.[0] && quick.includes(stage);
 }
 
-test("the page and this test list the same functions", () => {
+test("the table and this test list the same functions", () => {
   expect(rows.map(({ name }) => name).toSorted()).toEqual(Object.keys(stages).toSorted());
 });
 

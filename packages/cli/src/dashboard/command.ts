@@ -17,10 +17,10 @@ export function addDashboard(program: Command, done: Done): void {
     )
     .option("--open", "also open the page in a browser", false)
     .addOption(
-      new Option("--out <dir>", "write the page as static files instead of serving it").conflicts([
-        "http",
-        "open",
-      ]),
+      new Option(
+        "--out <dir>",
+        "write the page as static files into this empty directory, instead of serving it",
+      ).conflicts(["http", "open"]),
     )
     .addHelpText("after", dashboardHelp)
     .action(async ({ out, ...showing }: ShowOptions & { readonly out?: string }) =>

@@ -56,6 +56,11 @@ Each flag is also read from a variable, such as ETCD_DATA_DIR. The other flags o
 accepted if they do no harm, and otherwise refused with a reason. After its first start, a member needs
 no --initial-cluster. SIGTERM and SIGINT stop it; a leader hands over first.
 
+For JSON Web Tokens, give --auth-token jwt,sign-method=RS256,priv-key=FILE,ttl=10m. The method is EdDSA, or
+HS, RS, PS or ES with 256, 384 or 512, and an RSA key needs 2048 bits. With only pub-key=FILE, the member
+accepts tokens that were signed elsewhere: they need the claims username and revision, and without exp they
+never expire. After any change of users or roles, clients with such tokens must log in again.
+
 Exit status:
   0 stopped, or removed from the cluster    1 failed, or cannot run with these settings    2 wrong flags
 `;

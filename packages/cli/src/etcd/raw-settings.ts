@@ -52,6 +52,7 @@ export function withVariables(
   for (const [variable, value = ""] of Object.entries(environment)) {
     if (!variable.startsWith("ETCD_") || value === "") continue;
     const name = presentName(variable.slice("ETCD_".length).toLowerCase().replaceAll("_", "-"));
+    // etcd refuses a variable beside its flag even if their values are equal, which is no conflict.
     // Images set ETCD_VERSION to say what they contain.
     if (kindOf(name) === undefined || name === "version" || name === "help") unknown.push(variable);
     else if ((flags.get(name) ?? value) === value) values.set(name, value);

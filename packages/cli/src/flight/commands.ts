@@ -17,7 +17,8 @@ export function addFlight(program: Command, done: Done): void {
     .requiredOption("--out <file>", "the file to create")
     .addHelpText(
       "after",
-      "\nWithout --endpoints, it asks the application in QUORATE_DATA_DIR or ./quorate-data.",
+      "\nWithout --endpoints, it asks the application in QUORATE_DATA_DIR or ./quorate-data,\n" +
+        "and exits with 2 if no member or several fixed members run there.",
     )
     .action(async (settings: ClientOfOneSettings & { readonly out: string }) =>
       done(await flightRecordCommand(settings.out, settings)),

@@ -153,7 +153,7 @@ function change(command: Command): Command {
     )
     .option(
       "--if-index <index>",
-      "only if the configuration is still the one at this index",
+      "only if the configuration is still the one at this index, which --dry-run prints",
       integer(0, Number.MAX_SAFE_INTEGER),
     )
     .option("--json", "print the result as JSON", false);
@@ -170,7 +170,7 @@ export function priorityOption(): Option {
 /** Adds the command that transfers leadership. */
 export function addTransfer(program: Command, done: Done): void {
   addClientOptions(program.command("transfer"), transferTimeoutMs)
-    .description("hand leadership over to a given node, or to the best-suited one")
+    .description("hand leadership over to a given node, or to the voter that is most up to date")
     .argument("[id]", "the voter that should lead", checked(parseNodeId))
     .action(async (to: NodeId | undefined, settings: ClientSettings) => {
       const leader = await withClient(settings, (c) => c.transferLeadership(to));

@@ -37,9 +37,14 @@ const statusTimeoutMs = 2_000;
 /** How often `--watch` refreshes, in milliseconds. */
 const watchMs = 1_000;
 
+const statusHelp = `
+Exit status, which does not say whether the group is healthy:
+  0 at least one member of a group answers    2 wrong usage
+  3 nobody answers, or no instance that answers has joined a group`;
+
 /** Adds the command that shows the status of the nodes. */
 export function addStatus(program: Command, done: Done): void {
-  addClientOptions(program.command("status"), callTimeoutMs)
+  addClientOptions(program.command("status"), callTimeoutMs, statusHelp)
     .description("show whether the group is healthy, and what every node is doing")
     .option("--json", "print everything as JSON, one line per refresh", false)
     .option("--watch", "refresh every second until interrupted", false)

@@ -24,9 +24,15 @@ interface ListSettings extends StoreSettings, FreshnessSettings {
   readonly revision?: number;
 }
 
+const help = `
+Each line has a key, a tab and the value. Bytes that are not printable text appear in the notation of the
+shell, such as $'\\xff\\n'.`;
+
 /** Adds the command that lists keys. */
 export function addList(program: Command, done: Done): void {
-  addFreshness(addClientOptions(program.command("list [prefix]"), callTimeoutMs))
+  addFreshness(
+    addClientOptions(program.command("list [prefix]").addHelpText("after", help), callTimeoutMs),
+  )
     .description("print the keys with a prefix and their values, in order")
     .option("--keys-only", "leave out the values", false)
     .option("--limit <count>", "list at most this many keys", integer(1, Number.MAX_SAFE_INTEGER))

@@ -36,12 +36,20 @@ interface DeleteSettings extends StoreSettings {
   readonly ifRevision?: number;
 }
 
+const putHelp = `
+The value is stored as exactly the bytes that you give. With --if-absent, --if-revision, --ttl or --json, the
+command prints the revision of the write, and otherwise its index in the log, which is a different number.
+Only a revision fits --if-revision, and the flags of get, list and watch that take a revision.`;
+
 /**
  * Adds `put`, `get` and `delete`. They use the store only for the options that need revisions: without
  * these, any group will do, also one of 0.1.0.
  */
 export function addSingleKeyCommands(program: Command, done: Done): void {
-  addClientOptions(program.command("put <key> <value>"), callTimeoutMs)
+  addClientOptions(
+    program.command("put <key> <value>").addHelpText("after", putHelp),
+    callTimeoutMs,
+  )
     .description("store a value; - reads it from standard input")
     .option("--if-absent", "only if the key does not exist")
     .addOption(ifRevisionOption().conflicts("ifAbsent"))

@@ -19,10 +19,13 @@ interface WatchSettings extends StoreSettings {
   readonly limit?: number;
 }
 
+const help = `
+Each line has the revision, "put" or "delete", and then what quorate list would print.`;
+
 /** Adds the command that prints changes. */
 export function addWatch(program: Command, done: Done): void {
   const positive = integer(1, Number.MAX_SAFE_INTEGER);
-  addClientOptions(program.command("watch [prefix]"), callTimeoutMs)
+  addClientOptions(program.command("watch [prefix]").addHelpText("after", help), callTimeoutMs)
     .description("print the changes of keys with a prefix, until interrupted")
     .option("--exact", "only the key that is named, not those that begin with it", false)
     .option("--from-revision <revision>", "begin with this revision, not the next one", positive)

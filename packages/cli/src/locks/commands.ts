@@ -24,7 +24,8 @@ const dayMs = 86_400_000;
 const ttlMsDefault = { lock: 10_000, lead: 5000 };
 
 const help = `
-The command finds its fence in QUORATE_FENCE. Signals and its exit status are passed on.
+The command finds its fence in QUORATE_FENCE, and the name in QUORATE_LOCK or QUORATE_LEAD.
+Signals and its exit status are passed on. This does not work on Windows.
 Until it runs, SIGINT, SIGTERM, SIGQUIT and SIGHUP end the wait.
 If the lock is lost, it and its children get SIGTERM, and SIGKILL a tenth of --ttl-ms later.`;
 
@@ -62,7 +63,7 @@ export function addLockCommands(program: Command, done: Done): void {
     )
     .option(
       "--wait-ms <ms>",
-      "how long to wait for the lock before exiting with 6; may be 0",
+      "how long to wait for the lock before exiting with 6; may be 0 (default: for ever)",
       integer(0, dayMs),
     );
   add("lead")

@@ -48,7 +48,11 @@ export function addServe(program: Command, done: Done): void {
 
 function addEtcd(command: Command): void {
   command
-    .option("--etcd <host:port>", "where clients of etcd reach this node", checked(parseAddress))
+    .option(
+      "--etcd <host:port>",
+      "where clients of etcd reach this node, with the same certificates as --http",
+      checked(parseAddress),
+    )
     .option(
       "--etcd-quota-bytes <bytes>",
       "with --etcd, raise the alarm NOSPACE when the store is this large (default: 2 GiB)",

@@ -43,7 +43,7 @@ function discoverFlags(): Option[] {
     ),
     option(
       "--secret-file <file>",
-      "file with the secret that all instances share; or set QUORATE_SECRET",
+      "file with the secret that all instances share, read once at the start; or set QUORATE_SECRET",
     ),
     option(
       "--expect <count>",

@@ -91,7 +91,7 @@ export function addTiming(command: Command): void {
     )
     .option(
       "--no-hand-over-when-slow",
-      "keep leading even if another voter is much faster or reaches more members",
+      "keep leading even if another voter is much faster or reaches more members; the same on all nodes",
     );
 }
 

@@ -63,7 +63,7 @@ export function addWitness(program: Command, done: Done): void {
     )
     .option(
       "--command-bytes-max <bytes>",
-      "the largest command: the option raft.commandBytesMax of the other members",
+      "the largest command: at least the option raft.commandBytesMax of the other members",
       integer(1, 1024 * mebi),
       4 * mebi,
     )

@@ -27,7 +27,8 @@ Example: any number of equal instances, which form a group by themselves
 An instance takes no --id and no --cluster. By default, it serves at 127.0.0.1:8001 and keeps its log in
 ./quorate-data. The flags from --discover to --no-leaves-at-signal have variables, such as QUORATE_ZONE and
 QUORATE_MAY_FOUND=0. So do --http, --data-dir, --cluster-id, --listen, --advertise, --format-max,
---token-file, --insecure and the three files for peers. A fixed member reads none of these.
+--token-file, --insecure and the three files for peers. A flag overrides its variable. A fixed member reads
+none of these variables, and needs --id, --cluster, --http and --data-dir.
 
 Example: the first of three fixed members
   $ quorate serve --id 1 --cluster 1=10.0.0.1:7001,2=10.0.0.2:7001,3=10.0.0.3:7001 \\
@@ -42,9 +43,11 @@ Example: a fourth node, which joins them and asks to be added
       --tls-cert node-4.pem --tls-key node-4.key --token-file tokens
 
 --cluster names the first members. It is used only if the data directory is empty: after that, the group
-keeps track of its members itself. A node that joins need only name itself.
+keeps track of its members itself. A node that joins need only name itself. With --join and no URLs, it
+waits for quorate member add.
 
-SIGTERM and SIGINT stop the node; a leader hands over first, and an instance leaves its group. Exit status:
+SIGTERM and SIGINT stop the node, and so does closing its terminal, except under nohup. A leader hands over
+first, and an instance leaves its group. SIGUSR2 writes a flight record to the data directory. Exit status:
 0 stopped, 1 failed, 2 cannot run with these settings, 5 a fixed member was removed from the group for good.
 
 Certificates and tokens are read again when their files change, and at once at SIGHUP. A certificate speaks
@@ -59,10 +62,11 @@ Example: the third voter beside two members that run your application
       --peer-tls-ca ca.pem --peer-tls-cert node-3.pem --peer-tls-key node-3.key
 
 A witness votes and keeps the log, so it sees all commands. Give it the timing of the other members. Groups
-of servers, stores, groups that form themselves and hosts take no witness.
+of servers, stores, groups that form themselves and hosts take no witness. It needs --id, --cluster and
+--data-dir, and opens no port for clients.
 
-SIGTERM and SIGINT stop it. Exit status: 0 stopped, 1 failed, 2 cannot run with these settings, 5 it was
-removed from the group for good.`;
+SIGTERM and SIGINT stop it, and it handles other signals as quorate serve does. Exit status: 0 stopped,
+1 failed, 2 cannot run with these settings, 5 it was removed from the group for good.`;
 
 /** The text after the options of `secret`. */
 export const secretHelp = `
@@ -86,7 +90,8 @@ Each command describes the members that you want, not the steps to get there: if
 change took effect, run the same command again.
 
 A group that forms itself needs none of these changes: its leader chooses the voters, and may undo yours.
-An instance that you remove joins again, under another id. Start and stop instances instead.`;
+Start and stop instances instead. There, remove drops a dead instance at once, but one that still runs joins
+again under another id, and list shows only the last 32 of the removed ids.`;
 
 /** The text after the options of `forget-leader`. */
 export const forgetLeaderHelp: string = `
@@ -105,6 +110,8 @@ Example: the first instance of a group that forms itself
 
 Example: a fixed member, which other nodes join later
   $ quorate snapshot restore backup.snap --id 1 --cluster 1=10.0.0.1:7001 --data-dir /var/lib/quorate
+
+If --cluster lists several nodes, restore the same snapshot on each of them.
 
 The new group has a name of its own, so that its nodes never talk to those of the old group. If you restore
 the same snapshot again for a group of several nodes, give that group another name with --cluster-id.
@@ -125,10 +132,13 @@ Examples:
 Use this if a group that forms itself waits for voters that are gone for good. Run it once, inside any
 running instance, as the user who owns the data directory. The instance need not be ready. The command shows
 who is missing and what may be lost, and asks. If the missing voters are only cut off, two groups may serve.
+The instance can be an application, a server, or a program that calls startReplica with discover. After you
+confirm, the command waits up to 90 seconds for the group to serve.
 
 Exit status:
-  0 done, or not needed    1 not possible, or not confirmed    2 wrong usage
-  3 no instance answers, nothing was done    4 unknown: the order was sent, and the group does not serve yet`;
+  0 done, or not needed    1 not possible, not confirmed, or a voter came or went while the command asked
+  2 wrong usage    3 no instance answers, nothing was done
+  4 unknown: the order was sent, and the group does not serve yet`;
 
 /** The text after the options of `recover`. */
 export const recoverHelp = `

@@ -76,7 +76,11 @@ export function addRecover(program: Command, done: Done): void {
     )
     .option("--up-to <index>", "keep nothing after this entry", integer(1, Number.MAX_SAFE_INTEGER))
     .option("--reason <text>", "the reason for the recovery, which is recorded")
-    .option("--force", "accept the loss of entries that could be kept", false)
+    .option(
+      "--force",
+      "accept the loss of entries that could be kept, as when --from is behind",
+      false,
+    )
     .option("--yes", "do not ask for confirmation", false)
     .option("--report", "print how far each log reaches, and change nothing", false)
     .option("--json", "print the report as JSON, one line per directory", false)

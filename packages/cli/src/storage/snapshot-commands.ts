@@ -18,7 +18,7 @@ export function addSnapshot(program: Command, done: Done): void {
     .command("snapshot")
     .description("save the state of the group, inspect it, or start a new group from it");
   addClientOptions(snapshot.command("save"), changeTimeoutMs)
-    .description("make a node take a snapshot now, and copy it")
+    .description("make a node take a snapshot with every write acknowledged so far, and copy it")
     .argument(
       "[file]",
       "the file to create; without it, the node only keeps the snapshot and compacts its log",

@@ -10,11 +10,14 @@ import { Authority } from "../../../node/test/certificates.ts";
 import { SecretFiles } from "../../../node/test/secret-files.ts";
 import { run, startCommand } from "../command-process.ts";
 
-const guide = resolve(import.meta.dirname, "../../../../docs/platforms/kubernetes.md");
+const manifest = resolve(
+  import.meta.dirname,
+  "../../../../examples/deploy/kubernetes-servers.yaml",
+);
 
-/** The script that the manifest of the guide runs in every pod. */
+/** The script that the servers' manifest runs in every pod. */
 async function startScript(): Promise<string> {
-  const text = await readFile(guide, "utf8");
+  const text = await readFile(manifest, "utf8");
   const [, script = ""] = /- -euc\n +- \|\n(.*?)\n +ports:/s.exec(text) ?? [];
   return script;
 }
@@ -31,7 +34,7 @@ async function commandLineIn(
   return stdout.trimEnd().split("\n");
 }
 
-longTest("the manifest of the guide starts three nodes that form a group", async () => {
+longTest("the servers' manifest starts three nodes that form a group", async () => {
   const files = await SecretFiles.create();
   await chmod(await files.write("quorate", '#!/bin/sh\nprintf "%s\\n" "$@"\n'), 0o755);
   const pods = { script: await startScript(), files };
@@ -70,7 +73,7 @@ longTest("the manifest of the guide starts three nodes that form a group", async
   expect([put.exit.status, put.stdout]).toEqual([0, expect.stringContaining("stored")]);
 });
 
-test("a pod of the guide whose volume was lost starts a new node, which joins", async () => {
+test("a pod of the manifest whose volume was lost starts a new node, which joins", async () => {
   const files = await SecretFiles.create();
   await chmod(await files.write("quorate", '#!/bin/sh\nprintf "%s\\n" "$@"\n'), 0o755);
   const words = await commandLineIn({ script: await startScript(), files }, 1, "1 4 3");

@@ -38,8 +38,8 @@ export interface ClientOptions extends ClientCredentials {
    */
   readonly timeoutMs?: number;
   /**
-   * Called once for a call that no node can serve yet and that is being retried. The arguments are
-   * the reason, and the maximum number of milliseconds that are left.
+   * Called once for a call that no node can serve yet and that is being retried. The arguments are the
+   * reason, and the maximum number of milliseconds that are left. If it throws, the call fails.
    *
    * @default retries are not reported
    */

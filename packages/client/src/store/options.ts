@@ -15,7 +15,7 @@ export interface ConnectStoreOptions extends ClientOptions {
   /**
    * Receives a warning when something makes no progress. Each warning comes once, and says what to
    * do. Also receives the errors of every job that has no `onError` of its own, with `job` naming
-   * the job.
+   * the job. An outage is reported once, for example when the group has served no call for five seconds.
    *
    * @default warnings and errors are printed on standard error
    */

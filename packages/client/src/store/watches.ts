@@ -26,6 +26,8 @@ const pauseMs = 250;
  * that serves a stream, so a stream never gains a watch. New watches get a new stream, which also takes over
  * those of the streams that are no larger. As in a log-structured merge tree, that keeps the streams few, and
  * a watch that lasts moves seldom.
+ *
+ * That takes about one connection for every 2,000 to 4,000 watches.
  */
 export class ClientWatches implements WatchDeps, StreamDeps {
   readonly requests: ClientRequests;

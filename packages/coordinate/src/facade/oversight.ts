@@ -16,7 +16,11 @@ import type {
 /**
  * The methods with which any process can inspect the jobs, locks, leaders, presence and leases of
  * the whole group, and control its jobs. A method that changes a job rejects with `key_not_found`
- * if there is no job of that name.
+ * if there is no job of that name. `runJob`, `pauseJob` and `resumeJob` reject with
+ * `precondition_failed` if the job's stored state is damaged.
+ *
+ * The keys of a job are under `_quorate/jobs/NAME/`, with the name URL-encoded. A user needs the
+ * right to read them to inspect the job, and the right to write them to control it.
  */
 export interface Oversight {
   /**
@@ -34,19 +38,26 @@ export interface Oversight {
    * run.
    *
    * Rejects with `precondition_failed` if no process schedules the job, and with `busy` if
-   * `overlap` is "skip" and a run is in progress.
+   * `overlap` is "skip" and a run is unfinished, or if 16 requested runs are waiting already.
+   *
+   * The slot is the time of the request, but never a whole second, so it neither equals nor
+   * replaces a scheduled slot. The run waits behind older slots, and is never missed. `retries` and
+   * `timeoutMs` apply as usual.
    */
   runJob(name: string, options?: CallOptions): Promise<number>;
 
   /**
    * Pauses a job, so that no slot starts in any process until `resumeJob`. A run that has already
    * begun continues, and so do its retries.
+   *
+   * The pause lasts through restarts and changes of the expression. A job can be paused and resumed
+   * while no process schedules it.
    */
   pauseJob(name: string, options?: CallOptions): Promise<JobStatus>;
 
   /**
-   * Resumes a paused job with its next slot from now on. The slots that fell into the pause are
-   * neither run nor reported as missed.
+   * Resumes a paused job with its next slot from now on. The slots that fell into the pause, or
+   * were waiting when it began, are neither run nor reported as missed, even with `catchUp`.
    */
   resumeJob(name: string, options?: CallOptions): Promise<JobStatus>;
 

@@ -25,13 +25,18 @@ import type { Oversight } from "./oversight.ts";
 
 /**
  * A replicated store of ordered keys with values and revisions. A member of the group and a client
- * have this same interface.
+ * have this same interface, but only a member's writes take effect in the order of their calls.
+ * docs/guides/store.md lists the other differences.
  *
  * Values are JSON, unless `as` chooses another encoding. Calls reject with a `RaftError`, whose
  * `outcome` says whether a write may have taken effect.
  */
 export interface Store<Value = Untyped> extends Coordination, Oversight, Disposes {
-  /** The interface of this store that works with bytes instead of decoded values. */
+  /**
+   * The interface of this store that works with bytes instead of decoded values.
+   *
+   * It can also sort a range by other properties than the key, and inspect leases.
+   */
   readonly raw: RawStore;
 
   /**
@@ -43,7 +48,19 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
     options?: StoreGetOptions,
   ): Promise<StoreEntry<T> | undefined>;
 
-  /** Sets the value of a key. */
+  /**
+   * Sets the value of a key.
+   *
+   * A value that the format cannot hold is refused with `invalid_argument`, and the error gives the
+   * path of the offending part. In JSON:
+   *
+   * - A `Map`, `Set`, typed array, `bigint`, `NaN`, `Infinity`, invalid `Date`, `Error`, `RegExp`,
+   *   `Promise`, symbol or cycle is refused. So is `undefined` or a function in an array.
+   * - A property that is `undefined` or a function is left out.
+   * - A `Date` or `Buffer` becomes what its `toJSON` returns, but is refused as the whole value.
+   * - An instance of your own class becomes what its `toJSON` returns, or else its enumerable
+   *   fields. It is refused if it has getters but no enumerable field.
+   */
   put(key: StoreKey, value: Value, options?: StorePutOptions): Promise<StorePut<Value>>;
 
   /**
@@ -56,7 +73,14 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
    * Reads a key, passes its value to `change`, and writes the result. If another writer has changed
    * the key in between, the update starts over, by default for up to 30 seconds.
    *
-   * If `change` throws, nothing is written. Without `ttlMs`, the key keeps its lease.
+   * If `change` throws, nothing is written. It must not return undefined. Without `ttlMs`, the key
+   * keeps its lease or its remaining TTL.
+   *
+   * Stores that contend for a key take turns in the order in which they asked, so allow one write
+   * and one call of `change` for each of them in `timeoutMs`. A turn lasts at most two seconds, and
+   * a `change` that takes more than a second gets none. Only `update` waits for turns, so a steady
+   * stream of other writes to the key can make it time out. While a `change` hangs, this store's
+   * later updates of the key wait too.
    */
   update<T extends Value = Value>(
     key: StoreKey,
@@ -67,6 +91,9 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
   /**
    * Adds the integer `by`, by default 1, to the integer that a key holds as JSON, and resolves with
    * the sum. A missing key counts as 0. Rejects with `malformed` if the key holds anything but an
+   * integer.
+   *
+   * The counter is JSON in every view. Rejects with `too_large` if the sum would be no safe
    * integer.
    */
   increment(key: StoreKey, by?: number, options?: IncrementOptions): Promise<number>;
@@ -79,7 +106,12 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
    */
   rateLimit(key: StoreKey, options: RateLimitOptions): Promise<RateLimit>;
 
-  /** Lists the keys that have a prefix or are in a selection. By default, lists all keys. */
+  /**
+   * Lists the keys that have a prefix or are in a selection. By default, lists all keys.
+   *
+   * The listing shows one revision. A long listing is fetched in pages, and the timeout applies to
+   * each page.
+   */
   list<T extends Value = Value>(
     prefix?: StoreKey | KeySelection,
     options?: StoreListOptions & { readonly keysOnly?: false | undefined },
@@ -127,6 +159,9 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
    * The signal and the timeout apply only until the map is loaded. Rejects with `too_large` if the
    * keys and values exceed `bytesMax`.
    *
+   * If the keys outgrow `bytesMax` later, the mirror stays at the last revision that fitted, warns
+   * once, and tries again every 30 seconds.
+   *
    * @example
    * ```ts
    * import { openStore } from "quorate";
@@ -158,6 +193,9 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
    *
    * Throws `invalid_argument` for a wrong argument, and `closed` if the store is closed. Later
    * errors go to `onError`.
+   *
+   * A name has 1 to 80 printable characters, and identifies the job in the whole group. A store can
+   * schedule it only once. A new job begins with the first slot after this call.
    */
   schedule(cron: string, name: string, work: JobWork, options?: JobOptions): Job;
 
@@ -180,6 +218,9 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
   /**
    * Returns a view of the same keys whose JSON values a Standard Schema validates, both when they
    * are written and when they are read. Closing a view closes the store.
+   *
+   * The schema must be synchronous, and must accept the JSON form of its own output. The store
+   * saves the value that you pass, and readers get the schema's output.
    */
   as<T>(schema: ArgumentSchema<T>): Store<T>;
   /**
@@ -203,6 +244,9 @@ export interface QuorateStore<Value = Untyped> extends Store<Value> {
   /**
    * Lets a key expire `ttlMs` milliseconds from now, and resolves with whether the key existed. This
    * counts as a put of the value that the key has: it gets a new revision, and leaves its former lease.
+   *
+   * The change is atomic, and watchers see a put. The other keys of the former lease are not
+   * affected.
    */
   expire(key: StoreKey, ttlMs: number, options?: StoreWriteOptions): Promise<boolean>;
 
@@ -210,7 +254,12 @@ export interface QuorateStore<Value = Untyped> extends Store<Value> {
   as(format: "text"): QuorateStore<string>;
   /** Returns a view of the same keys whose values are bytes. */
   as(format: "bytes"): QuorateStore<Uint8Array>;
-  /** Returns a view of the same keys whose JSON values a Standard Schema validates. */
+  /**
+   * Returns a view of the same keys whose JSON values a Standard Schema validates.
+   *
+   * The schema must be synchronous, and must accept the JSON form of its own output. The store
+   * saves the value that you pass, and readers get the schema's output.
+   */
   as<T>(schema: ArgumentSchema<T>): QuorateStore<T>;
   /** Returns a view of the same keys whose values are JSON, or are encoded by a codec of your own. */
   as<T = Untyped>(format: "json" | ValueCodec<T>): QuorateStore<T>;

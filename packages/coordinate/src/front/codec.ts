@@ -6,7 +6,10 @@ import { type JsonLoss, jsonLossIn, lossOfClass, tagOf } from "./json-loss.ts";
 import type { StorePlatform } from "./platform.ts";
 import { textOf, utf8Of } from "./text.ts";
 
-/** Turns values into bytes and back. Either function may throw to refuse a value. */
+/**
+ * Turns values into bytes and back. Either function may throw to refuse a value. The call then fails, but
+ * in a list, a watch or a mirror only that key is affected. Both are synchronous.
+ */
 export interface ValueCodec<Value> {
   /** Encodes a value. A string that is returned is stored as UTF-8. */
   encode(value: Value): Uint8Array | string;

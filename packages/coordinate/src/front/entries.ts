@@ -35,7 +35,12 @@ export interface StoreEntry<Value = Untyped> extends KeyName {
    * writes; `get` rejects instead.
    */
   readonly error?: RaftError;
-  /** The revision at which the key was last put. */
+  /**
+   * The revision at which the key was last put.
+   *
+   * The revision of the store grows by 1 with each write that changes something. All changes of a
+   * transaction share one revision.
+   */
   readonly revision: Revision;
   /**
    * The revision at which the key was created: its first put, or its first put since it was last

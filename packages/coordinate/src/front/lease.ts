@@ -23,7 +23,14 @@ import { type Aborter, disposable, type Disposes, type PlatformSignal } from "./
 
 /** Options of `lease`. The signal and the timeout apply until the lease is granted. */
 export interface LeaseOptions extends CallOptions {
-  /** How long the lease outlasts its last renewal, in milliseconds. @default 10000 */
+  /**
+   * How long the lease outlasts its last renewal, in milliseconds.
+   *
+   * The lease is renewed after a quarter of this time. Choose at least twice the time of an
+   * election in your group, and three times that of a slow answer.
+   *
+   * @default 10000
+   */
   readonly ttlMs?: number | undefined;
 }
 
@@ -38,6 +45,10 @@ export interface Lease extends Disposes {
    * Aborts before the lease can have expired, and also when the lease is revoked, the store is
    * closed, or another group may take the place of this instance's. It stays aborted, and its reason is a
    * `RaftError`. If somebody else revokes the lease, this process notices only at the next renewal.
+   *
+   * The signal is in time even if the clocks of this process and of the leader are each off by 10%.
+   * To make a write depend on the lease even if the process is paused, use a transaction with the
+   * condition `{ key, lease }`, for a key that you have put with this lease.
    */
   readonly signal: PlatformSignal;
   /**

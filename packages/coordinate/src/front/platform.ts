@@ -77,6 +77,13 @@ export interface StorePlatform {
 /**
  * The stages of a process's exit. In `work`, it gives back work that it has not begun. In `leases`, no code
  * of the application will run any more, so it can give up what that code relied on.
+ *
+ * A slot is given back by a write that restores the job's state, if that is still what the claim made it.
+ *
+ * A lease with a lock or a presence that has an explicit `ttlMs` is left to expire, and only its other keys
+ * are deleted. The leases of `store.lease()` expire too, and so do all if the package `signal-exit` has
+ * callbacks. No signal aborts, since a listener that calls `process.exit(1)` for a lost lead would change
+ * the status.
  */
 export type ExitStage = "work" | "leases";
 

@@ -18,6 +18,16 @@ const pauseMsMax = 1000;
 /**
  * Decides when an update tries to write, so that the stores which contend for a key take turns. The members
  * keep the queue. A turn only makes it likely that a write wins: each one still compares the key's revision.
+ *
+ * 1. The update reads the key and calls its function. The answer says whether the key has a queue.
+ * 2. Without a queue, it writes. If it loses, it tries again at once, with a request for a turn.
+ * 3. With a queue, it writes only the request. This stops a store that would otherwise keep winning.
+ * 4. It reads again, and its member delays the answer until the turn has come. It calls its function again
+ *    if the key has changed, and writes, which ends the turn.
+ *
+ * An update withdraws its request if it fails, or its store closes. Each turn costs one more entry, but that
+ * is written during the turns of others, so the key is hardly ever idle. If the member keeps no queue, the
+ * update pauses for a random time after every second conflict.
  */
 export class Contender {
   /** How long the update's function took at its last call, in milliseconds. */

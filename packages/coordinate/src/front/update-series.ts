@@ -43,7 +43,13 @@ export type Tried =
   | { readonly isWritten: true; readonly entry: KeyValue }
   | { readonly isWritten: false; readonly entry: KeyValue | undefined };
 
-/** The values that consecutive updates make of a key. They are written together, or not at all. */
+/**
+ * The values that consecutive updates make of a key. They are written together, or not at all.
+ *
+ * A busy key would otherwise allow one update for each round trip. Up to 128 functions run in turn, so one
+ * may get a value that is not written yet, and its error is reported only once the series is applied. An
+ * `async` function gets only values that are written, and so takes a round trip of its own.
+ */
 export class Series {
   readonly outcome: Promise<SeriesOutcome>;
   readonly #key: ByteString;

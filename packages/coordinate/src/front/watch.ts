@@ -64,6 +64,9 @@ export interface Watch<Item = StoreChange> extends AsyncIterable<Item>, Disposes
   /**
    * The revision up to which the watch has delivered all changes. Undefined until the watch knows
    * at which revision it begins.
+   *
+   * To continue later, pass it as `afterRevision`. If you had read only some changes of a
+   * transaction, the new watch reports all of them again.
    */
   readonly revision: Revision | undefined;
   /** Waits for the next change. */

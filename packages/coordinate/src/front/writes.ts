@@ -22,6 +22,8 @@ export interface StoreDeleteOptions extends StoreWriteOptions {
   /**
    * Makes the call reject with `precondition_failed` unless the key's `revision` is this one. 0
    * requires that the key does not exist.
+   *
+   * Undefined sets no condition at all, so after a `get`, pass `entry?.revision ?? 0`.
    */
   readonly ifRevision?: Revision | undefined;
   /** Whether the result includes the entries as they were before the write. */
@@ -37,7 +39,7 @@ export interface StorePutOptions extends StoreDeleteOptions {
   readonly ifAbsent?: boolean | undefined;
   /** Deletes the key no sooner than this many milliseconds after the call. */
   readonly ttlMs?: number | undefined;
-  /** Deletes the key when this lease ends. */
+  /** Deletes the key when this lease ends. You cannot give both `lease` and `ttlMs`. */
   readonly lease?: Lease | LeaseId | undefined;
 }
 

@@ -13,11 +13,18 @@ export interface JobRun {
   /**
    * Aborts before the group can consider this run lost. Also aborts when the run times out, and
    * when the store is closed.
+   *
+   * It has the same limits as the signal of a lock.
    */
   readonly signal: PlatformSignal;
 }
 
-/** The function that a job runs. Its result is recorded if its JSON has at most 1024 characters. */
+/**
+ * The function that a job runs. Its result is recorded if its JSON has at most 1024 characters.
+ *
+ * A longer result is left out, and so is one that JSON cannot hold. For data such as a `Map`,
+ * Quorate also warns. The run still succeeds.
+ */
 export type JobWork = (run: JobRun) => unknown;
 
 /**
@@ -41,11 +48,21 @@ export interface JobOptions {
    * What happens to a slot that becomes due while an earlier slot still runs or waits for a retry:
    * the new slot waits, is skipped, or is allowed to run concurrently.
    *
+   * A slot that waits for longer than `lateMsMax` is missed. With "allow", further slots wait once
+   * 64 are unfinished.
+   *
    * @default "wait"
    */
   readonly overlap?: "wait" | "skip" | "allow" | undefined;
   /**
    * How many times a slot is started again after its work has failed or its process was lost.
+   *
+   * `lateMsMax` does not apply to retries.
+   *
+   * A process whose run has failed or was lost gives the others a head start of up to half a
+   * second, until it has succeeded or ten later attempts have ended. So one broken process among
+   * sound ones takes at most about one attempt in eleven. It still runs the job if no other process
+   * does.
    *
    * @default 0
    */
@@ -54,7 +71,7 @@ export interface JobOptions {
   readonly retryDelayMs?: number | undefined;
   /**
    * How late a slot may start, in milliseconds. A slot that could not start within this time is
-   * missed.
+   * missed. The minimum is 1000.
    *
    * @default 60000
    */
@@ -74,13 +91,15 @@ export interface JobOptions {
   readonly timeoutMs?: number | undefined;
   /**
    * How long a process may give no sign of life before its run counts as lost, in milliseconds.
+   * The range is from 100 to one day.
    *
    * @default 10000
    */
   readonly ttlMs?: number | undefined;
   /**
-   * Called for every run that fails or is lost, and for every missed slot. Other problems, such as
-   * a group that cannot be reached, are reported once.
+   * Called for every run that fails or is lost, and whenever slots are missed. Slots that are
+   * missed together cause one call. Other problems, such as a group that cannot be reached, are
+   * reported once.
    *
    * @default the `onError` of the store, which receives each kind of problem once
    */
@@ -99,6 +118,10 @@ export interface Job extends Disposes {
   /**
    * Stops scheduling the job in this process, and leaves further slots to the other processes.
    * Resolves once the runs in this process have ended, so the job's own work must not await it.
+   *
+   * If the group does not answer, waits up to ten seconds for a run that was about to start, and as
+   * long again to record the last run. Closing the store also stops the job, but aborts the signals
+   * of its runs, and waits for only one second.
    */
   stop(): Promise<void>;
 }

@@ -22,6 +22,8 @@ export interface JobLeaseDeps {
  * It is *acquiring* until a lease is granted, *holding* until that lease is lost, and then acquiring
  * again. `end` leaves either state for good. It remains a user of a lost lease until it has the next
  * one, so the lost lease is revoked when the group can be reached again and its runs are recorded.
+ *
+ * Jobs with the same `ttlMs` share one, and an idle job costs only its renewal, so thousands cost little.
  */
 export class JobLease {
   readonly #ending: Aborter;

@@ -47,6 +47,9 @@ interface Poll {
  * - `closed`: only the processes that have answered have a vote. The poll expires after `validMs`.
  * - `joined`: another process asked while this one had no poll. The answers count here too, but
  *   nobody is presumed dead. The poll expires after `answerMs`.
+ *
+ * So a process that does not answer delays one slot by about a second, plus about six times the duration of
+ * a call. One that is proved to have ended is left out at once.
  */
 export class RollCall {
   /** The question that the heartbeat of this process must carry. */

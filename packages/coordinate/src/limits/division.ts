@@ -1,5 +1,5 @@
-// How the processes divide a tolerance. The keys, parts and kinds are part of the format: see
-// docs/internals/tolerance.md.
+// How the processes divide a tolerance. The keys, parts and kinds are part of the format.
+// docs/internals/store.md derives the bound.
 import type { ByteString } from "@quorate/store";
 import type { LimitCall } from "./rate-limit.ts";
 
@@ -30,7 +30,12 @@ export function recordKey(id: string, kind: LimitKind): ByteString {
   return `${recordPrefix}${id}/${kind}`;
 }
 
-/** The kind of the record with `key`. A record of 0.5.0 has none, and is a share of every kind. */
+/**
+ * The kind of the record with `key`. A record of 0.5.0 has none, and is a share of every kind.
+ *
+ * A process of 0.5.0 adds up all records, whatever their kind, and so takes no more than is free in each.
+ * Beside several kinds, it may get nothing, and is then exact.
+ */
 export function kindInKey(key: ByteString): LimitKind | undefined {
   const digits = /\/(\d+)$/.exec(key.slice(recordPrefix.length))?.[1];
   return digits === undefined ? undefined : Number(digits);
@@ -54,7 +59,11 @@ export interface Division {
   readonly deadFraction: number;
 }
 
-/** The living processes get equal numbers of the free units, and the oldest get the units that remain. */
+/**
+ * The living processes get equal numbers of the free units, and the oldest get the units that remain.
+ *
+ * A process counts as living until its record has not changed for six seconds.
+ */
 export function divide(kind: LimitKind, others: readonly OtherShare[]): Division {
   const unitCount = kind % 1000;
   const unitParts = wholeParts / unitCount;

@@ -20,7 +20,12 @@ const localReadMs = 250;
  * Decides the calls of rate limits in the caller's process, while it has shares. A call is allowed
  * here only if the known count has room for it, and the calls that the group has not counted fit into the
  * share. Room in the share comes back only together with a newer count. So once a window is full, each
- * process adds at most its share. docs/internals/tolerance.md has the whole argument.
+ * process adds at most its share. docs/internals/store.md has the whole argument.
+ *
+ * Without a table of counters, an unknown key costs a local read, which for a client is a request. If
+ * another process has begun that window, the group decides the call, and so says when the window ends. A
+ * visitor over the limit then costs about one read a second. With a table, one such read serves all
+ * visitors.
  */
 export class LocalLimiter {
   readonly shares: Shares;

@@ -19,7 +19,14 @@ export interface RateLimitOptions extends CallOptions {
   readonly tolerance?: number | undefined;
 }
 
-/** The answer of `rateLimit`. Times are in milliseconds. */
+/**
+ * The answer of `rateLimit`. Times are in milliseconds.
+ *
+ * With a tolerance, the times are right to about a second. `remaining` can be too high by `limit ×
+ * tolerance`, and `count` as much too low. Both also lack the calls that this process has yet to
+ * hear of. That normally takes milliseconds, but in a client up to a tenth of the window, or six
+ * seconds if that is longer.
+ */
 export interface RateLimit {
   /** Whether the call is allowed. A call that is refused uses up nothing of the limit. */
   readonly allowed: boolean;

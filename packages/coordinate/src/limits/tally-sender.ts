@@ -21,6 +21,9 @@ interface Batch {
 /**
  * Reports to the group the calls that this process has allowed. The raw store packs the increments of one
  * batch into few commands, and applies each at most once.
+ *
+ * A count waits for at most five seconds, and for at most half of the time that its window has left. It
+ * leaves sooner if the share is filling up, or the window may be new.
  */
 export class TallySender {
   readonly #clock: Clock;

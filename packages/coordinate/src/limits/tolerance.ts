@@ -37,6 +37,10 @@ export interface AdapterCounters {
 /**
  * Keeps a `LocalLimiter` and its share while a store has calls with a tolerance. A store without such calls
  * sends nothing for them, and remembers nothing.
+ *
+ * A process sends its counts and returns its share when its store closes, when it shuts down gracefully, and
+ * when a client runs out of work. At `process.exit()`, only an instance with the store's thread can: see
+ * `Tickets`. Any other then counts as killed, and its share stays taken until its record expires.
  */
 export class Tolerance implements AdapterCounters {
   readonly #connection: Connection;

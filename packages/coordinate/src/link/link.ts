@@ -127,6 +127,10 @@ interface PendingCall {
  * One side of the connection between an application and its member of the store. Each side calls methods
  * of the other, and all messages of one turn of the event loop travel as one batch. Messages are handled
  * in the order in which they were made, except that a large answer waits while the `ThreadWindow` is full.
+ *
+ * The member never blocks. While its window is full, large answers wait unpacked, and so still share their
+ * values with the state, and reads of ranges build no more pages. The application blocks in a large call
+ * instead, which keeps its writes in order.
  */
 export class Link {
   readonly #channel: Channel;

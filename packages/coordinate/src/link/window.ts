@@ -1,9 +1,12 @@
 const mebi = 1024 * 1024;
 
-/** With this many unread bytes, large messages wait for the other side. */
+/** With this many unread bytes, large answers wait for the other side, and a large call blocks. */
 const windowBytes = 8 * mebi;
 
-/** With this many, large calls are refused. They get so far only if the other side does not respond. */
+/**
+ * With this many, calls of more than 1 KiB are refused. They get so far only if the other side does not
+ * respond.
+ */
 const unreadBytesMax = 64 * mebi;
 
 /** After how many bytes the other side is asked how far it has read. It must be less than the window. */

@@ -9,11 +9,16 @@ export interface Tenure {
    * Aborts before anybody else can take over the lock or the leadership, unless the key or its
    * lease is deleted by hand. `aborted` and `throwIfAborted()` check the clock, so they are right
    * even immediately after the process was paused.
+   *
+   * The signal also aborts, whatever the TTL, when the instance pauses because its group may be
+   * replaced. docs/guides/locks.md lists the cases in which it can be late.
    */
   readonly signal: PlatformSignal;
   /**
    * The fencing token, which is greater than that of every earlier holder. Pass it to other
    * systems, and let them refuse smaller tokens.
+   *
+   * Tokens are not consecutive. They are safe integers, and need a 64-bit column in a database.
    */
   readonly fence: number;
   /**
@@ -72,6 +77,10 @@ export interface LeadOptions {
    * A leader that stalls for about half this time loses the leadership. A leader that is proved to
    * be gone is replaced at once.
    *
+   * With the default, a leader keeps its role while the group holds an election, while calls take a
+   * second, or while its event loop is blocked for two seconds. It may lose the role if the group's
+   * election has to be repeated.
+   *
    * @default 5000
    */
   readonly ttlMs?: number | undefined;
@@ -92,7 +101,7 @@ export interface JoinOptions extends CallOptions {
 
 /**
  * This process's entry in a list that `members` reads. If the process drops out of the list, it
- * joins again as soon as it can.
+ * joins again as soon as it can, with the same `id`.
  */
 export interface Presence extends Disposes {
   readonly id: string;
@@ -156,6 +165,10 @@ export interface Coordination {
    *
    * If the leadership is lost, waits for `work` to end, and campaigns to run it again. Resolves
    * with undefined if `options.signal` aborts or the store is closed.
+   *
+   * Once the signal of `work` has aborted, its result or error is ignored. After an orderly end or
+   * a handover, the next leader begins when `work` has ended, for which `close` waits up to five
+   * seconds. After a stall, the next leader begins after `ttlMs` in any case.
    */
   lead<T>(name: string, work: Work<T>, options?: LeadOptions): Promise<T | undefined>;
 

@@ -53,6 +53,9 @@ interface QueuePosition {
  *
  * Keys begin with the wall time, so that a waiter need not read the keys behind it. A wrong clock
  * makes that read longer, but never changes the order.
+ *
+ * The keys of a lock are those under `_quorate/locks/NAME/`. Any other key that somebody puts there blocks
+ * the lock like a holder, and is listed as one.
  */
 export class Queues {
   readonly #claims: KeyClaims;

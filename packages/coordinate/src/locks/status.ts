@@ -14,7 +14,11 @@ export interface StatusPageOptions extends CallOptions {
   readonly cursor?: string | undefined;
 }
 
-/** One page of a list, in the order of the keys. */
+/**
+ * One page of a list, in the order of the keys.
+ *
+ * Each page is read separately, so the pages together do not show one moment.
+ */
 export interface StatusPage<Item> {
   readonly items: readonly Item[];
   /**

@@ -10,6 +10,10 @@ import type { Disposes } from "../front/platform.ts";
  * A key whose value cannot be decoded is left out, with a warning. Plain objects and arrays are
  * frozen, since all readers share them. A loop over the mirror sees a single revision, sorted by
  * key.
+ *
+ * The contents change between two reads only if you await something in between. A write through the
+ * same store waits up to five seconds, within its timeout, until the mirror shows it. After that
+ * time the write succeeds anyway, and `isCurrent` becomes false.
  */
 export interface Mirror<Value = Untyped> extends ReadonlyMap<string, Value>, Disposes {
   /** The revision of the store that the mirror shows. */
@@ -24,6 +28,8 @@ export interface Mirror<Value = Untyped> extends ReadonlyMap<string, Value>, Dis
    * Calls `listener` after each change, with the keys that have a different value or were deleted,
    * until the returned function is called. Several revisions may arrive in one call. Errors that
    * the listener throws go to the store's `onError`.
+   *
+   * A put of the same bytes does not count as a change.
    */
   onChange(listener: (keys: readonly string[]) => unknown): () => void;
   /**

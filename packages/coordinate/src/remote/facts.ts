@@ -6,6 +6,8 @@ import type { Facts, FactsProtocol } from "./protocol.ts";
 /**
  * The facts about a member on another thread, for methods that cannot wait, such as `status`. The member
  * is asked when a fact is needed, so an application that needs none spends no time on them.
+ *
+ * A question takes as long as the member's current piece of work. After 3 s, the last known fact stands in.
  */
 export class RemoteFacts {
   readonly #link: Link;

@@ -22,6 +22,9 @@ type InnerState = "hasGranted" | "implicit" | "isChanging" | "revision" | "windo
 /**
  * The state machine of a member on another thread. It can be read, but only its replica changes it. Released
  * types ask for a `StoreMachine`, so it is an instance of that class, but has none of its state.
+ *
+ * Each view copies the whole state. Of our own code, only the snapshots and hashes of etcd's API take one.
+ * Once the store is closed, only the figures are left.
  */
 export class RemoteMachine implements Omit<
   StoreMachine,

@@ -24,6 +24,8 @@ export interface OutgoingWrite<Result> {
  *
  * Writes still cross for a moment after the window has filled, and at least until the end of that turn of
  * the event loop. So the member works on a burst while the application is making it, or blocks.
+ *
+ * The member gets about half a second of work at a time.
  */
 export class WriteQueue {
   readonly #clock: Clock;

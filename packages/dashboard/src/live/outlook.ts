@@ -1,4 +1,4 @@
-// What a loss would cost, for an application's author. docs/internals/dashboard.md lists the cases.
+// What a loss would cost, for an application's author.
 import {
   continueCommand,
   type Cost,

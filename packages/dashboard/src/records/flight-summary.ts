@@ -91,6 +91,11 @@ class VoteTracker {
   }
 }
 
+/**
+ * A step that fails as recorded is a bug in the core. If only the replica has failed, the fault is outside
+ * the core, or this version has mended it. If the replay differs, another version has written the record, or
+ * the hardware has made an error.
+ */
 function endingOf(replay: FlightReplay): Ending {
   const { verdict, position, recordedFailure = "" } = replay;
   const line = replay.describeVerdict();

@@ -18,6 +18,15 @@ const acts: readonly Edit["act"][] = [...messageActs, ...nodeActs, "client"];
 /**
  * What the parameters of an address say about a run; `origin` is given if it is that of a file. Rejects with
  * a `RangeError` that names the parameter which is wrong.
+ *
+ * An address reproduces its whole run, in the same version of Quorate. These are examples of what follows
+ * `#`:
+ *
+ * - `nodes=5&seed=1&pre-vote=on` is a simulated group. Without `pre-vote`, it follows the Raft paper.
+ * - `story=election` is a story, which is a scenario in which a comment begins a chapter.
+ * - `seed=17&level=whole&service=store` is the run of a seed, and `seed=7&flaw=lying-disk` one with a
+ *   defect.
+ * - `…&do=120crash2-300start2&at=350` is a run with the user's changes, at one step.
  */
 export async function placeOf(
   parameters: URLSearchParams,

@@ -13,6 +13,11 @@ export type Opened = URLSearchParams | Origin;
 /**
  * Finds out what a file is: a flight record, a scenario, or a text that names a seed. Rejects with a
  * `RangeError` if it is none of these.
+ *
+ * A flight record shows one member, and its step N is the state that `quorate replay --at N` prints. A run
+ * of the core shows all nodes and messages, and can be changed. A run of whole replicas shows their states,
+ * their Raft messages and the faults. The page runs a seed with its own copy of the simulator, so it must be
+ * of the version that has failed.
  */
 export async function opened(file: Blob): Promise<Opened> {
   if (file.size > fileBytesMax) {

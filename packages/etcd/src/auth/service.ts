@@ -134,7 +134,12 @@ function roleHandlers(node: EtcdNode, rules: Rules): HandlersOf<"role"> {
   };
 }
 
-/** The rules, for those who may read or change them. */
+/**
+ * The rules, for those who may read or change them.
+ *
+ * A change with a certificate that names no user fails with `permission denied`, as calls about keys do.
+ * etcd says `user name not found`.
+ */
 class Rules {
   readonly #node: EtcdNode;
   readonly #callers: Callers;

@@ -34,7 +34,14 @@ const messageMarginBytes = 512 * 1024;
 /** Calls that may last get only this share of `callCountMax`. The rest is kept for short ones. */
 const lastingShare = 3 / 4;
 
-/** All calls that are under way, whichever way they came. */
+/**
+ * All calls that are under way, whichever way they came.
+ *
+ * Until a new member has seen its first leader, streams, `Lock`, `Campaign` and calls that require a leader
+ * wait until their clients give up. After a restart, a call that requires a leader waits only for three
+ * election timeouts. From then on, it fails with `no leader` whenever there is none, so that its client
+ * tries another member.
+ */
 export class Calls implements ExchangeDeps {
   readonly methods: ReadonlyMap<string, Method>;
   readonly limits: EtcdLimits & EtcdDoorLimits;

@@ -38,6 +38,7 @@ export function electionService(node: EtcdNode): Handlers<typeof Election> {
       return { header: node.header(leading(revision)) };
     },
 
+    // Unlike etcd, this grants no lease if the request has none, since nothing would use that lease.
     async resign({ leader }, call) {
       checkLeader(leader);
       const queue = await Queue.of(node, call, leader.name);
@@ -50,6 +51,8 @@ export function electionService(node: EtcdNode): Handlers<typeof Election> {
       return { header: node.header(revision), kv: entryToWire(entry) };
     },
 
+    // Without permission, etcd ends the stream without an error. This call is refused, so the client knows
+    // why.
     async observe({ name }, call, sink) {
       await untilState(node, call);
       for await (const { entry, revision } of leadersOf(await Queue.of(node, call, name))) {

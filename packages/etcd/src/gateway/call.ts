@@ -21,7 +21,12 @@ export function pageOf({ code, message }: EtcdError): Page {
   return { status: statuses[code] ?? 500, type, text: JSON.stringify({ code, message }) };
 }
 
-/** Serves a call of `method` as JSON. The answers of a stream are lines, with a `result` or an `error`. */
+/**
+ * Serves a call of `method` as JSON. The answers of a stream are lines, with a `result` or an `error`.
+ *
+ * A malformed request ends a stream with an error, which etcd leaves out. A common name in the client's
+ * certificate is ignored, and the token names the user, whereas etcd refuses such a request.
+ */
 export function serveJson(
   calls: Calls,
   method: Method,

@@ -11,6 +11,10 @@ const lateResetCountMax = 100_000;
 /**
  * Keeps what a client wastes in proportion to what it uses. nghttp2 counts every reset, which would cut off a
  * client that cancels its watches, or whose deadlines all pass during an election.
+ *
+ * When the budget for resets is used up, the client gets `GOAWAY` without an error: open calls continue, and
+ * gRPC moves new ones to a new connection. When that for overhead is, the connection is closed. Pings count
+ * towards neither.
  */
 export class FloodGuard {
   readonly #resets = new TokenBucket();

@@ -36,7 +36,11 @@ export interface StreamDeps {
 
 const nothing = Buffer.alloc(0);
 
-/** A request and its answer in HTTP/2, with flow control in both directions. */
+/**
+ * A request and its answer in HTTP/2, with flow control in both directions.
+ *
+ * It is reset if the body of its request does not match the header `content-length`.
+ */
 export class Stream implements Channel {
   readonly id: number;
   listener: ChannelListener | undefined;

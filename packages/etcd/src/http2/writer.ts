@@ -6,7 +6,11 @@ import type { Frame } from "./reader.ts";
 const congestionBytes = 256 * 1024;
 /** How many answers to pings and settings may wait for their client. As in nghttp2. */
 const ackCountMax = 1000;
-/** How long the answer to a ping may wait for that to a request, in milliseconds. */
+/**
+ * How long the answer to a ping may wait for that to a request, in milliseconds.
+ *
+ * Pings are cheap, so unlike in etcd none is refused, as long as the client reads.
+ */
 const ackDelayMs = 5;
 
 /** Tells the client that no table is used for the headers of answers, whatever size it allows. */

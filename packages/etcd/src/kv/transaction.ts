@@ -30,6 +30,7 @@ export class Transaction {
   constructor(request: TxnRequest, countMax: number) {
     const operation = this.#transaction(request, countMax);
     const all = [...request.success, ...request.failure];
+    // Unlike in etcd, comparisons alone are linearizable: the client has not asked for a weaker read.
     this.isSerializable = all.length > 0 && all.every(isSerializable);
     // Only a transaction that has to overlap says so, since a group of format 2 cannot take it then.
     this.operation = this.writeCount < 2 || isApart(operation) ? operation : overlapping(operation);

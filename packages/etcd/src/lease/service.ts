@@ -47,6 +47,7 @@ export function leaseService(node: EtcdNode): Handlers<typeof Lease> {
       };
     },
 
+    // etcd lists them locally, by expiry. Each member has its own times, so this is linearizable, and by id.
     async leaseLeases(_request, call) {
       const store = await node.enter(call);
       const ids = await store.leases(noLease, beyond, node.options(call));

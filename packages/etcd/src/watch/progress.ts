@@ -14,6 +14,9 @@ const lookMs = 10;
 /**
  * Tells the client of a stream how far its watches have come. Clients resume after the revision that they are
  * told, so it is neither ahead of an event that is still to come, nor behind one that they have had.
+ *
+ * etcd ignores a request while watches catch up. Here it is answered later, so the client need not ask
+ * again.
  */
 export class Progress {
   readonly #node: EtcdNode;

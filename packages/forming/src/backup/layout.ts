@@ -1,4 +1,4 @@
-// The files of a backup target: their names, and the bytes of a claim. See docs/internals/backups.md.
+// The files of a backup target: their names, and the bytes of a claim. See packages/forming/FORMAT.md.
 import { type LogIndex, RaftError } from "@quorate/core";
 import {
   decodeJson,

@@ -1,4 +1,4 @@
-/** The durations of backups, in milliseconds. docs/internals/backups.md gives the reasons for them. */
+/** The durations of backups, in milliseconds. packages/forming/FORMAT.md gives the reasons for them. */
 export const backupTimes = {
   /** How long the target may take to answer, and how much longer for each mebibyte that it stores. */
   call: 10_000,

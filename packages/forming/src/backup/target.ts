@@ -14,7 +14,13 @@ import { backupTimes } from "./limits.ts";
 /**
  * A place for the backups of one group: a flat set of files that never change. All instances must reach the
  * same files, and each call must see the effects of all calls that have finished. A method that cannot do its
- * work must reject, and never answer as if there were no files.
+ * work must reject, and never answer as if there were no files, or a new group would start without the data.
+ *
+ * The methods run on the application's thread, which runs no asynchronous code after `process.exit()` or an
+ * uncaught exception. So close the store before the process exits, or the final backup fails with a warning.
+ *
+ * A call that has not ended after 10 seconds, or later for a large file, counts as failed. Failed calls are
+ * tried again.
  */
 export interface BackupTarget {
   /** Returns the names and lengths of all files, in any order. */

@@ -1,3 +1,14 @@
+// A claim lapses only if the target has worked throughout the watch. Once the claim's duration has
+// passed, the watcher writes a small file, and begins anew if that fails. So a group gets time to renew
+// after an outage in which the target could only be read.
+//
+// Instances tell one another for how long they have watched a claim of the same origin, round and
+// number, and of any promise. So the wait ends even if they crash in turns, and the instance with the
+// best log need not be the one that has promised.
+//
+// The time between two processes adds nothing to a watch. The target may have failed in that gap, so
+// the next process first tests a write, and then watches for at least half the claim's duration. A
+// voter's wait after its promise also begins again.
 import { expected, none, RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { SerialQueue } from "@quorate/wal";

@@ -1,4 +1,4 @@
-// Who may take the newest claim of a backup target. See the table in docs/internals/arbiter.md.
+// Who may take the newest claim of a backup target. See "Taking over" in docs/internals/forming.md.
 import type { EntryId, RaftError } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
 import type { TakeoverRights } from "./lease.ts";

@@ -1,5 +1,5 @@
 // The replicated record from which a group makes its claims, and how a leader changes it. See
-// docs/internals/arbiter.md.
+// docs/internals/forming.md.
 import { ascending, type LogIndex, type NodeId, none, quorum, type Term } from "@quorate/core";
 import { times } from "./limits.ts";
 import type { Policy } from "./policy.ts";

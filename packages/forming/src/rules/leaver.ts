@@ -1,3 +1,8 @@
+// The last voters wait for up to `leaveWaitMs` for a newcomer that is catching up, for any member that
+// has been silent for less than 10 s, and after a platform's signal for an instance that has yet to
+// start. A voter without a leader waits for an election while it is connected to a majority. Without a
+// majority, it waits for nobody if its directory lasts, and for half a second with `local`. If it has
+// to end with its vote, it warns, unless its directory lasts.
 import type { Policy } from "./policy.ts";
 
 /** A member that has asked its leader to let it go. */

@@ -1,5 +1,5 @@
 // What instances do when a group has lost its majority, or all of its instances. Continuing and restoring are
-// one procedure: wait, take the claim, and begin from the newest data. See docs/internals/arbiter.md.
+// one procedure: wait, take the claim, and begin from the newest data. See docs/internals/forming.md.
 import { none, punctuated } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
 import {

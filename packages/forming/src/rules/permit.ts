@@ -1,4 +1,4 @@
-// Whether a member may acknowledge. docs/internals/arbiter.md says why two groups then never both do.
+// Whether a member may acknowledge. docs/internals/forming.md says why two groups then never both do.
 import { type NodeId, none, type Term } from "@quorate/core";
 import { nodes } from "@quorate/runtime";
 import type { LeaseRecord } from "./lease.ts";

@@ -1,5 +1,26 @@
 // A directory is evidence of a membership, and no proof: the group may have gone on without it, and it may be
 // a copy. So an instance that starts with a log asks the others before it opens that.
+//
+// `instance.state` records the names and the address under which the log was last used. By what it
+// finds, the instance does this:
+//
+// - The directory has the names of another service: it fails with `wrong_identity`.
+// - A leader's group prevails over its own, or has continued its own: it joins that group.
+// - Its group has a leader, and the directory has moved: it gets a new id if the member with its id
+//   still answers, or if the group has a majority without it and `dataDirLasts` is off.
+// - Its group has a leader, the directory has not moved, and `dataDirLasts` is off: it asks once, for
+//   up to a second, and joins anew if its member was removed or has acknowledged more than the log has.
+// - Another instance has its id, and nobody leads: the one whose directory has not moved opens its log,
+//   or else the one that started first. If both have opened theirs, the other sets its log aside.
+// - The directory has moved, and a younger group runs: it joins that group, unless a member of its own
+//   that has not moved is in sight. With `dataDirLasts`, it waits for any other member instead.
+// - The directory has moved, and nobody is in sight: it waits as before a founding, and for up to 30 s
+//   until discovery names it.
+// - Otherwise it opens the log, after at most a second.
+//
+// Nothing in a log shows that there was a later one. So an old copy of a dead member's directory goes
+// unnoticed with `dataDirLasts`, or if the group has no leader without it. At the member's own address,
+// it also does if the leader was elected after the member died, or is not found within a second.
 import { shortOrigin } from "@quorate/runtime";
 import { times } from "./limits.ts";
 import { isOrderedIn, withCommand } from "./loss.ts";

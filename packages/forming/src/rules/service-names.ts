@@ -1,6 +1,15 @@
-// Two names may be of one service, or of two whose addresses a stale answer of DNS has mixed up. So names
-// count as different services until there is evidence to the contrary. See "The name of a service" in
-// docs/internals/forming.md.
+// Two names may be of one service, or of two whose addresses a stale answer of DNS has mixed up, as
+// with two deployments of one chart. So names count as different services until there is evidence to
+// the contrary. An instance A accepts the names of an instance B in these cases:
+//
+// - Both discoveries return the same addresses, including A and B. The names are shared. This is wrong
+//   only if DNS returns all addresses of two services for both.
+// - A chain of single seeds leads from B back to A, or all of A's seeds have A as a seed. The names are
+//   shared. This is wrong only if two services exchange all their addresses.
+// - B is A's only seed and has run for 60 s, and A has no log. The names are borrowed. This is wrong
+//   only if the only address of a service passes to another, and DNS stays stale for 60 s.
+// - B is a seed in A's group, or is in the group of an accepted seed. The names are borrowed. This is
+//   wrong only if two services are in one group already.
 import { times } from "./limits.ts";
 import { isOneService } from "./service.ts";
 import type { Announcement } from "./view.ts";

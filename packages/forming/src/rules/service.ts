@@ -1,3 +1,6 @@
+// An instance has no names if `clusterId` is given, or if its discovery is a function, has only IP
+// addresses or has more than two names. Two members of one group accept each other whatever their
+// names, if one knows the other's address.
 import { RaftError, shown } from "@quorate/core";
 import { times } from "./limits.ts";
 import type { Announcement } from "./view.ts";

@@ -1,4 +1,4 @@
-// Who succeeds whom, and which of two groups gives way. See docs/internals/succession.md.
+// Who succeeds whom, and which of two groups gives way. See docs/internals/forming.md.
 import { isClaimed, isContinuationOf, prevails } from "./origin.ts";
 
 /** The place of a claim among all claims of its group, in whichever target. */

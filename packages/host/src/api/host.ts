@@ -54,6 +54,11 @@ export type NewGroupMachine<Query, Answer> = (
  * A copy may leave this host and return later, and then needs an empty state again. For that
  * purpose, a plain state machine is restored to its initial state. Without snapshots of the kind
  * `memory` that is impossible, so such a machine can serve only one copy.
+ *
+ * A copy runs only once its host knows the state machine. After some seconds without one, the host warns,
+ * and another host takes the copy if it can. If a copy fails, or the function that creates its state
+ * machine throws, only that copy stops, with a warning. The state machine runs in the asynchronous context
+ * of the call that gave it.
  */
 export type GroupMachine<Query, Answer> =
   | StateMachine<Query, Answer>
@@ -98,8 +103,9 @@ export interface ShardsOptions<Query, Answer> extends GroupLimits, CallOptions {
 /** A fixed number of groups, among which keys are spread by a hash. */
 export interface Shards<Query, Answer> {
   /**
-   * Returns the shard that `key` belongs to. A key has the same shard on every host, and in every
-   * version.
+   * Returns the shard that `key` belongs to. A key has the same shard on every host, and in every version.
+   * The shard is `MurmurHash3_x86_32(key, seed 0) mod count`, with an unsigned hash. A string is hashed as
+   * UTF-8 and an integer as its decimal digits, so `42` and `"42"` are the same key.
    */
   of(key: string | number | Uint8Array): Replica<Query, Answer>;
   /** All shards, indexed by their numbers. */
@@ -114,19 +120,25 @@ export interface HostMembers {
   /** Adds a host that is started with `join`. It then takes its share of copies and of leaders. */
   add(host: Pick<NewMember, "id" | "address">, options?: CallOptions): Promise<void>;
   /**
-   * Moves all copies off a host, and resolves once it holds none. A later `add` lets the host take
-   * copies again.
+   * Moves all copies off a host, and resolves once it holds none. A later `add` lets the host take copies
+   * again. A drained host can still call every group. The call is refused if a group has no other host for
+   * its copy.
    */
   drain(id: NodeId, options?: CallOptions): Promise<void>;
   /**
-   * Drains a host, which may be down, and removes it for good. A host that does not answer must
-   * really be stopped, because the removal of a group no longer waits for that host to stop its
-   * copy.
+   * Drains a host, which may be down, and removes it for good. A host that does not answer must really be
+   * stopped, because the removal of a group no longer waits for that host to stop its copy. A group that
+   * has no other host continues with fewer copies, and grows again when a host is added.
    */
   remove(id: NodeId, options?: CallOptions): Promise<void>;
 }
 
-/** A process that holds copies of many groups. It has one port, and one link to each other host. */
+/**
+ * A process that holds copies of many groups. It has one port, and one link to each other host.
+ *
+ * Calls that create, move or remove a group time out after 60 seconds by default. A host refuses the data
+ * directory of a single replica, and a replica that of a host.
+ */
 export interface Host {
   readonly id: NodeId;
   readonly members: HostMembers;
@@ -139,6 +151,17 @@ export interface Host {
   /**
    * Opens the group `name`, and creates it if it does not exist. The result works wherever the
    * copies are, even while they move. If this host has no copy, calls go to a host that has one.
+   *
+   * Without a copy here, queries and answers must be plain data, and a `local` read sees the host that was
+   * asked. `status` and `members.list` then know only the voters, the last leader found, and the calls in
+   * progress. Commands keep their order only while the same host leads and answers. They can also change
+   * their order while a copy arrives here or leaves, or while the disk of this host is full.
+   *
+   * `close` ends only the returned object, and changes through `members` reject with `invalid_change`. The
+   * id of a copy is that of its host, plus a multiple of 10,000 if the copy was added later.
+   * `transferLeadership` takes either, and its choice holds for 600 election timeouts. Otherwise leaders
+   * are spread evenly: a host that returns gets its share back within seconds, unless it is slow or keeps
+   * failing. There are no priorities.
    */
   replica<Query, Answer>(
     name: string,

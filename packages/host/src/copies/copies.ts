@@ -51,7 +51,12 @@ export function leaseMsMaxOf(
   return electionTimeoutTicks === undefined ? electionMs : electionTimeoutTicks * tickMs;
 }
 
-/** The groups that a host has to do with: it has a copy, or its program has asked for them. */
+/**
+ * The groups that a host has to do with: it has a copy, or its program has asked for them.
+ *
+ * A host *declines* a group if its program gives no state machine in time, or if a copy fails before it has
+ * joined, and accepts again once it has a state machine. A copy that fails later stays, with its directory.
+ */
 export class Copies {
   readonly #deps: GroupDeps;
   readonly #groups = new Map<GroupId, HostedGroup>();

@@ -28,6 +28,9 @@ export class Flow extends PieceQueue<Parcel> {
  * Shares a link among flows. While the window has room, frames leave as they come. Beyond that they wait
  * here, and the flows take turns with equal bytes (deficit round robin). A flow that sends little, such as
  * heartbeats, votes and small writes, does not wait at all: it may fill the window a second time.
+ *
+ * What exceeds the limits of the queue is dropped, as by any network. Results of commands, which nobody
+ * sends again, are held only to the limit of the whole link.
  */
 export class FairQueue {
   readonly #clock: Clock;

@@ -31,7 +31,14 @@ interface Outage {
   isGone: boolean;
 }
 
-/** Holds the links and the networks of the copies, and passes to each what concerns it. */
+/**
+ * Holds the links and the networks of the copies, and passes to each what concerns it.
+ *
+ * The copies take their ticks in step, so their heartbeats share bundles. A busy host does not make up for
+ * most ticks that it has missed, so the timeouts of hundreds of elections stretch with the delay that they
+ * cause. Nor does a copy give up its leadership because the event loop lags: hundreds of transfers would
+ * add to the lag.
+ */
 export class Switchboard implements Tap, CopyDeps {
   readonly clock: Clock;
   readonly lingerMs: number;

@@ -35,6 +35,12 @@ interface Removal {
 /**
  * Frees each retired name once its groups can acknowledge nothing more. Every host does this, so a removal
  * goes on if the host that began it fails.
+ *
+ * A host that has restarted counts the wait for leases from its start, with the options from `groups`, or
+ * else from `limits`. Older hosts report their copies at once, so if a copy is left, the host that frees
+ * the name waits too, as if all copies had the options of its own. Where options are not known, the wait is
+ * `waitTimeouts`. Nobody waits for a silent host that is being removed, nor for one that runs Quorate
+ * 0.3.0.
  */
 export class Removals {
   readonly #deps: RemovalsDeps;

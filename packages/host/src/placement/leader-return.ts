@@ -34,6 +34,10 @@ interface Gift {
 
 /**
  * Offers the leadership of one group to the host that should have it. It has no timer while that one does.
+ *
+ * The copy that should lead also campaigns as soon as it is connected, so a new or restarted group waits
+ * for no election timeout. The wait after `transferLeadership` ends early if the giver or the host that
+ * should lead restarts, or if the catalog names another host.
  */
 export class LeaderReturn {
   readonly #replica: Replica<unknown, unknown>;

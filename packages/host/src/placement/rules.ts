@@ -29,6 +29,12 @@ const overdueCountMax = 16;
  * What should change in the catalog now. Nothing, once the copies and the leaders of any two hosts differ by
  * at most one, or no group can make that better. Each move for evenness lessens the sum of the squares of the
  * counts, so there is no oscillation.
+ *
+ * In this order: a new group goes to the hosts with the fewest of the same shards, and then the fewest
+ * copies. A lost copy is replaced on its own host, and one whose host is drained or declines on another;
+ * without a host to spare, a group shrinks only for `remove`. A group with too few copies grows. A copy
+ * moves for evenness, if all copies of its group run and its hosts were not chosen. Leaders are evened out
+ * once nothing moves.
  */
 export function plan(state: CatalogState, circumstances: Circumstances): GroupChange[] {
   return new Plan(state, circumstances).make();

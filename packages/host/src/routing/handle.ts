@@ -51,7 +51,10 @@ export interface HandleDeps extends SearchDeps {
 
 type CallKind = "proposals" | "reads" | "calls";
 
-/** A group as a `Replica`, wherever its copies are. */
+/**
+ * A group as a `Replica`, wherever its copies are. Calls use the copy here only while it votes: one that
+ * joins has not caught up, and one that leaves could be gone before its answers come.
+ */
 export class Handle implements Replica<unknown, unknown> {
   readonly members: ReplicaMembers;
   readonly #deps: HandleDeps;

@@ -41,7 +41,14 @@ export interface SearchDeps {
   readonly offset: number;
 }
 
-/** Takes one call from host to host, until a copy takes it or its time is over. */
+/**
+ * Takes one call from host to host, until a copy takes it or its time is over.
+ *
+ * A host without a voting copy or a leader refuses at once, so no call waits on the wrong side of a
+ * partition. One that takes a call gives up a little before the caller would, so that "not-applied" arrives
+ * in time. A command is sent again only after a refusal. A read also goes to the next host once the one
+ * that has it is no longer alive, or has used half of the time, and the first answer counts.
+ */
 export class Search<Result> {
   readonly result: Promise<Result>;
   readonly #deps: SearchDeps;

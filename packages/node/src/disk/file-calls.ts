@@ -1,6 +1,6 @@
 // Node.js makes the calls of `node:fs` on a pool of four threads, which all threads of a process share. An
 // application can fill that pool, for example by hashing passwords. So the thread of a store has threads of
-// its own for files: see docs/internals/thread.md.
+// its own for files: see docs/internals/store.md.
 import fs from "node:fs";
 import { parseFileName } from "@quorate/wal";
 import { PoolWatch } from "./pool-watch.ts";
@@ -103,11 +103,24 @@ export interface FileThread {
   started(): Promise<FileCalls | undefined>;
 }
 
-/** The threads of a member. Each kind of work has one, so that no kind waits for a slow call of another. */
+/**
+ * The threads of a member. Each kind of work has one, so that no kind waits for a slow call of another.
+ *
+ * On a disk with room, an append never waits for `bulk`, and a read of old entries never waits for `log` or
+ * `data`, with two exceptions. A segment that a start has found has its first handle on `bulk`, and the
+ * append that leaves it waits until that is closed. After a failed call, reads can wait until `data` has
+ * listed the directory.
+ *
+ * The append that begins a segment waits for `data` only if that segment is not prepared yet. But snapshots
+ * and removals end with a sync of the directory on `data`. That can wait for up to three syncs of the file
+ * that is being prepared, and the next segment can wait for it, or for the removal of a kept file.
+ *
+ * The lock of the directory, the search for local instances, certificates and `dns.lookup` use the pool.
+ */
 export interface FileThreads {
   /** For the appends to the log. */
   readonly log: FileThread;
-  /** For snapshots, and for reading old entries. */
+  /** For snapshots, for reading old entries, and for removing segments. */
   readonly bulk: FileThread;
   /** For all else in the data directory, such as the reserve and the preparation of segments. */
   readonly data: FileThread;

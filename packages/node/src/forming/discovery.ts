@@ -18,6 +18,8 @@ import { GuestClock } from "../system/clock.ts";
  *   server at the address `SERVER`.
  * - `local`, which cannot be combined with others: the processes on this machine that have the same
  *   data directory.
+ *
+ * A function that fails, or has not answered after 30 seconds, is called again.
  */
 export type Discover =
   | string

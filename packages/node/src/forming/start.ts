@@ -70,7 +70,8 @@ export interface DiscoverOptions extends FormingOptions {
   /**
    * The secret that authenticates and encrypts the connections between instances. It must be the
    * same for all of them, and have at least 32 random characters; `quorate secret` generates one. A
-   * file is read once, at the start.
+   * file is read once, at the start. A secret is printable ASCII without commas or spaces, and quotes
+   * around it are ignored. Somebody who learns it cannot decrypt traffic that was recorded earlier.
    *
    * To change the secret, deploy `[old, new]`, then `[new, old]`, and then `new`.
    *
@@ -123,7 +124,13 @@ export interface DiscoverOptions extends FormingOptions {
    * `node:cluster` worker is disconnected. Unless the application handles that event itself, the
    * process then exits. It also hands over at a SIGHUP that the application does not handle, and a
    * store with a thread of its own does so whenever the process exits. If false, the instance hands
-   * over its vote only when it is closed.
+   * over its vote only when it is closed. Without the store's thread, close the store before an exit.
+   *
+   * Leaving changes neither the exit status nor the error that Node.js prints. At `process.exit()` or
+   * an uncaught exception, it can take half a minute, or a minute if the backup target fails. The
+   * process ignores SIGTERM and SIGINT meanwhile, and prints the exception only afterwards. An
+   * unhandled SIGHUP ends the instance even under `nohup`. If the process uses the package
+   * `signal-exit`, its locks, roles and presences are not released at the exit, and expire instead.
    *
    * @default true
    */

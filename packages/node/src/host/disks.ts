@@ -61,7 +61,11 @@ interface Found {
   readonly isLocal: boolean;
 }
 
-/** A directory for each log. */
+/**
+ * A directory for each log. A host makes dozens of calls for each log that it opens, and handing one to a
+ * thread costs more than most of them do. So on Linux a directory is synced only if its names may have
+ * changed, and new directories share a sync of their folder.
+ */
 export class HostDisks implements Disks {
   readonly #path: string;
   readonly #folder: Disk;

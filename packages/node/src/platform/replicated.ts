@@ -13,6 +13,10 @@ import { environmentVariable } from "../system/variables.ts";
  * Creates a state machine from a state object and plain functions. Encoding, snapshots, digests and
  * sessions are provided. Throws `invalid_options` if an option is wrong.
  *
+ * Snapshots and digests block the event loop only while they list the keys of a large collection, which is
+ * quicker for a `Map` than for an object. With `digestEveryCount`, commands wait if a digest is due before
+ * the last one has ended.
+ *
  * @example
  * ```ts
  * import { replicated, startReplica } from "quorate";

@@ -6,6 +6,10 @@ import { decodeData, encodeData } from "@quorate/typed";
  * A codec that keeps what JSON cannot: `Map`, `Set`, `Date`, `Uint8Array`, `bigint`, `NaN`, `undefined` and
  * cycles. It also reads values that were written as JSON, so a program can change to it and keep its keys.
  *
+ * The keys of a `Map` or `Set` must be primitive values, and a `Buffer` comes back as a
+ * `Uint8Array`. Functions, symbols, other typed arrays and instances of other classes are refused.
+ * packages/typed/FORMAT.md specifies the bytes.
+ *
  * @example
  * ```ts
  * import { openStore, structured } from "quorate";

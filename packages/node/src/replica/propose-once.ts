@@ -19,6 +19,11 @@ import { NodeClock } from "../system/clock.ts";
  * the key was used but its result was not kept, with `unsupported_version` if the state machine is not
  * wrapped, and otherwise as `propose` of a replica does. The `outcome` of an error says nothing about other
  * calls with the same key.
+ *
+ * A first result of about 1 MiB or more is not kept. A key can expire early by as much as the members'
+ * clocks differ. Keys count towards `memoryBytesMax`, and at that limit they expire only if the state
+ * machine is typed state, or has `memoryBytes` or `frees`. For another TTL, propose the result of
+ * `encodeSessionCommand` with the kind "once" yourself, and read the answer with `decodeSessionResult`.
  */
 export function proposeOnce(
   replica: Proposer,

@@ -16,6 +16,7 @@ import { printWarning } from "../system/warnings.ts";
  * the replicated state. Send `term` to any other system too, and let that refuse a lower term than it has seen.
  *
  * Work that keeps throwing stays on this replica. To let another one try, call `replica.transferLeadership()`.
+ * Work that goes on for 10 seconds after its signal has aborted causes a warning.
  */
 export function whileLeader(
   replica: Pick<Replica<never, unknown>, "status" | "subscribe">,

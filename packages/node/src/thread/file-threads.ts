@@ -25,6 +25,8 @@ export function leaveThreadPool(clock: Clock, startsNow: boolean): void {
 /**
  * A thread that is started on demand. That can fail, for example while the process is out of descriptors. Its
  * callers then use the pool, and a later one tries again.
+ *
+ * The log moves to its thread with the next segment.
  */
 export class RetriedThread implements FileThread {
   readonly #clock: Clock;

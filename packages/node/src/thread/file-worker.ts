@@ -25,6 +25,9 @@ interface Call {
 /**
  * A worker thread that makes synchronous calls of the file system, one at a time and in order. It keeps no
  * process alive. Node.js closes its descriptors when it ends, which it does with its parent at the latest.
+ *
+ * It sleeps in `Atomics.wait`, from which it wakes sooner than from an event loop, and replies with a
+ * message. The aligned memory of direct writes is shared with it, so a batch is not copied.
  */
 export class FileWorker implements FileCalls {
   readonly needsSharedMemory = true;

@@ -1,5 +1,7 @@
 // Node.js ends neither a thread nor a process while one of its calls of the file system is under way. So a
-// backup directory on a mount that hangs would keep a crashed application from being restarted.
+// backup directory on a mount that hangs would keep a crashed application from being restarted. An exiting
+// process therefore kills itself if a call hangs. With `QUORATE_THREAD=0`, that works only at
+// `process.exit()` or an uncaught exception, and only if the call counts as hanging by then.
 import { writeSync } from "node:fs";
 import { inspect } from "node:util";
 import { isMainThread } from "node:worker_threads";

@@ -23,6 +23,7 @@ export interface PeerTlsOptions extends TlsSource {
    * Whether a certificate represents only the nodes that it names, as `quorate://CLUSTER/ID` among its
    * subject alternative names. If false, every certificate issued by `ca` can represent every node. In
    * a group that forms itself, a certificate that names one node of the cluster represents all.
+   * A cluster id that is no valid host name is percent-encoded after three slashes: `quorate:///my%20group/1`.
    *
    * @default true
    */

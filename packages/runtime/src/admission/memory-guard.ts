@@ -36,6 +36,13 @@ const fullLogShare = 1 / 32;
  *
  * The next snapshot frees the memory of the log, so a command waits if the log is the cause. No snapshot
  * frees the memory of the state, so a command is refused if the state is the cause.
+ *
+ * A command that is held is refused when a quarter of its timeout is left, or a second if that is less, so
+ * that its caller knows that it had no effect. One that frees memory waits for at most half of its timeout,
+ * and then those before it are refused. A store's own entries, which renew and end leases, pass them all.
+ *
+ * A follower that is over its limit drops appends until its own snapshot is done. If a majority does,
+ * commands wait to be committed, which slows the writers too.
  */
 export class MemoryGuard {
   readonly #rooms: UsedRooms;

@@ -20,7 +20,7 @@ export interface Companion<Query, Answer> {
    * @internal
    */
   readonly afterProposers?: ((then: () => void) => void) | undefined;
-  /** Called once, when the replica begins to work. Must not throw. */
+  /** Called once, when the replica begins to work. Must not throw. If it does, the start fails. */
   start(host: CompanionHost<Query, Answer>): void;
   /**
    * Answers a request from the companion of a member, which may be this member itself. If the

@@ -13,10 +13,10 @@ export interface FormingOptions {
   /**
    * Whether this instance may found a group.
    *
-   * If this is a function, one of the founders calls it once before each founding, with the origin
-   * of the new group. The function should store that origin outside the group unless another is
-   * already stored, and return whether the stored origin is now this one. If it throws, it is
-   * called again with the same origin.
+   * If this is a function, one of the founders calls it once before each founding, with the origin of the
+   * new group. The function should store that origin outside the group unless another is already stored,
+   * and return whether the stored origin is now this one. If it throws, or has not answered after 10
+   * seconds, it is called again with the same origin.
    *
    * @default true
    */

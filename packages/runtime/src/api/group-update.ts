@@ -51,7 +51,8 @@ export interface MemberSilence {
   /**
    * The kind of silence:
    *
-   * - `down`: none of the members that answer hears from this member.
+   * - `down`: none of the members that answer hears from this member. That shows within about
+   *   two seconds.
    * - `unseen`: the member is alive, but the reporter cannot ask it, or its version cannot answer.
    */
   readonly kind: "down" | "unseen";

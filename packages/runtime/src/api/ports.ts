@@ -4,7 +4,7 @@ import type { UsedCertificate } from "./certificate.ts";
 
 export type { Disk, DiskFile } from "@quorate/wal";
 
-/** The source of time and timers for a replica. */
+/** The source of time and timers for a replica. Its methods are synchronous, and must not throw. */
 export interface Clock {
   /** Monotonic time in milliseconds, from an arbitrary origin; may have a fraction. */
   now(): number;
@@ -24,7 +24,7 @@ export interface Clock {
   /**
    * Returns a function that runs `work` in the asynchronous context of the code that is running now, as
    * `AsyncLocalStorage.snapshot` does. Without this method, the state machine and listeners may run in the
-   * context of any caller.
+   * context of any caller. On Node.js, write `captureContext: () => AsyncLocalStorage.snapshot()`.
    */
   captureContext?(): <Result>(work: () => Result) => Result;
   /** Whether this is the clock of a test, in which a replica makes costly checks. @internal */
@@ -42,8 +42,9 @@ export interface Timer {
 }
 
 /**
- * Random numbers: unpredictable in production, drawn from the seed in a simulation. They must differ at every
- * start, or a replica can take a late answer to its earlier run for the answer to a new read or proposal.
+ * Random numbers: unpredictable in production, drawn from the seed in a simulation. They must differ at
+ * every start, or a replica can take a late answer to its earlier run for the answer to a new read or
+ * proposal. `uint32` must not throw.
  */
 export interface Random {
   /** A uniform integer in `[0, 2^32)`. */
@@ -92,12 +93,18 @@ export interface Introduction {
  *
  * Groups can have the same name and begin apart: each has an *origin* of its own. Both sides refuse
  * a node of another origin, unless it presents the log by which the group knows it.
+ *
+ * A replica ignores a request that 8,192 later ones of the same sender have overtaken, and that call times
+ * out. A network that looks into frames must carry the types 4 to 11 of `packages/wire/FORMAT.md`, and 13
+ * between hosts; only a subclass of `TcpNetwork` is given others. A `raft` frame has at least one message.
+ * A frame of more than 16 KiB, such as an append, can travel in pieces inside `call` frames, so that
+ * heartbeats can pass it.
  */
 export interface Network {
   /**
    * Starts to deliver to `receiver`. Called once, before anything is sent. `incarnation` identifies the log
    * of this node: 16 bytes, drawn when the log was created. Peers that knew another one may refuse this
-   * node.
+   * node. From now on, the network connects and reconnects by itself.
    */
   open(receiver: Receiver, incarnation?: Uint8Array): Promise<void>;
   /**
@@ -167,7 +174,10 @@ export interface Network {
    * @internal
    */
   dropAppends?(peer: NodeId): void;
-  /** Stops delivering, and frees everything once what was sent has left, or would take too long to leave. */
+  /**
+   * Stops delivering, and frees everything once what was sent has left, or would take too long to leave.
+   * May be called twice.
+   */
   close(): Promise<void>;
 }
 

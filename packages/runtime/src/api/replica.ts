@@ -31,6 +31,9 @@ export interface TermOption {
    * takes effect after one of a later leader. Otherwise the call fails at once with `not_leader`, or with
    * `leadership_lost` if an earlier attempt may have entered the log. `whileLeader` gives its work the term.
    *
+   * A command that is in the log already may still be committed by the next leader. If its entry is
+   * replaced, the call fails with the outcome "not-applied". Not even a host forwards such a command.
+   *
    * @default any term, and a follower forwards the command
    */
   readonly ifTerm?: Term | undefined;
@@ -354,6 +357,7 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
    * has accepted (see `handOverTimeoutMs`). Then no new work is accepted, pending calls settle (`closed`,
    * `stopped`), writes in progress finish, and the log is closed. Safe to call again. Resolves when nothing
    * of the replica is left running, so an `apply` or a query that never ends holds it up for ever.
+   * In a group of one, a pending write may be rejected with an unknown outcome, so await writes first.
    */
   close(): Promise<void>;
 }

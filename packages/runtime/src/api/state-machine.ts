@@ -22,6 +22,11 @@ export interface StateMachine<Query, Answer> {
    * Set this to false if you use no bytes of a command after the call that was given them has ended, or its
    * promise has settled. The replica then frees their memory itself, which is much faster for commands of
    * kilobytes. An array that you have kept nevertheless becomes empty. A result may be a part of a command.
+   * Copy what you keep with `new Uint8Array(data)`, since a `subarray` is not a copy.
+   *
+   * Only `startReplica` on Node.js 22 or newer frees commands. `exactlyOnce` passes the setting on; a
+   * wrapper of your own must keep the promise too. In `simulateApp`, and with a `ManualClock`, `apply` gets
+   * copies that are filled with 0xdd once it has ended, so that a mistake shows at once.
    *
    * @default true
    */
@@ -33,10 +38,10 @@ export interface StateMachine<Query, Answer> {
    */
   query(query: Query): Answer | Promise<Answer>;
   /**
-   * Returns what is wrong with `command` if `apply` could only throw at it, and undefined
-   * otherwise. It is called before a command enters the log, which is the last chance to refuse it:
-   * `propose` then rejects with `invalid_argument`, and nothing happens. Must depend only on the
-   * bytes, and be fast.
+   * Returns what is wrong with `command` if `apply` could only throw at it, and undefined otherwise. It is
+   * called before a command enters the log, which is the last chance to refuse it: `propose` then rejects
+   * with `invalid_argument`, and nothing happens. Must depend only on the bytes, and be fast. If it throws,
+   * the command is refused too. It may run in the asynchronous context of any call.
    */
   commandFlaw?(command: Uint8Array): string | undefined;
   /**
@@ -52,6 +57,9 @@ export interface StateMachine<Query, Answer> {
    * Called between applies, which wait for it, so it is best kept up to date by `apply` rather than computed
    * here. By default, a slow digest is called less often. Queries may run at the same time. If it throws,
    * rejects or returns anything else, the replica stops with `state_machine_failed`.
+   *
+   * A state machine that wraps another must combine both digests. `exactlyOnce` adds the number of its
+   * sessions.
    */
   digest?(): Uint8Array | Promise<Uint8Array>;
   /**
@@ -59,7 +67,8 @@ export interface StateMachine<Query, Answer> {
    * `restore` have created. The replica compares this with `ReplicaOptions.memoryBytesMax` very
    * often, so keep a running total rather than compute it here.
    *
-   * Without this method, the size of a snapshot is used as the size of the state.
+   * Without this method, the size is estimated from the latest snapshot and the commands since. If the
+   * method throws, the replica warns, and uses that estimate too.
    */
   memoryBytes?(): number;
   /**
@@ -67,7 +76,8 @@ export interface StateMachine<Query, Answer> {
    * memory is left, so that the state can become smaller again. Do not change or keep the bytes of
    * the command.
    *
-   * Without this method, no command is accepted when no memory is left.
+   * Without this method, no command is accepted when no memory is left. If the method throws, the replica
+   * warns, and takes the answer to be false.
    */
   frees?(command: Uint8Array): boolean;
   /**
@@ -93,6 +103,11 @@ export interface StateMachine<Query, Answer> {
   /**
    * How the state is saved and restored, so that the log can be compacted. Without it, the log grows
    * forever, and this replica cannot catch up with a group whose logs have been compacted.
+   *
+   * Commands wait for `pin` and `restore`, but not for the promises and chunks of the other functions. A
+   * function that hangs causes a warning after `snapshotStallMs`. A failed `save`, `appliedIndex`, `pin` or
+   * `chunks` is tried again, with a warning at the third failure. A learner does not become a voter during
+   * its `restore`.
    */
   readonly snapshots?: MemorySnapshots | DurableSnapshots | undefined;
 }
@@ -133,8 +148,8 @@ export interface DurableSnapshots {
    */
   appliedIndex(): Promise<LogIndex>;
   /**
-   * Pins the current state, so that it can be read while later commands are applied. Called between applies;
-   * none begins before it resolves.
+   * Pins the current state, so that it can be read while later commands are applied. Called between
+   * applies; none begins before it resolves. Several states can be pinned at once.
    */
   pin(): Promise<PinnedState>;
   /**
@@ -152,7 +167,7 @@ export interface DurableSnapshots {
 export interface PinnedState {
   /** The state, in chunks of any length. If called again, it must give the same bytes from the start. */
   chunks(): AsyncIterable<Uint8Array>;
-  /** Releases the state. Called once, when nothing reads it any more. */
+  /** Releases the state. Called once, when nothing reads it any more. An error only causes a warning. */
   release(): Promise<void>;
 }
 
@@ -169,15 +184,17 @@ export interface DurableStateMachine<Query, Answer> extends Omit<
   /**
    * Applies commands as `StateMachine.apply` does. One transaction must save their effects, `batch.index`
    * and `batch.sessionChanges(results)`. `entries` has only your own commands, without those that were
-   * applied before, so it may be empty.
+   * applied before, so it may be empty. The transaction need not be synced, as long as `appliedIndex`
+   * returns only the index of one that is.
    */
   apply(
     entries: readonly Entry[],
     batch: DurableBatch,
   ): readonly Uint8Array[] | Promise<readonly Uint8Array[]>;
   /**
-   * Returns the values of all saved records, in any order. Called between applies: once after the start, and
-   * once after each restore. If it fails, the replica stops with `state_machine_failed`.
+   * Returns the values of all saved records, in any order. Called between applies: once after the start,
+   * and once after each restore. The replica then keeps the sessions in memory. If this method fails, the
+   * replica stops with `state_machine_failed`.
    */
   sessionRecords():
     | Iterable<Uint8Array>
@@ -194,7 +211,8 @@ export interface DurableBatch {
   readonly index: LogIndex;
   /**
    * Takes the results that `apply` is about to return, and returns the records to change, each key at most
-   * once. A transaction that is retried may call it again, and gets the same changes.
+   * once. A transaction that is retried may call it again, and gets the same changes. There is one change
+   * for each session or idempotency key that has changed, and one more.
    */
   sessionChanges(results: readonly Uint8Array[]): readonly SessionChange[];
 }

@@ -8,6 +8,10 @@ export type IsSameAttempt = (a: Uint8Array, b: Uint8Array) => boolean;
 /**
  * Gives `forwarded` commands of sessions their `ownResult`, if they are among the applied `entries`. A leader
  * appends the commands of a follower in their order, so each entry is compared with one command only.
+ *
+ * A follower answers with that result if the term changes, the connection is lost or the time runs out
+ * before the leader's answer. It cannot know a plain command, since another member may have proposed the
+ * same bytes.
  */
 export function noteOwnResults(
   forwarded: Iterable<Proposal>,

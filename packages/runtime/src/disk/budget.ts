@@ -20,6 +20,13 @@ const roomyBytes = 1024 * 1024 * 1024;
  * reached.
  *
  * The free space is only a hint: if it is wrong, or others take it, `DiskGuard` finds the disk full.
+ *
+ * - The reserve starts at 64 KiB, and grows to the size of the newest snapshot plus the log. On a roomy disk
+ *   it grows gradually: see `GrowthPause`. Existing files keep their size.
+ * - A disk that is getting tight gives up the entries that a snapshot covers, except those that a follower
+ *   is known to need. One that is full keeps only those that the state machine has yet to read.
+ * - With a fixed `segmentBytes`, which is then also the default size of the reserve, there is no budget.
+ *   Room is then made only after something has failed to fit, as under a quota that `statfs` does not show.
  */
 export class DiskBudget {
   readonly #rooms: UsedRooms;

@@ -16,6 +16,12 @@ const causeCountMax = 4;
  * The files are checked a second after a write, so an idle replica checks nothing, and no write waits. A
  * routine check counts only if the one before it has missed files too. So a network file system may be wrong
  * for a moment, and a program may delete its directory just before it closes the replica, as tests do.
+ *
+ * Only a replica that is about to lose its state anyway acts on a single check: one that a missing file is
+ * about to stop, one that its instance is about to replace, and those of a host on which another log was
+ * deleted. Such a host checks all its logs once a second, until a round finds no further deleted log. Only
+ * then do its copies make sure that their saved files exist. So a deletion that pauses for more than a
+ * second can still take a saved file, or the log of an idle copy.
  */
 export class LogFileWatch implements FileWatch {
   onDeleted: (() => Promise<unknown>) | undefined;

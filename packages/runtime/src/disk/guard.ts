@@ -38,6 +38,17 @@ const firstPauseShare = 1 / 8;
  *
  * A transient error does not make the disk full. A write that meets one tries again until it succeeds, so the
  * replica sees a slow or stuck disk, and a leader hands over as it does then.
+ *
+ * A compaction never removes the last segment. So if that is sparse when the disk fills, the log begins a
+ * short one. A write that has found no room must still go into the sparse file, after a first snapshot has
+ * freed older segments. The log moves on right after that write, and a second snapshot frees the sparse
+ * file.
+ *
+ * On a copy-on-write file system (btrfs, ZFS, or XFS with reflinks), even overwriting takes space. Accepted
+ * entries then go into the reserve's space, and resuming needs room for two segments.
+ *
+ * If the disks of all members are full, one keeps leading so that reads work. Every 30 election timeouts, it
+ * offers its role to any member that has space again, unless it is sending a snapshot.
  */
 export class DiskGuard {
   readonly #rooms: UsedRooms;

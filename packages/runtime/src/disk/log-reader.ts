@@ -66,6 +66,17 @@ export const fetchCountMax = 8;
  *
  * A read that fails is repeated. If it keeps failing, as at a bad sector, each further attempt also borrows
  * the entries from another member. If no member has them, a follower is sent a snapshot in their place.
+ *
+ * One read runs at a time. It takes the batches from one signpost to the next, and what is left of them
+ * serves the next append or apply. A start reads and checks the whole log, but evicts as it goes. During a
+ * read:
+ *
+ * - If the leader changes, the appends of the old term are dropped.
+ * - If the end of the log is replaced, no evicted entry is affected, and no other entry is kept from a read.
+ * - If the log is compacted, segments go only between reads. A follower that needs them is sent a snapshot.
+ * - If a snapshot replaces the log, the entries that waited are not applied, since it covers them.
+ * - If the read fails, the appends that wait are lost, and the state machine's read is repeated at a tick.
+ * - If it finds damage or a segment is gone, the replica stops, and its next start repairs the log.
  */
 export class LogReader {
   readonly #rooms: UsedRooms;

@@ -35,6 +35,19 @@ const reasonLengthMax = 500;
  *
  * The save waits for no answer, since a call that times out meanwhile may end the program. The failure may end
  * the other members too, so it comes only when those have had the time to check their own files, and to save.
+ *
+ * A leader steps down, and asks the voter with the longest log to campaign. During an ordinary handover, it
+ * would go on committing with a log that is gone. Calls wait as they do without a leader, since an error
+ * might end the program too early.
+ *
+ * The saved file is looked for again after a second, because the deletion may still have been running, or
+ * after three if the others could be a majority. The question makes each voter check its own files, and one
+ * whose latest check has missed files refuses to answer.
+ *
+ * The file has a name that neither a log nor a backup target accepts. It goes into the data directory if
+ * that still exists, since that may be the only lasting volume, and never into a temporary folder, which
+ * could vanish with the process. A process that exits waits for the save only if the store has its own
+ * thread, and only as long as it would wait for an instance to leave.
  */
 export class Rescue {
   trouble: FileTrouble;

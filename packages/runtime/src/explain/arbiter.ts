@@ -1,4 +1,4 @@
-// Whether a group that forms itself would go on without its majority. See docs/internals/arbiter.md.
+// Whether a group that forms itself would go on without its majority. See docs/internals/forming.md.
 import type { Finding } from "../api/finding.ts";
 import type { FormingStatus } from "../api/forming.ts";
 import { named, span } from "./words.ts";

@@ -25,6 +25,8 @@ interface Sample {
 /**
  * Compares the state machine of a leader that is behind with those of its peers, in two samples that are an
  * election timeout apart. All results come from that state machine, so the group is only as fast as it is.
+ *
+ * Voters of 0.5.0 cannot say how far they have applied, and are never chosen.
  */
 export class ApplyMonitor {
   readonly #rooms: UsedRooms;

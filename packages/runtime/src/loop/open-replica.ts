@@ -86,6 +86,9 @@ type OpenReplicaOptions<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, "st
  * - any error of the disk, of `lockDisk` or of the network.
  *
  * Nothing is left running after a rejection.
+ *
+ * The replica has no `onError`. It prints only defects that no call can report, and errors of the work of
+ * `whileLeader`.
  */
 export function openReplica<Query, Answer>(
   options: OpenReplicaOptions<Query, Answer> | (WitnessOptions & DiskLockOptions),

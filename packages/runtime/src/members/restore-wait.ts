@@ -21,6 +21,23 @@ interface Learner {
  * can lead.
  *
  * The goal does not move with the log, since a learner that is as slow as a busy leader would never reach it.
+ *
+ * While a learner restores or advances, each leader extends the change's timeout, also on the node that has
+ * forwarded the change. During the wait:
+ *
+ * - If the learner's event loop is blocked, the timeout is extended while it is connected or its port
+ *   accepts connections. The receipt for its snapshot is enough, since the restore may block before the log
+ *   is acknowledged. If it dies or is cut off, the timeout runs out.
+ * - If the leader changes, the caller's node asks the next one.
+ * - If the caller aborts or its node dies, the leader ends the change, or stops extending it.
+ * - If the same promotion is asked for again, both calls wait, each with its own timeout.
+ * - The removal of another member goes ahead. The wait goes on, unless its change is a `set` or has an
+ *   `ifIndex`. Any other change that names the learner ends it with `catch_up_failed`.
+ *
+ * `Client.changeMembers` and the CLI restart their timeout at each `102 Processing`. Hosts cannot observe
+ * each other's restores, so `drain` and `remove` renew their default timeout while copies move, and keep to
+ * an explicit one. The autopilot, the hosts' planner and etcd's member calls must soon decide again or
+ * answer, so their timeouts are never extended.
  */
 export class RestoreWait {
   readonly beganAt: number;

@@ -13,7 +13,8 @@ export interface DigestOptions {
    * Replicas with different values compare at the indexes that they have in common.
    *
    * Without this option, a replica leaves out as many of the multiples of 4096 as it takes to keep digests
-   * to about a twentieth of the time. With it, a replica leaves out none, however long they take.
+   * to about a twentieth of the time, which the replicas on a host share. With the option, a replica leaves
+   * out none, however long they take.
    *
    * @default 4096
    */

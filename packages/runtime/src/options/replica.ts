@@ -102,6 +102,9 @@ export interface ReplicaOptions<Query, Answer>
    * The length of a tick of the core, in milliseconds, 1 to 60,000. With ten ticks per election timeout, the
    * default finds a new leader one to two seconds after the old one fell silent.
    *
+   * Give all replicas the same `tickMs`, `raft.electionTimeoutTicks` and `raft.leaseReads`, except while
+   * you change them. In tests, 20 shortens an election to a fraction of a second.
+   *
    * @default 100
    */
   readonly tickMs?: number;
@@ -264,7 +267,8 @@ export interface ReplicaOptions<Query, Answer>
   /**
    * How much memory to use for recording the recent inputs of the core, in bytes, so that they can be
    * replayed: see `Replica.flightRecord`. Once enough has happened, at least half of it is filled at any
-   * time. 0 to record nothing, or 65,536 to 2^30.
+   * time. 0 to record nothing, or 65,536 to 2^30. Recording pauses while the core's own state would fill a
+   * quarter of this size, which takes hundreds of thousands of uncommitted writes.
    *
    * @default 4 MiB
    */

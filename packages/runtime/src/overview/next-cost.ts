@@ -1,4 +1,4 @@
-// What the next loss would cost, for an application's author. docs/internals/dashboard.md lists the cases.
+// What the next loss would cost, for an application's author. The dashboard and `quorate status` both show it.
 import type { FormingStatus } from "../api/forming.ts";
 import type { GroupUpdate } from "../api/group-update.ts";
 import { continueCommand } from "../explain/arbiter.ts";

@@ -13,6 +13,9 @@ import { readSessionRecords } from "./records.ts";
 /**
  * The sessions of a durable state. The inner machine saves them as records, in the transaction of each
  * batch, so whatever a crash or a restore leaves of the state has the sessions that belong to it.
+ *
+ * A batch saves a record for each session that it has changed, and one with the log time. A record has all
+ * results of its session, so a session with many large results rewrites up to 1 MiB with each batch.
  */
 export class DurableKeeper implements SessionKeeper {
   readonly snapshots: DurableSnapshots;

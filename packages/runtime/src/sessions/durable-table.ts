@@ -27,6 +27,9 @@ const nothing = new Uint8Array(0);
  * commands of a batch before any result is known, with a `SessionTable` whose results are all empty. `settle`
  * then passes through the batch again, and keeps the real results in a `ResultCache`. Both go in log order,
  * and the table never looks at the cache, so neither depends on how the log is divided into batches.
+ *
+ * The cache has the table's limits on bytes. It drops results, but never raises a floor or forgets a
+ * session. A repeated command whose result is gone is answered as `expired`.
  */
 export class DurableTable {
   readonly #table = new SessionTable();

@@ -29,7 +29,7 @@ export function exactlyOnce<Query, Answer>(
  *
  * The sessions are part of the replicated state, and of its snapshots. Plain commands are passed to `inner`
  * unchanged, so existing logs and snapshots of `inner` alone remain readable. Only if a plain command may
- * consist of any bytes at all must it be encoded as `plain`.
+ * consist of any bytes at all must it be wrapped in `encodeSessionCommand({ kind: "plain", command })`.
  *
  * How long a session is remembered depends only on the log: on the time of day with which proposers stamp
  * their commands, and on limits that are the same everywhere. If a clock is wrong, sessions expire too early

@@ -84,6 +84,10 @@ export interface Session {
    * Rejects with "not-applied" as a replica does, and with `busy` if the oldest unfinished command is 1024
    * commands back. Rejects with "unknown" if time runs out, or the replica stops, after an attempt that may
    * have been applied; and with `session_expired` if the group has forgotten the session since that attempt.
+   *
+   * A repeated command keeps its place among the others, unless a later one has reached the log without it.
+   * Results are kept up to 1 MiB for each session and 64 MiB in all; a repetition whose result was dropped
+   * is not applied again, and rejects with `session_expired`.
    */
   propose(command: Uint8Array | string, options?: CallOptions & TermOption): Promise<AppliedOnce>;
 

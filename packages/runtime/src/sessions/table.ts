@@ -73,6 +73,16 @@ export type SessionAdmission =
  *
  * Time is log time, the greatest stamp of all commands so far. A session expires once log time is past its
  * last use by more than its `ttlMs`, so only a later command can make it expire.
+ *
+ * A clock that is behind matters only in an idle group, where a use is then dated too early. One that is
+ * ahead makes sessions expire early, and then not at all until the other clocks catch up.
+ *
+ * A new number is applied, and a known one returns the first result and its index, or `reused` if the
+ * command has another CRC-32C or length. A number below the floor and an unknown session are `expired`. An
+ * unknown idempotency key opens a session of its own.
+ *
+ * A state machine may drive a table itself: it calls `admit` before a command, passes the result to `keep`,
+ * and stores `view` with its state.
  */
 export class SessionTable {
   /** Called with the name of a session that the table no longer has, or never had. @internal */

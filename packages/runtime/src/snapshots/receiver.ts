@@ -58,6 +58,11 @@ const keptStallCount = 4;
  * its leadership, the part that was received is kept: the next node that offers the same snapshot continues
  * from there. A newer snapshot replaces it. None is accepted while an earlier one still waits for the state
  * machine.
+ *
+ * The refusals are `not_leader` for a sender with an old term, `busy` for such a second snapshot, `corrupt`
+ * for a wrong checksum, and `disk_full` if it does not fit even into the reserve. A snapshot that is not
+ * ahead of the commit index changes nothing, and counts as installed. If the log has the snapshot's last
+ * entry, the log stays, and nothing is restored.
  */
 export class SnapshotReceiver {
   readonly #rooms: UsedRooms;

@@ -51,6 +51,10 @@ const restoreStallCount = 10;
  * follower has it, and after a pause when it was given up, so that a follower that cannot accept one is not
  * tried again and again without a break. If the core asks again before that, whether or not the stream still
  * runs, the one report answers both. Nothing is reported once the leadership is over: it is forgotten.
+ *
+ * A stream is given up after a refusal, or after `snapshotStallMs` without progress, not counting the time
+ * to pin and read the state. If the core asks again, a stream continues as long as the log reaches back to
+ * its snapshot. Otherwise the newest snapshot replaces it.
  */
 export class SnapshotSender {
   readonly #rooms: UsedRooms;

@@ -63,6 +63,14 @@ const unsyncedStallCount = 10;
  * If the state machine is durable by itself, the snapshot only records which entries it covers, and is
  * written only once the state machine says that all of them are durable. A snapshot that it was restored from
  * is replaced by such a record, too.
+ *
+ * A snapshot is due after `snapshotEveryCount` entries or `snapshotEveryBytes`, on request, when memory or
+ * disk space runs short, when the newest one is damaged or stays unreadable, and when a follower needs
+ * entries that stay unreadable.
+ *
+ * Failed attempts give the finding `snapshot_failing`. The pause between them doubles from `snapshotRetryMs`
+ * to eight times that, except on a full disk, where writes may be waiting for the room. If a call that hangs
+ * returns after `stop`, its iterator is still ended, and a pinned state is released.
  */
 export class Snapshotter {
   readonly compactor: LogCompactor;

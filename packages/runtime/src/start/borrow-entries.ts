@@ -12,6 +12,14 @@ const answerMsMax = 60_000;
 /**
  * Asks other members for evicted entries that a running replica cannot read from its own disk. An entry with
  * the same index and term is the same in every log (§5.3), so any member can supply it, also a witness.
+ *
+ * A replica always tries its own disk first, and borrows once three attempts have failed over two seconds.
+ * It has the finding `task_failing` until the entry that failed last is read, or for a minute after that
+ * failure. A leader keeps leading meanwhile, and reports no follower as stalled.
+ *
+ * If no member has the entries either, the leader drops them behind a snapshot. A follower stays behind if
+ * the state machine takes no snapshots. A durable one can take none between a change of members and the next
+ * command, so the follower then waits for that command, as the finding says.
  */
 export class EntryBorrower {
   readonly #rooms: UsedRooms;

@@ -23,6 +23,14 @@ const fullCountMax = 16;
  * A call has a cost of its own, such as the sync of a transaction, and a cost for each command. Smaller calls
  * reduce only the second, and pay the first more often. So the commands of a call may take the target time,
  * or as long as the call itself if that is more.
+ *
+ * The first call has one command. Until its commands are seen to cost anything, a call that does not block
+ * takes all that a leader lets in, which may be 512 commands at first, and a second of work or more. Beyond
+ * those, no call has more than 64 times as many as an earlier one. A database with a slow sync needs about
+ * three calls for its first burst.
+ *
+ * Where a call itself costs next to nothing, the limit falls back to `firstCountMax` once batches are small
+ * again. Elsewhere it stays.
  */
 export class BatchSize implements ApplyCosts {
   readonly cost: CostModel = new CostModel();

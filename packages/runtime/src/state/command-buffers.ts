@@ -10,7 +10,24 @@ type UsedRooms = RoomsWith<"disk">;
 /**
  * Owns the buffers of long commands, and frees each as soon as nobody needs it. Left to itself, V8 would
  * collect the whole heap after every few megabytes of them. A buffer that anybody may still hold is given up
- * instead, and so left to the garbage collector. docs/internals/log.md lists the holders.
+ * instead, and so left to the garbage collector.
+ *
+ * This is why each holder is done with a buffer that is freed:
+ *
+ * - The core and the state machine: a later entry is applied, and is evicted or compacted. A frame with
+ *   other entries than commands is not taken.
+ * - The disk: that later entry is durable, and writes end in order.
+ * - A pending proposal: a leader's buffer is taken only if each of its commands was appended at once. From
+ *   then on, a proposal needs only the length, which it has noted.
+ * - The frame sender: buffers are freed only right after it is flushed.
+ * - An append or a call that waits for the disk: buffers that become due during a read are given up.
+ * - A socket: a buffer that is in a send queue, or is being written, is given up.
+ * - A program that has patched the store's `apply`: the store then no longer says `keepsCommands: false`,
+ *   and all buffers are given up after each `apply`.
+ * - A result: a buffer of which a result is a part is given up.
+ * - Listeners, traces and the flight recorder get only the lengths of commands.
+ *
+ * Tests find a buffer that is freed too soon with `OverwritingBuffers`.
  */
 export class CommandBuffers {
   readonly #rooms: UsedRooms;

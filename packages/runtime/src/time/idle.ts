@@ -1,4 +1,23 @@
 // How a group slows down while nothing happens. Each member works it out for itself.
+//
+// An idle process spends its time on waking up and on frames, so there are few of both. In a group that
+// forms itself, learners connect only to voters. Such a group is calm while all members are healthy and
+// none is leaving, and large with more than four learners. With an election timeout of one second,
+// these are the periods while nothing is written:
+//
+//                                             usually   calm            large and calm
+//   the leader's ticks, heartbeats to voters  100 ms    200 ms          200 ms
+//   heartbeats to a learner, none for reads   500 ms    400 to 600 ms   3 s
+//   a learner's ticks                         100 ms    100 ms          500 ms
+//   a member's reports                        2 s       2 s             10 s, after two without news
+//   the autopilot's polls                     250 ms    1 s             2 s
+//   confirming a learner's connections        1.5 s     1.5 s           9 s
+//
+// With `leaseReads`, ticks are always taken one by one. Failover is no slower for this: a voter asks
+// whether its silent leader's machine answers after 400 ms, and waits 200 ms for that, where a fixed
+// member has 300 ms for each. A learner never asks. But the leader of a large group takes up to 6 s to
+// miss a learner that is cut off, and that learner gives up its leader 3 s later than others would,
+// unless it is asked for its vote.
 import type { ConfState, Message, NodeId, Ticks } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 

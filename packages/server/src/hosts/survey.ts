@@ -17,7 +17,12 @@ interface Heard {
   readonly copies: ReadonlyMap<string, CopyReport & { readonly rate: number }>;
 }
 
-/** Gathers the reports of all hosts whenever somebody asks, but at most once in `pollMs`. */
+/**
+ * Gathers the reports of all hosts whenever somebody asks, but at most once in `pollMs`.
+ *
+ * Each host then inspects all its copies, which does not wake idle groups. The charts of a group begin
+ * only when a viewer opens that group.
+ */
 export class HostSurvey {
   readonly #host: Host;
   readonly #heard = new Map<NodeId, Heard>();

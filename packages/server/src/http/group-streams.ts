@@ -40,7 +40,12 @@ export interface GroupStreamDeps {
   jobFindings(caller: Caller): Promise<readonly Finding[]>;
 }
 
-/** The streams of `GET /v1/group`: begins them, counts them, and ends those that may no longer be served. */
+/**
+ * The streams of `GET /v1/group`: begins them, counts them, and ends those that may no longer be served.
+ *
+ * A stream begins with the last five minutes of samples and the last 100 events, which members keep only in
+ * memory, and then sends each once. It ends when its token is withdrawn, or the server stops.
+ */
 export class GroupStreams {
   readonly #deps: GroupStreamDeps;
   readonly #view: ((viewer: Viewer) => () => void) | undefined;

@@ -26,7 +26,12 @@ export function leaseIdFor(idempotency: Idempotency | undefined, purpose: string
   return newLeaseId({ uint32: () => bytes.readUInt32BE(4 * drawn++) });
 }
 
-/** Creates a lease, and answers with its `id`. */
+/**
+ * Creates a lease, and answers with its `id`.
+ *
+ * With the header `x-quorate-lease: unheld`, the lease only serves to expire data, like a key's time to
+ * live. A wrong time of day on the servers can then end it early, so no lock may rely on it.
+ */
 export async function grant(
   { store, query, body, options }: StoreCall,
   headers: IncomingHttpHeaders,
@@ -40,7 +45,12 @@ export async function grant(
   return writtenAnswer(await store.grant(id, ttlMs, { ...options, isHeld }), { id, ttlMs });
 }
 
-/** Lets a lease begin its time to live again. */
+/**
+ * Lets a lease begin its time to live again.
+ *
+ * No lease can be renewed after a restore. If the header `x-quorate-granted` has the `revision` of the
+ * lease's creation, such a renewal fails with 410 `compacted` and `"wasRestored": true`.
+ */
 export async function renew(
   { store, query, options }: StoreCall,
   id: LeaseId,

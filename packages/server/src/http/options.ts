@@ -40,7 +40,8 @@ export interface HttpServerOptions extends DoorLimits, GroupStreamOptions {
    */
   readonly callTimeoutMs?: number;
   /**
-   * Opens the latest snapshot of the node, for clients to copy; undefined if there is none yet.
+   * Opens the latest snapshot of the node, for clients to copy; undefined if there is none yet. If it
+   * fails, the request gets the status 500.
    *
    * @default there is never a snapshot
    */
@@ -74,7 +75,7 @@ export interface HttpServerOptions extends DoorLimits, GroupStreamOptions {
    */
   readonly watchLeaderlessMs?: number | undefined;
   /**
-   * Provides the answer to `GET /metrics`.
+   * Provides the answer to `GET /metrics`. If it fails, the request gets the status 500.
    *
    * @default there are no metrics
    */

@@ -61,7 +61,12 @@ export function askedListOf(query: QueryFields): AskedList {
   return asked;
 }
 
-/** Answers with a page of keys, and a link to the next page of that revision, which any node can serve. */
+/**
+ * Answers with a page of keys, and a link to the next page of that revision, which any node can serve.
+ *
+ * While updates take turns at a key, the answer for that key has a `TurnState` in its field `turn`. With the
+ * id of an update in the header `x-quorate-turn`, the read waits for that update's turn, for up to a second.
+ */
 export async function listKeys(
   { store, query, options, turnId }: StoreCall,
   { request, freshness }: AskedList = askedListOf(query),

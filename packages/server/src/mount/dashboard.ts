@@ -10,9 +10,9 @@ import type { VisitHandler } from "./visit.ts";
 /** The options of `createDashboard`. */
 export interface DashboardOptions {
   /**
-   * Decides what the sender of `request` may do: nothing ("none"), see the group and all its keys
-   * ("read"), or also change them ("change"). It is called for every request except the readiness
-   * check, and gets the request as your framework made it.
+   * Decides what the sender of `request` may do: nothing ("none"), see the group and all its keys ("read"),
+   * or also change them ("change"). It is called for every request except the readiness check, and gets the
+   * request as your framework made it. If it fails, the request gets the status 500.
    *
    * @default nobody may see anything
    */

@@ -32,6 +32,9 @@ const passedOnMs = 4000;
 /**
  * Lets one member show its whole group, at `GET /v1/group`. Start a replica with what `companion` and
  * `observer` return, and give the overview to `createHttpServer`. Members without one are shown as unseen.
+ *
+ * The options of the replica are `companion: overview.companion(store.companion)` and
+ * `observer: overview.observer(metrics.observer)`. Both arguments are optional.
  */
 export class GroupOverview {
   readonly #clock: Clock;

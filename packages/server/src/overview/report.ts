@@ -30,6 +30,7 @@ export const eventCountMax = 100;
 /** The first byte of a question for a report. The store's companion refuses it, and never uses it. */
 const questionMark = 0x7f;
 const questionBytesMax = 1024;
+/** A member with a larger report is shown as `unseen`. */
 const reportBytesMax = 1024 * 1024;
 
 /** Asks a member for a report, and says what the requester has from earlier ones. */

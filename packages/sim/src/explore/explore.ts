@@ -96,7 +96,7 @@ const progressInterval = 65_536;
  * moment, and disks complete their writes at any moment, or lose them in a crash. Throws a `Counterexample`
  * with the shortest schedule that violates an invariant.
  *
- * `docs/internals/exploration.md` says what is left out.
+ * `docs/internals/models.md` says what is left out.
  */
 export function explore(bound: Bound, options: ExploreOptions = {}): ExploreReport {
   validateBound(bound);

@@ -3,7 +3,18 @@ import type { HostState } from "./host-state.ts";
 import type { HostInput, HostOutcome } from "./host-step.ts";
 import { challengesLeader } from "./timers.ts";
 
-/** Something that a search can claim to reach. `docs/internals/exploration.md` explains each one. */
+/**
+ * Something that a search can claim to reach.
+ *
+ * - An `ignored request` asks for a vote or a pre-vote at a node that leads, or hears its leader.
+ * - A `step-down` follows a failed quorum check.
+ * - A `second leader` inherits entries of an earlier term.
+ * - A `replaced entry` or a `replaced change` has conflicted with a new leader's log.
+ * - A `lost write` needed a sync that a crash has prevented.
+ * - `learner`, `promotion`, `removal` and `joint left` mean that a node applies such a change.
+ * - A `joint election` is won in a joint configuration, and a `joint restart` ends in one.
+ * - `leader removed` means that a leader steps down after its own removal.
+ */
 export type Situation =
   | "refused pre-vote"
   | "ignored request"

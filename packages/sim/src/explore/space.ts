@@ -29,6 +29,27 @@ export type Visit = (low: number, high: number) => void;
  * The hash of a state is a sum over its parts, so updating it costs only as much as a step changes. There is
  * one sum for each renaming of the nodes, and the smallest one represents the state: groups that differ only
  * in the names of the nodes are the same state, if the search `isSymmetric`.
+ *
+ * These further reductions lose nothing:
+ *
+ * - A step depends on its machine alone, so it runs once, and is remembered under the node's
+ *   `fingerprint()`. The core's tests check that nodes with equal fingerprints behave equally.
+ * - The host's turn is part of the step that caused it. No other machine can tell: a late send is a late
+ *   message, and a crash before the turn is a crash before the step.
+ * - An empty write completes with the write before it, since it has nothing to lose. A commit index alone is
+ *   reported at once, and a crash may still lose it.
+ * - A crash and its restart are one step. A machine that is down looks like one whose messages are delayed.
+ * - A state has no clock, so a timer can expire at any moment: see timers.ts. timers.long.test.ts runs nodes
+ *   on real ticks, and checks that the search can follow each step.
+ * - All commands are the same. Index and term tell entries apart while each term has one leader and leaders
+ *   only append, and both are checked.
+ * - Loss is no step, since a lost message is one that is never delivered. A delivery that changes nothing is
+ *   skipped, since the same things can happen with the message still there.
+ * - With any number of duplicates, messages are a set that only grows: see `silentSteps`.
+ * - Late answers are dropped if the receiver's disk has left their term, or its node has stopped asking,
+ *   since no restart undoes that: see `HostTable.isStale`.
+ *
+ * A waiting state takes about 100 bytes and a known one 20 to 28, so 50 million take about 2.5 GB.
  */
 export class Space {
   readonly #slots: readonly number[];

@@ -34,9 +34,33 @@ const firstLine = 1_000_000_001;
 
 /**
  * Writes a run in the vocabulary of etcd/raft's trace specification, so that TLC can check whether the
- * specification allows it. `docs/internals/traces.md` explains how, and what is left out or moved.
+ * specification allows it.
  *
  * Nothing is written before `finish`: only then is it known what survived a crash, and what was repeated.
+ *
+ * Each line is `{"tag":"trace","line":…,"event":{…}}`. An event has one of the specification's names, `nid`,
+ * `state`, `role`, `log` (the last index), `conf`, and perhaps `msg`. The trace is faithful despite these
+ * differences:
+ *
+ * - Terms are larger by 1, and indexes by the number of voters, since the specification's logs begin with a
+ *   committed entry for each voter. Terms and indexes are only compared, so the shift is harmless.
+ * - A node's own vote or acknowledgement is a message to itself, which arrives when its disk has it.
+ * - A Ready appears where the host took it, and is omitted if a crash came before the disk finished it.
+ * - An append's commit index is limited to the end of its entries, as the receiver limits it.
+ * - Heartbeats appear where they were created, since they carry the commit index of that moment.
+ * - A duplicated request appears as sent twice. A duplicated answer changes nothing, and is omitted.
+ * - A request for a vote that is refused out of loyalty to a leader (thesis §4.2.3) is omitted as if lost.
+ * - A heartbeat response to an old leader appears as a rejection. Neither conveys more than its term.
+ * - A commit notice appears as an empty append whose acknowledgement never arrives.
+ * - Forwarded commands and reads are omitted. Every command that a leader appends is a `Replicate`.
+ *
+ * A trace ends where the specification cannot express the run. `stopped` gives the reason, and so does a
+ * last line with that tag, which TLC ignores. That happens in these cases:
+ *
+ * - A crash has lost something that others had heard of: an append that was sent before the leader's disk
+ *   was done (thesis §10.2.1), or an unsynced commit index. About a quarter of the runs with faults end so.
+ * - A message that the specification lacks, such as the answer to a forwarded read, has changed a node.
+ * - The configuration has changed, or a node was running before the trace began.
  */
 export class TlaTrace implements Observer {
   readonly #write: (line: string) => void;

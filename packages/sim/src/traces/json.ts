@@ -16,7 +16,31 @@ const formatVersion = 1;
 
 /**
  * Writes every event of a run as a line of JSON, with everything that a tool needs to draw the run.
- * `docs/internals/traces.md` lists the lines and their fields.
+ *
+ * The first line is `{"kind":"trace","version":1}`. Every other has a `kind`, a `time` (a tick is 100), and
+ * `node` if it is about one node. An *id* is `{"term","index"}`, an *entry* is an id with `kind` and `data`,
+ * and a *message* has the fields of `Message`. Bytes are in hexadecimal. Skip unknown kinds and fields.
+ *
+ * - `started`: a node starts or restarts, with `status`, and the entries of its `log`.
+ * - `crashed`: its power fails.
+ * - `stepped`: a step has changed the fields in `status`.
+ * - `truncated`: the node has removed the ids in `removed`.
+ * - `appended`: it has added `entries`.
+ * - `elected`: it has become the leader of `term`.
+ * - `committed`: its commit index has passed the ids in `entries`.
+ * - `received`: it has taken in a `message`, which has its `number` from `sent`.
+ * - `readied`: its host has taken a Ready, with `number`, `snapshot` and `hardState` if any, `entries` and
+ *   `committed` as ids, `mustSync`, `messageCount`, `messageAfterPersistCount` and `reads`.
+ * - `persisted`: the node has learned that writes are durable up to `persistedIndex`.
+ * - `sent`: a `message` leaves, with a `number` from 1 on.
+ * - `applied`: the state machine has applied the ids in `entries`.
+ * - `snapshotted`, `restored`: the host has taken or restored a `snapshot`, which is an id with `confState`.
+ * - `acknowledged`: a client has learned that the id in `entry` is committed.
+ * - `read-started`, `read-ended`: a `read` begins, or ends with an `index`, which is 0 if it has failed.
+ * - `ended`: the `nodes` have converged.
+ *
+ * Within a step, the lines from `stepped` to `received` come in this order. A message that is never received
+ * was lost or is late, and one that is received several times was duplicated.
  */
 export class JsonTrace implements Observer {
   readonly #write: (line: string) => void;

@@ -28,13 +28,38 @@ export interface SimulateAppOptions<Query, Answer> extends App<Query, Answer> {
    */
   readonly seeds?: number | readonly number[];
 
-  /** Scenarios of failures that have been fixed, as provided by `AppFailure.scenario`. They run first. */
+  /**
+   * Scenarios of failures that have been fixed, as provided by `AppFailure.scenario`. They run
+   * first.
+   *
+   * To choose one of the `stateMachineFaults` yourself, give a text like the following. `on` is
+   * `leader`, `follower`, `minority`, `all` or `joiner`, `ms` is the time for each command or call,
+   * and `writers` is the number of additional clients that write together.
+   *
+   * ```text
+   * service state-machines
+   * expect holds
+   * episode {"fault":"apply-blocks-per-command","on":"all","ms":5,"writers":300}
+   * ```
+   */
   readonly scenarios?: readonly string[];
 
   /**
    * Whether each seed has a second run, in which the state machine is made slow, or made to hang or to fail,
    * on some replicas or on all. That run has the default timeouts, and checks while the fault lasts that the
    * group serves if a majority of its state machines is sound.
+   *
+   * It also checks that the faulty replica has a finding, and otherwise throws an `AppFailure`.
+   * Your code meets long batches, late restores and repeated restarts. The faults are:
+   *
+   * - `apply-awaits-per-command` and `apply-awaits-per-call`: `apply` takes time, during which the
+   *   process does other work.
+   * - `apply-blocks-per-command` and `apply-blocks-per-call`: `apply` blocks the process.
+   * - `restore-awaits`: `restore` takes up to 90 seconds.
+   * - `apply-hangs`, `query-hangs`, `digest-hangs`, `pin-hangs` and `restore-hangs`: the call does
+   *   not return while the fault lasts.
+   * - `apply-throws`, `restore-throws` and `save-throws`: every call fails before it reaches your
+   *   code, also after a restart.
    *
    * @default false
    */

@@ -31,6 +31,8 @@ export interface PublisherParts {
  * Keeps a `CounterTable` of a member's state, once its application has asked for one. The table has every
  * key, so a key that it lacks does not exist. A table that is too small or too large is retired, and so is
  * one whose state is replaced. The application then asks for the next.
+ *
+ * A store with more than four million keys gets no table.
  */
 export class CounterPublisher {
   readonly #parts: PublisherParts;

@@ -31,6 +31,9 @@ const halves = new Int32Array(float.buffer);
 /**
  * The counts of a store's keys, in memory that one thread writes while another reads it without waiting.
  * It is a hash table with linear probing behind a sequence lock, and knows keys by hashes of 64 bits.
+ *
+ * A key that does not exist, but has the hash of one that does, shows the other's count. That cannot refuse
+ * a call, and from the key's own first count on, both are unknown.
  */
 export class CounterTable {
   readonly memory: ArrayBufferLike;

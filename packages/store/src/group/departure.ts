@@ -43,7 +43,14 @@ interface Peer {
  *
  * A member reports that it is leaving before it asks, so two closing members never count on each
  * other. A member that is leaving needs no majority, so closing members never wait for each other.
- * See docs/internals/store.md.
+ * docs/internals/closing.md says which members need a majority, and for how long.
+ *
+ * A member leaves once it has finished its own work and revoked its leases. It closes as soon as its vote is
+ * of no use: nobody needs a majority, those that stay are one without it, or they are none even with it.
+ *
+ * A peer that dies needs nothing. If its event loop is blocked, its last answer counts while it is
+ * connected. Without any answer, it is waited for 2 s, and not counted on. A peer that is not stopping at
+ * all looks like a handler that awaits its lock, so its present work is waited for, but no later work.
  */
 export class Departure {
   readonly #group: Group;

@@ -59,6 +59,13 @@ export interface CheckpointParts {
  * out how long ago they were made.
  *
  * A pass is due when a new lease needs its first checkpoint, or it is time for a sweep over all leases.
+ *
+ * From format 3 on, a lease gets a checkpoint at its grant, since its process may end at once. A held lease
+ * gets another after half its time, or a minute, without a renewal, and then again as often, but at most
+ * twenty times, since the machine may be rebooted. An unheld lease needs only the first.
+ *
+ * A renewal awaits a checkpoint that is on its way, and removes it too. One that a deposed leader forwards
+ * does nothing. A leader that saw a checkpoint arrive ignores later jumps of the time of day.
  */
 export class Checkpoints {
   readonly #parts: CheckpointParts;

@@ -32,6 +32,8 @@ export interface GroupClockParts {
  * So the clock never runs faster than those of the members, and no key ends early.
  *
  * A follower asks the leader for the time, but only in order to tell callers how long a key has left.
+ *
+ * A reading counts only in an entry of its own term, in its own group.
  */
 export class GroupClock {
   readonly #parts: GroupClockParts;

@@ -39,6 +39,9 @@ export interface KeyExpiryParts {
  * It works in passes, each of which proposes at most one command. That command has a reading of the
  * group's clock, dates the leases that have no end yet, ends the keys that are due, and drops
  * windows if they take too much memory.
+ *
+ * The windows that are nearest to their end are dropped first. A window is a key that an increment with a
+ * maximum has given its time to live, so the rate limits of older clients count too.
  */
 export class KeyExpiry {
   readonly #parts: KeyExpiryParts;

@@ -30,6 +30,9 @@ interface Batch {
 /**
  * Renews leases and finds out how long they have left, usually without writing to the log. This
  * class both asks the leader and answers the questions of other members.
+ *
+ * A renewal takes two round trips among the members. One from a client of a server takes a third, to read
+ * the access rules.
  */
 export class Renewals {
   readonly #group: Group;

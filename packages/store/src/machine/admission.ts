@@ -1,3 +1,7 @@
+// The reserve of locks and jobs comes on top of the limit, so it takes no room from users' keys. New windows
+// of rate limits are accepted because the leader drops those beyond their budget, which is what other keys
+// have left plus one reserve, and at most a quarter of the limit. None of this applies to the alarm
+// `NOSPACE`: as in etcd, its quota includes the history, which every put enlarges.
 import { decodeStoreCommand, isReserved, mayGrow, type Step } from "../format/command.ts";
 import { definitionOf } from "../format/steps.ts";
 import { byteStringOf } from "../model/bytes.ts";

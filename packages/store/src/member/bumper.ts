@@ -26,6 +26,13 @@ const awaited = "the group to begin: is a majority of it running?";
  *
  * While a bump is due, calls to the store wait. Once there is a leader and the format has revisions, each
  * pass proposes a bump, or a note that the bump is skipped.
+ *
+ * The bump of a member from another group has an index of one more than the note's, so of several only the
+ * first counts. Its time is no earlier than the revision that the member has seen, whatever the clock says.
+ *
+ * A group that is held at format 2 stays in it. Each member takes a snapshot after the bump, from which
+ * 0.2.0 can start. A running member of 0.2.0 would stop at the entry, so the bump is then skipped, with a
+ * warning.
  */
 export class Bumper {
   readonly #group: Group;

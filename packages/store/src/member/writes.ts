@@ -100,6 +100,10 @@ const nothing: OperationResult = { kind: "transaction", succeeded: true, results
  * once its result is large, and each remaining step is proposed again by itself. Later writes may
  * overtake those steps, so only the writes of clients take that risk. Any other write gets an entry
  * to itself if its result may be large.
+ *
+ * The writes of clients share an entry because Kubernetes' updates may return a value. A follower often
+ * hears a result before it has applied the entry. It answers a client only once it has, since etcd's clients
+ * expect a member to have what it has acknowledged.
  */
 export class Writes {
   readonly #parts: WriteParts;

@@ -12,6 +12,8 @@ const step = 2 ** 40;
  *
  * The step is only for a clock that must be wrong. If it were always added, revisions would run ahead of the
  * time, and two restores of one backup would begin alike.
+ *
+ * Microseconds stay below 2⁵³ until the year 2255.
  */
 export function bumpedRevision(revision: Revision, wallMs: number): Revision {
   const micros = 1000 * wallMs;

@@ -9,6 +9,10 @@ import { Hash, HashSum } from "./hash.ts";
 /**
  * The lease that a key gets from its time to live. It needs no grant, has only that key, and ends
  * as soon as the key is deleted or gets another lease.
+ *
+ * Callers can read, list and revoke it like any other. To renew it, or to attach a second key, *promotes* it
+ * to a granted lease of the same age. Before format 4, each expiring key gets a granted lease that nobody
+ * holds.
  */
 export interface ImplicitLease {
   /** The number that its id is made of. Later leases have greater numbers. */

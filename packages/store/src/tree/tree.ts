@@ -42,6 +42,9 @@ const counting: Measure<unknown> = { weightOf: () => 1, stampOf: () => 0 };
  * A B+ tree, which keeps items in the order of their keys. Copying a tree takes constant time,
  * since both trees copy a shared node before they change it. Unlike a `Map`, a tree never pauses to
  * grow a table.
+ *
+ * The tree is our own because its nodes count their keys and know their newest revision. So a count, a list
+ * across many tombstones, or the check of a mirror passes over whole subtrees.
  */
 export class Tree<Item extends Keyed> {
   readonly #measure: Measure<Item>;

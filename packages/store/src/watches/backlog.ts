@@ -3,11 +3,17 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import type { WatchBatch } from "../model/raw-store.ts";
 
-/** The part of a member's memory that all backlogs may take, and the most bytes. */
+/**
+ * The part of a member's memory that all backlogs may take, and the most bytes. Backlogs let a watch follow a
+ * burst that is longer than the history.
+ */
 const backlogShare = 1 / 8;
 const backlogBytesMax = 256 * 1024 * 1024;
 
-/** For how long a backlog is kept while nothing is taken from it, in milliseconds. */
+/**
+ * For how long a backlog is kept while nothing is taken from it, in milliseconds. Its watch then continues
+ * from the history.
+ */
 const unreadMsMax = 10_000;
 
 /** The memory that the backlogs of one member share. */

@@ -15,6 +15,9 @@ const watchCountMax = 1_000_000;
 /**
  * The watches of one member. The cost of a change depends on the number of watches that it
  * concerns, not on the number of all watches.
+ *
+ * A watch from a given revision begins without a leader if the member's own access rules allow it. Before
+ * the member refuses one, it catches up.
  */
 export class WatchHub implements WatcherDeps {
   revision: Revision = 0;

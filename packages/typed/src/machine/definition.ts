@@ -41,15 +41,19 @@ type SchemasOf<Args> = { readonly [At in keyof Args]: ArgumentSchema<Args[At]> }
 /** The options of `replicated`: a state, and the commands and queries that work on it. */
 export interface ReplicatedOptions<State extends object, Commands, Queries> {
   /**
-   * Returns the state before the first command, which must be an object of plain data. Each of its
-   * fields is written to the log once. So a later version of the program may add fields here, but
-   * cannot change the initial value of a field that a group already has.
+   * Returns the state before the first command, which must be an object of plain data. Each of its fields
+   * is written to the log once. So a later version of the program may add fields here, but cannot change
+   * the initial value of a field that a group already has. All initial fields together must fit into one
+   * command, which can have 4 MiB.
    */
   readonly initial: () => State;
   /**
    * Functions that change the state, and may return a result. Every replica runs them, so they may
    * depend only on the state and their arguments, and cannot be `async`. A command that throws
    * changes nothing.
+   *
+   * The state, arguments and results are plain data. An instance of a subclass of `Map`, `Set`, `Date` or
+   * `Uint8Array` becomes one of the base class, and holes in arrays become undefined.
    */
   readonly commands: Commands & StateFunctions<NotInferred<State>>;
   /**
@@ -62,12 +66,20 @@ export interface ReplicatedOptions<State extends object, Commands, Queries> {
   /**
    * Your own classes of the errors that commands throw, so that `instanceof` works for the caller.
    *
+   * The caller gets a copy of the error, of the nearest class that is listed or built in. The copy has the
+   * `name`, 300 characters of the `message`, and up to 1 KiB of enumerable fields that are plain data. No
+   * constructor runs, so it lacks `#private` fields and the original `stack` and `cause`.
+   *
    * @default only the built-in classes, such as `RangeError`
    */
   readonly errors?: Readonly<Record<string, ErrorClass>> | undefined;
   /**
    * Schemas that validate the arguments of commands and queries: for each name, one schema for each
    * argument. The function receives the output of the schemas.
+   *
+   * Any library that implements Standard Schema works. A list must be an array, not `...rest`. An invalid
+   * argument rejects the call with `invalid_argument`, whose `cause` has the issues, and nothing is sent.
+   * The call waits for an asynchronous schema until its timeout.
    *
    * @default arguments only have to be plain data
    */
@@ -79,8 +91,9 @@ export interface ReplicatedOptions<State extends object, Commands, Queries> {
       }>
     | undefined;
   /**
-   * The names of the commands that only make the state smaller. They are accepted even at the limit
-   * on memory.
+   * The names of the commands that only make the state smaller. They are accepted even at the limit on
+   * memory. The size of the state is an estimate, which can lag by 4,096 commands, or by an eighth if that
+   * is more.
    *
    * @default none
    */

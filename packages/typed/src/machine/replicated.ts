@@ -31,7 +31,10 @@ export type ReplicatedCalls<Functions> = {
 
 /** What has happened to the state of a replica. */
 export type StateChange<Commands> =
-  /** Anything may be different: this is the first call, or a snapshot has replaced the state. */
+  /**
+   * Anything may be different: this is the first call, a snapshot has replaced the state, another version
+   * of the program has added fields, or an instance has joined its group again.
+   */
   | { readonly kind: "restored" }
   | {
       readonly [Name in keyof Commands]: {
@@ -51,6 +54,9 @@ export type StateChange<Commands> =
 /**
  * The definition of typed state, as `replicated` returns it. It holds no state itself, so any
  * number of replicas can be started with it.
+ *
+ * If you wrap the result of `newStateMachine` in a state machine of your own, the group no longer checks
+ * which members have a command. To replace only its `snapshots`, use `Object.assign`.
  */
 export interface Replicated<State, Commands, Queries> extends StateMachineMaker<
   ReplicatedQuery,
@@ -63,6 +69,9 @@ export interface Replicated<State, Commands, Queries> extends StateMachineMaker<
    * timeout, by default 5 seconds. It rejects with the error that it has thrown, or with a
    * `RaftError` as a session does. `options` apply to each call, except that the options for reads
    * apply only to queries, and `ifTerm` only to commands.
+   *
+   * A longer `callTimeoutMs` of the replica raises the default timeout. A replica can have 1,024 commands
+   * without a key in progress, and refuses more as `busy`.
    */
   on(
     replica: ReplicatedReplica,
@@ -70,8 +79,10 @@ export interface Replicated<State, Commands, Queries> extends StateMachineMaker<
       TermOption & {
         /**
          * A key of 1 to 64 bytes for one call of a command. If any replica repeats that call with the same
-         * key and arguments, it gets the first result or error. `proposeOnce` has the limits and the errors:
-         * a command whose key has been forgotten is applied again.
+         * key and arguments, it gets the first result or error. `proposeOnce` has the limits and the
+         * errors: a command whose key has been forgotten is applied again. Call `on` anew for each key. In
+         * a repetition, objects must have their properties in the same order, and no time or random id may
+         * come from the default of a schema.
          *
          * @default none, so each call is a new command
          */

@@ -18,11 +18,17 @@ export interface Disk {
   list(): Promise<readonly string[]>;
   /** Creates an empty file. Fails if the name is taken. */
   create(name: string): Promise<DiskFile>;
-  /** Opens an existing file for reading and writing. */
+  /** Opens an existing file for reading and writing. Fails if there is none. */
   open(name: string): Promise<DiskFile>;
-  /** Gives `from` the name `to`, replacing any file of that name. `from` may be open; `to` must not be. */
+  /**
+   * Gives `from` the name `to`, atomically replacing any file of that name. Fails if `from` does not exist.
+   * `from` may be open, and then stays usable; `to` must not be.
+   */
   rename(from: string, to: string): Promise<void>;
-  /** Removes a file. If it is open, its name and its room may stay taken until it is closed. */
+  /**
+   * Removes a file. If it is open, its name and its room may stay taken until it is closed. Fails if there
+   * is no such file.
+   */
   remove(name: string): Promise<void>;
   /**
    * Makes all names durable. If the sync cannot even begin, as for want of a file descriptor, reject with a
@@ -93,7 +99,10 @@ export interface DiskFile {
    * caller no longer needs.
    */
   read(offset: number, length: number, spare?: Uint8Array): Promise<Uint8Array>;
-  /** Writes all of `chunks`, one after the other, at `offset`; the file grows as needed. */
+  /**
+   * Writes all of `chunks`, one after the other, at `offset`; the file grows as needed. A gap is filled
+   * with zeros.
+   */
   write(offset: number, chunks: readonly Uint8Array[]): Promise<void>;
   /** Makes all writes so far durable (data sync). If it fails, the file is lost: close it. */
   sync(): Promise<void>;

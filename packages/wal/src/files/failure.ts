@@ -35,6 +35,17 @@ export function errorOfDiscarded(error: unknown): unknown {
 /**
  * Whether `error` is a failure of the disk that has left the log intact, so that the work may be tried again.
  * The process may have had no file descriptor left, for example. A full disk has a code of its own.
+ *
+ * This happens until the next attempt:
+ *
+ * - A write that needs a segment stays pending, and `/readyz` fails once the task counts as failing.
+ * - A snapshot that was being taken or received is begun anew, and `restore` waits for its next chunk.
+ * - Writes go on if files could not be removed, or the reserve could not be adjusted.
+ * - An instance that was changing its log goes on from what its directory holds, as after a crash.
+ * - A host that cannot open or remove a copy sends calls to the other copies. If it has declined a new copy,
+ *   it asks for one again after a pause, which doubles each time.
+ *
+ * Nothing is tried again by `openReplica`, or by an instance that has never been ready: they reject.
  */
 export function isPassingDiskError(error: unknown): error is RaftError {
   return hasCode(error, "storage_failed") && !(error instanceof FatalDiskError);

@@ -28,6 +28,9 @@ export interface MissingFiles {
  * - A needed file is not in the directory that has the very segment which is open.
  *
  * Any other name that is missing proves nothing, since the log may be whole in a directory that was moved.
+ *
+ * A file that the log has closed meanwhile does not count, and a failed `stat` shows nothing. An NFS client
+ * renames an open file instead of deleting it, so there is no proof on NFS.
  */
 export class MissingFileFinder {
   readonly #disk: Disk;

@@ -22,6 +22,9 @@ import { bufferOf } from "./result-json.ts";
 /**
  * Decodes the operation in the body of `POST /v1/transaction`. Throws `invalid_argument` if the
  * body is malformed.
+ *
+ * With `"series": true`, `then` must consist of puts to one key that differ only in their values. Each put
+ * gets a revision of its own, so that watchers see each value, and the answer has the last revision.
  */
 export function decodeOperation(body: Uint8Array): Operation {
   if (body.length === 0) {

@@ -58,7 +58,7 @@ interface Suspension {
 
 /**
  * I20 and L5 across restarts: keys and leases end neither early nor late, with the exceptions that
- * docs/reference/store.md lists under "How exact expiry is".
+ * docs/guides/store.md lists under "How exact expiry is".
  */
 export class ExpiryChecker {
   readonly #conditions: Conditions;
