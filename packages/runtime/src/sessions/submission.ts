@@ -239,9 +239,9 @@ class Submission {
       // The node that has the command may have lost it, so it is repeated, and the first answer counts. But
       // if the command is known to wait in a queue, another attempt would only add to the load.
       const silentMs = waitedMs + leftMs / 2;
-      if (isKnownToWait(this.#submitter.replica, silentMs))
+      if (isKnownToWait(this.#submitter.replica, silentMs)) {
         this.#repeatIfSilent(leftMs / 2, silentMs);
-      else void this.attempt();
+      } else void this.attempt();
     });
     routinely(this.#next, retrying);
   }

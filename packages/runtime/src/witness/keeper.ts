@@ -219,8 +219,9 @@ export class WitnessKeeper {
   /** The index up to which the witness `id` may lack entries, now or before a change is committed. */
   #lackableIndex(id: NodeId): LogIndex {
     const { confIndex, commitIndex, snapshot } = this.#rooms.node;
-    if (this.#inherited?.confIndex !== confIndex)
+    if (this.#inherited?.confIndex !== confIndex) {
       this.#inherited = { confIndex, index: commitIndex };
+    }
     // It may yet skip what earlier voters have committed, whose majorities need not meet those of the next.
     const { index } = this.#inherited;
     const skippableIndex = this.#view.holdings().matchIndexOf(id) < index ? index : none;
