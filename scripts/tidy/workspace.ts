@@ -24,7 +24,7 @@ export const packageRules: readonly PackageRule[] = [
   pure("host", [...raft, "typed"]),
   pure("store", raft),
   pure("coordinate", [...raft, "store"]),
-  pure("sim", [...raft, "host", "forming", "store", "coordinate"]),
+  pure("sim", [...raft, "typed", "host", "forming", "store", "coordinate"]),
   impure(
     "node",
     [...raft, "typed", "host", "forming", "store", "coordinate"],

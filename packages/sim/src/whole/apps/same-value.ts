@@ -1,4 +1,5 @@
 import { hexOf, sameBytes } from "@quorate/core";
+import { crc32c } from "@quorate/wire";
 
 /**
  * Whether two plain values are equal: numbers, strings and the like, byte arrays, lists, maps, sets, and
@@ -17,6 +18,15 @@ export function sameValue(a: unknown, b: unknown): boolean {
     left.length === right.size &&
     left.every(([name, value]) => right.has(name) && sameValue(value, right.get(name)))
   );
+}
+
+/** How many bytes of a command its name spells out. */
+const spelledBytesMax = 2048;
+
+/** A string that tells `command` from all others of a run. A long command is named by its checksum. */
+export function commandName(command: Uint8Array): string {
+  if (command.length <= spelledBytesMax) return hexOf(command);
+  return `${hexOf(command.subarray(0, 64))}… (${command.length} bytes, CRC ${crc32c(command)})`;
 }
 
 /** A plain value as a short string. */

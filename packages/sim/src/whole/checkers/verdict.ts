@@ -5,7 +5,7 @@ import type { App } from "../apps/app.ts";
 import type { CallRecord } from "../apps/call.ts";
 import { AppDefect, type Committed } from "./one-log.ts";
 import { usPerMs } from "../ports/timeline.ts";
-import { sameValue, valueText } from "../apps/same-value.ts";
+import { commandName, sameValue, valueText } from "../apps/same-value.ts";
 
 /**
  * Checks what clients were told against the log of commands, in time linear in both. Every successful call
@@ -69,11 +69,11 @@ function checkOrigins<Query, Answer>(
   const allowed = new Map<string, number>();
   for (const { call, ending } of records) {
     if (call.kind !== "write" || ending.kind === "failed") continue;
-    const name = valueText(call.command);
+    const name = commandName(call.command);
     allowed.set(name, (allowed.get(name) ?? 0) + 1);
   }
   for (const { command, index } of commands) {
-    const name = valueText(command);
+    const name = commandName(command);
     const left = (allowed.get(name) ?? 0) - 1;
     if (left < 0) {
       throw new Violation(
@@ -170,7 +170,7 @@ async function checkModel<Query, Answer>(
     const entry: Entry = newEntry({ term, index }, "command", command.slice());
     const [expected] = await model.apply([entry]);
     const record = told.get(index);
-    const what = record?.call.label ?? `the command ${valueText(command)}`;
+    const what = record?.call.label ?? `the command ${commandName(command)}`;
     if (record?.ending.kind === "applied" && !sameValue(record.ending.result, expected)) {
       const given = `${valueText(record.ending.result)}, and should have been ${valueText(expected)}`;
       const where = `call ${record.number}, ${what}, at index ${index}`;

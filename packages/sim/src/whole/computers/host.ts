@@ -40,6 +40,7 @@ export class Host<Query, Answer> extends Computer {
    * refused from now on.
    */
   #mustBeRefused = false;
+  #diskBytes = Infinity;
 
   constructor(id: NodeId, world: HostWorld<Query, Answer>) {
     super(id, world);
@@ -57,6 +58,16 @@ export class Host<Query, Answer> extends Computer {
   /** The disk, as seen by the current process or the last one. */
   get memory(): MemoryDisk {
     return this.#memory;
+  }
+
+  /** The size of this node's disk, if it is smaller than those of the plan. */
+  get diskBytes(): number {
+    return this.#diskBytes;
+  }
+
+  set diskBytes(bytes: number) {
+    this.#diskBytes = bytes;
+    this.#memory.capacityBytes = this.#capacityBytes;
   }
 
   /** Whether a process is running, but still starting or already closing. */
@@ -187,7 +198,7 @@ export class Host<Query, Answer> extends Computer {
 
   /** The capacity of the disk, without faults. */
   get #capacityBytes(): number {
-    return capacityOf(this.#world.plan, this.#world.isHealed);
+    return Math.min(this.#diskBytes, capacityOf(this.#world.plan, this.#world.isHealed));
   }
 
   #end(process: Process<Query, Answer>, noticeMs: number): void {

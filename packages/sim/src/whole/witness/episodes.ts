@@ -6,9 +6,11 @@ import { checkExplanations } from "../checks/explanations.ts";
 import { checkDisks } from "../checks/power-loss.ts";
 import { drawOperation } from "../faults/draw-operation.ts";
 import { linksOf } from "../faults/partition.ts";
+import { Flood } from "./flood.ts";
+import { OneFault } from "./one-fault.ts";
 import { Operator } from "./operator.ts";
 import type { WitnessEpisode, WitnessPlan } from "./plan.ts";
-import type { Traffic, Write } from "./traffic.ts";
+import { isRefused, type Traffic, type Write } from "./traffic.ts";
 import type { WitnessWorld } from "./world.ts";
 
 /** The free space of a witness whose own log is to fill its disk, in bytes. */
@@ -48,7 +50,11 @@ export class WitnessEpisodes {
     for (const episode of this.#plan.episodes) {
       await this.#complete();
       world.tell(0, () => `episode ${JSON.stringify(episode)}`);
-      await (episode.fillsLog === true ? this.#fillLog() : this.#play(episode));
+      const { flood, fault, fillsLog = false } = episode;
+      if (flood !== undefined && fault !== undefined) {
+        const stage = { world, traffic: this.#traffic, operator: this.#operator, draw: this.#draw };
+        await new OneFault(stage, flood, fault).play();
+      } else await (fillsLog ? this.#fillLog() : this.#play(episode));
       await this.#operator.demandRest();
       await this.#operator.demandShortLogs();
     }
@@ -69,9 +75,11 @@ export class WitnessEpisodes {
     await this.#operator.insist(`${how}:${id}`, () => this.#world.group.newest[role].includes(id));
   }
 
-  async #play({ isRough = false, lag, change, loss }: WitnessEpisode): Promise<void> {
+  async #play(episode: WitnessEpisode): Promise<void> {
+    const { isRough = false, lag, change, loss } = episode;
     const [world, traffic] = [this.#world, this.#traffic];
     [traffic.isOn, traffic.isRough] = [true, isRough];
+    const flood = episode.flood && new Flood(world, traffic, episode.flood, () => this.#entrance);
     await world.pass(this.#draw.between(0, 3));
     const endLag = this.#beginLag(lag);
     await world.pass(this.#draw.between(2, 10));
@@ -84,8 +92,21 @@ export class WitnessEpisodes {
     endLag();
     await world.pass(3);
     traffic.isOn = false;
+    flood?.end();
+    if (flood !== undefined) world.count("flood-amid-faults");
     if (lost === undefined) return;
+    // While a witness is away or has no room, the leader may append more than fits on its disk.
+    if (isRough || lag?.startsWith("witness") === true) {
+      for (const host of world.hosts)
+        if (host.hasRun && host.diskBytes < Infinity) host.diskBytes = Infinity;
+    }
     if (await this.#survive(lost)) world.count(`loss-of-${loss ?? "leader"}`);
+  }
+
+  /** Where a flood writes: at the leader, or at a member that will pass the writes on. */
+  get #entrance(): NodeId | undefined {
+    const members = this.#operator.voters(false);
+    return members.find((id) => id === this.#world.leader?.id) ?? members[0];
   }
 
   /** Keeps as many followers from getting entries as the group can bear, or fewer. Returns what ends that. */
@@ -110,12 +131,12 @@ export class WitnessEpisodes {
     const isFull = lag.endsWith("full");
     for (const id of ids) {
       if (isFull) world.host(id).setFull(true);
-      else this.#keepDown(id);
+      else this.#world.keepDown(id);
     }
     return () => {
       for (const id of ids) {
         if (isFull) world.host(id).setFull(false);
-        else this.#bringBack(id);
+        else this.#world.bringBack(id);
       }
     };
   }
@@ -167,7 +188,7 @@ export class WitnessEpisodes {
       .filter((id) => loss === "witness" || (id === leader) === (loss === "leader"))
       .filter((id) => !this.#lagging.includes(id));
     const [lost] = this.#draw.some(ids, 1);
-    if (lost !== undefined) this.#keepDown(lost);
+    if (lost !== undefined) this.#world.keepDown(lost);
     return lost;
   }
 
@@ -185,9 +206,13 @@ export class WitnessEpisodes {
       });
       return [newest, ...believed].some((confState) => !isQuorum(confState, left));
     };
-    await this.#operator.demandService(isNeeded);
+    // What was written during the lag and since the loss may have used up the room of a small witness.
+    const isSmall = this.#operator.voters(true).some((id) => world.host(id).diskBytes < Infinity);
+    await this.#operator.demandService(
+      (write) => isNeeded() || (isSmall && write !== undefined && isRefused(write)),
+    );
     if (isNeeded()) {
-      this.#bringBack(lost);
+      this.#world.bringBack(lost);
       return false;
     }
     world.host(lost).wipe();
@@ -205,19 +230,19 @@ export class WitnessEpisodes {
     const dead = this.#draw.some(followers, Math.floor((length - 1) / 2));
     world.host(witness).setFull(true, smallRoomBytes);
     await world.pass(this.#draw.between(2, 4));
-    for (const id of dead) this.#keepDown(id);
+    for (const id of dead) this.#world.keepDown(id);
     // The witness needs room for what is written until the leader notices, so the large writes come later.
     this.#traffic.isOn = true;
     await world.pass(2);
     this.#traffic.isOn = false;
     await this.#writeUntilRefused(witness);
     if (this.#draw.chance(500)) {
-      this.#keepDown(witness);
+      this.#world.keepDown(witness);
       for (let round = this.#draw.between(4, 16); round > 0; round--) {
         this.#writeSome();
         await world.pass(1 / 4);
       }
-      this.#bringBack(witness);
+      this.#world.bringBack(witness);
       await this.#writeUntilRefused(witness);
     }
     world.count("witness-log-filled");
@@ -241,9 +266,7 @@ export class WitnessEpisodes {
         );
       }
       if (writes.some(({ ending }) => ending.kind === "pending")) return false;
-      if (writes.some(({ ending }) => "code" in ending && ending.code === "disk_full")) {
-        refusedCount += 1;
-      }
+      if (writes.some(isRefused)) refusedCount += 1;
       writes = this.#writeSome();
       return refusedCount > 20;
     });
@@ -254,19 +277,5 @@ export class WitnessEpisodes {
     const { leader } = this.#world;
     if (leader === undefined) return [];
     return Array.from({ length: 4 }, () => this.#traffic.write(leader.id, 1000));
-  }
-
-  /** Cuts the power of a node, and keeps everything else from starting it again. */
-  #keepDown(id: NodeId): void {
-    const host = this.#world.host(id);
-    this.#world.tell(id, () => `n${id} loses its power, and stays down`);
-    host.crash("power", 500);
-    host.isRefused = true;
-  }
-
-  #bringBack(id: NodeId): void {
-    const host = this.#world.host(id);
-    host.isRefused = false;
-    host.start();
   }
 }

@@ -43,29 +43,37 @@ export class Operator {
   }
 
   /** Asks for `wish` again and again, until it `isGranted`. */
-  async insist(wish: string, isGranted: () => boolean): Promise<void> {
+  async insist(wish: string, isGranted: () => boolean, timeouts?: number): Promise<void> {
     const { operators, group } = this.#world;
-    await this.until("change-not-finished", wish, () => {
-      if (operators.pending.length > 0 || isJoint(group.newest)) return false;
-      if (!isGranted()) this.ask(wish);
-      return isGranted();
-    });
+    await this.until(
+      "change-not-finished",
+      wish,
+      () => {
+        if (operators.pending.length > 0 || isJoint(group.newest)) return false;
+        if (!isGranted()) this.ask(wish);
+        return isGranted();
+      },
+      timeouts,
+    );
   }
 
   /** Replaces `id` by a new node of its kind, or only removes it if there is none left. */
-  async replace(id: NodeId): Promise<void> {
+  async replace(id: NodeId, timeouts?: number): Promise<void> {
     const world = this.#world;
     const by = this.recruit(world.isWitness(id));
     const wish = by === undefined ? `remove:${id}` : `replace:${id}:${by}`;
-    await this.insist(wish, () => !isMember(world.group.newest, id));
+    await this.insist(wish, () => !isMember(world.group.newest, id), timeouts);
   }
 
-  /** Waits until a write succeeds and no change is under way, unless the group `isExcused` from that. */
-  async demandService(isExcused = (): boolean => false): Promise<void> {
+  /**
+   * Waits until a write succeeds and no change is under way, unless the group `isExcused` from that. The
+   * excuse is given the latest write.
+   */
+  async demandService(isExcused = (_?: Write): boolean => false): Promise<void> {
     const world = this.#world;
     let write: Write | undefined;
     await this.until("write-not-applied", "a write", () => {
-      if (isExcused() || write?.ending.kind === "applied") return true;
+      if (isExcused(write) || write?.ending.kind === "applied") return true;
       const { leader, operators, group } = world;
       if (leader === undefined || write?.ending.kind === "pending") return false;
       if (operators.pending.length > 0 || isJoint(group.newest)) return false;
@@ -86,9 +94,10 @@ export class Operator {
     });
   }
 
-  /** Waits until the witnesses have dropped all but the entries after their last snapshots. */
+  /** Waits until the witnesses have dropped all but the entries after their last snapshots, or keep a tail. */
   async demandShortLogs(): Promise<void> {
     const world = this.#world;
+    if (world.plan.snapshotTailCount > 0) return;
     await this.until("queue-not-bounded", "the witness to drop its log", () =>
       this.voters(true).every((id) => {
         const { firstIndex = none, snapshotIndex = none } = world.statuses.get(id) ?? {};
@@ -98,18 +107,23 @@ export class Operator {
   }
 
   /** Looks a few times in each election timeout whether `what` `isDone`. Throws `WholeLivenessFailure`. */
-  async until(stall: WholeStall, what: string, isDone: () => boolean): Promise<void> {
+  async until(
+    stall: WholeStall,
+    what: string,
+    isDone: () => boolean,
+    timeouts: number = boundTimeouts,
+  ): Promise<void> {
     const world = this.#world;
     const timeoutUs = electionMsOf(world.plan) * usPerMs;
-    const endUs = world.timeline.now + boundTimeouts * timeoutUs;
+    const endUs = world.timeline.now + timeouts * timeoutUs;
     let excusedUs = world.timeline.now;
     while (!isDone()) {
       const { now } = world.timeline;
       if (!this.#couldHandOver()) excusedUs = now;
       if (now - excusedUs > handOverTimeouts * timeoutUs) {
-        throw this.#failure("leader-not-chosen", "the witness to hand over");
+        throw this.failure("leader-not-chosen", "the operator waits for the witness to hand over");
       }
-      if (now > endUs) throw this.#failure(stall, what);
+      if (now > endUs) throw this.failure(stall, `the operator waits for ${what}`);
       await world.pass(1 / 4);
     }
   }
@@ -127,11 +141,12 @@ export class Operator {
     });
   }
 
-  #failure(stall: WholeStall, what: string): WholeLivenessFailure {
+  /** Returns an error that says `what` is wrong, and how each running replica is. */
+  failure(stall: WholeStall, what: string): WholeLivenessFailure {
     const { hosts } = this.#world;
     const states = hosts.flatMap(({ replica }) =>
       replica ? describeStatus(replica.status()) : [],
     );
-    return new WholeLivenessFailure(stall, `the operator waits for ${what}\n${states.join("\n")}`);
+    return new WholeLivenessFailure(stall, `${what}\n${states.join("\n")}`);
   }
 }

@@ -3,6 +3,22 @@ import { Draw } from "../../engine/draw.ts";
 import { calmWholePlan, drawWholePlan, type WholePlan } from "../plan/plan.ts";
 import { withUnequalTiming } from "../plan/timing.ts";
 import type { PlanFormat } from "../scripted/scenario.ts";
+import {
+  drawFault,
+  drawFlood,
+  drawMeans,
+  type FaultPlan,
+  floodedWorldOf,
+  type FloodPlan,
+  floodShapes,
+  harms,
+  preludes,
+  victims,
+  type WitnessMeans,
+} from "./flood-plan.ts";
+
+/** The seeds below this one have neither floods nor typed state. Tests and mutants name some of them. */
+const firstWideSeed = 100;
 
 /** What keeps followers from getting entries. In a group of five, two members may lag at once. */
 const lags = ["member-down", "member-cut", "member-full", "witness-down", "witness-full"] as const;
@@ -22,6 +38,10 @@ const losses = ["leader", "follower", "witness"] as const;
 
 /** What happens between two moments at which the group is complete and calm, in the order of the fields. */
 export interface WitnessEpisode {
+  /** Large writes, in addition to the usual calls. */
+  readonly flood?: FloodPlan | undefined;
+  /** The only fault of an episode with a flood. The fields below are then ignored. */
+  readonly fault?: FaultPlan | undefined;
   /** Whether random faults strike processes, disks, clocks and links, until the lag ends. */
   readonly isRough?: boolean | undefined;
   readonly lag?: (typeof lags)[number] | undefined;
@@ -33,12 +53,13 @@ export interface WitnessEpisode {
 }
 
 /** A group with a witness, and what happens to it. */
-export interface WitnessPlan {
+export interface WitnessPlan extends WitnessMeans {
   readonly seed: number;
   /** How many voters with state the group has besides its witness. */
   readonly members: number;
   readonly hasLearner: boolean;
   readonly isDurable: boolean;
+  readonly isTyped: boolean;
   /** Whether the seed also draws the options of the replicas, and the speeds of disks and links. */
   readonly drawsOptions: boolean;
   readonly episodes: readonly WitnessEpisode[];
@@ -49,12 +70,16 @@ export type WitnessCoverageKind =
   | `lag-${(typeof lags)[number]}`
   | `change-${(typeof changes)[number]}`
   | `loss-of-${(typeof losses)[number]}`
+  | `flood-${(typeof victims | typeof harms | typeof preludes)[number]}`
   | (typeof happenings)[number];
 
 const happenings = [
   "witness-led",
   "witness-log-filled",
   "fault-in-joint",
+  "flood-amid-faults",
+  "flood-refused",
+  "typed-state",
   "if-term-applied",
   "if-term-refused",
 ] as const;
@@ -65,12 +90,16 @@ export function witnessCoverageKinds(): readonly WitnessCoverageKind[] {
     ...lags.map((name) => `lag-${name}` as const),
     ...changes.map((name) => `change-${name}` as const),
     ...losses.map((name) => `loss-of-${name}` as const),
+    ...[...victims, ...harms, ...preludes].map((name) => `flood-${name}` as const),
     ...happenings,
   ];
 }
 
+const ampleMeans: WitnessMeans = { roomBytes: 0, linkBytesPerSecond: 0, roundTripMs: 0 };
+
 /** How these plans are written down. */
 export function witnessFormat(): PlanFormat<WitnessPlan> {
+  const { flood, fault } = floodShapes();
   return {
     service: "witness",
     calmPlan: {
@@ -78,17 +107,25 @@ export function witnessFormat(): PlanFormat<WitnessPlan> {
       members: 2,
       hasLearner: false,
       isDurable: false,
+      isTyped: false,
       drawsOptions: false,
+      ...ampleMeans,
       episodes: [],
     },
     planShape: objectOf<WitnessPlan>({
       seed: whole,
-      members: oneOf(2, 4),
+      members: oneOf(2, 3, 4),
       hasLearner: flag,
       isDurable: flag,
+      isTyped: flag,
       drawsOptions: flag,
+      roomBytes: whole,
+      linkBytesPerSecond: whole,
+      roundTripMs: whole,
       episodes: listOf(
         objectOf<WitnessEpisode>({
+          flood: optional(flood),
+          fault: optional(fault),
           isRough: optional(flag),
           lag: optional(oneOf(...lags)),
           fillsLog: optional(flag),
@@ -100,17 +137,40 @@ export function witnessFormat(): PlanFormat<WitnessPlan> {
   };
 }
 
-/** Draws the plan of a seed. */
+/** Draws the plan of a seed. From 100 on, every third seed has floods, and some have typed state. */
 export function drawWitnessPlan(seed: number): WitnessPlan {
   const draw = new Draw(seed, 111);
-  return {
+  const isWide = seed >= firstWideSeed;
+  const plan = {
     seed,
     members: draw.pick([2, 2, 4]),
     hasLearner: draw.chance(250),
     isDurable: draw.chance(300),
+    isTyped: isWide && new Draw(seed, 117).chance(250),
     drawsOptions: draw.chance(600),
+    ...ampleMeans,
     episodes: Array.from({ length: draw.between(1, 3) }, () => drawEpisode(draw)),
   };
+  return isWide && seed % 3 === 1 ? withFloods(plan) : plan;
+}
+
+function withFloods(plan: WitnessPlan): WitnessPlan {
+  const draw = new Draw(plan.seed, 115);
+  const members = draw.pick([2, 2, 2, 3, 4]);
+  const drawsOptions = draw.chance(800);
+  const means = drawMeans(draw, drawsOptions);
+  const episodes = Array.from({ length: draw.pick([1, 1, 2]) }, (): WitnessEpisode => {
+    const flood = drawFlood(draw, means);
+    if (draw.chance(650)) return { flood, fault: drawFault(draw, members) };
+    const { fillsLog: _, ...episode } = drawEpisode(draw);
+    return { flood, ...episode };
+  });
+  return { ...plan, members, drawsOptions, ...means, episodes };
+}
+
+/** Whether an episode of `plan` has a flood. */
+export function hasFloods({ episodes }: WitnessPlan): boolean {
+  return episodes.some(({ flood }) => flood !== undefined);
 }
 
 function drawEpisode(draw: Draw): WitnessEpisode {
@@ -123,22 +183,29 @@ function drawEpisode(draw: Draw): WitnessEpisode {
   };
 }
 
-/** The world of `plan`. Its members drop all that they may, every few entries. */
+/** The world of `plan`. */
 export function wholePlanOf(plan: WitnessPlan): WholePlan {
-  const { seed } = plan;
-  const drawn = plan.drawsOptions
-    ? withUnequalTiming(drawWholePlan(seed), 2)
-    : { ...calmWholePlan, earlyElections: 1 };
+  const { seed, drawsOptions } = plan;
   return {
-    ...drawn,
+    ...(hasFloods(plan) ? floodedWorldOf : tinyWorldOf)(seed, drawsOptions),
     seed,
     nodes: plan.members + 1,
     spares: 20,
     memberBits: 2 ** 30 - 1,
+    durableMachine: Number(plan.isDurable),
+  };
+}
+
+/** A world whose members drop all that they may, every few entries. */
+function tinyWorldOf(seed: number, drawsOptions: boolean): WholePlan {
+  const drawn = drawsOptions
+    ? withUnequalTiming(drawWholePlan(seed), 2)
+    : { ...calmWholePlan, earlyElections: 1 };
+  return {
+    ...drawn,
     othersAreFull: 0,
     // Nothing else keeps a removed node from deposing every leader.
     checkQuorum: drawn.preVote === 0 ? 1 : drawn.checkQuorum,
-    durableMachine: Number(plan.isDurable),
     segmentBytes: 2048,
     reserveBytes: 4096,
     diskBytes: 0,

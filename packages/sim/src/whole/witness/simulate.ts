@@ -1,5 +1,4 @@
 import { asError } from "@quorate/core";
-import { checkKvHistory, kvApp } from "../apps/kv-app.ts";
 import { checkCalls } from "../checkers/verdict.ts";
 import { demandWholeLiveness } from "../checks/liveness.ts";
 import { checkDisks } from "../checks/power-loss.ts";
@@ -9,24 +8,28 @@ import { summaryOf } from "../world/summary.ts";
 import { WitnessEpisodes } from "./episodes.ts";
 import {
   drawWitnessPlan,
-  wholePlanOf,
+  hasFloods,
   witnessCoverageKinds,
   witnessFormat,
   type WitnessPlan,
 } from "./plan.ts";
+import { plainRegisters, typedRegisters } from "./registers.ts";
 import { Traffic } from "./traffic.ts";
 import { WitnessWorld } from "./world.ts";
 
 /** Runs a group with a witness through the episodes of `plan`. Throws what the checkers find. */
 async function runWitness(plan: WitnessPlan, writer?: Writer): Promise<RunReport> {
   writer?.(JSON.stringify(plan));
-  const world = new WitnessWorld(wholePlanOf(plan), kvApp, { writer });
+  const registers = plan.isTyped ? typedRegisters() : plainRegisters();
+  const world = new WitnessWorld(plan, registers, writer);
+  if (plan.isTyped) world.count("typed-state");
   const traffic = new Traffic(world);
   await new WitnessEpisodes(world, traffic, plan).play();
   await demandWholeLiveness(world);
   await checkDisks(world);
-  await checkCalls(kvApp, world.log.clientCommands, world.callers.records);
-  checkKvHistory(world.callers.records);
+  await checkCalls(registers.app, world.log.clientCommands, world.callers.records);
+  // A flood has too many writes under way at once for a search.
+  if (!hasFloods(plan)) registers.checkHistory?.(world.callers.records);
   traffic.check();
   const { simulatedMs, coverage, ...summary } = summaryOf(world);
   return {

@@ -2,8 +2,7 @@ import { type NodeId, RaftError, type Term } from "@quorate/core";
 import { Violation } from "../../checking/checker.ts";
 import { Draw } from "../../engine/draw.ts";
 import type { CallRecord } from "../apps/call.ts";
-import { encodeCommand, type KvQuery } from "../apps/kv-app.ts";
-import { valueText } from "../apps/same-value.ts";
+import { commandName } from "../apps/same-value.ts";
 import { CallNemesis } from "../faults/call-nemesis.ts";
 import type { Chooser } from "../faults/chooser.ts";
 import { drawFate } from "../faults/draw-fate.ts";
@@ -15,8 +14,13 @@ import type { WitnessWorld } from "./world.ts";
 /** The numbers of the writes that are made here come after those of all other calls. */
 const firstNumber = 2_000_000;
 
-/** A write, and how it has ended. */
-export type Write = CallRecord<KvQuery, number>;
+/** A call, and how it has ended. */
+export type Write = CallRecord<unknown, unknown>;
+
+/** Whether a write was refused for lack of room. */
+export function isRefused({ ending }: Write): boolean {
+  return "code" in ending && ending.code === "disk_full";
+}
 
 /** The usual clients and random faults, which episodes turn on and off, and writes with `ifTerm`. */
 export class Traffic {
@@ -69,11 +73,11 @@ export class Traffic {
   /** Makes a write at `node`, with `padding` more bytes than it needs. */
   write(node: NodeId, padding = 0, ifTerm?: Term): Write {
     const number = ++this.#number;
-    const command = encodeCommand({ kind: "put", key: 0, expected: 0, value: number }, padding);
+    const command = this.#world.registers.put(number, padding);
     const request = { client: number, node, number, timeoutMs: 0, abortMs: 0 };
     const call = { kind: "write", command } as const;
     if (ifTerm === undefined) return this.#world.callers.make(request, { call });
-    this.#terms.set(valueText(command), ifTerm);
+    this.#terms.set(commandName(command), ifTerm);
     return this.#world.callers.make(request, {
       call,
       propose: (replica) =>
@@ -81,10 +85,17 @@ export class Traffic {
     });
   }
 
+  /** Makes a linearizable read at `node`. */
+  read(node: NodeId): Write {
+    const number = ++this.#number;
+    const request = { client: number, node, number, timeoutMs: 0, abortMs: 0 };
+    return this.#world.callers.make(request, { call: this.#world.registers.get });
+  }
+
   /** Throws a `Violation` if a command with `ifTerm` has taken effect in an entry of another term. */
   check(): void {
     for (const { command, index, term } of this.#world.log.commands) {
-      const ifTerm = this.#terms.get(valueText(command));
+      const ifTerm = this.#terms.get(commandName(command));
       if (ifTerm === undefined) continue;
       this.#world.count("if-term-applied");
       if (ifTerm === term) continue;

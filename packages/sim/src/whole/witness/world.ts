@@ -2,25 +2,57 @@ import type { NodeId, Term } from "@quorate/core";
 import type { ReplicaEvent, ReplicaStatus } from "@quorate/runtime";
 import { decodeBatch, type Frame } from "@quorate/wire";
 import { Violation } from "../../checking/checker.ts";
-import type { KvQuery } from "../apps/kv-app.ts";
+import type { CrashKind } from "../decisions/decision.ts";
+import { linksOf } from "../faults/partition.ts";
 import { electionMsOf, isSpare } from "../plan/plan.ts";
 import type { Link } from "../ports/network-deps.ts";
-import { usPerMs } from "../ports/timeline.ts";
+import type { DiskCall } from "../ports/timed-disk.ts";
+import { type Microseconds, usPerMs } from "../ports/timeline.ts";
+import type { Writer } from "../scripted/world.ts";
 import { WholeWorld } from "../world/world.ts";
-import type { WitnessCoverageKind } from "./plan.ts";
+import { diskBytesOf, type WitnessMeans } from "./flood-plan.ts";
+import { hasFloods, wholePlanOf, type WitnessCoverageKind, type WitnessPlan } from "./plan.ts";
 import { ReachChecker } from "./reach-checker.ts";
+import type { Registers } from "./registers.ts";
+
+/** A disk call that has met the files of others is reported within this many election timeouts. */
+const crowdedTimeouts = 2;
 
 /**
  * A world of registers, in which the last founder and every third spare are witnesses. It checks at every
  * moment what a witness must never do.
  */
-export class WitnessWorld extends WholeWorld<KvQuery, number> {
+export class WitnessWorld extends WholeWorld<unknown, unknown> {
+  readonly registers: Registers;
+  readonly means: WitnessMeans;
   readonly counts: Map<WitnessCoverageKind, number> = new Map();
   /** Who has led in each term. */
   readonly leaderOfTerm: Map<Term, NodeId> = new Map();
   readonly #reach = new ReachChecker((id) => this.isWitness(id));
   readonly #seen = new Map<NodeId, ReplicaStatus>();
+  /** When the files of others last took room on the disk of each witness. */
+  readonly #crowdedAt = new Map<NodeId, Microseconds>();
   #checkedIndex = 0;
+
+  constructor(plan: WitnessPlan, registers: Registers, writer?: Writer) {
+    super(wholePlanOf(plan), registers.app, { writer });
+    [this.registers, this.means] = [registers, plan];
+    for (const host of this.hosts) {
+      if (this.isWitness(host.id)) host.diskBytes = diskBytesOf(plan, this.plan);
+    }
+    if (!hasFloods(plan)) return;
+    const near = { bytesPerSecond: Infinity, distanceUs: 0 };
+    const far = {
+      bytesPerSecond: plan.linkBytesPerSecond || Infinity,
+      distanceUs: (plan.roundTripMs * usPerMs) / 2,
+    };
+    for (const link of linksOf(this.ids)) {
+      this.network.setSpeed(
+        link,
+        this.isWitness(link.from) || this.isWitness(link.to) ? far : near,
+      );
+    }
+  }
 
   override isWitness(id: NodeId): boolean {
     return isSpare(id) ? id % 3 === 0 : id === this.plan.nodes;
@@ -34,6 +66,23 @@ export class WitnessWorld extends WholeWorld<KvQuery, number> {
 
   count(kind: WitnessCoverageKind): void {
     this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
+  }
+
+  /** Ends the process of a node, and keeps everything else from starting it again. */
+  keepDown(id: NodeId, how: CrashKind = "power"): void {
+    const host = this.host(id);
+    this.tell(
+      id,
+      () => `n${id} ${how === "kill" ? "is killed" : "loses its power"}, and stays down`,
+    );
+    host.crash(how, 500);
+    host.isRefused = true;
+  }
+
+  bringBack(id: NodeId): void {
+    const host = this.host(id);
+    host.isRefused = false;
+    host.start();
   }
 
   /** Goes on for `timeouts` election timeouts, or until something `isDone`. Returns whether it is. */
@@ -62,9 +111,30 @@ export class WitnessWorld extends WholeWorld<KvQuery, number> {
 
   override replicaEvent(node: NodeId, event: ReplicaEvent): void {
     super.replicaEvent(node, event);
+    if (event.kind === "disk-full") this.#checkFull(node);
     if (event.kind !== "role-changed" || event.role !== "leader") return;
     this.leaderOfTerm.set(event.term, node);
     if (this.isWitness(node)) this.count("witness-led");
+  }
+
+  override diskCalled(node: NodeId, call: DiskCall, name: string): void {
+    super.diskCalled(node, call, name);
+    if (this.#isCrowded(node)) this.#crowdedAt.set(node, this.timeline.now);
+  }
+
+  /** Only the files of others may fill the disk of a witness. */
+  #checkFull(node: NodeId): void {
+    if (!this.isWitness(node) || this.host(node).diskBytes === Infinity) return;
+    const agoUs = this.timeline.now - (this.#crowdedAt.get(node) ?? -Infinity);
+    if (this.#isCrowded(node) || agoUs < crowdedTimeouts * electionMsOf(this.plan) * usPerMs)
+      return;
+    const what = `commands have filled the disk of node ${node}, the witness`;
+    this.broken(new Violation("contract", what));
+  }
+
+  #isCrowded(node: NodeId): boolean {
+    const { memory, diskBytes } = this.host(node);
+    return memory.capacityBytes < diskBytes;
   }
 
   override sent(link: Link, frame: Frame, number: number): void {
