@@ -81,8 +81,8 @@ export function floodShapes(): { flood: Shape<FloodPlan>; fault: Shape<FaultPlan
 /** Draws a small disk, a narrow link, or both. The files of the default options need a larger disk. */
 export function drawMeans(draw: Draw, drawsOptions: boolean): WitnessMeans {
   const lacks = draw.pick(["room", "rate", "both", "both"]);
-  const roomBytes = kibi * draw.pick(drawsOptions ? [320, 320, 500, 1000] : [1000, 2000]);
-  const linkBytesPerSecond = kibi * draw.pick([64, 128, 256]);
+  const roomBytes = kibi * draw.pick(drawsOptions ? [320, 320, 500, 700] : [700, 1000]);
+  const linkBytesPerSecond = kibi * draw.pick([48, 64, 128]);
   return {
     roomBytes: lacks === "rate" ? 0 : roomBytes,
     linkBytesPerSecond: lacks === "room" ? 0 : linkBytesPerSecond,
@@ -93,7 +93,7 @@ export function drawMeans(draw: Draw, drawsOptions: boolean): WitnessMeans {
 /** Draws a flood that is several times too fast for the link, and would fill the disk within seconds. */
 export function drawFlood(draw: Draw, { roomBytes, linkBytesPerSecond }: WitnessMeans): FloodPlan {
   const bytesPerSecond = Math.max(
-    roomBytes * draw.pick([0.5, 1, 1.5]),
+    roomBytes * draw.pick([0.5, 1, 1]),
     linkBytesPerSecond * draw.pick([2, 4, 8]),
   );
   return {
@@ -111,7 +111,7 @@ export function drawFault(draw: Draw, members: number): FaultPlan {
   return {
     victim: draw.pick(["follower", "follower", "leader", ...victims]),
     harm: draw.pick(harms),
-    afterMs: draw.between(0, draw.pick([2000, 8000])),
+    afterMs: draw.between(0, draw.pick([2000, 6000])),
     prelude: isSpared ? "spare-member" : draw.pick([undefined, prelude]),
     floodsOnMs: draw.pick([0, 1000, 4000]),
     returns: draw.chance(300),

@@ -1,4 +1,5 @@
 import { at, isMember, type LogIndex, type NodeId, none, quorum } from "@quorate/core";
+import { explain } from "@quorate/runtime";
 import { Violation } from "../../checking/checker.ts";
 import type { Draw } from "../../engine/draw.ts";
 import { checkExplanations } from "../checks/explanations.ts";
@@ -131,16 +132,39 @@ export class OneFault {
     } else if (prelude === "fill-witness" || prelude === "keep-witness-full") {
       world.host(witness).setFull(true, draw.pick([0, 0, 3000, 100_000]));
       await world.pass(returnTimeouts);
+      this.#checkReported("room");
       if (prelude === "fill-witness") {
         world.host(witness).setFull(false);
         await world.pass(returnTimeouts);
       }
     }
     this.#checkUnhindered();
+    if (prelude === undefined && this.#outrunsLink) this.#checkReported("rate");
     if (prelude === "transfer") await this.#transfer();
     if (prelude === "replace-follower") await this.#replace(this.#pick(false));
     if (prelude === "replace-witness") await this.#replace(witness);
     if (prelude !== undefined && prelude !== "spare-member") world.count(`flood-${prelude}`);
+  }
+
+  /** Whether the flood has been too fast for the witness's link for long enough to be noticed. */
+  get #outrunsLink(): boolean {
+    const { means, timeline } = this.#stage.world;
+    const { plan, beganAt } = this.#flood;
+    const isLong = timeline.now - beganAt > (returnTimeouts + 1) * this.#timeoutUs;
+    return isLong && plan.bytesPerSecond >= 4 * (means.linkBytesPerSecond || Infinity);
+  }
+
+  /** Throws unless the leader says that it cannot count on its witness, which lacks `what`. */
+  #checkReported(what: "rate" | "room"): void {
+    const { world, operator } = this.#stage;
+    const { leader } = world;
+    const codes = leader === undefined ? [] : explain(leader).map(({ code }) => code);
+    // A witness that skips because of its link also exceeds its offers.
+    const isTrue = what === "rate" || leader?.witnessTrouble?.behind?.cause === what;
+    if (!codes.includes("witness_behind") || !isTrue) {
+      throw operator.failure("not-reported", `the witness lacks ${what}: [${codes.join(" ")}]`);
+    }
+    world.count("witness-behind");
   }
 
   /** The fault strikes a leader that has just begun, and knows little of its witness. */

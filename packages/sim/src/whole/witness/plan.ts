@@ -76,6 +76,7 @@ export type WitnessCoverageKind =
 const happenings = [
   "witness-led",
   "witness-log-filled",
+  "witness-behind",
   "fault-in-joint",
   "flood-amid-faults",
   "flood-refused",
@@ -157,7 +158,7 @@ export function drawWitnessPlan(seed: number): WitnessPlan {
 function withFloods(plan: WitnessPlan): WitnessPlan {
   const draw = new Draw(plan.seed, 115);
   const members = draw.pick([2, 2, 2, 3, 4]);
-  const drawsOptions = draw.chance(800);
+  const drawsOptions = draw.chance(850);
   const means = drawMeans(draw, drawsOptions);
   const episodes = Array.from({ length: draw.pick([1, 1, 2]) }, (): WitnessEpisode => {
     const flood = drawFlood(draw, means);
