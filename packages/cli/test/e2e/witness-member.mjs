@@ -33,6 +33,7 @@ const calls = {
   status: () => replica.status(),
   members: () => replica.members.list(),
   change: (change) => replica.members.change(change),
+  transfer: (to) => replica.transferLeadership(to),
 };
 
 async function answer({ number, name, args }) {

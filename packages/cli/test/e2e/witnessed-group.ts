@@ -1,5 +1,6 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import type { MembersView, MemberWish, ReplicaStatus } from "@quorate/runtime";
 import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { testProcesses } from "../../../../scripts/processes/of-test.ts";
@@ -15,6 +16,7 @@ interface Calls {
   status(): ReplicaStatus;
   members(): MembersView;
   change(change: MemberWish): MembersView;
+  transfer(to: number): number;
 }
 
 interface Reply {
@@ -77,7 +79,7 @@ export class WitnessedGroup {
     return join(this.#directory, String(id));
   }
 
-  /** Starts node `id`. If it has state, it imports `library`. */
+  /** Starts node `id`. `library` may be the URL of a release's program, which is also its command. */
   async start(id: number, library = "quorate"): Promise<void> {
     const { isWitness, joins } = this.placeOf(id);
     const cluster = [...this.#places]
@@ -88,8 +90,9 @@ export class WitnessedGroup {
     const flags = ["--id", String(id), "--cluster", list, "--data-dir", dataDir];
     const options = { id, cluster: Object.fromEntries(cluster), dataDir, join: joins };
     const settings = JSON.stringify({ ...options, library, keepsNothing: this.#keepsNothing });
+    const setting = { program: library === "quorate" ? undefined : fileURLToPath(library) };
     const child = isWitness
-      ? startCommand(["witness", ...flags, ...(joins ? ["--join"] : [])], {}, this.#processes)
+      ? startCommand(["witness", ...flags, ...(joins ? ["--join"] : [])], setting, this.#processes)
       : this.#processes.node([new URL("witness-member.mjs", import.meta.url), settings], {
           ipc: true,
         });
@@ -98,8 +101,8 @@ export class WitnessedGroup {
   }
 
   /** Starts the first three nodes, and waits until each is recorded with its log. */
-  async startAll(): Promise<void> {
-    await Promise.all([1, 2, 3].map((id) => this.start(id)));
+  async startAll(library?: string): Promise<void> {
+    await Promise.all([1, 2, 3].map((id) => this.start(id, library)));
     await until("all members are known", async () => {
       const { members } = await this.call(1, "members");
       return members.length === 3 && members.every(({ incarnation }) => incarnation !== undefined);
