@@ -1,10 +1,13 @@
 import { expect, test } from "vitest";
 import { runWitnessSeed, witnessSimulation } from "./simulate.ts";
 
+/** Between them, these have every kind of flood and of fault amid one, and typed state. */
+const floodSeeds = [100, 133, 181, 199, 256, 301, 691, 898];
+
 test("a range of seeds holds, and has every fault and event", async () => {
   const simulation = witnessSimulation();
   const missing = new Set(simulation.coverageKinds);
-  for (let seed = 1; seed <= 30; seed++) {
+  for (const seed of [...Array.from({ length: 30 }, (_, offset) => offset + 1), ...floodSeeds]) {
     for (const [kind] of (await simulation.simulate(seed)).coverage) missing.delete(kind);
   }
   expect([...missing]).toEqual([]);
@@ -19,6 +22,7 @@ test.for([
   ["a new leader does not know yet who has the committed entries", 70],
   ["the end of an earlier fault leaves the disk of a witness small", 6_931_875_834],
   ["the leader is lost while it adds learners, and the witness lags", 771_219_224_573],
+  ["a witness that helps four voters to commit is sent no more than it has offered", 109],
 ] as const)("%s (seed %d)", async ([, seed]) => {
   expect(await runWitnessSeed(seed)).toEqual({});
 });
@@ -29,6 +33,30 @@ test("what is proposed while the witness restarts does not fill its disk", async
     "plan drawsOptions=true",
     "expect holds",
     'episode {"fillsLog":true}',
+  ];
+  const played = await witnessSimulation().play(lines.join("\n"));
+  expect(played).toEqual({ outcome: "holds", expect: "holds" });
+});
+
+const flood = { bytesPerSecond: 500_000, commandBytes: 20_000, windowBytes: 125_000 };
+
+test.for([
+  [
+    "a witness with a narrow link counts soon after an import",
+    "linkBytesPerSecond=64000",
+    { victim: "follower", harm: "is-killed", afterMs: 5000 },
+  ],
+  [
+    "a member that freezes during an import is replaced beside a small witness",
+    "roomBytes=320000",
+    { victim: "follower", harm: "freezes", afterMs: 1500, floodsOnMs: 4000 },
+  ],
+] as const)("%s", async ([, means, fault]) => {
+  const lines = [
+    "plan drawsOptions=true",
+    `plan ${means}`,
+    "expect holds",
+    `episode ${JSON.stringify({ flood, fault })}`,
   ];
   const played = await witnessSimulation().play(lines.join("\n"));
   expect(played).toEqual({ outcome: "holds", expect: "holds" });
