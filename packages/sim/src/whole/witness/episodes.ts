@@ -97,8 +97,9 @@ export class WitnessEpisodes {
     if (lost === undefined) return;
     // While a witness is away or has no room, the leader may append more than fits on its disk.
     if (isRough || lag?.startsWith("witness") === true) {
-      for (const host of world.hosts)
+      for (const host of world.hosts) {
         if (host.hasRun && host.diskBytes < Infinity) host.diskBytes = Infinity;
+      }
     }
     if (await this.#survive(lost)) world.count(`loss-of-${loss ?? "leader"}`);
   }

@@ -126,8 +126,8 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
   #checkFull(node: NodeId): void {
     if (!this.isWitness(node) || this.host(node).diskBytes === Infinity) return;
     const agoUs = this.timeline.now - (this.#crowdedAt.get(node) ?? -Infinity);
-    if (this.#isCrowded(node) || agoUs < crowdedTimeouts * electionMsOf(this.plan) * usPerMs)
-      return;
+    const isRecent = agoUs < crowdedTimeouts * electionMsOf(this.plan) * usPerMs;
+    if (isRecent || this.#isCrowded(node)) return;
     const what = `commands have filled the disk of node ${node}, the witness`;
     this.broken(new Violation("contract", what));
   }
