@@ -109,10 +109,10 @@ test("a longer fixed delay is not taken for a lower rate, although all commands 
     return count;
   }
   trip(50, 1, 100);
-  trip(100_000, 5, 110);
+  trip(100_000, 2, 110);
   window.setState("burst", now);
   window.enter(50, now);
-  const counts = [1, 20, 20, 20].map((countMax) => trip(100_000, countMax, 1200));
+  const counts = [2, 20, 20, 20, 20].map((countMax) => trip(100_000, countMax, 1200));
   expect(counts.at(-1)).toBe(20);
 });
 

@@ -474,7 +474,7 @@ export class CommandWindow {
   }
 
   /**
-   * Whether `weight` has taken far longer than twice as much used to. Then the links or disks have changed, and
+   * Whether `weight` has taken far longer than as much used to. Then the links or disks have changed, and
    * only a larger round trip can show whether they have a lower rate or a longer fixed delay. Under overload,
    * a probe shows that.
    */
@@ -482,7 +482,7 @@ export class CommandWindow {
     const cost = this.#cost;
     if (!cost.hasLine || this.#state === "overloaded") return false;
     const isSlower = ms > contrastMin * cost.longestMs(weight) && this.#showsQueue(ms);
-    return isSlower && 2 * weight <= cost.largestAmount;
+    return isSlower && weight < contrastMin * cost.largestAmount;
   }
 
   /** The flights from `oldest` to `newest` have been served at once, of `count` commands in flight. */
