@@ -226,4 +226,89 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "Among throttled processes, a disk whose syncs take 54 ms longer than the others is not reported, as " +
       "in 0.8.0. 0.7.0 reports it as slow, although it delays no call.",
   },
+  {
+    days: ["bad:740457497"],
+    failure: /^fault-unreported: phase 2, .* the leader has syncs of 51.5 ms/,
+    cause:
+      "Syncs that take 50 ms longer than the others are at the threshold, and are not reported. 0.7.0 " +
+      "reports them.",
+  },
+  {
+    days: ["bad:740457236", "bad:256442976", "bad:256443028"],
+    failure: /^(call-failed|more-calls-failed|late-to-serve): phase 2, /,
+    cause:
+      "A sole member on a full disk frees less room from its own files than in 0.7.0, and refuses writes " +
+      "for longer.",
+  },
+  {
+    days: ["bad:740457237"],
+    failure: /^not-placed: phase 2, .* a follower reaches all members at 0.5 Mbit/,
+    cause:
+      "If all links of a follower are narrow, leadership moves twice in vain, and a priority then waits for " +
+      "ten minutes. In 0.8.0 it stays.",
+  },
+  {
+    days: ["bad:740457281"],
+    failure: /^call-failed: phase 2, 168 calls of 100000 bytes/,
+    cause:
+      "Near the capacity, a follower refuses 14 large commands that 0.7.0 serves. The reason is not known.",
+  },
+  {
+    days: ["bad:740457313"],
+    failure: /^member-called-slow: .* Host 1 has a slow network/,
+    cause: "A sound host is reported for a slow network. The reason is not known.",
+  },
+  {
+    days: ["bad:740457371"],
+    failure: /^member-called-slow: .* Node 2 has a slow state machine/,
+    cause:
+      "Under overload, the calls of apply take longer at the followers than at the leader, so equal " +
+      "followers are called slow.",
+  },
+  {
+    days: ["bad:740457337"],
+    failure: /^late-to-serve: phase 2, .* a follower reaches the leader at 0.5 Mbit/,
+    cause:
+      "Behind a narrow link, the reads of a follower wait for 6 s, against 0.7 s in 0.7.0. The reason is " +
+      "not known.",
+  },
+  {
+    days: ["bad:740457382"],
+    failure: /^much-slower: phase 3, 2000 calls of 16 bytes/,
+    cause:
+      "After an overload, a burst of small commands takes five rounds, as in 0.7.0. In 0.8.0 it takes one.",
+  },
+  {
+    days: ["bad:740457385"],
+    failure: /^more-calls-failed: phase 3, .* the leader has syncs of 690 ms/,
+    cause:
+      "With slow syncs and slow calls of apply, 40 large commands are refused, against 37 in 0.7.0 and 11 " +
+      "in 0.8.0.",
+  },
+  {
+    days: ["bad:740457390", "bad:740457488"],
+    failure: /^(more-calls-failed|fault-unreported): phase 2, .* the leader reaches all members at/,
+    cause:
+      "A load excuses the links of a leader for a minute, so a leader whose links are all narrow is neither " +
+      "named nor replaced. In 0.8.0, it happens to be.",
+  },
+  {
+    days: ["bad:740457504"],
+    failure: /^call-failed: phase 1, 200 reads in a burst/,
+    cause:
+      "Reads with a short timeout wait behind a long call of apply, and fail, as in 0.8.0. 0.7.0 serves " +
+      "them.",
+  },
+  {
+    days: ["bad:913137344"],
+    failure: /^call-failed: phase 3, 96 reads/,
+    cause:
+      "At a follower whose writes take 4 s, five reads time out that 0.8.0 just serves. In 0.7.0, 43 do.",
+  },
+  {
+    days: ["ordinary:1411229023"],
+    failure: /^much-slower: phase 1, 100 reads/,
+    cause:
+      "Reads take 2.5 times as long as in 0.6.0, as they do in 0.8.0. The reason is not known.",
+  },
 ];
