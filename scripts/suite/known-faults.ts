@@ -44,14 +44,6 @@ export interface FailingTest extends Fault {
 /** Each of these runs in the second tier, and fails it unless it fails as it is listed here. */
 export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] = [
   {
-    service: "witness",
-    seeds: [112],
-    failure: /commands have filled the disk of node 12, the witness/,
-    cause:
-      "If the leader is lost while it replaces the witness under load, its successor cannot let the new " +
-      "witness skip. It sends more than fits, and the joint configuration waits for the lost member.",
-  },
-  {
     service: "overload",
     seeds: [6024],
     failure:

@@ -211,4 +211,30 @@ export const witnessSkippingMutants: readonly Mutant[] = [
     ],
     why: "A witness that cannot skip is sent more than it has offered to take.",
   },
+  {
+    id: "M20-new-witness-beyond-offer",
+    ...keeper,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "if (feed.isOverOffer()) {",
+        replace: "if (id === none) {",
+      },
+    ],
+    why: "A new witness gets its vote although it has no room for what it may be unable to skip.",
+  },
+  {
+    id: "M20-joint-ignores-offer",
+    ...keeper,
+    property: "LIVE",
+    patches: [
+      {
+        file: `${runtime}/witness/keeper.ts`,
+        find: "feed.isJoining = view.isJoining(feed.id);",
+        replace: "feed.isJoining = false;",
+      },
+    ],
+    why: "In a joint change, the leader appends more than the new witness can take.",
+  },
 ];

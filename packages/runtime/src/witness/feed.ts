@@ -20,6 +20,8 @@ export class WitnessFeed {
   isNeeded = false;
   /** Whether it is needed, or entries have gone uncommitted for so long that it may be. */
   isUrgent = false;
+  /** Whether a joint change gives it its vote. The next leader may then be unable to let it skip. */
+  isJoining = false;
   /** Whether it is so short of room that it sets no limit to the members. */
   lacksRoom = false;
   readonly #rooms: RoomsWith<"snapshots">;
@@ -52,7 +54,7 @@ export class WitnessFeed {
   /** Whether an append with entries must not be sent now. To the core, it is then lost. */
   withholdsEntries(): boolean {
     if (this.#isSkipping()) return true;
-    if (!this.#isOverOffer()) return false;
+    if (!this.isOverOffer()) return false;
     // Whatever is not committed has room, since the leader appends no more than that.
     const { commitIndex } = this.#rooms.node;
     return !this.isUrgent || this.#wouldSkip(commitIndex);
@@ -75,7 +77,7 @@ export class WitnessFeed {
     // The offer from before a skip says nothing about the next one.
     if (hasSkipped && !this.isUrgent) return true;
     const isFar = this.isUrgent && view.appliedBytesAfter(reach) > smallBytes;
-    const isDue = reach < dueIndex || isFar || this.#isOverOffer();
+    const isDue = reach < dueIndex || isFar || this.isOverOffer();
     if (isDue && (isNewPeriod || this.isUrgent) && view.isHeard(this.id)) this.#beginSkip();
     return hasSkipped || (this.offer?.matchIndex === none && this.#matchIndex() > none);
   }
@@ -105,7 +107,7 @@ export class WitnessFeed {
   }
 
   /** Whether the entries that it lacks may exceed its room. */
-  #isOverOffer(): boolean {
+  isOverOffer(): boolean {
     const view = this.#view;
     if (this.offer !== undefined) return view.volume() > this.offer.volumeMax;
     return view.appliedBytesAfter(view.reachOf(this.id)) > smallBytes;
@@ -115,7 +117,7 @@ export class WitnessFeed {
     const { offer } = this;
     const isShort =
       offer !== undefined &&
-      (this.lacksRoom || aheadBytesOf(offer) < smallBytes || this.#isOverOffer());
+      (this.lacksRoom || aheadBytesOf(offer) < smallBytes || this.isOverOffer());
     const lag = this.#lag;
     if (!this.#view.isHeard(this.id) || this.isNeeded) this.#lag = undefined;
     else if (isShort || isLate) {

@@ -78,6 +78,15 @@ export class GroupView {
     );
   }
 
+  /** Whether a joint change, applied or proposed, gives the witness `id` its vote. */
+  isJoining(id: NodeId): boolean {
+    const { confState } = this.#rooms.node;
+    if (!isJoint(confState) && confState.voters.includes(id)) return false;
+    return this.#configurations().some(
+      (each) => isJoint(each) && each.voters.includes(id) && !each.votersOutgoing.includes(id),
+    );
+  }
+
   holdings(): Holdings {
     const { id: own, persistedIndex, progress } = this.#rooms.node.status();
     return {

@@ -261,6 +261,23 @@ describe("while a member has yet to acknowledge the last entry", () => {
   });
 });
 
+test("a new witness gets its vote only within its offer, which then limits the commands", () => {
+  const { node, keeper, answer } = kept([1, 2, 9]);
+  node.confState = { ...node.confState, learners: [8] };
+  answer(2);
+  keeper.onTicks(1);
+  answer(8, 1000);
+  answer(9, 1_000_000);
+  expect(keeper.checkCommand(2000)).toBeUndefined();
+  node.lastIndex += 10;
+  expect(keeper.checkVoters([1, 2, 8])?.code).toBe("unavailable");
+  node.lastIndex -= 10;
+  expect([keeper.checkVoters([1, 2, 8]), keeper.checkCommand(2000)]).toEqual([undefined, "wait"]);
+  node.confState = { ...confStateOf([1, 2, 8]), votersOutgoing: [1, 2, 9] };
+  keeper.onTicks(1);
+  expect(keeper.checkCommand(2000)).toBe("wait");
+});
+
 test("a first witness is called, and may vote, once the other members have answered", () => {
   const { node, keeper, isAsked, answer } = kept([1, 2]);
   node.confState = { ...node.confState, learners: [9] };

@@ -155,6 +155,7 @@ export class WitnessKeeper {
     offer: Offer | undefined,
     bytes: number,
   ): RaftError | "wait" | undefined {
+    if (feed.isJoining && offer !== undefined && !feed.isNeeded) return "wait";
     if (!this.#votes(feed.id) || (feed.lacksRoom && !feed.isNeeded)) return undefined;
     if (offer === undefined) {
       // A witness that is away sets no limit. But a new leader's first question may just be on its way.
@@ -209,11 +210,23 @@ export class WitnessKeeper {
       return new RaftError("unavailable", `node ${unknown} has not said that it knows witnesses`);
     }
     const [lacking] = votersLacking(voters, this.#lackableIndex(witness), this.#view.holdings());
-    if (lacking === undefined) return undefined;
+    if (lacking === undefined) return this.#checkNewWitness(witness);
     const reason =
       `node ${lacking} lacks entries that the witness, node ${witness}, may not have, so the change would ` +
       "leave them on too few machines: let that node catch up, or replace it first";
     return new RaftError("unavailable", reason);
+  }
+
+  /** A witness gets its vote only while it has room for all that it lacks. The change is then proposed at once. */
+  #checkNewWitness(id: NodeId): RaftError | undefined {
+    const feed = this.#feedOf(id);
+    if (feed === undefined || this.#votes(id)) return undefined;
+    if (feed.isOverOffer()) {
+      const reason = `node ${id}, the witness, has no room for the latest writes: give it more room, or write less`;
+      return new RaftError("unavailable", reason);
+    }
+    feed.isJoining = true;
+    return undefined;
   }
 
   /** The index up to which the witness `id` may lack entries, now or before a change is committed. */
@@ -270,6 +283,7 @@ export class WitnessKeeper {
     // A member whose disk is stuck still has all that is committed, as long as the witness is sent nothing.
     const isStuck = this.#rooms.node.commitIndex < this.#overdueIndex;
     for (const feed of this.#feeds) {
+      feed.isJoining = view.isJoining(feed.id);
       feed.isNeeded = isNeeded && this.#votes(feed.id);
       feed.isUrgent = (isNeeded || isStuck) && this.#votes(feed.id);
     }

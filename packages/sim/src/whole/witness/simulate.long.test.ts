@@ -23,6 +23,7 @@ test.for([
   ["the end of an earlier fault leaves the disk of a witness small", 6_931_875_834],
   ["the leader is lost while it adds learners, and the witness lags", 771_219_224_573],
   ["a witness that helps four voters to commit is sent no more than it has offered", 109],
+  ["the leader is lost while it replaces the witness under load", 112],
 ] as const)("%s (seed %d)", async ([, seed]) => {
   expect(await runWitnessSeed(seed)).toEqual({});
 });
