@@ -36,7 +36,7 @@ export const exceptions: Exceptions = {
     "0.2.0": ["CompleteReplicaOptions", "JobStatus", "MemberStore", "Store"],
   },
   // Programs of 0.5.0 call `expire` on the stores that these return, and a fake of 0.3.0 is a `Store` without
-  // it. So a `Store` cannot fit their results: docs/guides/upgrade.md has the remedy. The plan of a scenario
+  // it. So a `Store` cannot fit their results: the changelog has the remedy. The plan of a scenario
   // has gained fields, and parameters of the limiters' methods have become optional.
   narrowed: {
     "0.2.0": [...storeMakers, "parseWholeScenario"],
@@ -44,7 +44,7 @@ export const exceptions: Exceptions = {
     "0.4.0": [...storeMakers, "fakeStore", "fastifyLimitStore", "nestLimitStore", "testGroup"],
   },
   // Later programs pass the new arguments, and their wrappers tell those apart from the old ones, as in
-  // programs/0.8.0/wrappers.mts. docs/guides/upgrade.md has the remedy.
+  // programs/0.8.0/wrappers.mts. The changelog has the remedy.
   widened: {
     "0.1.0": [...replicaMakers, "exactlyOnce", "restoreSnapshot"],
     "0.2.0": [
@@ -61,14 +61,14 @@ export const exceptions: Exceptions = {
     "0.6.0": replicaMakers,
     "0.7.0": replicaMakers,
   },
-  // Later programs need both signatures. docs/guides/upgrade.md has the remedy.
+  // Later programs need both signatures. The changelog has the remedy.
   overloaded: {
     "0.1.0": ["openReplica", "startReplica"],
     "0.2.0": ["defaultStore", "openReplica", "startReplica"],
     "0.3.0": ["openReplica"],
     "0.4.0": ["openReplica"],
   },
-  // Later programs use both meanings. docs/guides/upgrade.md has the remedy.
+  // Later programs use both meanings. The changelog has the remedy.
   ambiguous: [
     "Host in quorate and quorate/sim",
     "RaftNode in quorate and quorate/core",

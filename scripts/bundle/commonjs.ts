@@ -1,3 +1,7 @@
+// Node.js gets CommonJS too. It could `require` the ES modules (the condition `module-sync`), but that fails
+// in 20.19.0 if the program imports them too, and in 22 and 24 while an `import()` of them is under way. It
+// also warns in 22.12, and mocks cannot replace what it returns. The price is that a bundler for Node.js that
+// does not know the condition `module` leaves out little.
 import { isBuiltin } from "node:module";
 import { compileFunction } from "node:vm";
 import { type ESTree, parseSync, Visitor } from "rolldown/utils";

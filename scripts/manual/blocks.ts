@@ -23,7 +23,7 @@ export function manualPages(): readonly string[] {
     .filter(
       (path) =>
         path.endsWith(".md") &&
-        !/^(internals\/|dist\/|pictures\/|(ARCHITECTURE|early-versions|repository)\.md)/.test(path),
+        !/^(internals\/|dist\/|pictures\/|(ARCHITECTURE|repository)\.md)/.test(path),
     );
   return ["README.md", ...below.toSorted().map((path) => `docs/${path}`)];
 }

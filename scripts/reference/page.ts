@@ -12,7 +12,7 @@ export interface Section {
   readonly text: string;
 }
 
-/** The text of a file of the repository, such as `docs/reference/errors.md`. */
+/** The text of a file of the repository, such as `docs/reference/codes.md`. */
 export function textOf(path: string): string {
   return readFileSync(join(root, path), "utf8").replaceAll("\r\n", "\n");
 }

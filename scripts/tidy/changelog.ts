@@ -4,7 +4,7 @@ import type { Finding, SourceText } from "./source.ts";
 const lastExempt = /^## 0\.3\.0\b/m;
 const upgradeHeading = "Before you upgrade";
 const headings = [upgradeHeading, "Added", "Deprecated", "Fixed"];
-const specification = /`(packages\/\w+\/FORMAT\.md|docs\/internals\/upgrades\.md)`/;
+const specification = /`(packages\/\w+\/FORMAT\.md|docs\/internals\/membership\.md)`/;
 const admissions = /\b(breaking|no longer (compile|work|exist|accept|support)\w*|renamed to)\b/i;
 
 /**
@@ -35,5 +35,5 @@ function problemOf(block: string, heading: string): string | undefined {
   const admitted = admissions.exec(block)?.[0];
   if (admitted !== undefined) return `"${admitted}" announces a break: keep the programs working`;
   if (heading !== upgradeHeading || specification.test(block)) return undefined;
-  return `"${upgradeHeading}" names only new formats: name a FORMAT.md or docs/internals/upgrades.md`;
+  return `"${upgradeHeading}" names only new formats: name a FORMAT.md or docs/internals/membership.md`;
 }

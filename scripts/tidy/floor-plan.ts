@@ -34,7 +34,7 @@ export const floorPlan: FloorPlan = {
       "keep only their latest entries, and the type through which a part sees the others.",
     "network/":
       "sends frames, paces them on a narrow link, and decides who is let in, " +
-      "for real and simulated networks alike (`docs/internals/links.md`).",
+      "for real and simulated networks alike (`docs/internals/overload.md`).",
     "state/":
       "has the only access to the state machine, deals with a slow one, and frees the " +
       "buffers of commands (`docs/internals/log.md`).",
@@ -49,7 +49,7 @@ export const floorPlan: FloorPlan = {
       "keeps pending proposals and reads, and forwards them to the leader (`docs/internals/reads.md`).",
     "sessions/": "lets a repeated command take effect once (`docs/internals/reads.md`).",
     "versions/":
-      "keeps a command or a format out of the log while a member lacks it (`docs/internals/upgrades.md`).",
+      "keeps a command or a format out of the log while a member lacks it (`docs/internals/membership.md`).",
     "members/":
       "knows the members according to the log, and changes them (`docs/internals/membership.md`).",
     "witness/":
@@ -59,7 +59,7 @@ export const floorPlan: FloorPlan = {
       "decides which voter is slow, and how long a former leader waits for its return.",
     "leadership/":
       "holds the rule that chooses the leader, handovers and fast failover " +
-      "(`docs/internals/leadership.md`, `docs/internals/elections.md`).",
+      "(`docs/internals/leadership.md`).",
     "observe/": "collects facts, counters and timings for status, metrics and traces.",
     "digests/": "compares this replica's state with those of the others.",
     "explain/": "turns statuses into findings, which say what is wrong and what to do.",

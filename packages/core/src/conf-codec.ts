@@ -1,3 +1,4 @@
+// This reads protobuf without `ProtoReader`, because `core` cannot import `wire`, which depends on it.
 import {
   type ConfChange,
   followConfChange,

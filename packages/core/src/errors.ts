@@ -218,7 +218,7 @@ export class RaftError extends Error {
 
   override readonly name = "RaftError";
   /**
-   * What kind of failure this is. docs/reference/errors.md explains each code and what to do about it, and
+   * What kind of failure this is. docs/reference/codes.md explains each code and what to do about it, and
    * docs/guides/troubleshooting.md starts from the symptom.
    */
   readonly code: ErrorCode;

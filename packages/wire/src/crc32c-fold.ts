@@ -3,6 +3,9 @@
 // The polynomial divides x^209 + x^144 + x^54 + x^39 + x^14 + 1, and so it divides the same with x^8 for x.
 // A byte can therefore be dropped from the front if it is added to the five bytes that follow it at these
 // distances (Sam Russell, "Chorba: A novel CRC32 implementation", 2024).
+//
+// So checksums need no addon, although WebAssembly has no instruction for CRC-32C. Any input shrinks to 224
+// bytes, and tables do the rest. Without WebAssembly, tables do all the work.
 
 import { ignoreError } from "@quorate/core";
 

@@ -27,12 +27,15 @@ afterEach(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-/** The guide to changing members, and then the part of the guide to backups that is about the same nodes. */
+/** The section on changing members, and then the part of the guide to backups that is about the same nodes. */
 async function readGuide(): Promise<string> {
   const backups = await readFile(join(guides, "backups.md"), "utf8");
   const [section = ""] = /^## Back up fixed members and servers$.*?^## /ms.exec(backups) ?? [];
   expect(section).toContain("quorate snapshot restore");
-  return (await readFile(join(guides, "change-members.md"), "utf8")) + section;
+  const members = await readFile(join(guides, "fixed-members.md"), "utf8");
+  const [changes = ""] = /^## Change the members$.*?(?=^## )/ms.exec(members) ?? [];
+  expect(changes).toContain("quorate forget-leader");
+  return changes + section;
 }
 
 /** The commands of the guide in order, each a line. */

@@ -112,6 +112,8 @@ export class RequestAttempts {
         this.#deps.onRetry(this.#failed?.reason ?? "", Math.ceil(this.#scope.leftMs));
         isTold = true;
       }
+      // A test runner's fake timers would stop a `Timeout`, and importing `UnfakedClock` would make a
+      // client load the code of a replica.
       await delay(pauseMs * (0.5 + Math.random() / 2));
     }
   }

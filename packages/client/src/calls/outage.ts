@@ -1,3 +1,5 @@
+// This warning is due after a time in which nothing may happen, so it needs a timer, which also remembers the
+// warning. `Alerts` decides only when it is called.
 import { inSection, RaftError } from "@quorate/core";
 import { Timeout } from "./timeout.ts";
 

@@ -1,6 +1,7 @@
 /**
  * Calls `onExpiry` once `ms` have passed, but only after the sockets have had their turn. When this process
- * was blocked, its timers come first, though what they wait for has long arrived.
+ * was blocked, its timers come first, though what they wait for has long arrived. So the client's scopes
+ * use this as their timer.
  */
 export class Timeout {
   readonly #timer: NodeJS.Timeout;

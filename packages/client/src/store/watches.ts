@@ -1,3 +1,7 @@
+// A stream of watches is replaced, never changed, since a load balancer may send the next request to another
+// node, and may not pass on a request's body until it is complete. A stream for new watches also absorbs the
+// streams that have no more watches than it has, so a long-lived watch seldom moves. The price is a new
+// connection for each batch of new watches.
 import { RaftError } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
 import type { RawWatch, WatchRequest } from "@quorate/store";

@@ -1,3 +1,5 @@
+// These checks use no shape of `decodeJson`. They check a caller's objects, and refuse unknown fields, so
+// that a misspelt condition is not ignored.
 import { checkFlag, RaftError, shown, shownForNumber } from "@quorate/core";
 
 /** The error for a wrong argument. */

@@ -1,6 +1,8 @@
 // A structured clone takes about a microsecond for each small object, which would be a fifth of a write.
 // A flat list of primitive values takes a tenth of that, and fits any channel. Packing also copies a
 // call's arguments at once, and unpacking creates objects of the receiver's realm, which Jest needs.
+//
+// A batch is not packed into bytes, since threads copy strings faster than JavaScript can encode them.
 import { isError, type Presentation, presentationOf, presented, RaftError } from "@quorate/core";
 import { type Subcode, subcodeOf, withSubcode } from "@quorate/runtime";
 import {

@@ -1,3 +1,5 @@
+// This uses no shape of `decodeJson`. It is protobuf's mapping to JSON, which the generated schemas define,
+// and it arrives as a stream of objects.
 import {
   create,
   type DescMessage,

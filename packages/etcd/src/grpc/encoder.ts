@@ -1,6 +1,7 @@
 // The generated code only describes messages. Encoded by the library's `toBinary` instead, the answer to a
 // put takes twice the processor time, one with a key or an event 2.6 to 4.6 times, and 1,000 keys 1.3 to 2.7
-// times: see "etcd's answers have their own encoder" in docs/ARCHITECTURE.md.
+// times. No benchmark repeats that comparison. This encoder reads the generated descriptions, and is tested
+// to give the bytes of `@bufbuild/protobuf`.
 import type { DescMessage } from "@bufbuild/protobuf";
 import type { Notation, Pieces } from "../calls/long-answer.ts";
 import type { Answer } from "../calls/methods.ts";

@@ -1,3 +1,6 @@
+// etcd's API has its own HTTP/2, because of the processor time that `@grpc/grpc-js` and `node:http2` take for
+// each call. It is only a server, without a table for its own headers. We would change this if `node:http2`
+// came close. No benchmark repeats that comparison.
 import type { Duplex } from "node:stream";
 import type { Meter } from "./channel.ts";
 import { FloodGuard } from "./flood-guard.ts";

@@ -223,6 +223,9 @@ async function allOf<Item>(searches: readonly Promise<readonly Item[]>[]): Promi
 /**
  * Limits how long a caller waits for `search`. A search that hangs is not started a second time, because
  * each lookup by the system occupies a thread of the pool that file operations need too.
+ *
+ * This uses no `Scope`, which decides at the start of a wait whether it keeps the process alive. Here,
+ * closing lets the process exit while the wait goes on.
  */
 function oneAtATime<Result>(
   search: () => Promise<Result>,

@@ -126,6 +126,11 @@ export interface DiscoverOptions extends FormingOptions {
    * store with a thread of its own does so whenever the process exits. If false, the instance hands
    * over its vote only when it is closed. Without the store's thread, close the store before an exit.
    *
+   * At SIGHUP, the instance waits for no replacement. In Bun and Deno, it leaves at SIGHUP only if its
+   * output is a terminal, and on Windows it never does. A disconnected worker also closes its store,
+   * unless the program listens for `disconnect`. If your handler runs while the instance is still
+   * joining, the instance tries for one more second, and then `defaultStore()` rejects with `closed`.
+   *
    * Leaving changes neither the exit status nor the error that Node.js prints. At `process.exit()` or
    * an uncaught exception, it can take half a minute, or a minute if the backup target fails. The
    * process ignores SIGTERM and SIGINT meanwhile, and prints the exception only afterwards. An

@@ -34,6 +34,7 @@ export interface LineageStep {
   readonly at: string;
 }
 
+/** Records every recovery of a directory, so that a later one does not use an old cluster id again. */
 const lineageName = "lineage.jsonl";
 /** The end of a name that `newClusterId` made. */
 const suffix = /-r(\d{1,9})-[0-9a-f]{8}$/;

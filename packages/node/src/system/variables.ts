@@ -1,4 +1,7 @@
 // The variables of the environment: their names, how they are read, and which ones are misspelt.
+//
+// The variables that were warned of are a plain set, and not `Alerts`: all copies of the library in a process
+// share that set, and may be of different versions.
 import { pointerTo, processWide, shortened } from "@quorate/core";
 import { restoreNames, swallowedVariables } from "./misnamed-variables.ts";
 import { unlessRefused } from "./unless-refused.ts";

@@ -57,12 +57,9 @@ test("every section that the source can point to is a heading of the page", () =
 });
 
 test("every finding points to the same section as its entry in the reference", () => {
-  const entries = read("docs/reference/findings.md").split(/^#+ /m);
+  const [, findings] = read("docs/reference/codes.md").split("\n## Findings\n");
   for (const code of findingCodes) {
-    const at = entries.findIndex((one) => one.startsWith(`\`${code}\``));
-    // An entry without a link of its own has that of its section.
-    const section = entries.slice(0, at).findLast((one) => !one.startsWith("`"));
-    const entry = entries[at]?.includes("Troubleshooting:") === false ? section : entries[at];
-    expect(entry, code).toContain(`troubleshooting.md#${sectionOfFinding(code) ?? "none"})`);
+    const link = `../guides/troubleshooting.md#${sectionOfFinding(code) ?? "none"}`;
+    expect(findings, code).toContain(`| [\`${code}\`](${link}) |`);
   }
 });

@@ -1,3 +1,5 @@
+// Forwarded commands take only their ids from the `RequestTable`. They are on the hot path, and the log can
+// settle them as well as an answer.
 import { at, type Entry, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
 import type { ForwardResult } from "@quorate/wire";
 import type { RoomsWith } from "../base/rooms.ts";

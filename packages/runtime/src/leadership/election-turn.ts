@@ -13,6 +13,7 @@ type UsedRooms = RoomsWith<"network" | "disk" | "leadership", CoreOf<"leadership
  * With `preVote`, the copy's requests for pre-votes are dropped until then, as a network might drop them.
  * Without it, the copy does not get the tick at which its timer would fire. Either way it has not voted for
  * itself, and answers other candidates as always. If it lets a turn pass, its timer makes it ask for another.
+ * It also lets the turn pass if, without `preVote`, its timeout has grown meanwhile.
  */
 export class ElectionTurn implements Campaigner {
   readonly #rooms: UsedRooms;

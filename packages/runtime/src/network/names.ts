@@ -1,3 +1,4 @@
+// The wait for a name uses no `Scope`, since the released constructor takes a clock without `now`.
 import type { Clock } from "../api/ports.ts";
 import { setLatest } from "../base/latest.ts";
 

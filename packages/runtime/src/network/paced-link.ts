@@ -24,6 +24,17 @@ type PacedFrame = OutgoingFrame & { readonly borrow: Borrow | undefined };
 /**
  * Sends frames to one peer that takes pieces. Data leaves in order and only while the window has room, whole
  * if it is small beside the window. The frames that `Overtaking` allows leave at once.
+ *
+ * - Only pieces are confirmed, so after an eighth of the window in whole frames, an empty piece asks for a
+ *   receipt. A frame travels whole if it has at most 16 KiB, or a quarter of the window.
+ * - A lost piece is repeated, and the receiver restores the order. At a connection's first loss, frames can
+ *   still be lost or reordered. (Between hosts, a lost piece loses its frame.)
+ * - If a follower rejects an append, the appends that wait are dropped, since it would reject them too.
+ * - If the connection is lost, the waiting frames are dropped, since they must not reach the peer's next run.
+ * - If the replica closes, a piece never arrives, or nothing is confirmed for long, the waiting frames are
+ *   given to the network whole. If no receipt has ever come, so are all later frames of the connection.
+ * - If too much waits, or the network refuses a piece, further data is refused, and was certainly not sent.
+ *   The core puts at most `inflightBytesMax` of entries into the queue at a time.
  */
 export class PacedLink {
   readonly form: PieceForm;

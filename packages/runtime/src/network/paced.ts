@@ -36,7 +36,7 @@ export function pieceFormOf(network: Network): PieceForm {
 /**
  * A network on which heartbeats, votes and reads do not wait behind much data. It keeps data back until the
  * peer has confirmed what went before, so the queues of the network around which it is wrapped stay short.
- * Frames for a peer that has not announced pieces pass unchanged. docs/internals/links.md has the design.
+ * Frames for a peer that has not announced pieces pass unchanged. docs/internals/overload.md says more.
  */
 export class PacedNetwork extends WrappedNetwork {
   readonly #network: Network;

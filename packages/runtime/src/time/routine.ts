@@ -1,3 +1,7 @@
+// A day has millions of ticks, heartbeats and renewals, which `testGroup` skips once a group has settled
+// after a fault. It then counts as renewed the leases whose holders are in touch with the leader. A periodic
+// timer without the mark of `routinely` makes tests slower, never wrong. Longer timeouts instead would end a
+// lock at another time than in production.
 import type { Timer } from "../api/ports.ts";
 
 /**

@@ -13,7 +13,7 @@ export type CommandReports = ReadonlyMap<NodeId, CommandReport | undefined>;
 
 /**
  * What a state machine whose commands have names knows about them, and about their formats. It decides what
- * gets into the log, and never what an entry does. See docs/internals/upgrades.md.
+ * gets into the log, and never what an entry does. See docs/internals/membership.md.
  */
 export interface CommandRegistry extends Abilities {
   /** The format that the group uses, according to what has been applied. */

@@ -1,3 +1,5 @@
+// These checks use no shape of `decodeJson`. Fields also come from EDN and from Jepsen's logs, and an error
+// names its line.
 import { HistoryError } from "./error.ts";
 
 /** A value that can be compared and written as text: this is what registers hold. */

@@ -43,7 +43,7 @@ interface Peer {
  *
  * A member reports that it is leaving before it asks, so two closing members never count on each
  * other. A member that is leaving needs no majority, so closing members never wait for each other.
- * docs/internals/closing.md says which members need a majority, and for how long.
+ * docs/internals/membership.md says which members need a majority, and for how long.
  *
  * A member leaves once it has finished its own work and revoked its leases. It closes as soon as its vote is
  * of no use: nobody needs a majority, those that stay are one without it, or they are none even with it.

@@ -14,7 +14,7 @@ const surveyMs = 500;
 
 /**
  * Upgrades the group to the newest format that all its members understand, and sets the limits of
- * the history. See docs/internals/upgrades.md.
+ * the history. See docs/internals/membership.md.
  *
  * The members are asked anew for each attempt, since one may have gone back to an older version.
  * Every member asks, so that each can report whom the group waits for, but only the leader

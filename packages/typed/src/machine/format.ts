@@ -10,7 +10,7 @@ export type StateEncoder = Pick<DataEncoder, "take" | "preserve" | "memoryBytes"
 
 /**
  * One way to write commands, results and the state as bytes. A command says which format it has, and its
- * result has the same. Snapshots and digests have that of the group. See docs/internals/upgrades.md.
+ * result has the same. Snapshots and digests have that of the group. See docs/internals/membership.md.
  */
 export interface TypedFormat {
   readonly number: number;

@@ -1,3 +1,5 @@
+// This uses no `ByteReader`. It is on the hot path of typed commands, reads 32-bit varints with bit
+// operations, and continues a value from one block to the next.
 import { RaftError } from "@quorate/core";
 import { dateAt, emptyOf, isObject, type Kind, put } from "./plain.ts";
 import { tags } from "./tags.ts";
