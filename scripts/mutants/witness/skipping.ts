@@ -88,7 +88,7 @@ export const witnessSkippingMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/feed.ts`,
-        find: "if (!this.#isOverOffer()) return false;",
+        find: "if (!this.isOverOffer()) return false;",
         replace: "if (this.id > none) return false;",
       },
     ],
