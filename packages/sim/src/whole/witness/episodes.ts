@@ -259,6 +259,8 @@ export class WitnessEpisodes {
   async #writeUntilRefused(witness: NodeId): Promise<void> {
     let writes: readonly Write[] = [];
     let refusedCount = 0;
+    // Among four voters, the witness may drop what two members have, so its log does not grow while one is down.
+    let leftRounds = this.#world.group.newest.voters.length % 2 === 0 ? 60 : Infinity;
     await this.#operator.until("not-reported", "writes to be refused", () => {
       if (this.#world.statuses.get(witness)?.state === "full") {
         throw new Violation(
@@ -269,7 +271,7 @@ export class WitnessEpisodes {
       if (writes.some(({ ending }) => ending.kind === "pending")) return false;
       if (writes.some(isRefused)) refusedCount += 1;
       writes = this.#writeSome();
-      return refusedCount > 20;
+      return refusedCount > 20 || --leftRounds === 0;
     });
   }
 
