@@ -233,13 +233,6 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "for longer.",
   },
   {
-    days: ["bad:740457237"],
-    failure: /^not-placed: phase 2, .* a follower reaches all members at 0.5 Mbit/,
-    cause:
-      "If all links of a follower are narrow, leadership moves twice in vain, and a priority then waits for " +
-      "ten minutes. In 0.8.0 it stays.",
-  },
-  {
     days: ["bad:740457281"],
     failure: /^call-failed: phase 2, 168 calls of 100000 bytes/,
     cause:

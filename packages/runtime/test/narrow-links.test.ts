@@ -114,6 +114,18 @@ longTest("a follower whose link cannot carry the log gets another leader", async
   expect(read.code).toBe("resolved");
 });
 
+test("a follower whose links are all narrow causes no handover", async () => {
+  const { cluster, links, leader, follower } = await narrow();
+  const { term } = leader.replica.status();
+  links.bytesPerMs = (from, to) =>
+    from === follower.id || to === follower.id ? rate / 2 : Infinity;
+  for (let step = 0; step < 150; step++) {
+    cluster.propose(leader, "x".repeat(20_000));
+    await cluster.run(100);
+  }
+  expect(leader.replica.status()).toMatchObject({ term, role: "leader" });
+});
+
 longTest.for(["catches up", "has waiting callers", "makes bursts"] as const)(
   "one of equal links is not called slow if its follower %s",
   async (cause) => {

@@ -2,7 +2,7 @@
 import { type NodeId, quorum } from "@quorate/core";
 import type { Bottleneck } from "../api/observations.ts";
 import type { SlowMember } from "../api/slowness.ts";
-import type { HealthReport, LinkReport } from "./messages.ts";
+import { type HealthReport, type LinkReport, rateTestBytes } from "./messages.ts";
 import { areWorse, isMuchLess } from "./stalls.ts";
 
 /** A voter, with its report unless it has not answered or runs 0.6.0 or older. */
@@ -12,6 +12,8 @@ export interface Voter {
   readonly health: HealthReport | undefined;
   /** Whether this voter falls ever further behind, while frames wait for the leader's link to it. */
   readonly isFallingBehind?: boolean | undefined;
+  /** What a link would have to carry for it to keep up. */
+  readonly neededBytesPerMs?: number | undefined;
 }
 
 /** The voters of a group, as its leader sees them. */
@@ -137,7 +139,7 @@ export function findSlowMembers(
 /**
  * Whether `behind` falls behind for its link to the leader alone, so that `third` might feed it. If the
  * leader's link to `third` has a queue too, the load is the cause. If the link between these two has one,
- * `behind` is. That link is idle, so only a handover can show its rate.
+ * `behind` is. That link is idle, so a test must have shown that it carries half as much again as the log.
  */
 export function mayFeed(third: Voter, behind: Voter, { leader }: Voters): boolean {
   const [full, busy, idle] = [
@@ -146,6 +148,8 @@ export function mayFeed(third: Voter, behind: Voter, { leader }: Voters): boolea
     linkOf(third, behind.id),
   ];
   if (full === undefined || busy === undefined || idle === undefined) return false;
+  const carriedMs = (idle.rateTestMs ?? Infinity) - idle.distanceMs;
+  if (!(1.5 * (behind.neededBytesPerMs ?? 0) * carriedMs < rateTestBytes)) return false;
   // On a link that stays full, a queue passes for distance. So only what both other links have is left out.
   const distanceMs = Math.min(busy.distanceMs, idle.distanceMs);
   return isMuchLess(Math.max(busy.highMs, idle.highMs) - distanceMs, full.highMs - distanceMs);

@@ -33,6 +33,9 @@ interface Span {
   evenBytes: number;
   /** In how many spans before this one the backlog has grown without a break. */
   readonly growthCount: number;
+  /** The bytes that had been appended at its start, and the rate at which they were in the span before. */
+  readonly appendedBytes: number;
+  readonly earlierBytesPerMs: number;
 }
 
 interface Follower {
@@ -70,6 +73,11 @@ export class FollowerMonitor {
    */
   isFallingBehind(id: NodeId): boolean {
     return (this.#followers.get(id)?.span?.growthCount ?? 0) >= growthCountMin;
+  }
+
+  /** The rate at which the log has lately grown while the link to `id` was full, or 0. */
+  neededBytesPerMs(id: NodeId): number {
+    return this.#followers.get(id)?.span?.earlierBytesPerMs ?? 0;
   }
 
   onTicks(count: Ticks): void {
@@ -143,12 +151,15 @@ export class FollowerMonitor {
   /** The span of the voter `id` after `count` more ticks with a full link. */
   #spanAfter(count: Ticks, id: NodeId, { span }: Follower): Span {
     const { options, calls } = this.#rooms;
-    const evenBytes = calls.proposals.appendedBytes + options.network.queuedBytes(id);
-    if (span === undefined) return { ticks: 0, evenBytes, growthCount: 0 };
+    const { appendedBytes } = calls.proposals;
+    const evenBytes = appendedBytes + options.network.queuedBytes(id);
+    const next = { ticks: 0, evenBytes, appendedBytes, growthCount: 0, earlierBytesPerMs: 0 };
+    if (span === undefined) return next;
     span.ticks += count;
     if (span.ticks * options.tickMs < reachMsOf(options)) return span;
     const hasGrown = evenBytes - span.evenBytes > smallFrameBytesMax;
-    return { ticks: 0, evenBytes, growthCount: hasGrown ? span.growthCount + 1 : 0 };
+    const earlierBytesPerMs = (appendedBytes - span.appendedBytes) / (span.ticks * options.tickMs);
+    return { ...next, earlierBytesPerMs, growthCount: hasGrown ? span.growthCount + 1 : 0 };
   }
 
   #follow(confState: ConfState): void {

@@ -23,7 +23,12 @@ export interface LinkReport extends Figure {
   /** For how long the member has been answering, and how long ago it last did. */
   readonly reachedMs: number;
   readonly silentMs: number;
+  /** The time of a round trip with `rateTestBytes`, if the leader has lately asked for one. */
+  readonly rateTestMs?: number | undefined;
 }
+
+/** The length of a question that tests the rate of a link. It fits into the smallest window of that link. */
+export const rateTestBytes: number = 24 * 1024;
 
 /** How a voter fares. */
 export interface HealthReport {
@@ -60,6 +65,8 @@ export interface HealthQuestion {
   readonly notice?: Notice | undefined;
   /** The members to which the receiver is to measure a round trip. */
   readonly pings?: readonly NodeId[] | undefined;
+  /** Those of them that fall behind, so that the receiver is to test the rate of its link to them. */
+  readonly rateTests?: readonly NodeId[] | undefined;
   /** From a follower: itself, if its figures have changed, or a member that has lost the leader. */
   readonly suspect?: NodeId | undefined;
 }
@@ -88,6 +95,7 @@ const reportShape: Shape<HealthReport> = objectOf({
       distanceMs: figure,
       reachedMs: figure,
       silentMs: figure,
+      rateTestMs: optional(figure),
     }),
   ),
   unconnected: ids,
@@ -109,6 +117,7 @@ const questionShape: Shape<HealthQuestion> = objectOf({
     }),
   ),
   pings: optional(ids),
+  rateTests: optional(ids),
   suspect: optional(whole),
 });
 

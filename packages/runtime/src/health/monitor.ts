@@ -15,6 +15,7 @@ import { Gauge, memoryMs, noFigure, type PartFigure, spanMsMin, periodMs } from 
 import { encodeHealth, type HealthReport } from "./messages.ts";
 import { ProcessHealth } from "./process.ts";
 import { hasChanged, notableMs } from "./schedule.ts";
+import { RateTests } from "./rate-tests.ts";
 import { StallMeter } from "./stalls.ts";
 
 /** How many election timeouts a write may take before the disk counts as stuck. */
@@ -42,6 +43,7 @@ export class HealthMonitor {
   #appliedAt = -Infinity;
   /** The commit index at the start. A replay up to there has large calls, which must not count as slow. */
   #replayIndex: LogIndex | undefined;
+  #rateTests: RateTests | undefined;
   #uncheckedTicks: Ticks = 0;
   /** What this follower has last told a leader. */
   #told: { readonly term: Term; readonly ms: number; readonly at: number } | undefined;
@@ -87,7 +89,8 @@ export class HealthMonitor {
       loop: this.process.loopFigure(now),
       links: peers
         .filter((id) => network.contacts.isConnected(id))
-        .flatMap((id) => this.process.reportOn(id) ?? []),
+        .flatMap((id) => this.process.reportOn(id) ?? [])
+        .map((link) => ({ rateTestMs: this.#rateTests?.msOf(link.id), ...link })),
       unconnected: peers.filter((id) => !network.contacts.isConnected(id)),
       applyWaitMs: state.lag.waitingTicks * tickMs,
       lateCount: this.#eventLoop?.lateCount ?? 0,
@@ -119,6 +122,15 @@ export class HealthMonitor {
       const isPeer =
         id !== node.id && isMember(node.confState, id) && network.contacts.isConnected(id);
       if (isPeer && this.process.takePing(id)) peers.reports.ask(id);
+    }
+  }
+
+  /** Tests the rate of the link to each of `ids` for which that is due. */
+  testRates(ids: readonly NodeId[]): void {
+    const { node } = this.#rooms;
+    for (const id of ids) {
+      if (id === node.id || !isMember(node.confState, id)) continue;
+      (this.#rateTests ??= new RateTests(this.#rooms)).begin(id);
     }
   }
 

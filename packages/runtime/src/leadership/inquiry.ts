@@ -287,11 +287,13 @@ export class Inquiry {
    */
   #ask(pings: readonly NodeId[], isReportDue: boolean): void {
     const { node, clock, peers } = this.#rooms;
+    const behind = node.confState.voters.filter((id) => this.followers.isFallingBehind(id));
+    const rateTests = behind.length > 0 ? behind : undefined;
     let question: Uint8Array | undefined;
     for (const id of node.confState.voters) {
       if (id === node.id || !this.#rooms.network.contacts.isConnected(id)) continue;
       if (!this.#health.process.takePing(id) && !isReportDue) continue;
-      question ??= encodeHealth({ notice: this.#history.noticeOf(this.term), pings });
+      question ??= encodeHealth({ notice: this.#history.noticeOf(this.term), pings, rateTests });
       peers.reports.ask(id, question);
     }
     if (isReportDue) this.#askedAt = clock.now();
@@ -329,6 +331,7 @@ export class Inquiry {
       priority: rooms.members.priorityOf(id),
       health: answer?.health,
       isFallingBehind: this.followers.isFallingBehind(id),
+      neededBytesPerMs: this.followers.neededBytesPerMs(id),
       role: rooms.members.isWitness(id) ? "witness" : role,
       isReached: this.#isReached(id),
       silentMs: this.followers.silentTicks(id) * this.#rooms.options.tickMs,

@@ -283,7 +283,7 @@ export class Leadership {
   onQuestion(from: NodeId, question: Uint8Array): Uint8Array | undefined {
     const { node } = this.#rooms;
     if (!isMember(node.confState, from) && from !== node.leader) return undefined;
-    const { notice, pings = [], suspect } = decodeHealthQuestion(question);
+    const { notice, pings = [], rateTests = [], suspect } = decodeHealthQuestion(question);
     if (suspect !== undefined) {
       this.#leading()?.onSuspect(from, suspect);
       this.#rooms.loop.wake();
@@ -291,6 +291,7 @@ export class Leadership {
     }
     if (notice !== undefined && notice.term <= node.term) this.history.onNotice(notice);
     this.health.ping(pings);
+    this.health.testRates(rateTests);
     return encodeHealth(this.health.report());
   }
 

@@ -47,7 +47,9 @@ function situationOf({ size = 3, nodes = {}, links = {}, ...rest }: Scene): Situ
   const linkOf = (a: NodeId, b: NodeId): LinkReport[] => {
     const link = links[`${a}-${b}`] ?? links[`${b}-${a}`] ?? links[a] ?? links[b] ?? links["all"];
     if (a === b || link === "cut") return [];
-    return [{ id: b, ...ms(2), distanceMs: 2, reachedMs: 9000, silentMs: 0, ...link }];
+    return [
+      { id: b, ...ms(2), distanceMs: 2, reachedMs: 9000, silentMs: 0, rateTestMs: 3, ...link },
+    ];
   };
   const all = ids.map((id): Follower => ({
     id,
@@ -113,7 +115,7 @@ const badDisk = { nodes: { 1: slowDisk } };
 const distant = { links: { 1: far(150) } };
 
 const outrun = (links: Record<string, Link> = {}, third = {}): Scene => ({
-  nodes: { 2: { isFallingBehind: true }, 3: third },
+  nodes: { 2: { isFallingBehind: true, neededBytesPerMs: 200 }, 3: third },
   links: { "1-2": ms(2, 250), ...links },
   loadedMs: 9000,
 });
@@ -121,6 +123,8 @@ const outrun = (links: Record<string, Link> = {}, third = {}): Scene => ({
 test.each<Row>([
   ["a follower falls behind on its link", outrun(), "slow 3"],
   ["that follower answers all voters late", outrun({ "2-3": ms(2, 250) }), "stays"],
+  ["its link to the third voter is narrow too", outrun({ "2-3": { rateTestMs: 100 } }), "stays"],
+  ["that link has not been tested", outrun({ "2-3": { rateTestMs: undefined } }), "stays"],
   ["the link to the third voter is full too", outrun({ "1-3": far(200) }), "stays"],
   ["it falls behind, and all are far apart", outrun({ all: far(150), "1-2": far(350) }), "slow 3"],
   ["the voter that could feed it is slow", outrun({}, { apply: ms(900) }), "stays"],

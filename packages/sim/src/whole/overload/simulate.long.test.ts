@@ -112,6 +112,7 @@ test.for([
   ["a light load at all members survives a longer path", 999_977_287_375],
   ["a follower's smallest window adapts to a longer path", 3451],
   ["a link that has just been full causes no handover", 3525],
+  ["a member whose links are all narrow causes no handover", 349_257_889_433],
   ["a delay that grows without a wait does not outgrow the timeout", 3322],
   ["an outsider's commands keep their order after a timeout", 5067],
 ] as const)("%s", async ([, seed]) => {
