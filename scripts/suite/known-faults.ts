@@ -68,11 +68,12 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
   },
   {
     service: "overload",
-    seeds: [952_828_950_898],
-    failure: /outcomes-not-known: .* with {"load":"overload","factor":2,"at":"all"}/,
+    seeds: [3451],
+    failure:
+      /write-not-applied: .* failed busy, with {"load":"rising-delay","factor":0.5,"at":"follower"/,
     cause:
-      "Under twice the load that disks of 2 MB/s take, at all members, about 3 s of work enters the log, " +
-      "and one command times out for every ten that succeed.",
+      "After a link of 2 Mbit/s has become longer, a follower stays overloaded at half of the capacity, and " +
+      "refuses a few commands. With the shorter reports on health of 0.8.0, it just served them.",
   },
   {
     service: "overload",

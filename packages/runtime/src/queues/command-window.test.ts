@@ -127,3 +127,15 @@ test("a light load gets no allowance while commands take half as long as the nex
   expect(window.hasRoom(20_000, 70, { now: () => 140 })).toBe(false);
   expect(window.hasRoom(20_000, 5000, { now: () => 140 })).toBe(true);
 });
+
+test("a stall that later commands have shared does not make their weight seem free", () => {
+  const window = new CommandWindow({ queueMs: leaderQueueMs });
+  window.serve(window.enter(40, 0), 6);
+  const earlier = window.enter(500_000, 6);
+  window.join(earlier, 500_000, 0);
+  window.serve(earlier, 1006);
+  const [first, second] = [window.enter(250_000, 1006), window.enter(800_000, 1006)];
+  window.serve(first, 1556);
+  window.serve(second, 1559);
+  expect(window.weightMax).toBeLessThan(3_000_000);
+});

@@ -498,7 +498,7 @@ export class CommandWindow {
     cost.boundBase(amount, ms);
     if (this.#isAllFixed(amount, count, ms)) {
       cost.observeFixed(amount, ms, this.#isNewBase(amount, amount === newest.weight, ms));
-    } else if (this.#hasJumped(amount, ms)) cost.rebase(amount, ms);
+    } else if (this.#hasJumped(amount, ms)) cost.rebase(amount, ms, amount + this.#weight);
     else if (newest.headStartMs <= fixedSpread * ms) {
       // Answers come in batches. If the commands before these had been in flight for much longer than `ms`,
       // most of their work was done earlier, and counting it would give a rate that the group cannot keep.

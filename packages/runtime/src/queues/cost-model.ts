@@ -167,11 +167,11 @@ export class CostModel {
     if (amount >= this.#baseAmount) this.#baseMs = Math.min(this.#baseMs, ms);
   }
 
-  /** Records that `amount` took `ms` after a change, so that it is the base of a line which is yet unknown. */
-  rebase(amount: number, ms: number): void {
-    this.observe(amount, ms, amount, true);
+  /** Like `observe`, for a measurement after a change. It is the base of a line which is yet unknown. */
+  rebase(amount: number, ms: number, peakAmount: number): void {
+    this.observe(amount, ms, peakAmount, true);
     this.#hasLine = false;
-    this.#largestAmount = amount;
+    this.#largestAmount = peakAmount;
   }
 
   /** Draws the line again from a new base, which was measured right after the other end. */

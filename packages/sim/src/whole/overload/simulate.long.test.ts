@@ -110,7 +110,7 @@ test.for([
   ["followers on narrow links learn the outcomes of their commands", 1026],
   ["a follower's commands leave room for the entries that come back", 2066],
   ["a light load at all members survives a longer path", 999_977_287_375],
-  ["a follower's smallest window adapts to a longer path", 3451],
+  ["a stall of throttled disks does not let a flood into the log", 952_828_950_898],
   ["a link that has just been full causes no handover", 3525],
   ["a member whose links are all narrow causes no handover", 349_257_889_433],
   ["a delay that grows without a wait does not outgrow the timeout", 3322],
