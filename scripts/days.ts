@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { build } from "rolldown";
+import { bundleSource } from "./bundle-source.ts";
 import { v8Flags } from "./suite/v8-flags.ts";
 import { root } from "./tree.ts";
 
@@ -17,28 +17,7 @@ const apartFromHarness = /^(check|draw|judge|main|named|violation)\b|\.test\.ts$
 const { values } = parseArgs({ options: { tree: { type: "string" } }, strict: false });
 const tree = typeof values.tree === "string" ? resolve(values.tree) : root;
 
-// The scripts in the bundle find the repository from the place of their file.
-const file = join(root, `scripts/dist/days-${process.pid}.js`);
-await build({
-  cwd: root,
-  input: join(folder, "main.ts"),
-  platform: "node",
-  tsconfig: false,
-  resolve: { conditionNames: ["@quorate/source", "node", "default"] },
-  checks: { bundlerTimings: false },
-  plugins: [
-    {
-      name: "tree",
-      resolveId: {
-        filter: { id: /^@quorate\// },
-        handler(id) {
-          return this.resolve(id, join(tree, "package.json"));
-        },
-      },
-    },
-  ],
-  output: { file, codeSplitting: false },
-});
+const file = await bundleSource(join(folder, "main.ts"), "days", tree);
 
 const harness = readdirSync(folder).filter((name) => !apartFromHarness.test(name));
 const texts = harness.toSorted().map((name) => readFileSync(join(folder, name), "utf8"));

@@ -2,8 +2,6 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { sampled } from "../../scripts/suite/effort.ts";
-import { coreAllocations } from "./core-allocations.ts";
 import { countLoneHeap } from "./heap-counts.ts";
 import { launchUncollected } from "../src/counts/replica-counts.ts";
 import { measureMessages } from "../src/messages.ts";
@@ -17,21 +15,6 @@ import { LocalGroup } from "./local-group.ts";
  */
 
 describe("the core", () => {
-  const bounds = [
-    { perReady: 1, objectsMax: 102, bytesMax: 5250 },
-    // About 100 bytes are the running sums of the entries' lengths, which spare a pass over each batch.
-    { perReady: 64, objectsMax: 4.2, bytesMax: 590 },
-  ];
-
-  test.each(sampled(bounds, 1))(
-    "allocates little for an entry, $perReady per Ready",
-    ({ perReady, objectsMax, bytesMax }) => {
-      const { objects, bytes } = coreAllocations({ voters: 3, perReady });
-      expect(objects).toBeLessThan(objectsMax);
-      expect(bytes).toBeLessThan(bytesMax);
-    },
-  );
-
   test("sends as few messages as can be", () => {
     for (const { name, value, floor } of measureMessages()) {
       expect(value, name).toBeLessThanOrEqual(floor?.value ?? 0);

@@ -10,6 +10,7 @@ export type Tool =
   | "redis"
   | "spin"
   | "gcc"
+  | "valgrind"
   | "wine"
   | "go"
   | "schemas"
@@ -25,6 +26,7 @@ const installers: Readonly<Record<Tool, (env: Variables) => Promise<unknown>>> =
   redis: () => condaProgram(redis),
   spin: () => fromSystem("spin -V", ["spin"]),
   gcc: () => fromSystem("gcc --version", ["gcc", "libc6-dev"]),
+  valgrind: () => fromSystem("valgrind --version", ["valgrind"]),
   wine: () => fromSystem("wine --version", ["wine", "wine64"]),
   systemd: () => fromSystem("systemd-analyze --version", ["systemd"]),
   go: (env) => fromConda("go version", "go-nocgo", "1.26", env),
