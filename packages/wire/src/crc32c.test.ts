@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
-import { foldBytesMin, folded } from "./crc32c-fold.ts";
+import { foldBytesMin, folded } from "./crc32c-wasm.ts";
 import { crc32c, crc32cBetween, useCrc32c } from "./crc32c.ts";
 
 const ascending = Uint8Array.from({ length: 32 }, (_, position) => position);

@@ -1,5 +1,5 @@
 import { assert, processWide } from "@quorate/core";
-import { foldBytesMin, folded } from "./crc32c-fold.ts";
+import { foldBytesMin, folded } from "./crc32c-wasm.ts";
 import { viewOf } from "./protobuf.ts";
 
 /** The Castagnoli polynomial, with its bits reversed. */
