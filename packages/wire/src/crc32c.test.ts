@@ -1,7 +1,7 @@
 import fc from "fast-check";
-import { expect, onTestFinished, test } from "vitest";
-import { foldBytesMin, folded } from "./crc32c-wasm.ts";
-import { crc32c, crc32cBetween, useCrc32c } from "./crc32c.ts";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { foldBytesMin, newWasmChecksum } from "./crc32c-wasm.ts";
+import { checksumOfWords, crc32c, crc32cBetween, useCrc32c } from "./crc32c.ts";
 
 const ascending = Uint8Array.from({ length: 32 }, (_, position) => position);
 
@@ -47,13 +47,15 @@ test("crc32c follows the definition for inputs that are read by words, too", () 
       const part = bytes.subarray(start);
       expect(crc32c(part, seed)).toBe(naive(part, seed));
       expect(crc32cBetween(part, 3, part.length - 2)).toBe(naive(part.subarray(3, -2)));
+      expect(crc32cBetween(part, 3, part.length, seed)).toBe(naive(part.subarray(3), seed));
+      expect(checksumOfWords(part, 3, part.length, seed)).toBe(naive(part.subarray(3), seed));
     }),
   );
 });
 
 test("long inputs are folded, and keep their checksum at every length and across pieces", () => {
   const bytes = Uint8Array.from({ length: 50_000 }, (_, at) => Math.imul(at, at + 7) >>> 5);
-  expect(folded(bytes, 0)?.length).toBe(224);
+  expect(newWasmChecksum(new Int32Array(0))).toBeDefined();
   for (const around of [foldBytesMin, 16_384 + 224, 3 * 16_384 + 224]) {
     for (let length = around - 17; length <= around + 33; length++) {
       const [part, seed] = [
@@ -61,8 +63,15 @@ test("long inputs are folded, and keep their checksum at every length and across
         Math.imul(length, 0x9e3779b1) >>> 0,
       ];
       expect(crc32c(part, seed), `${length} bytes`).toBe(naive(part, seed));
+      expect(crc32cBetween(part, 7, 100, seed)).toBe(naive(part.subarray(7, 100), seed));
     }
   }
+});
+
+test("there is no checksum in WebAssembly where that is missing", () => {
+  onTestFinished(() => void vi.unstubAllGlobals());
+  vi.stubGlobal("WebAssembly", undefined);
+  expect(newWasmChecksum(new Int32Array(0))).toBeUndefined();
 });
 
 test("crc32c of chunks, each seeded with the one before, is that of the whole", () => {

@@ -1,5 +1,5 @@
 import { assert, processWide } from "@quorate/core";
-import { foldBytesMin, folded } from "./crc32c-wasm.ts";
+import { type Checksum, newWasmChecksum } from "./crc32c-wasm.ts";
 import { viewOf } from "./protobuf.ts";
 
 /** The Castagnoli polynomial, with its bits reversed. */
@@ -60,19 +60,17 @@ export function useCrc32c(faster: Crc32c | undefined): boolean {
  * is the checksum of both in a row. The first seed is 0, which is also the checksum of no bytes.
  */
 export function crc32c(bytes: Uint8Array, seed = 0): number {
-  if (bytes.length < nativeBytesMin) return checksum(bytes, 0, bytes.length, seed);
-  if (chosen.native !== undefined) return chosen.native(bytes, seed);
-  const rest = bytes.length < foldBytesMin ? undefined : folded(bytes, seed);
-  return rest === undefined
-    ? checksum(bytes, 0, bytes.length, seed)
-    : checksum(rest, 0, rest.length, ~0);
+  if (bytes.length >= nativeBytesMin && chosen.native !== undefined) {
+    return chosen.native(bytes, seed);
+  }
+  return checksum(bytes, 0, bytes.length, seed);
 }
 
-/** The CRC-32C of the bytes from `start` up to but not including `end`; of few, without a view of them. */
-export function crc32cBetween(bytes: Uint8Array, start: number, end: number): number {
+/** Like `crc32c` of the bytes from `start` up to but not including `end`; of few, without a view of them. */
+export function crc32cBetween(bytes: Uint8Array, start: number, end: number, seed = 0): number {
   assert(start >= 0 && start <= end && end <= bytes.length, "a part lies within the whole");
-  if (end - start >= nativeBytesMin) return crc32c(viewOf(bytes, start, end));
-  return checksum(bytes, start, end, 0);
+  if (end - start >= nativeBytesMin) return crc32c(viewOf(bytes, start, end), seed);
+  return checksum(bytes, start, end, seed);
 }
 
 /**
@@ -94,8 +92,16 @@ export function crc32cDifferenceAfter(difference: number, count: number): number
 const factorOf256Bytes = afterZeros(1 << 31, 256);
 
 function afterZeros(remainder: number, count: number): number {
-  let crc = remainder;
-  for (let i = 0; i < count; i++) crc = (crc >>> 8) ^ (tables[crc & 0xff] ?? 0);
+  const table = tables;
+  let crc = remainder | 0;
+  for (let i = count >>> 2; i > 0; i--) {
+    crc =
+      (table[0x300 + (crc & 0xff)] ?? 0) ^
+      (table[0x200 + ((crc >>> 8) & 0xff)] ?? 0) ^
+      (table[0x100 + ((crc >>> 16) & 0xff)] ?? 0) ^
+      (table[crc >>> 24] ?? 0);
+  }
+  for (let i = count & 3; i > 0; i--) crc = (crc >>> 8) ^ (table[crc & 0xff] ?? 0);
   return crc;
 }
 
@@ -110,10 +116,28 @@ function multiply(left: number, right: number): number {
   return product;
 }
 
+/** From this length on, in bytes, WebAssembly saves more than it costs to copy the bytes into its memory. */
+const wasmBytesMin = 24;
+
+/** What `checksum` uses for that many bytes, once it was needed. */
+let checksumOfMany: Checksum | undefined;
+
+function checksum(bytes: Uint8Array, start: number, end: number, seed: number): number {
+  if (end - start < wasmBytesMin) return checksumOfBytes(bytes, start, end, seed);
+  checksumOfMany ??= newWasmChecksum(tables) ?? checksumOfWords;
+  return checksumOfMany(bytes, start, end, seed);
+}
+
 /** From this length on, in bytes, reading whole words saves more than a `DataView` costs. */
 const wordsBytesMin = 128;
 
-function checksum(bytes: Uint8Array, start: number, end: number, seed: number): number {
+/** The `Checksum` for programs that have no WebAssembly. */
+export function checksumOfWords(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  seed: number,
+): number {
   if (end - start < wordsBytesMin) return checksumOfBytes(bytes, start, end, seed);
   const length = end - start - ((end - start) % sliceBytes);
   const words = new DataView(bytes.buffer, bytes.byteOffset + start, length);

@@ -10,7 +10,7 @@ export { clusterIdFlaw, hostProtocolVersion } from "./handshake.ts";
 export { prefixedBytes, ProtoReader } from "./protobuf.ts";
 export { decodeRecord, encodeRecord, type FieldValue, readText } from "./record.ts";
 export { decodeUtf8, encodeUtf8, nameProblem } from "./utf8.ts";
-export { crc32cDifferenceAfter } from "./crc32c.ts";
+export { crc32cBetween, crc32cDifferenceAfter } from "./crc32c.ts";
 export { bytesOf, payloadChecksumOf, sealFrame } from "./frame.ts";
 export { FrameMemory } from "./chunk-writer.ts";
 export { announcedPieceForm, mayHaveAppends, readBatch } from "./batch.ts";
