@@ -1,6 +1,6 @@
 import { assert, at, joinChunks, RaftError } from "@quorate/core";
 import { crc32c, crc32cBetween, crc32cDifferenceAfter } from "./crc32c.ts";
-import { malformed, viewOf, writeRaw } from "./protobuf.ts";
+import { malformed, viewOf } from "./protobuf.ts";
 
 /**
  * What a frame carries:
@@ -56,7 +56,8 @@ export const frameVersion = 1;
 export const framePayloadBytesMax = 0xffff_ffff;
 
 /** The first two bytes of every frame of every version: "QF". */
-const magic = Uint8Array.of(0x51, 0x46);
+const magicFirst = 0x51;
+const magicSecond = 0x46;
 
 /** Where the fields of a header begin. All numbers are big-endian. */
 const versionOffset = 2;
@@ -90,7 +91,8 @@ export function sealFrame(type: FrameType, chunks: Uint8Array[], checksum?: numb
     throw new RaftError("too_large", `a frame cannot hold a payload of ${payloadBytes} bytes`);
   }
   const first = at(chunks, 0);
-  writeRaw(first, 0, magic);
+  first[0] = magicFirst;
+  first[1] = magicSecond;
   first[versionOffset] = frameVersion;
   first[typeOffset] = frameTypes.indexOf(type) + 1;
   writeUint32(first, lengthOffset, payloadBytes);
@@ -133,7 +135,7 @@ function writeChecksums(header: Uint8Array, payloadChecksum: number): void {
  */
 export function decodeHeader(bytes: Uint8Array, start: number): FrameHeader {
   assert(bytes.length - start >= frameHeaderBytes, "a header is decoded once it is whole");
-  if (bytes[start] !== magic[0] || bytes[start + 1] !== magic[1]) {
+  if (bytes[start] !== magicFirst || bytes[start + 1] !== magicSecond) {
     throw malformed("these bytes begin no frame");
   }
   const version = bytes[start + versionOffset] ?? 0;
@@ -175,8 +177,8 @@ function writeUint32(bytes: Uint8Array, offset: number, value: number): void {
 
 function readUint32(bytes: Uint8Array, offset: number): number {
   let value = 0;
-  for (let i = 0; i < 4; i++) value = value * 0x100 + (bytes[offset + i] ?? 0);
-  return value;
+  for (let i = 0; i < 4; i++) value = (value << 8) | (bytes[offset + i] ?? 0);
+  return value >>> 0;
 }
 
 /** The frame of `header` and `payload`. Throws `malformed` if the checksum does not match. */
