@@ -211,15 +211,24 @@ export class ProtoReader {
    * @internal
    */
   expected(tag: number): number {
+    const offset = this.#offset;
+    if (offset + 2 > this.#end || this.#bytes[offset] !== tag) return -1;
+    const byte = this.#bytes[offset + 1] ?? 0;
+    if (byte >= 0x80) return this.#longExpected(byte);
+    this.#offset = offset + 2;
+    return byte;
+  }
+
+  /** Goes on with `expected`, whose number has more bytes than the `first`. */
+  #longExpected(first: number): number {
     const bytes = this.#bytes;
     const limit = Math.min(this.#end, this.#offset + expectedBytesMax);
-    if (bytes[this.#offset] !== tag) return -1;
-    let value = 0;
-    for (let next = this.#offset + 1, scale = 1; next < limit; scale *= 0x80) {
+    let value = first & 0x7f;
+    for (let next = this.#offset + 2, scale = 0x80; next < limit; scale *= 0x80) {
       const byte = bytes[next++] ?? 0;
       value += (byte & 0x7f) * scale;
       if (byte >= 0x80) continue;
-      if (byte === 0 && scale > 1) return -1;
+      if (byte === 0) return -1;
       this.#offset = next;
       return value;
     }
