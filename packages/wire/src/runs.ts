@@ -1,7 +1,7 @@
-import { at, type Entry, type LogIndex, none, type Term } from "@quorate/core";
+import { at, type Entry, lastOf, type LogIndex, none, type Term } from "@quorate/core";
 import { commandRecordBytes, writeCommandHead } from "./entry.ts";
 import { allocateOwn } from "./own-buffers.ts";
-import { writeRaw } from "./protobuf.ts";
+import { withItem, writeRaw } from "./protobuf.ts";
 
 /**
  * Successive entries with their records, which lie one after the other in a buffer. A *record* is an entry as
@@ -11,20 +11,37 @@ class Run {
   readonly buffer: ArrayBufferLike;
   readonly firstIndex: LogIndex;
   /** The data of each entry: the very view that it has, and no other entry. */
-  readonly data: Uint8Array[] = [];
-  /** Where each record begins in the buffer, and where the last one ends. */
-  readonly starts: number[];
+  readonly data: Uint8Array[];
+  /** Where the first record begins in the buffer, and where the last one ends. */
+  readonly start: number;
+  end: number;
 
-  constructor(buffer: ArrayBufferLike, start: number, firstIndex: LogIndex) {
+  /** A run of one entry. Most stay so, and the first `push` to an empty array makes room for seventeen. */
+  constructor(
+    index: LogIndex,
+    data: Uint8Array,
+    buffer: ArrayBufferLike,
+    start: number,
+    end: number,
+  ) {
     this.buffer = buffer;
-    this.firstIndex = firstIndex;
-    this.starts = [start];
+    this.firstIndex = index;
+    this.data = [data];
+    this.start = start;
+    this.end = end;
   }
 
   /** Whether the entry at `index`, whose record begins at `start` of the buffer, may be added. */
   isNext(index: LogIndex, start: number): boolean {
-    const count = this.data.length;
-    return index === this.firstIndex + count && start === this.starts[count];
+    return index === this.firstIndex + this.data.length && start === this.end;
+  }
+
+  /** Where the first `count` records end in the buffer. Each record ends with the data of its entry. */
+  offsetAfter(count: number): number {
+    if (count === 0) return this.start;
+    if (count === this.data.length) return this.end;
+    const { byteOffset, length } = at(this.data, count - 1);
+    return byteOffset + length;
   }
 }
 
@@ -41,7 +58,7 @@ export class Runs {
   #heldBytes = 0;
 
   /**
-   * Notes that the record of the entry at `index`, which has `data`, is from `start` to `end` of `buffer`.
+   * Notes that the record of the entry at `index`, which ends with `data`, is from `start` to `end` of `buffer`.
    * Neither may change any more.
    */
   add(
@@ -51,31 +68,33 @@ export class Runs {
     start: number,
     end: number,
   ): void {
-    let run = this.#runs.length > 0 ? this.#runs[this.#runs.length - 1] : undefined;
-    if (run?.buffer !== buffer || !run.isNext(index, start)) {
-      if (this.#runs.length >= runCountMax || this.#heldBytes >= heldBytesMax) return;
-      if (run?.buffer !== buffer) this.#heldBytes += buffer.byteLength;
-      run = new Run(buffer, start, index);
-      this.#runs.push(run);
+    const last = lastOf(this.#runs);
+    if (last?.buffer === buffer && last.isNext(index, start)) {
+      last.data.push(data);
+      last.end = end;
+    } else if (this.#runs.length < runCountMax && this.#heldBytes < heldBytesMax) {
+      if (last?.buffer !== buffer) this.#heldBytes += buffer.byteLength;
+      const run = new Run(index, data, buffer, start, end);
+      if (last === undefined) this.#runs = [run];
+      else this.#runs.push(run);
     }
-    run.data.push(data);
-    run.starts.push(end);
   }
 
   /** The records of `entries`, in chunks; undefined unless there are any, and all are known. */
   recordsOf(entries: readonly Entry[]): Uint8Array[] | undefined {
-    const chunks: Uint8Array[] = [];
+    let chunks: Uint8Array[] | undefined;
     let done = 0;
     for (let place = 0; place < this.#runs.length && done < entries.length; place++) {
-      const { buffer, firstIndex, data, starts } = at(this.#runs, place);
-      const first = at(entries, done).index - firstIndex;
-      const count = first < 0 ? 0 : countAlike(entries, done, data, first);
+      const run = at(this.#runs, place);
+      const first = at(entries, done).index - run.firstIndex;
+      const count = first < 0 ? 0 : countAlike(entries, done, run.data, first);
       if (count === 0) continue;
-      const start = at(starts, first);
-      chunks.push(new Uint8Array(buffer, start, at(starts, first + count) - start));
+      const start = run.offsetAfter(first);
+      const length = run.offsetAfter(first + count) - start;
+      chunks = withItem(chunks, new Uint8Array(run.buffer, start, length));
       done += count;
     }
-    return done > 0 && done === entries.length ? chunks : undefined;
+    return done === entries.length ? chunks : undefined;
   }
 
   /** Lets go of all records. */
