@@ -9,6 +9,7 @@ import {
 } from "@quorate/core";
 import {
   crc32c,
+  crc32cBetween,
   encodedEntryBytes,
   malformed,
   prefixedBytes,
@@ -159,12 +160,13 @@ export function encodeBatch(
       writeRecords(into, batchHeaderBytes, batch.entries));
   const length = batchBytes(offset - batchHeaderBytes);
   assert(length <= into.length, "the buffer has room for the batch");
-  into.fill(0, offset, length - trailerBytes);
+  // A call of `fill` costs more than these few bytes.
+  for (let place = offset; place < length - trailerBytes; place++) into[place] = 0;
   into.set(draftTrailer(batch.number, seed), length - trailerBytes);
 
   const { view } = head;
   view.setUint32(0, headMarker, true);
-  view.setUint32(8, crc32c(into.subarray(batchHeaderBytes, offset), seed), true);
+  view.setUint32(8, crc32cBetween(into, batchHeaderBytes, offset, seed), true);
   view.setUint32(12, offset - batchHeaderBytes, true);
   setUint64(view, 16, batch.number);
   setUint64(view, 24, batch.prev.term);

@@ -43,7 +43,8 @@ export function writtenBytes(
 
 /**
  * Makes `bytes`, which begin with `length` bytes of content, what the file must hold at `offset`: moves the
- * content apart for the stamps, and fills what is left. `offset` and `length` are aligned.
+ * content apart for the stamps, and fills what is left, which is at most a sector. `offset` and `length` are
+ * aligned.
  */
 export function stamp(
   header: SegmentHeader,
@@ -62,7 +63,22 @@ export function stamp(
     bytes.set(fill, target - alignmentBytes);
     end = start;
   }
-  repeatInto(bytes, length + count * alignmentBytes, fill);
+  const usedBytes = length + count * alignmentBytes;
+  bytes.set(new Uint8Array(sectorOf(fill), 0, bytes.length - usedBytes), usedBytes);
+}
+
+/** The results of `sectorOf`. One copy from them costs less than to repeat the fill after every batch. */
+const filledSectors = new WeakMap<Uint8Array, ArrayBuffer>();
+
+/** A sector that has nothing but `fill`. It must not be changed. */
+function sectorOf(fill: Uint8Array): ArrayBuffer {
+  let sector = filledSectors.get(fill);
+  if (sector === undefined) {
+    sector = new ArrayBuffer(sectorBytes);
+    repeatInto(new Uint8Array(sector), 0, fill);
+    filledSectors.set(fill, sector);
+  }
+  return sector;
 }
 
 /**
