@@ -347,9 +347,10 @@ export async function lendReserve<T>(disk: Disk, work: () => Promise<T>): Promis
 
 /** Bytes without a pattern, the same for the same `seed`. */
 function noise(length: number, seed: number): Uint8Array {
-  const words = new Int32Array(Math.ceil(length / 4));
+  const count = Math.ceil(length / 4);
+  const words = new Int32Array(count);
   // Marsaglia's xorshift, whose state must not be 0.
-  for (let place = 0, state = Math.imul(seed, 0x9e3779b1) | 1; place < words.length; place++) {
+  for (let place = 0, state = Math.imul(seed, 0x9e3779b1) | 1; place < count; place++) {
     state ^= state << 13;
     state ^= state >>> 17;
     state ^= state << 5;

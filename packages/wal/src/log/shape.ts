@@ -124,12 +124,13 @@ export function contradiction(log: LogState, addition: Addition): string | undef
   if (shape.termAt(prev.index) !== prev.term) {
     return "the entries follow one that the log does not hold";
   }
-  let last = prev;
+  let { index, term } = prev;
   for (let place = 0; place < entries.length; place++) {
     const entry = at(entries, place);
-    if (entry.index !== last.index + 1) return "the indexes of the entries do not grow by one";
-    if (entry.term < last.term) return "the terms of the entries decrease";
-    last = entry;
+    if (entry.index !== index + 1) return "the indexes of the entries do not grow by one";
+    if (entry.term < term) return "the terms of the entries decrease";
+    index += 1;
+    term = entry.term;
   }
   if (entries.length === 0 && prev.index !== shape.lastIndex) {
     return "entries are removed, not replaced";
@@ -140,8 +141,8 @@ export function contradiction(log: LogState, addition: Addition): string | undef
   if (isReset && hardState.commitIndex < prev.index) {
     return "the log begins anew after an entry that is not committed";
   }
-  if (hardState.commitIndex > last.index) return "the commit index lies beyond the log";
-  if (last.term > hardState.term) return "an entry is of a later term than the hard state";
+  if (hardState.commitIndex > index) return "the commit index lies beyond the log";
+  if (term > hardState.term) return "an entry is of a later term than the hard state";
   return regression(log.hardState, hardState);
 }
 
