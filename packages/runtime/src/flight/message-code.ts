@@ -38,6 +38,8 @@ const kinds: readonly RecordedKind[] = [
   "read-index-committed",
 ];
 
+const kindCodes = new Map(kinds.map((kind, code) => [kind, code]));
+
 function recordedKindOf(message: Message): RecordedKind {
   switch (message.kind) {
     case "append-entries":
@@ -53,7 +55,7 @@ function recordedKindOf(message: Message): RecordedKind {
 
 /** Writes everything in `message` that a core looks at; only the lengths of commands. */
 export function writeMessage(stream: FlightWriter, message: Message): void {
-  stream.number(kinds.indexOf(recordedKindOf(message)));
+  stream.number(kindCodes.get(recordedKindOf(message)) ?? -1);
   stream.number(message.from);
   stream.number(message.to);
   stream.number(message.term);

@@ -144,7 +144,7 @@ export class FlightRecorder {
   accept(ready: Ready): void {
     const stream = this.#current?.stream;
     stream?.number(codes.accept);
-    stream?.number(digestOf(ready));
+    stream?.word(digestOf(ready));
     if (stream?.fits === false) this.#lose(0);
   }
 

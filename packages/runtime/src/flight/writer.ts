@@ -27,21 +27,27 @@ export class FlightWriter {
 
   /** Writes a varint. Anything but a safe integer of at least 0 is written as the largest one. */
   number(value: number): void {
-    const { bytes } = this;
-    if (value >= 0 && value < 0x80) {
-      bytes[this.offset++] = value;
-      return;
-    }
+    if (value >= 0 && value < 0x80) this.bytes[this.offset++] = value;
+    else this.#longNumber(value);
+  }
+
+  #longNumber(value: number): void {
     let rest = Number.isSafeInteger(value) && value >= 0 ? value : Number.MAX_SAFE_INTEGER;
     while (rest > 0x7fff_ffff) {
-      bytes[this.offset++] = (rest & 0x7f) | 0x80;
+      this.bytes[this.offset++] = (rest & 0x7f) | 0x80;
       rest = Math.floor(rest / 0x80);
     }
-    while (rest > 0x7f) {
-      bytes[this.offset++] = (rest & 0x7f) | 0x80;
-      rest >>>= 7;
-    }
-    bytes[this.offset++] = rest;
+    this.word(rest);
+  }
+
+  /** Writes the varint of the lowest 32 bits of `value`. Unlike `number`, it never computes with floats. */
+  word(value: number): void {
+    const { bytes } = this;
+    let { offset } = this;
+    let rest = value | 0;
+    for (; rest >>> 7 !== 0; rest >>>= 7) bytes[offset++] = (rest & 0x7f) | 0x80;
+    bytes[offset] = rest;
+    this.offset = offset + 1;
   }
 
   /** Writes a varint of three bytes at `offset`, whatever its value, so that it can be overwritten later. */
