@@ -345,12 +345,26 @@ export async function lendReserve<T>(disk: Disk, work: () => Promise<T>): Promis
   }
 }
 
-/** Bytes without a pattern, the same for the same `seed`. */
+/** The steps of a reserve begin at so many places in the noise, so that they rarely have equal blocks. */
+const shiftCount = 4093;
+
+/** All reserves share these bytes, since new ones for each step cost a young log 4 % of its work. */
+let sharedNoise: Uint8Array | undefined;
+
+/** Bytes without a pattern, the same for the same `seed`. Nobody may change them. */
 function noise(length: number, seed: number): Uint8Array {
+  const start = seed % shiftCount;
+  if (sharedNoise === undefined || sharedNoise.length < start + length) {
+    sharedNoise = newNoise(shiftCount + Math.min(2 * length, chunkBytes));
+  }
+  return sharedNoise.subarray(start, start + length);
+}
+
+function newNoise(length: number): Uint8Array {
   const count = Math.ceil(length / 4);
   const words = new Int32Array(count);
   // Marsaglia's xorshift, whose state must not be 0.
-  for (let place = 0, state = Math.imul(seed, 0x9e3779b1) | 1; place < count; place++) {
+  for (let place = 0, state = 0x9e3779b1 | 0; place < count; place++) {
     state ^= state << 13;
     state ^= state >>> 17;
     state ^= state << 5;
