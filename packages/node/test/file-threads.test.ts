@@ -171,6 +171,20 @@ test("a backup directory stores a large file, and uses the pool not even at firs
   expect(pool).not.toHaveBeenCalled();
 });
 
+test("a write has the present bytes of its own memory, whichever memory the last one had", async () => {
+  const calls = await callsOf("log");
+  const path = join(await temporaryDirectory(), "file");
+  const fd = fs.openSync(path, "w");
+  onTestFinished(() => fs.closeSync(fd));
+  const shared = (): Buffer => Buffer.from(new SharedArrayBuffer(4));
+  const [first, second, copied] = [shared(), shared(), Buffer.alloc(4)];
+  for (const [place, memory] of [first, first, second, copied, copied, second, first].entries()) {
+    memory.write(`..${place}.`);
+    await called(calls, "write", [fd, memory, 2, 1, place]);
+  }
+  expect(fs.readFileSync(path, "utf8")).toBe("0123456");
+});
+
 test("an error arrives as the pool would give it", async () => {
   const path = join(await temporaryDirectory(), "missing");
   const [own, pooled] = await Promise.all(

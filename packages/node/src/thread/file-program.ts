@@ -5,8 +5,13 @@ import type * as threads from "node:worker_threads";
 export interface FilePorts {
   /** Carries one request at a time, and then its reply. The first reply says that the thread runs. */
   readonly port: threads.MessagePort;
-  /** Set to 1 after each request. A thread wakes from `Atomics.wait` sooner than from its event loop. */
+  /**
+   * Set to 1 after a request on the port, and to 2 after one in `figures`. A thread wakes from `Atomics.wait`
+   * sooner than from its event loop.
+   */
   readonly signal: Int32Array;
+  /** The descriptor, start, length and position of a `write` from the same memory as the last one. */
+  readonly figures: Float64Array;
 }
 
 /** The name of a function of `node:fs`, followed by its arguments. */
@@ -37,7 +42,7 @@ export function fileProgram(): string {
 /** Makes the calls that arrive, for ever. It is evaluated from its text, so it uses nothing around it. */
 function serveFiles(fs: typeof fileSystem, worker: typeof threads): void {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- `FileWorker` passes it
-  const { port, signal } = worker.workerData as FilePorts;
+  const { port, signal, figures } = worker.workerData as FilePorts;
   /** A copy of an object has neither its methods nor, in Bun, the fields of its prototype. */
   const fieldsOf = (from: object, names: string): object =>
     Object.fromEntries(
@@ -56,12 +61,20 @@ function serveFiles(fs: typeof fileSystem, worker: typeof threads): void {
   });
   const entryOf = (found: Found | string): FileFacts | string =>
     typeof found === "string" ? found : factsOf(found);
-  for (let reply: FileReply; ;) {
-    port.postMessage(reply);
-    while (Atomics.exchange(signal, 0, 0) === 0) Atomics.wait(signal, 0, 0);
+  let memory: unknown;
+  const nextRequest = (): FileRequest => {
+    while (Atomics.load(signal, 0) === 0) Atomics.wait(signal, 0, 0);
+    if (Atomics.exchange(signal, 0, 0) === 2) {
+      return ["write", figures[0], memory, figures[1], figures[2], figures[3]];
+    }
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the request precedes the signal
     const { message } = worker.receiveMessageOnPort(port) as { message: FileRequest };
-    const [name, ...args] = message;
+    if (message[0] === "write") memory = message[2];
+    return message;
+  };
+  for (let reply: FileReply; ;) {
+    port.postMessage(reply);
+    const [name, ...args] = nextRequest();
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- `FileFunctions` lists the names
     const call = Reflect.get(fs, `${name}Sync`) as (
       ...given: unknown[]

@@ -37,6 +37,9 @@ export class FileWorker implements FileCalls {
   readonly #worker: Worker;
   readonly #port: MessagePort;
   readonly #signal = new Int32Array(new SharedArrayBuffer(4));
+  readonly #figures = new Float64Array(new SharedArrayBuffer(4 * Float64Array.BYTES_PER_ELEMENT));
+  /** The shared memory of the last `write`, which the thread still has. */
+  #memory: Uint8Array | undefined;
   readonly #staging = Buffer.from(new SharedArrayBuffer(stagingBytes));
   /** The first call is under way. Each open file has at most one here, and so has each task of the disk. */
   readonly #calls: Call[] = [];
@@ -44,7 +47,7 @@ export class FileWorker implements FileCalls {
   /** Throws if the runtime refuses a thread at once. */
   constructor() {
     const { port1: port, port2: farPort } = new MessageChannel();
-    const workerData: FilePorts = { port: farPort, signal: this.#signal };
+    const workerData: FilePorts = { port: farPort, signal: this.#signal, figures: this.#figures };
     const options = { resourceLimits, eval: true, workerData, transferList: [farPort] };
     const worker = startWorker(fileProgram(), { ...threadSettings(), ...options });
     this.#worker = worker;
@@ -87,9 +90,17 @@ export class FileWorker implements FileCalls {
   }
 
   #send({ name, args }: Call): void {
-    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread has no origin
-    this.#port.postMessage([name, ...this.#shared(name, args)]);
-    Atomics.store(this.#signal, 0, 1);
+    const isWrite = isCall("write", name, args);
+    if (isWrite && args[1] === this.#memory) {
+      // A log writes most batches from one piece of memory, and a message costs more than the rest of such a call.
+      this.#figures.set([args[0], args[2], args[3], args[4]]);
+      Atomics.store(this.#signal, 0, 2);
+    } else {
+      if (isWrite) this.#memory = isShared(args[1]) ? args[1] : undefined;
+      // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread has no origin
+      this.#port.postMessage([name, ...this.#shared(name, args)]);
+      Atomics.store(this.#signal, 0, 1);
+    }
     Atomics.notify(this.#signal, 0);
   }
 
