@@ -149,6 +149,7 @@ export { type Context, currentContext, inCurrentContext } from "./time/context.t
 export { Deadlines } from "./time/deadlines.ts";
 export { guarded } from "./time/guarded.ts";
 export { isLarge, isOneOfMany, usualSilenceMs } from "./time/idle.ts";
+export { Roster } from "./time/roster.ts";
 export { retrying, type Routine, routinely, type SkippableTimer } from "./time/routine.ts";
 export { type RetryPolicy, Scope } from "./time/scope.ts";
 export { StopSignal } from "./time/stop-signal.ts";

@@ -3,6 +3,7 @@ import {
   type AbortSignalLike,
   allEnded,
   type Clock,
+  Roster,
   type Timer,
   whenAborted,
 } from "@quorate/runtime";
@@ -10,7 +11,6 @@ import { type ByteString, type Operation, operationCountMax } from "@quorate/sto
 import { Connection } from "./connection.ts";
 import { HeldBackError } from "./held-back.ts";
 import { holdLease, type Lease, relinquish } from "./lease.ts";
-import { Roster } from "./roster.ts";
 
 /**
  * A lease with several users, which is revoked when it is no longer used.

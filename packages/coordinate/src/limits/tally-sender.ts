@@ -1,7 +1,6 @@
 import { isTransient, RaftError } from "@quorate/core";
-import type { Clock, Timer } from "@quorate/runtime";
+import { type Clock, Roster, type Timer } from "@quorate/runtime";
 import type { Connection } from "../front/connection.ts";
-import { Roster } from "../front/roster.ts";
 import { type Moment, momentOf } from "./moment.ts";
 import type { TableReader } from "./table-reader.ts";
 import type { Tally } from "./tally.ts";

@@ -13,6 +13,7 @@ import {
   type CallOptions,
   checkCallOptions,
   Refusals,
+  Roster,
   type Timer,
 } from "@quorate/runtime";
 import type { Activity, ByteString, LeaseId } from "@quorate/store";
@@ -22,7 +23,6 @@ import { keyOf } from "../front/keys.ts";
 import { LeasePool } from "../front/lease-pool.ts";
 import { LazySignal } from "../front/lazy-signal.ts";
 import type { PlatformSignal } from "../front/platform.ts";
-import { Roster } from "../front/roster.ts";
 import { ClaimLease } from "./claim-lease.ts";
 import { KeyClaim } from "./claim.ts";
 import { Reaper } from "./reaper.ts";
