@@ -4,6 +4,7 @@ import type { AbortSignalLike, CallOptions } from "../api/replica.ts";
 import { listen, whenAborted } from "../options/abort-signal.ts";
 import { checkCallOptions } from "../options/call.ts";
 import { type Backoff, backoffMs } from "./backoff.ts";
+import { Roster } from "./roster.ts";
 import { retrying, type Routine, routinely } from "./routine.ts";
 import type { WaitQueue } from "./wait-queue.ts";
 
@@ -69,7 +70,7 @@ export class Scope {
   readonly #timeoutMs: number;
   readonly #endMs: number;
   /** For each wait in progress, the function that interrupts it, and whether it is a sleep. */
-  #waits: Map<() => void, boolean> | undefined;
+  #waits: Roster<{ readonly interrupt: () => void; readonly isSleep: boolean }> | undefined;
   #isStopped = false;
   #isWoken = false;
 
@@ -217,13 +218,13 @@ export class Scope {
   /** Ends every sleep in progress. @internal */
   wake(): void {
     this.#isWoken = true;
-    for (const [interrupt, isSleep] of this.#waits ?? []) if (isSleep) interrupt();
+    for (const { interrupt, isSleep } of this.#waits?.all() ?? []) if (isSleep) interrupt();
   }
 
   /** Ends the scope, and with it every wait in progress and every later one. @internal */
   stop(): void {
     this.#isStopped = true;
-    for (const [interrupt] of this.#waits ?? []) interrupt();
+    for (const { interrupt } of this.#waits?.all() ?? []) interrupt();
   }
 
   #isClosed(): boolean {
@@ -274,9 +275,9 @@ export class Scope {
     const leaveOwner = this.#owner && whenAborted(this.#owner.signal, interrupt);
     const limitMs = Math.min(ms, this.leftMs);
     const timer = limitMs === Infinity ? undefined : this.#setTimer(limitMs, interrupt, options);
-    (this.#waits ??= new Map()).set(interrupt, isSleep);
+    const leave = (this.#waits ??= new Roster()).add({ interrupt, isSleep });
     return () => {
-      this.#waits?.delete(interrupt);
+      leave();
       timer?.cancel();
       leaveOwner?.();
       leaveSignal?.();

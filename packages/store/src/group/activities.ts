@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "@quorate/runtime";
+import { type Clock, Roster, type Timer } from "@quorate/runtime";
 
 /**
  * The reason why a process must keep running.
@@ -20,7 +20,7 @@ const dayMs = 24 * 60 * 60 * 1000;
 export class Activities {
   readonly #clock: Clock;
   /** In the order in which they began. */
-  readonly #working = new Set<{ readonly since: number }>();
+  readonly #working = new Roster<{ readonly since: number }>();
   #stoppingCount = 0;
   #count = 0;
   #timer: Timer | undefined;
@@ -36,20 +36,20 @@ export class Activities {
 
   /** When the oldest `working` activity began, or undefined if there is none. */
   get workingSince(): number | undefined {
-    return this.#working.values().next().value?.since;
+    return this.#working.all()[0]?.since;
   }
 
   /** Registers an activity, which lasts until the returned function is first called. */
   readonly hold = (activity: Activity): (() => void) => {
-    const work = activity === "working" ? { since: this.#clock.now() } : undefined;
-    if (work !== undefined) this.#working.add(work);
+    const leave =
+      activity === "working" ? this.#working.add({ since: this.#clock.now() }) : undefined;
     if (activity === "stopping") this.#stoppingCount += 1;
     if (++this.#count === 1) this.#keepAlive();
     let isHeld = true;
     return () => {
       if (!isHeld) return;
       isHeld = false;
-      if (work !== undefined) this.#working.delete(work);
+      leave?.();
       if (activity === "stopping") this.#stoppingCount -= 1;
       if (--this.#count === 0) this.#timer?.cancel();
     };
