@@ -131,8 +131,8 @@ export const sessionMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/sessions/sequence-window.ts",
-        find: "return first ?? this.#next;",
-        replace: "return first === undefined ? this.#next : this.#next - 1;",
+        find: "return this.#floor;",
+        replace: "return this.isEmpty ? this.#next : this.#next - 1;",
       },
     ],
     why: "A session lets go of results that it still waits for.",

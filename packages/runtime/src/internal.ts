@@ -88,7 +88,13 @@ export { lastEventsOfLeader } from "./observe/role-monitor.ts";
 export { checkWanted, isSignal, listen, whenAborted } from "./options/abort-signal.ts";
 export { bytesOf } from "./options/bytes.ts";
 export { retryingTimeoutMsOf, setCallTimeout } from "./options/call-timeout.ts";
-export { checkCallOptions, checkTerm, notLeaderOf, type ProposalOptions } from "./options/call.ts";
+export {
+  checkCallOptions,
+  checkTerm,
+  notLeaderOf,
+  onRepeat,
+  type ProposalOptions,
+} from "./options/call.ts";
 export { refuse, within } from "./options/check.ts";
 export type { CompleteMemoryOptions } from "./options/memory.ts";
 export { readDemandOf } from "./options/read.ts";

@@ -1,4 +1,4 @@
-import { assert, type LogIndex, RaftError, viewOf } from "@quorate/core";
+import { assert, type LogIndex, RaftError } from "@quorate/core";
 import { bytesOf } from "../options/bytes.ts";
 import { onceKeyBytesMax } from "./limits.ts";
 import { sessionTraces } from "./traces.ts";
@@ -47,6 +47,7 @@ import { isUint48, readUint48, uint48Bytes, uint48Max, writeUint48 } from "./uin
 const magic = [0xff, 0x71, 0x73] as const;
 const version = 1;
 const kinds = { plain: 1, open: 2, close: 3, command: 4, once: 5 } as const;
+const versionHead = Uint8Array.of(...magic, version);
 const headBytes = magic.length + 2;
 
 /** A command of the inner machine that belongs to a session. */
@@ -117,9 +118,9 @@ export function encodeSessionCommand(command: SessionCommand): Uint8Array {
       return encoded("close", [field("stamp", stamp, 0), field("session", session, 1)]);
     }
     case "command":
-      return encodeCommandOfSession(command);
+      return encodeCommandOfSession(command, command.command);
     case "once":
-      return encodeOnce(command);
+      return encodeOnce(command, command.command);
   }
 }
 
@@ -162,7 +163,10 @@ export class Envelope {
    * result may be in a log or on its way, and must never change.
    */
   seal(fields: Omit<CommandOfSession, "command"> | Omit<CommandOnce, "command">): Uint8Array {
-    const head = encodeSessionCommand({ command: nothing, ...fields });
+    const head =
+      fields.kind === "once"
+        ? encodeOnce(fields, nothing)
+        : encodeCommandOfSession(fields, nothing);
     const start = this.#start - head.length;
     assert(start >= 0, "the fields fit before the command");
     const bytes = this.#isSealed ? this.#bytes.slice(start) : this.#bytes.subarray(start);
@@ -172,8 +176,11 @@ export class Envelope {
   }
 }
 
-function encodeCommandOfSession(given: CommandOfSession): Uint8Array {
-  const { stamp, session, sequence, floor, command } = given;
+function encodeCommandOfSession(
+  fields: Omit<CommandOfSession, "command">,
+  command: Uint8Array,
+): Uint8Array {
+  const { stamp, session, sequence, floor } = fields;
   if (floor > sequence) {
     throw new RaftError("invalid_argument", `floor is ${floor}, must be at most ${sequence}`);
   }
@@ -186,9 +193,10 @@ function encodeCommandOfSession(given: CommandOfSession): Uint8Array {
   return encoded("command", numbers, checkedBytes("command", command));
 }
 
-function encodeOnce({ stamp, ttlMs, ...given }: CommandOnce): Uint8Array {
-  const key = checkedBytes("key", given.key);
-  const command = checkedBytes("command", given.command);
+function encodeOnce(fields: Omit<CommandOnce, "command">, given: Uint8Array): Uint8Array {
+  const { stamp, ttlMs } = fields;
+  const key = checkedBytes("key", fields.key);
+  const command = checkedBytes("command", given);
   if (key.length < 1 || key.length > onceKeyBytesMax) {
     const range = `must have 1 to ${onceKeyBytesMax}`;
     throw new RaftError("invalid_argument", `the key has ${key.length} bytes, ${range}`);
@@ -206,10 +214,10 @@ function encoded(
   rest: Uint8Array = nothing,
 ): Uint8Array {
   const bytes = new Uint8Array(headBytes + numbers.length * uint48Bytes + rest.length);
-  const view = new DataView(bytes.buffer);
-  bytes.set([...magic, version, kinds[kind]]);
+  bytes.set(versionHead);
+  bytes[versionHead.length] = kinds[kind];
   let offset = headBytes;
-  for (const value of numbers) offset = writeUint48(view, offset, value);
+  for (const value of numbers) offset = writeUint48(bytes, offset, value);
   bytes.set(rest, offset);
   return bytes;
 }
@@ -257,30 +265,29 @@ export function decodeSessionCommand(bytes: Uint8Array): DecodedSessionCommand {
 
 /** Decodes `bytes`, which begin with the header, for those who do not carry out the command. */
 export function decodeHeaded(bytes: Uint8Array): DecodedSessionCommand {
-  const [, , , found = 0, kind = 0] = bytes;
+  const found = bytes[3] ?? 0;
+  const kind = bytes[4] ?? 0;
   if (found > version) return { kind: "unsupported", version: found };
   if (found !== version) return malformed(`version is ${found}, must be ${version}`);
   if (kind === kinds.plain) return { kind: "plain", command: bytes.subarray(headBytes) };
 
-  const view = viewOf(bytes);
   const needed = neededBytes[kind];
   if (needed === undefined) return malformed(`kind is ${kind}`);
   if (bytes.length < needed) return malformed("it is cut short");
-  const stamp = readUint48(view, headBytes);
-  const number = (place: number): number => readUint48(view, headBytes + place * uint48Bytes);
-  switch (kind) {
-    case kinds.command:
-      return decodeCommandOfSession(bytes, stamp, number);
-    case kinds.once:
-      return decodeOnce(bytes, stamp, number(1));
-    default:
-      break;
-  }
+  const stamp = numberAt(bytes, 0);
+  const second = numberAt(bytes, 1);
+  if (kind === kinds.command) return decodeCommandOfSession(bytes, stamp, second);
+  if (kind === kinds.once) return decodeOnce(bytes, stamp, second);
   if (bytes.length > needed) return malformed("bytes follow its end");
-  if (number(1) < 1) return malformed("the second number is 0");
+  if (second < 1) return malformed("the second number is 0");
   return kind === kinds.open
-    ? { kind: "open", stamp, ttlMs: number(1) }
-    : { kind: "close", stamp, session: number(1) };
+    ? { kind: "open", stamp, ttlMs: second }
+    : { kind: "close", stamp, session: second };
+}
+
+/** Reads one of the numbers that follow the header. */
+function numberAt(bytes: Uint8Array, place: number): number {
+  return readUint48(bytes, headBytes + place * uint48Bytes);
 }
 
 /** The minimum length of a command of each kind, in bytes. */
@@ -294,9 +301,10 @@ const neededBytes: Readonly<Record<number, number>> = {
 function decodeCommandOfSession(
   bytes: Uint8Array,
   stamp: number,
-  number: (place: number) => number,
+  session: LogIndex,
 ): DecodedSessionCommand {
-  const [session, sequence, floor] = [number(1), number(2), number(3)];
+  const sequence = numberAt(bytes, 2);
+  const floor = numberAt(bytes, 3);
   if (session < 1) return malformed("session is 0");
   if (floor < 1 || floor > sequence) return malformed(`floor is ${floor} of ${sequence}`);
   const command = bytes.subarray(headBytes + 4 * uint48Bytes);

@@ -76,27 +76,30 @@ export class MemoryKeeper implements SessionKeeper {
         for (const result of given) results.push(result);
         plain = [];
       }
-      const isForInner = command.kind === "command" || command.kind === "once";
-      results.push(
-        isForInner ? yield* this.#once(entry, command) : applyToTable(this.#table, entry, command),
-      );
+      if (command.kind !== "command" && command.kind !== "once") {
+        results.push(applyToTable(this.#table, entry, command));
+        continue;
+      }
+      const admission = this.#table.admit(command);
+      if (admission.kind === "answer") results.push(encodeSessionResult(admission.result));
+      else {
+        const given = yield this.#inner.apply([withData(entry, command.command)]);
+        results.push(this.#keep(command, entry, checked(given, 1)[0]));
+      }
     }
     if (plain.length === 0) return results;
     const given = checked(yield this.#inner.apply(plain), plain.length);
     return results.length === 0 ? given : [...results, ...given];
   }
 
-  /** Applies a command unless it was applied before. Returns its result. */
-  *#once(
-    entry: Entry,
+  /** Keeps the inner machine's result of a command, and returns it as that of the session. */
+  #keep(
     command: CommandOfSession | CommandOnce,
-  ): Generator<Given, Uint8Array, readonly Uint8Array[]> {
-    const admission = this.#table.admit(command);
-    if (admission.kind === "answer") return encodeSessionResult(admission.result);
-    const given = yield this.#inner.apply([withData(entry, command.command)]);
-    const [result = nothing] = checked(given, 1);
-    // Copied, since the proposer may modify the result that it receives.
-    this.#table.keep(command, entry.index, new Uint8Array(result));
+    { index }: Entry,
+    result: Uint8Array = nothing,
+  ): Uint8Array {
+    // Copied, since the inner machine may use the memory of its result again.
+    this.#table.keep(command, index, new Uint8Array(result));
     return encodeSessionResult({ kind: "applied", result });
   }
 }

@@ -1,4 +1,4 @@
-import { type LogIndex, RaftError, viewOf } from "@quorate/core";
+import { type LogIndex, RaftError } from "@quorate/core";
 import { ByteReader } from "@quorate/wire";
 import { encodeSession, readSession } from "./snapshot.ts";
 import type { SessionName, SessionView } from "./table.ts";
@@ -64,12 +64,11 @@ export function encodeSessionRecord(record: TableRecord | SessionRecord): Uint8A
     record.kind === "table"
       ? new Uint8Array(headBytes + 2 * uint48Bytes)
       : encodeSession(record.session, headBytes);
-  const view = viewOf(bytes);
   bytes.set([version, kinds.indexOf(record.kind)]);
-  writeUint48(view, 2, record.index);
+  writeUint48(bytes, 2, record.index);
   if (record.kind === "table") {
-    writeUint48(view, headBytes, record.logTime);
-    writeUint48(view, headBytes + uint48Bytes, record.count);
+    writeUint48(bytes, headBytes, record.logTime);
+    writeUint48(bytes, headBytes + uint48Bytes, record.count);
   }
   return bytes;
 }

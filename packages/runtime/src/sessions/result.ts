@@ -1,4 +1,4 @@
-import { type LogIndex, viewOf } from "@quorate/core";
+import type { LogIndex } from "@quorate/core";
 import { readUint48, uint48Bytes, writeUint48 } from "./uint48.ts";
 
 /**
@@ -41,23 +41,23 @@ export type SessionResult =
 export function encodeSessionResult(result: SessionResult): Uint8Array {
   switch (result.kind) {
     case "applied":
-      return encoded(result.kind, 0, result.result);
+      return encoded(codes.applied, 0, result.result);
     case "replayed": {
-      const bytes = encoded(result.kind, uint48Bytes, result.result);
-      writeUint48(new DataView(bytes.buffer), headBytes, result.index);
+      const bytes = encoded(codes.replayed, uint48Bytes, result.result);
+      writeUint48(bytes, headBytes, result.index);
       return bytes;
     }
     default:
-      return encoded(result.kind, 0, nothing);
+      return encoded(codes[result.kind], 0, nothing);
   }
 }
 
 const nothing = new Uint8Array(0);
 
-function encoded(kind: keyof typeof codes, gap: number, rest: Uint8Array): Uint8Array {
+function encoded(code: number, gap: number, rest: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(headBytes + gap + rest.length);
   bytes[0] = version;
-  bytes[1] = codes[kind];
+  bytes[1] = code;
   bytes.set(rest, headBytes + gap);
   return bytes;
 }
@@ -73,8 +73,7 @@ export function decodeSessionResult(bytes: Uint8Array): SessionResult | undefine
       return { kind: "applied", result: bytes.subarray(headBytes) };
     case codes.replayed: {
       if (bytes.length < headBytes + uint48Bytes) return undefined;
-      const view = viewOf(bytes);
-      const index = readUint48(view, headBytes);
+      const index = readUint48(bytes, headBytes);
       return { kind: "replayed", index, result: bytes.subarray(headBytes + uint48Bytes) };
     }
     default:

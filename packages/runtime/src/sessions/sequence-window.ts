@@ -7,18 +7,19 @@ import { sessionResultCountMax } from "./limits.ts";
  */
 export class SequenceWindow {
   #next: number;
-  /** The commands that have not ended, in order. */
-  readonly #pending = new Set<number>();
+  #floor: number;
+  /** The commands above the floor that have ended. Most end in order, and so never get here. */
+  readonly #ended = new Set<number>();
 
   /** Counts from `first`, at least 1. */
   constructor(first = 1) {
     this.#next = first;
+    this.#floor = first;
   }
 
   /** The lowest number that has not ended, or the next one if all have. */
   get floor(): number {
-    const [first] = this.#pending;
-    return first ?? this.#next;
+    return this.#floor;
   }
 
   /**
@@ -27,20 +28,21 @@ export class SequenceWindow {
    * @internal
    */
   get isEmpty(): boolean {
-    return this.#pending.size === 0;
+    return this.#floor === this.#next;
   }
 
   /** Returns the next number, which is in use until `end`; undefined if too many have not ended. */
   begin(): number | undefined {
-    if (this.#next - this.floor >= sessionResultCountMax) return undefined;
-    const sequence = this.#next;
-    this.#next += 1;
-    this.#pending.add(sequence);
-    return sequence;
+    return this.#next - this.#floor < sessionResultCountMax ? this.#next++ : undefined;
   }
 
   /** Notes that the command with this number has ended, and will not be repeated. */
   end(sequence: number): void {
-    this.#pending.delete(sequence);
+    if (sequence < this.#floor || sequence >= this.#next) return;
+    if (sequence > this.#floor) this.#ended.add(sequence);
+    else {
+      do this.#floor += 1;
+      while (this.#ended.delete(this.#floor));
+    }
   }
 }

@@ -151,7 +151,7 @@ class Writer {
   }
 
   uint48(value: number): void {
-    this.#used = writeUint48(this.#view, this.#used, value);
+    this.#used = writeUint48(this.#chunk, this.#used, value);
   }
 
   bytes(value: Uint8Array): void {
@@ -186,7 +186,7 @@ export async function readSessions(chunks: AsyncIterator<Uint8Array>): Promise<R
     const what = `the sessions have version ${found}, this program reads version ${version}`;
     throw new RaftError("unsupported_version", `${what}; upgrade this node`);
   }
-  const tableBytes = readUint48(viewOf(head), magic.length + 1);
+  const tableBytes = readUint48(head, magic.length + 1);
   const end = headBytes + tableBytes;
   const bytes = await readUpTo(end, head, chunks);
   if (bytes.length < end) throw malformed("it is cut short");

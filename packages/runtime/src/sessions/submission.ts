@@ -165,14 +165,18 @@ class Submission {
   #handOver(): Promise<Applied> {
     const turn = this.#turn;
     const { ifTerm } = this.#caller;
-    const left = ifTerm === undefined ? this.#scope.left : { ifTerm, ...this.#scope.left };
+    const { signal, timeoutMs } = this.#scope.left;
+    const left =
+      turn === undefined
+        ? { signal, timeoutMs }
+        : { signal, timeoutMs, [onRepeat]: this.#onRepeat };
+    const options = ifTerm === undefined ? left : { ifTerm, ...left };
     this.#next?.cancel();
-    this.#repeatIfSilent(left.timeoutMs);
-    if (turn === undefined) return this.#submitter.handOver(this.#encode(), left);
+    this.#repeatIfSilent(timeoutMs);
     if (this.#hasBegun) this.#onRepeat();
     this.#hasBegun = true;
-    turn.line.release(turn.place);
-    return this.#submitter.handOver(this.#encode(), { [onRepeat]: this.#onRepeat, ...left });
+    turn?.line.release(turn.place);
+    return this.#submitter.handOver(this.#encode(), options);
   }
 
   /** The command is repeated: by this object, or by the replica after `loss`. */

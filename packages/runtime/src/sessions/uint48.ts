@@ -4,19 +4,32 @@ export const uint48Max: number = 2 ** 48 - 1;
 /** The length of such a number, in bytes. */
 export const uint48Bytes = 6;
 
-/** Writes `value`, 0 to `uint48Max`, at `offset`, big-endian. Returns the offset after it. */
-export function writeUint48(view: DataView, offset: number, value: number): number {
-  view.setUint16(offset, Math.floor(value / 2 ** 32));
-  view.setUint32(offset + 2, value % 2 ** 32);
+/**
+ * Writes `value`, 0 to `uint48Max`, at `offset`, big-endian. Returns the offset after it. The `DataView` of a
+ * small array would cost more than all the rest of a command's encoding.
+ */
+export function writeUint48(bytes: Uint8Array, offset: number, value: number): number {
+  writeUint24(bytes, offset, Math.floor(value / 2 ** 24));
+  writeUint24(bytes, offset + 3, value & 0xff_ffff);
   return offset + uint48Bytes;
 }
 
-/** Reads the number at `offset`. */
-export function readUint48(view: DataView, offset: number): number {
-  const high = view.getUint16(offset);
-  const low = view.getUint32(offset + 2);
-  // Even a product of 0 is a float to V8, which would box the field that holds it.
-  return high === 0 ? low : high * 2 ** 32 + low;
+/** Reads the number at `offset`. The caller has checked that `bytes` are long enough. */
+export function readUint48(bytes: Uint8Array, offset: number): number {
+  const high = readUint24(bytes, offset);
+  const low = readUint24(bytes, offset + 3);
+  // A product is a float to V8, which would box the field that holds it.
+  return high < 0x80 ? (high << 24) | low : high * 2 ** 24 + low;
+}
+
+function writeUint24(bytes: Uint8Array, offset: number, value: number): void {
+  bytes[offset] = value >> 16;
+  bytes[offset + 1] = value >> 8;
+  bytes[offset + 2] = value;
+}
+
+function readUint24(bytes: Uint8Array, offset: number): number {
+  return ((bytes[offset] ?? 0) << 16) | ((bytes[offset + 1] ?? 0) << 8) | (bytes[offset + 2] ?? 0);
 }
 
 /** Whether `value` is an integer from `least` to `uint48Max`. */

@@ -5,6 +5,7 @@ import {
   decodeSessionCommand,
   type Envelope,
   onceTtlMs,
+  onRepeat,
   outcomeOfNamed,
   type ProposalOptions,
   rejoiningRefusal,
@@ -80,7 +81,15 @@ export class MemberSession extends ReplicaSession {
     const { life, end } = this.#group;
     const refusal = life && end === undefined ? refusalOf(command, this.#views) : undefined;
     if (refusal !== undefined) return Promise.reject(refusal);
-    return this.replica.propose(command, { isInternal: true, ...options });
+    const { signal, timeoutMs, ifTerm, [onRepeat]: repeats } = options;
+    const internal: ProposalOptions = {
+      isInternal: true,
+      signal,
+      timeoutMs,
+      ifTerm,
+      [onRepeat]: repeats,
+    };
+    return this.replica.propose(command, internal);
   }
 
   /** Reads what the group has committed, so that the next write cannot precede a bump that is due. */
