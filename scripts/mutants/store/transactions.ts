@@ -97,11 +97,8 @@ export const transactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: execution,
-        find: "        const succeeded =",
-        replace:
-          "        this.#succeeding?.delete(operation);\n" +
-          "yield* this.#decide(operation);\n" +
-          "const succeeded =",
+        find: "this.#decisions?.[this.#begunCount++] === true",
+        replace: "yield* allHold(this.#state, transaction, this.#slicer)",
       },
     ],
     why: "Nested comparisons are made when their turn comes, and see earlier writes.",
@@ -140,10 +137,10 @@ export const transactionMutants: readonly Mutant[] = [
     patches: [
       {
         file: execution,
-        find: "findRange(this.#state, operation,",
+        find: "findRange(this.#state, request,",
         replace:
-          "findRange(this.#state, { ...operation,\n" +
-          "revision: operation.revision && Math.max(operation.revision, this.#state.compactedRevision) },",
+          "findRange(this.#state, { ...request,\n" +
+          "revision: request.revision && Math.max(request.revision, this.#state.compactedRevision) },",
       },
     ],
     why: "A transaction that reads a compacted revision gets the oldest that is kept.",
@@ -153,7 +150,12 @@ export const transactionMutants: readonly Mutant[] = [
     property: "LIN",
     ...simulated,
     patches: [
-      { file: execution, find: "count, p", replace: "count, _: count || state.revision++, p" },
+      {
+        file: execution,
+        find: "count, p",
+        replace: "count, _: count || this.#state.revision++, p",
+      },
+      { file: execution, find: "0 : 1, p", replace: "0 : 1, _: old ?? this.#state.revision++, p" },
     ],
     why: "A transaction that changes nothing uses a revision.",
   },

@@ -75,7 +75,7 @@ export function decodeStoreCommand(bytes: Uint8Array, mode?: ValueMode): StoreCo
   try {
     const format = reader.number();
     const steps = reader.rest(() => checkStep(stepFrom(reader, format)));
-    if (format < 4 && steps.some((step) => step.kind === "write" && formatOf(step) > 3)) {
+    if (format < 4 && steps.some((step) => step.kind === "write" && hasTtl(step.operation))) {
       throw malformed("a put with a time to live needs format 4");
     }
     return { kind: "steps", steps };
@@ -104,6 +104,6 @@ function stepFrom(reader: Reader, format: number, caller?: Caller): Step {
   const definition = definitionIn(format, code);
   if (definition === undefined) throw malformed("a step has an unknown kind");
   const step: Action & { caller?: Step["caller"] } = definition.read(reader, format);
-  step.caller = caller;
+  if (caller !== undefined) step.caller = caller;
   return step;
 }

@@ -25,9 +25,7 @@ export type Reader = ByteReader<StoreFormat>;
 
 /** Returns a reader of `bytes`. Only values that are read as views share memory with them. */
 export function readerOf(bytes: Uint8Array, mode: ValueMode = "copies"): Reader {
-  if (mode === "copies") return new ByteReader(bytes, copies);
-  // The views of a Buffer are slow to make.
-  return new ByteReader(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length), views);
+  return new ByteReader(bytes, mode === "copies" ? copies : views);
 }
 
 /** Reads a sign and a number. */
@@ -53,9 +51,8 @@ export function valueFrom(
   reader: Reader,
   length: number = reader.number(storedValueBytesMax),
 ): Bytes {
-  const start = reader.skip(length);
-  if (reader.format.mode === "views") return reader.source.subarray(start, start + length);
-  return valueAt(reader.source, start, start + length);
+  if (reader.format.mode === "views") return reader.bytes(length);
+  return valueAt(reader.source, reader.skip(length), reader.offset);
 }
 
 /** Reads the id of a lease, or `noLease`. */

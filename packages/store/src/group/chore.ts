@@ -39,7 +39,7 @@ export class ChoreRunner {
   /** Call this when the time of the next pass may have changed. */
   plan(): void {
     if (this.#isWorking) return;
-    const dueAt = this.#dueAt;
+    const dueAt = this.#dueAt();
     // A timer that is too early does no harm, so most calls need no new one.
     if (this.#timerAt <= dueAt && dueAt < Infinity) return;
     this.#clearTimer();
@@ -56,7 +56,7 @@ export class ChoreRunner {
     routinely(this.#timer).keepAlive?.(false);
   }
 
-  get #dueAt(): number {
+  #dueAt(): number {
     return this.#group.end === undefined ? this.#chore.dueAt() : Infinity;
   }
 
@@ -70,7 +70,7 @@ export class ChoreRunner {
     this.#isWorking = true;
     // Yield first, so that the work does not run inside the state machine or an event of the replica.
     await Promise.resolve();
-    while (this.#dueAt <= this.#group.clock.now()) {
+    while (this.#dueAt() <= this.#group.clock.now()) {
       const task = this.#group.replica.background?.task(this.#chore.name);
       let pauseMs = this.#chore.retryMs;
       try {
@@ -79,7 +79,7 @@ export class ChoreRunner {
         if (isDone) continue;
       } catch (error) {
         const failure = expected(error);
-        pauseMs = task?.fail(failure, pauseMs, () => this.#dueAt < Infinity) ?? pauseMs;
+        pauseMs = task?.fail(failure, pauseMs, () => this.#dueAt() < Infinity) ?? pauseMs;
       }
       await this.#group.sleep(pauseMs);
     }

@@ -104,7 +104,7 @@ export class Checkpoints {
     this.#leadership = new Leadership(parts.group, parts.untilBumped);
     this.#runner = new ChoreRunner(parts.group, {
       name: "record-leases",
-      dueAt: () => this.#passAt,
+      dueAt: () => this.#passAt(),
       pass: () => this.#pass(),
       retryMs: 100,
     });
@@ -116,7 +116,7 @@ export class Checkpoints {
       this.#sweepAt = this.#leadership.since;
       this.#undatedIn = none;
     }
-    if (!this.#isNeeded) this.#new.clear();
+    if (!this.#isNeeded()) this.#new.clear();
     this.#newsCount += 1;
     this.#runner.plan();
   }
@@ -127,7 +127,7 @@ export class Checkpoints {
     if (this.#markedSerials.has(id)) {
       this.#markedSerials.set(id, this.#markedSerials.get(id) ?? times.get(id)?.serial);
     }
-    const timing = this.#isNeeded ? times.get(id) : undefined;
+    const timing = this.#isNeeded() ? times.get(id) : undefined;
     if (timing === undefined) return;
     if (awaitsFirst(timing) && this.#new.size < newCountMax) this.#new.add(timing);
     this.#runner.plan();
@@ -208,20 +208,20 @@ export class Checkpoints {
     const startAt = group.clock.now();
     const endAt = startAt + Math.min(overdueMs, scope.leftMs / 2);
     while (this.#leadership.term !== none && group.clock.now() < endAt) {
-      const isCurrent = !this.#isNeeded || (this.#hasSwept && !times.hasOverdue(startAt));
+      const isCurrent = !this.#isNeeded() || (this.#hasSwept && !times.hasOverdue(startAt));
       if (isCurrent && !hasOverdueKeys(startAt)) break;
       await group.sleep(2);
     }
     this.#hasWaited = true;
   }
 
-  get #isNeeded(): boolean {
+  #isNeeded(): boolean {
     const { machine, times } = this.#parts;
     return this.#leadership.term !== none && machine.format > 2 && times.count > 0;
   }
 
-  get #passAt(): number {
-    if (!this.#isNeeded) return Infinity;
+  #passAt(): number {
+    if (!this.#isNeeded()) return Infinity;
     return this.#new.size > 0 ? -Infinity : this.#sweepAt;
   }
 

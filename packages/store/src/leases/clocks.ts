@@ -78,7 +78,7 @@ export class Clocks {
    * uptime.
    */
   own(): number[] {
-    return [whole(this.#group.clock.wall()), this.#boot, whole(this.#uptime?.ms() ?? 0)];
+    return [whole(this.#group.clock.wall()), this.#boot(), whole(this.#uptime?.ms() ?? 0)];
   }
 
   /** Asks the voters for their clocks. Rejects with `unavailable` if no majority answers. */
@@ -113,7 +113,7 @@ export class Clocks {
     const wallMs = Math.max(clock.now(), clock.wall() - ownWallMs) + lateWallMs;
     const uptimeMs = this.#uptime?.ms() ?? 0;
     // These times are rounded up, because the voters' answers are rounded down.
-    return { wallMs: whole(wallMs + 1), boot: this.#boot, uptimeMs: whole(Math.ceil(uptimeMs)) };
+    return { wallMs: whole(wallMs + 1), boot: this.#boot(), uptimeMs: whole(Math.ceil(uptimeMs)) };
   }
 
   /**
@@ -150,7 +150,7 @@ export class Clocks {
    * The boot id that goes into checkpoints, or 0 without an uptime. It includes the node id,
    * because machines that were cloned from one running machine share their `boot`.
    */
-  get #boot(): number {
+  #boot(): number {
     if (this.#uptime === undefined) return 0;
     const hash = new Hash().number(this.#uptime.boot).number(this.#group.node.id);
     return 1 + (hash.firstHash >>> 12) * 2 ** 32 + (hash.secondHash >>> 0);

@@ -63,7 +63,7 @@ export class KeyExpiry {
     this.#alerts = new Alerts({ clearsAfterMs: calmMs }, parts.group.clock);
     this.#runner = new ChoreRunner(parts.group, {
       name: "expire-keys",
-      dueAt: () => Math.min(this.dueAt, this.#isNeeded ? this.#lookAt : Infinity),
+      dueAt: () => Math.min(this.dueAt, this.#isNeeded() ? this.#lookAt : Infinity),
       pass: () => this.#pass(),
       retryMs: 50,
     });
@@ -99,13 +99,13 @@ export class KeyExpiry {
   /** Whether this member leads, and a key whose time was over at `time` may still exist. */
   hasOverdue(time: number): boolean {
     const { machine, groupClock } = this.#parts;
-    if (!this.#isNeeded) return false;
+    if (!this.#isNeeded()) return false;
     return !groupClock.isSet || groupClock.momentOf(machine.implicit.endsAtBound) <= time;
   }
 
   /** Whether this member leads, and has applied leases whose beginning the log does not have yet. */
   get hasUndated(): boolean {
-    return this.#isNeeded && this.#parts.times.undated.length > 0;
+    return this.#isNeeded() && this.#parts.times.undated.length > 0;
   }
 
   /**
@@ -122,7 +122,7 @@ export class KeyExpiry {
     await waiting.catch(expected);
   }
 
-  get #isNeeded(): boolean {
+  #isNeeded(): boolean {
     return this.#parts.group.ledTerm !== none && this.#parts.machine.implicit.count > 0;
   }
 

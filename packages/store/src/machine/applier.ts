@@ -2,7 +2,12 @@ import { type Entry, type LogIndex, none, RaftError, type Term } from "@quorate/
 import { changedAdmin } from "../admin/changes.ts";
 import { epochOf, isFounding, settledIndexOf, withRestore } from "../admin/restore.ts";
 import { decodeStoreCommand, formatOf, mayGrow, type Step } from "../format/command.ts";
-import { encodePlainResult, type PlainCommand, type PlainResult } from "../format/plain.ts";
+import {
+  encodePlainResult,
+  type NoCommand,
+  type PlainCommand,
+  type PlainResult,
+} from "../format/plain.ts";
 import {
   failureOf,
   type StepFailure,
@@ -17,7 +22,7 @@ import { byteStringOf } from "../model/bytes.ts";
 import { counterIn, type Increment, type Incremented } from "../model/counter.ts";
 import { endOfKeys, type LeaseId, noLease } from "../model/keys.ts";
 import { numberedLeaseId } from "../model/lease-id.ts";
-import { type HistoryLimits, sharedResultBytesMax } from "../model/limits.ts";
+import { type HistoryLimits, sharedResultBytesMax, storeFormat } from "../model/limits.ts";
 import {
   isSeries,
   type Operation,
@@ -62,14 +67,17 @@ export class Applier {
   }
 
   /** Returns the result. Throws `unsupported_version` for a command that other members may be applying. */
-  *apply(entry: Entry): Work<Uint8Array> {
+  apply(entry: Entry): Work<Uint8Array> {
     const command = decodeStoreCommand(entry.data, "views");
     this.#committedEnd = this.state.history.end;
     this.#timeMs = Infinity;
-    if (this.#slicer.spend(4 + (entry.data.length >> 8))) yield;
+    return command.kind === "steps"
+      ? this.#steps(command.steps, entry)
+      : this.#withoutSteps(command, entry);
+  }
+
+  *#withoutSteps(command: PlainCommand | NoCommand, entry: Entry): Work<Uint8Array> {
     switch (command.kind) {
-      case "steps":
-        return yield* this.#steps(command.steps, entry);
       case "put":
       case "delete":
         return (
@@ -144,10 +152,10 @@ export class Applier {
         if (step.kind === "write") {
           const { operation } = step;
           if (state.implicit.count > 0) this.#promoteNamed(operation);
-          const result =
-            operation.kind === "put"
-              ? this.#execution(entry.index).put(operation)
-              : yield* this.#run(operation, entry.index);
+          const execution = this.#execution(entry.index);
+          const result = isSeries(operation)
+            ? yield* this.#series(operation, entry.index)
+            : (execution.atOnce(operation) ?? (yield* execution.run(operation)));
           while (!this.#commit()) yield;
           if (operation.kind === "transaction") this.#reportTurnRequest(operation, result, entry);
           outcome = { kind: "written", revision: state.revision, result };
@@ -183,6 +191,7 @@ export class Applier {
 
   #checkFormat(step: Step): void {
     const { state } = this;
+    if (state.format === storeFormat) return;
     // What a bump leaves is a state of format 2, so a group that is held there can have one.
     const isExempt = step.kind === "upgrade" || (step.kind === "bump" && state.format === 2);
     if (!isExempt && state.format < formatOf(step)) throw new RaftError("unsupported_version", "");
@@ -352,9 +361,9 @@ export class Applier {
     return new Execution(this.state, index, this.#slicer, this.#timeMs);
   }
 
-  /** Leaves its changes to be committed, except those of a series. */
-  *#run(operation: Operation, index: LogIndex): Work<OperationResult> {
-    if (!isSeries(operation) || !(yield* allHold(this.state, operation, this.#slicer))) {
+  /** Commits each put of a series by itself. If a comparison fails, the changes are left to be committed. */
+  *#series(operation: TransactionOperation, index: LogIndex): Work<OperationResult> {
+    if (!(yield* allHold(this.state, operation, this.#slicer))) {
       return yield* this.#execution(index).run(operation);
     }
     const results: OperationResult[] = [];
@@ -364,8 +373,7 @@ export class Applier {
 
   *#write(operation: Operation, index: LogIndex): Work<OperationResult> {
     const execution = this.#execution(index);
-    const result =
-      operation.kind === "put" ? execution.put(operation) : yield* execution.run(operation);
+    const result = execution.atOnce(operation) ?? (yield* execution.run(operation));
     while (!this.#commit()) yield;
     return result;
   }
@@ -436,8 +444,8 @@ export class Applier {
     const { implicit } = this.state;
     const had = before?.lease ?? noLease;
     if (had === after.lease) return;
+    implicit.remove(had);
     const begun = this.#timeMs === Infinity ? implicit.get(after.lease) : undefined;
     if (begun !== undefined) this.#observer.onUndated?.(begun.number, begun.ttlMs);
-    implicit.remove(had);
   }
 }

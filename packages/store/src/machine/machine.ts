@@ -1,4 +1,4 @@
-import type { Entry, LogIndex } from "@quorate/core";
+import { type Entry, lastOf, type LogIndex } from "@quorate/core";
 import type { MemorySnapshots, StateMachine } from "@quorate/runtime";
 import { decodeStoreCommand, isUnsupported, mayGrow, type Step } from "../format/command.ts";
 import { restoreState } from "../format/restorer.ts";
@@ -267,8 +267,11 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
   *#apply(entries: readonly Entry[]): Work<Uint8Array[]> {
     this.#begin();
     const results: Uint8Array[] = [];
-    for (const entry of entries) results.push(yield* this.#applier.apply(entry));
-    this.#appliedIndex = entries.at(-1)?.index ?? this.#appliedIndex;
+    for (const entry of entries) {
+      if (this.#slicer.spend(4 + (entry.data.length >> 8))) yield;
+      results.push(yield* this.#applier.apply(entry));
+    }
+    this.#appliedIndex = lastOf(entries)?.index ?? this.#appliedIndex;
     this.#settle();
     return results;
   }

@@ -75,7 +75,7 @@ export class Bumper {
     this.#formats = formats;
     this.#runner = new ChoreRunner(group, {
       name: "raise-revision",
-      dueAt: () => (this.#canWork ? -Infinity : Infinity),
+      dueAt: () => (this.#canWork() ? -Infinity : Infinity),
       pass: () => this.#pass(),
       retryMs,
     });
@@ -87,7 +87,7 @@ export class Bumper {
    */
   get isDue(): boolean {
     if (this.#group.isRejoining) return true;
-    return !this.#isSettled && this.#formats.refusal()?.code !== "unsupported_version";
+    return !this.#isSettled() && this.#formats.refusal()?.code !== "unsupported_version";
   }
 
   /**
@@ -123,7 +123,7 @@ export class Bumper {
     this.#runner.plan();
   }
 
-  get #isSettled(): boolean {
+  #isSettled(): boolean {
     const index = this.#group.restoredIndex;
     if (index === this.#settledIndex && this.#foreignRevision === 0) return true;
     const { admin } = this.#machine;
@@ -132,7 +132,7 @@ export class Bumper {
     return index === this.#settledIndex && this.#foreignRevision === 0;
   }
 
-  get #canWork(): boolean {
+  #canWork(): boolean {
     const { end, node, isRejoining } = this.#group;
     if (end !== undefined || isRejoining) return false;
     return this.isDue && node.leader !== none && this.#machine.format > 1;
@@ -140,8 +140,8 @@ export class Bumper {
 
   async #pass(): Promise<boolean> {
     const failure = await this.#settle().catch(expected);
-    if (failure instanceof RaftError && this.#canWork) throw failure;
-    if (this.#canWork) return false;
+    if (failure instanceof RaftError && this.#canWork()) throw failure;
+    if (this.#canWork()) return false;
     this.#onDone();
     return true;
   }
@@ -149,14 +149,14 @@ export class Bumper {
   async #settle(): Promise<void> {
     const group = this.#group;
     await group.catchUp();
-    if (!this.#canWork) return;
+    if (!this.#canWork()) return;
     if (this.#losslessIndex === group.restoredIndex) {
       // If the note is refused, the next pass proposes a bump.
       this.#losslessIndex = undefined;
       return group.propose([{ kind: "administer", change: skipOf(group.restoredIndex) }]);
     }
     const known = await this.#knownFormats();
-    if (!this.#canWork) return;
+    if (!this.#canWork()) return;
     // All members that find the same state choose the same index, so that only one bump counts.
     const index = Math.max(group.restoredIndex, settledIndexOf(this.#machine.admin) + 1);
     const old = [...known].filter(([, format]) => format < bumpFormat).map(([id]) => id);

@@ -52,14 +52,14 @@ export class FormatUpgrader {
     this.#options = options;
     this.#runner = new ChoreRunner(group, {
       name: "upgrade-format",
-      dueAt: () => (this.#isBehind || this.#owesLimits ? -Infinity : Infinity),
+      dueAt: () => (this.#isBehind() || this.#owesLimits() ? -Infinity : Infinity),
       pass: () => this.#pass(),
       retryMs: surveyMs,
     });
   }
 
   get waitsFor(): FormatStatus["waitsFor"] {
-    return this.#isBehind ? this.#waitsFor : [];
+    return this.#isBehind() ? this.#waitsFor : [];
   }
 
   /**
@@ -103,11 +103,11 @@ export class FormatUpgrader {
     this.#runner.plan();
   }
 
-  get #isBehind(): boolean {
+  #isBehind(): boolean {
     return !this.#group.isRejoining && this.#machine.format < this.#options.formatMax;
   }
 
-  get #owesLimits(): boolean {
+  #owesLimits(): boolean {
     const { history } = this.#options;
     const { ledTerm } = this.#group;
     const hasTarget =
@@ -117,7 +117,7 @@ export class FormatUpgrader {
 
   async #pass(): Promise<boolean> {
     const eventCount = this.#eventCount;
-    const isDone = await (this.#owesLimits ? this.#limit() : this.#upgrade()).catch(expected);
+    const isDone = await (this.#owesLimits() ? this.#limit() : this.#upgrade()).catch(expected);
     if (eventCount !== this.#eventCount) return true;
     if (isDone instanceof RaftError) throw isDone;
     return isDone;
@@ -130,7 +130,7 @@ export class FormatUpgrader {
     // The leader catches up first, because the log may have more members or keys than it has
     // applied.
     if (ledTerm !== none) await group.catchUp();
-    if (!this.#isBehind) return true;
+    if (!this.#isBehind()) return true;
     const { isBlank } = this.#machine;
     const { index, members } = group.replica.members.list();
     const said = new Map<NodeId, number>();

@@ -104,7 +104,8 @@ export class Views {
     const scope = this.deadlineOf(options);
     const { consistency, stalenessMsMax, atLeast = 0 } = options;
     if (!isAnyAge(options)) {
-      await this.#group.catchUp({ consistency, stalenessMsMax, ...scope.left });
+      const { signal, timeoutMs } = scope.left;
+      await this.#group.catchUp({ consistency, stalenessMsMax, signal, timeoutMs });
       if (this.#checkpoints.mayBeOverdue) await this.#checkpoints.untilCurrent(scope);
     }
     return checkKept(await this.reach(atLeast, scope), atLeast);

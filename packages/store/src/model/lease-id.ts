@@ -1,9 +1,15 @@
 import type { Random } from "@quorate/runtime";
 import type { LeaseId } from "./keys.ts";
 
+/** The id that was last found to be valid. All locks of a process name the same lease. */
+let validId = "0000000000000001";
+
 /** Whether `id` can name a lease. */
 export function isLeaseId(id: unknown): boolean {
-  return typeof id === "string" && /^(?!0{16})[0-9a-f]{16}$/.test(id);
+  if (id === validId) return true;
+  if (typeof id !== "string" || !/^(?!0{16})[0-9a-f]{16}$/.test(id)) return false;
+  validId = id;
+  return true;
 }
 
 /** Draws the id of a new lease: a positive number of 63 bits, as etcd's clients expect. */
@@ -36,6 +42,9 @@ function idOf(first: number, second: number): LeaseId {
 /** The character codes of an id that is being made. */
 const codes = Array.from("7f00000000000000", (digit) => digit.charCodeAt(0));
 
+/** The id that was made last. A put asks for its number several times, and parsing costs as much as making. */
+const newest = { id: "", number: 0 };
+
 /** The id with this number among those that the store itself gives. A drawn one is hardly ever the same. */
 export function numberedLeaseId(number: number): LeaseId {
   // `toString` is slow for large numbers, and joined strings would take twice the memory.
@@ -45,11 +54,13 @@ export function numberedLeaseId(number: number): LeaseId {
     codes[8 - place] = codeOfDigit((high >> (4 * place)) & 0xf);
     codes[15 - place] = codeOfDigit((low >> (4 * place)) & 0xf);
   }
-  return String.fromCharCode(...codes);
+  newest.number = number;
+  return (newest.id = String.fromCharCode(...codes));
 }
 
 /** The number from which `numberedLeaseId` makes `id`, or 0 if there is none. */
 export function numberOfLease(id: LeaseId): number {
+  if (id === newest.id) return newest.number;
   if (id.length !== 16 || id.charCodeAt(0) !== 0x37 || id.charCodeAt(1) !== 0x66) return 0;
   let number = 0;
   for (let at = 2; at < 16; at++) {

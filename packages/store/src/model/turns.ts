@@ -1,5 +1,6 @@
 // How the updates of one key ask for turns. A request travels as a comparison that always holds, so it
 // changes no state, and members that know nothing of turns apply the transaction like any other.
+import { lastOf } from "@quorate/core";
 import type { ByteString } from "./bytes.ts";
 import type { Comparison, TransactionOperation } from "./operations.ts";
 
@@ -47,7 +48,7 @@ export function bareTurnRequest(request: TurnRequest): TransactionOperation {
 
 /** Returns the request that `transaction` makes, if any. */
 export function turnRequestIn(transaction: TransactionOperation): TurnRequest | undefined {
-  const last = transaction.comparisons.at(-1);
+  const last = lastOf(transaction.comparisons);
   if (last?.target !== "version" || last.is !== "!=") return undefined;
   const { key, operand } = last;
   if (operand < operandBase || operand >= operandEnd) return undefined;

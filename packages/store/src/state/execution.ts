@@ -8,6 +8,7 @@ import type {
   Operation,
   OperationResult,
   PutOperation,
+  RangeRequest,
   TransactionOperation,
 } from "../model/operations.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
@@ -24,8 +25,9 @@ export class Execution {
   readonly #index: LogIndex;
   readonly #slicer: TimeSlicer;
   readonly #startMs: number;
-  /** The transactions whose comparisons hold. */
-  #succeeding: Set<TransactionOperation> | undefined;
+  /** Whether the comparisons hold, for each transaction that will run, in the order in which they begin. */
+  #decisions: boolean[] | undefined;
+  #begunCount = 0;
   #resultBytes = 0;
 
   /** The implicit leases that it begins count from `startMs`, or are undated if that is `Infinity`. */
@@ -36,6 +38,19 @@ export class Execution {
     this.#slicer = slicer;
   }
 
+  /**
+   * Carries out a put or the delete of one key, which are too short to yield, and so need no generator.
+   * Returns undefined for any other operation.
+   */
+  atOnce(operation: Operation): OperationResult | undefined {
+    if (operation.kind === "put") return this.put(operation);
+    if (operation.kind !== "delete" || operation.end !== undefined) return undefined;
+    const old = currentOf(this.#state, operation.key);
+    const previous: KeyValue[] = [];
+    if (old !== undefined) this.#remove(old, operation, previous);
+    return { kind: "delete", count: old === undefined ? 0 : 1, previous };
+  }
+
   /** If this throws a `RaftError`, nothing has changed. */
   *run(operation: Operation): Work<OperationResult> {
     const { history, implicit } = this.#state;
@@ -43,7 +58,7 @@ export class Execution {
     const { lastNumber } = implicit;
     try {
       if (operation.kind === "transaction") yield* this.#decide(operation);
-      return yield* this.#perform(operation);
+      return this.atOnce(operation) ?? (yield* this.#perform(operation));
     } catch (error) {
       while (history.end > end) {
         this.#state.undo();
@@ -57,33 +72,33 @@ export class Execution {
   /** Chooses all branches before anything changes. */
   *#decide(transaction: TransactionOperation): Work {
     const holds = yield* allHold(this.#state, transaction, this.#slicer);
-    if (holds) (this.#succeeding ??= new Set()).add(transaction);
+    (this.#decisions ??= []).push(holds);
     for (const operation of holds ? transaction.success : transaction.failure) {
       if (operation.kind === "transaction") yield* this.#decide(operation);
     }
   }
 
-  *#perform(operation: Operation): Work<OperationResult> {
-    switch (operation.kind) {
-      case "put":
-        return this.put(operation);
-      case "delete":
-        return yield* this.#delete(operation);
-      case "range": {
-        const found = yield* findRange(this.#state, operation, this.#slicer);
-        for (const entry of found.entries) this.#returned(entry);
-        return { kind: "range", ...found };
-      }
-      case "transaction": {
-        const succeeded = this.#succeeding?.has(operation) === true;
-        const results: OperationResult[] = [];
-        for (const inner of succeeded ? operation.success : operation.failure) {
-          results.push(yield* this.#perform(inner));
-          if (this.#slicer.spend(1)) yield;
-        }
-        return { kind: "transaction", succeeded, results };
-      }
+  /** Carries out what `atOnce` does not. */
+  #perform(operation: Operation): Work<OperationResult> {
+    assert(operation.kind !== "put", "a put is carried out at once");
+    if (operation.kind === "transaction") return this.#transact(operation);
+    return operation.kind === "range" ? this.#read(operation) : this.#deleteRange(operation);
+  }
+
+  *#transact(transaction: TransactionOperation): Work<OperationResult> {
+    const succeeded = this.#decisions?.[this.#begunCount++] === true;
+    const results: OperationResult[] = [];
+    for (const inner of succeeded ? transaction.success : transaction.failure) {
+      results.push(this.atOnce(inner) ?? (yield* this.#perform(inner)));
+      if (this.#slicer.spend(1)) yield;
     }
+    return { kind: "transaction", succeeded, results };
+  }
+
+  *#read(request: RangeRequest): Work<OperationResult> {
+    const { entries, more, count } = yield* findRange(this.#state, request, this.#slicer);
+    for (const entry of entries) this.#returned(entry);
+    return { kind: "range", entries, more, count };
   }
 
   /** Carries out a put as `run` would, but at once, because a put is too short to yield. */
@@ -115,23 +130,22 @@ export class Execution {
     return ttlMs === undefined ? { kind: "put", previous } : { kind: "put", previous, lease };
   }
 
-  *#delete(operation: DeleteOperation): Work<OperationResult> {
-    const state = this.#state;
+  *#deleteRange(operation: DeleteOperation): Work<OperationResult> {
     const previous: KeyValue[] = [];
     let count = 0;
-    const remove = (old: Version): boolean => {
-      state.change(old, tombstone(old.key, state.revision + 1, this.#index));
-      this.#slicer.add(4);
+    yield* eachKey(this.#state, operation, this.#slicer, (old) => {
+      this.#remove(old, operation, previous);
       count += 1;
-      if (operation.previous === true) previous.push(this.#returned(old.toEntry()));
       return true;
-    };
-    if (operation.end !== undefined) yield* eachKey(state, operation, this.#slicer, remove);
-    else {
-      const old = currentOf(state, operation.key);
-      if (old !== undefined) remove(old);
-    }
+    });
     return { kind: "delete", count, previous };
+  }
+
+  /** Deletes the key of `old`, and adds it to `previous` if `operation` asks for that. */
+  #remove(old: Version, operation: DeleteOperation, previous: KeyValue[]): void {
+    this.#state.change(old, tombstone(old.key, this.#state.revision + 1, this.#index));
+    this.#slicer.add(4);
+    if (operation.previous === true) previous.push(this.#returned(old.toEntry()));
   }
 
   /** Counts `entry` towards the result, which has to fit into a frame. */

@@ -38,18 +38,28 @@ export class Hash implements Hashed {
   /** The last word is padded with zeros: add the length separately. */
   bytes(bytes: Bytes): this {
     const whole = bytes.length & ~3;
+    if (typeof bytes === "string") this.#wordsOfString(bytes, whole);
+    else this.#wordsOfArray(bytes, whole);
+    let word = 0;
+    for (let at = whole; at < bytes.length; at++) word = (word << 8) | byteAt(bytes, at);
+    return whole < bytes.length ? this.word(word) : this;
+  }
+
+  #wordsOfString(bytes: string, end: number): void {
+    for (let at = 0; at < end; at += 4) this.word(wordOfString(bytes, at));
+  }
+
+  /** A loop that also sees strings would check the type of `bytes` for each word. */
+  #wordsOfArray(bytes: Uint8Array, end: number): void {
     let first = this.#first;
     let second = this.#second;
-    for (let at = 0; at < whole; at += 4) {
-      const word = typeof bytes === "string" ? wordOfString(bytes, at) : wordOfArray(bytes, at);
+    for (let at = 0; at < end; at += 4) {
+      const word = wordOfArray(bytes, at);
       first = nextFirst(first, word);
       second = nextSecond(second, word);
     }
     this.#first = first;
     this.#second = second;
-    let word = 0;
-    for (let at = whole; at < bytes.length; at++) word = (word << 8) | byteAt(bytes, at);
-    return whole < bytes.length ? this.word(word) : this;
   }
 }
 

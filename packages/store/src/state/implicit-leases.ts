@@ -1,4 +1,4 @@
-import { assert, at } from "@quorate/core";
+import { assert, at, lastOf } from "@quorate/core";
 import type { ByteString } from "../model/bytes.ts";
 import type { LeaseId } from "../model/keys.ts";
 import { numberedLeaseId, numberOfLease } from "../model/lease-id.ts";
@@ -123,7 +123,7 @@ export class ImplicitLeases<Item extends Keyed> {
   /** Adds a lease with a greater number than all others, and returns its id. `attach` gives it its key. */
   add(number: number, ttlMs: number, isWindow: boolean, endsAt: number): LeaseId {
     const chunk = this.#own(this.#placeWithRoom());
-    chunk.fields.push(number, 2 * ttlMs + Number(isWindow), endsAt);
+    chunk.fields.push(number, 2 * ttlMs + (isWindow ? 1 : 0), endsAt);
     const slot = chunk.items.push(unattached) - 1;
     chunk.count += 1;
     this.#count(chunk, slot, 1);
@@ -307,6 +307,8 @@ export class ImplicitLeases<Item extends Keyed> {
   /** The place of the last chunk that begins with `number` or a lesser one, or else 0. */
   #placeFor(number: number): number {
     const chunks = this.#chunks;
+    const last = lastOf(chunks);
+    if (last !== undefined && number >= numberAt(last, 0)) return chunks.length - 1;
     let low = 1;
     for (let high = chunks.length; low < high;) {
       const middle = (low + high) >> 1;
@@ -317,7 +319,7 @@ export class ImplicitLeases<Item extends Keyed> {
   }
 
   #placeWithRoom(): number {
-    const last = this.#chunks.at(-1);
+    const last = lastOf(this.#chunks);
     if (last !== undefined && last.items.length < slotCountMax) return this.#chunks.length - 1;
     const chunks = this.#ownChunks();
     // The copy of a full chunk takes less memory.
@@ -390,6 +392,9 @@ function earliestEndOf(chunk: Chunk): number {
 
 /** The first slot whose number is not less than `number`. */
 function slotFor(chunk: Chunk, number: number): number {
+  // Numbers are consecutive, unless other writes came between them, or the chunk was rebuilt.
+  const guess = Math.min(number - numberAt(chunk, 0), chunk.items.length - 1) | 0;
+  if (guess >= 0 && numberAt(chunk, guess) === number) return guess;
   let low = 0;
   for (let high = chunk.items.length; low < high;) {
     const middle = (low + high) >> 1;

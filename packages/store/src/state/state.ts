@@ -178,7 +178,7 @@ export class State implements View {
   get hasSurplus(): boolean {
     const { history } = this;
     if (history.start === history.end) return false;
-    const keptRevision = this.#isOverLimits ? this.revision : this.compactedRevision;
+    const keptRevision = this.#isOverLimits() ? this.revision : this.compactedRevision;
     return history.revisionAt(history.start) < keptRevision;
   }
 
@@ -325,7 +325,7 @@ export class State implements View {
     if (this.clock !== undefined) pourCheckpoint(this.clock, hash);
   }
 
-  get #isOverLimits(): boolean {
+  #isOverLimits(): boolean {
     const { history, limits } = this;
     return history.end - history.start > limits.countMax || this.historyBytes > limits.bytesMax;
   }
@@ -342,7 +342,7 @@ export class State implements View {
       history.shift();
       this.#countPast(version.key, version, -1);
       this.#values.release(version);
-    } while (place < end && this.#isOverLimits && history.bulkAt(history.start) === bulk);
+    } while (place < end && this.#isOverLimits() && history.bulkAt(history.start) === bulk);
     this.compactedRevision = Math.max(this.compactedRevision, revision + place);
     return 0.5 + (place - first) / 8;
   }
@@ -367,9 +367,11 @@ export class State implements View {
     if (added !== undefined) this.#keyTotals.count(added, 1);
     const had = from?.lease ?? noLease;
     const has = to?.lease ?? noLease;
-    if (had !== has && had !== noLease) this.#detach(had, key);
-    if (to === undefined || has === noLease || this.implicit.attach(has, to)) return;
-    if (had !== has) this.#attach(has, key);
+    // The new lease comes first, since it has just been added, and so needs no search.
+    const isImplicit = to !== undefined && has !== noLease && this.implicit.attach(has, to);
+    if (had === has) return;
+    if (had !== noLease) this.#detach(had, key);
+    if (has !== noLease && !isImplicit) this.#attach(has, key);
   }
 
   #attach(id: LeaseId, key: ByteString): void {
