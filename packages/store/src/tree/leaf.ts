@@ -53,6 +53,12 @@ export function removeItems<Item extends Keyed>(
   gone: readonly Item[],
   first: number,
 ): number {
+  if (first === gone.length - 1 && items[place] === gone[first]) {
+    // This moves the later items at once, and does not set a length, which calls into V8's runtime.
+    items.splice(place, 1);
+    heads.splice(place, 1);
+    return 1;
+  }
   let count = 0;
   for (; place < items.length; place++) {
     const item = at(items, place);
@@ -79,7 +85,8 @@ function keyAt(items: readonly Keyed[], place: number): string {
 }
 
 function prefixLengthOf(items: readonly Keyed[]): number {
-  if (items.length === 0) return 0;
+  // The prefix of a single key would be all of it, and would not outlast the next insertion.
+  if (items.length < 2) return 0;
   const first = keyAt(items, 0);
   const last = keyAt(items, items.length - 1);
   let length = 0;

@@ -53,6 +53,8 @@ export class Tree<Item extends Keyed> {
   /** The places on the way to `#sought`, from the root down: a key often changes right after it was read. */
   readonly #path: number[] = [];
   #sought: string | undefined;
+  /** The item that has the key `#sought`, if there is one. */
+  #found: Item | undefined;
 
   /** By default, every item weighs 1. */
   constructor(measure: Measure<Item> = counting) {
@@ -74,6 +76,7 @@ export class Tree<Item extends Keyed> {
   }
 
   get(key: string): Item | undefined {
+    if (key === this.#sought) return this.#found;
     let node = this.#root;
     let depth = 0;
     for (; node.children !== undefined; depth++) {
@@ -84,13 +87,12 @@ export class Tree<Item extends Keyed> {
     const place = placeFor(node, key);
     this.#path[depth] = place;
     this.#sought = key;
-    return itemAt(node, place, key);
+    return (this.#found = itemAt(node, place, key));
   }
 
   /** Adds `item`, in place of any that has its key. */
   set(item: Item): void {
-    if (item.key !== this.#sought) this.get(item.key);
-    this.#sought = undefined;
+    this.#seekToChange(item.key);
     const root = this.#own(this.#root);
     this.#root = root;
     this.#set(root, item, 0);
@@ -111,9 +113,7 @@ export class Tree<Item extends Keyed> {
    */
   deleteAll(items: readonly Item[]): void {
     for (let first = 0; first < items.length;) {
-      const { key } = at(items, first);
-      if (key !== this.#sought) this.get(key);
-      this.#sought = undefined;
+      this.#seekToChange(at(items, first).key);
       this.#root = this.#own(this.#root);
       first += this.#delete(this.#root, items, first, 0);
       if (this.#root.children?.length === 1) this.#root = at(this.#root.children, 0);
@@ -126,6 +126,12 @@ export class Tree<Item extends Keyed> {
    */
   walk(walk: Walk): Iterable<readonly Item[]> {
     return walk.from < walk.to ? walkBelow(this.#root, walk, true, true) : [];
+  }
+
+  /** Leaves the way to `key` in `#path`, for a change after which it is no longer valid. */
+  #seekToChange(key: string): void {
+    this.get(key);
+    this.#sought = this.#found = undefined;
   }
 
   /** Returns by how much the weight grew. */
