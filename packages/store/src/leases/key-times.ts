@@ -1,3 +1,4 @@
+import { lastOf } from "@quorate/core";
 import type { Checkpoint } from "../state/view.ts";
 import { type AppliedCheckpoint, appliedCheckpoint } from "./times.ts";
 
@@ -21,7 +22,8 @@ export class KeyTimes {
   /** The last reading of the group's clock in the log. */
   reading: AppliedCheckpoint | undefined;
   #undated: Beginning[] = [];
-  #undatedDueAt = Infinity;
+  /** Undefined if it has to be found again. */
+  #undatedDueAt: number | undefined = Infinity;
 
   /** When this member has applied the leases that the log has not dated yet, in order. */
   get undated(): readonly Readonly<Beginning>[] {
@@ -30,7 +32,7 @@ export class KeyTimes {
 
   /** The earliest time at which one of those runs out. */
   get undatedDueAt(): number {
-    return this.#undatedDueAt;
+    return (this.#undatedDueAt ??= Math.min(...this.#undated.map(({ dueAt }) => dueAt)));
   }
 
   onClock(checkpoint: Checkpoint, now: number, wall: number): void {
@@ -40,8 +42,8 @@ export class KeyTimes {
   onUndated(number: number, ttlMs: number, now: number): void {
     const at = Math.ceil(now);
     const dueAt = at + ttlMs;
-    const last = this.#undated.at(-1);
-    this.#undatedDueAt = Math.min(this.#undatedDueAt, dueAt);
+    const last = lastOf(this.#undated);
+    this.#undatedDueAt = Math.min(this.undatedDueAt, dueAt);
     if (last === undefined || (last.at < at && this.#undated.length < beginningCountMax)) {
       this.#undated.push({ first: number, last: number, at, dueAt });
       return;
@@ -54,9 +56,11 @@ export class KeyTimes {
   /** Call this when the log has dated all leases up to the number `last`. */
   onDated(last: number): void {
     const undated = this.#undated;
-    if ((undated[0]?.last ?? Infinity) > last) return;
-    this.#undated = undated.filter((beginning) => beginning.last > last);
-    this.#undatedDueAt = Math.min(...this.#undated.map(({ dueAt }) => dueAt));
+    // One command dates hundreds of beginnings, each in a step of its own.
+    while (undated[0] !== undefined && undated[0].last <= last) {
+      undated.shift();
+      this.#undatedDueAt = undefined;
+    }
   }
 
   /** Returns a time by which the undated lease with `number` had begun. */
