@@ -8,6 +8,7 @@ import {
   type PlainCommand,
   type PlainResult,
 } from "../format/plain.ts";
+import { readerOf } from "../format/reader.ts";
 import {
   failureOf,
   type StepFailure,
@@ -32,6 +33,7 @@ import {
 } from "../model/operations.ts";
 import { turnRequestIn } from "../model/turns.ts";
 import { allHold, Execution } from "../state/execution.ts";
+import { Hash } from "../state/hash.ts";
 import type { State } from "../state/state.ts";
 import { type Change, plainKey, tombstone, type Version } from "../state/version.ts";
 import {
@@ -52,6 +54,12 @@ type TimeStep = Extract<Step, { kind: "clock" | "date" | "expire-keys" | "drop-w
 /** What commands do to a state. That depends on the log alone, and not on where the work is interrupted. */
 export class Applier {
   readonly state: State;
+  /**
+   * One instance of each class whose others live only while an entry is applied. Without them, V8 would
+   * forget their shapes when it tries to free memory, as it does in an idle process, and would discard all
+   * compiled code that uses them.
+   */
+  readonly specimens: readonly object[];
   readonly #slicer: TimeSlicer;
   readonly #observer: MachineObserver;
   readonly #results = new Writer();
@@ -64,6 +72,7 @@ export class Applier {
     this.state = state;
     this.#slicer = slicer;
     this.#observer = observer;
+    this.specimens = [readerOf(new Uint8Array(0)), new Hash(), this.#execution(none)];
   }
 
   /** Returns the result. Throws `unsupported_version` for a command that other members may be applying. */
