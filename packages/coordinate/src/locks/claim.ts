@@ -75,7 +75,7 @@ export class KeyClaim {
   readonly #shared: ClaimLease;
   readonly #unuse: () => void;
   /** The cleanups to run when the signal aborts. */
-  readonly #endings: (() => void)[] = [];
+  #endings: (() => void)[] = [];
   #state: "absent" | "unknown" | "present" = "absent";
   /** Whether the last delete was refused as `busy`. */
   #wasRefused = false;
@@ -191,7 +191,9 @@ export class KeyClaim {
   }
 
   #end(makeReason: () => unknown): void {
-    for (const end of this.#endings.splice(0)) end();
+    const endings = this.#endings;
+    this.#endings = [];
+    for (const end of endings) end();
     this.signal.abort(this.hasRun ? () => withUnknownOutcome(makeReason()) : makeReason);
   }
 

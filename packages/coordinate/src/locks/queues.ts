@@ -67,6 +67,8 @@ export class Queues {
   /** The reads of holders that are under way. Calls that give up together share one. */
   readonly #lookups = new Map<string, Promise<string | undefined>>();
   #serial = 0;
+  /** The millisecond of the last key, and its text: V8 is slow to convert a number of that size. */
+  #last = { ms: NaN, text: "" };
 
   constructor(claims: KeyClaims) {
     this.#claims = claims;
@@ -77,9 +79,8 @@ export class Queues {
    * wait.
    */
   take(request: QueueRequest, options: CallOptions): Promise<KeyClaim | undefined> {
-    const { clock } = this.#claims.connection.platform;
     const keyFor = (lease: LeaseId): ByteString =>
-      `${request.prefix}${sortable(clock.wall())}-${lease}-${sortable(++this.#serial)}`;
+      `${request.prefix}${this.#timeText()}-${lease}-${sortable(++this.#serial)}`;
     const establish = (claim: KeyClaim): Promise<boolean> => this.#enter(request, claim);
     const obstacle = (): Obstacle => this.#obstacle(request);
     const { subject, ttlMs, outlastsExit, activity } = request;
@@ -87,6 +88,13 @@ export class Queues {
       { subject, ttlMs, outlastsExit, activity, keyFor, establish, obstacle },
       options,
     );
+  }
+
+  /** Returns the time of day as a key has it. */
+  #timeText(): string {
+    const ms = Math.floor(this.#claims.connection.platform.clock.wall());
+    if (ms !== this.#last.ms) this.#last = { ms, text: sortable(ms) };
+    return this.#last.text;
   }
 
   #obstacle(request: QueueRequest): Obstacle {
