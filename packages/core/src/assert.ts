@@ -27,7 +27,8 @@ export function unreachable(value: never): never {
 
 /** Returns the element at `offset`, which must exist. */
 export function at<T>(array: readonly T[], offset: number): T {
-  if (offset >= 0 && offset < array.length) return array[offset] as T;
+  const element = array[offset];
+  if (element !== undefined || (offset >= 0 && offset < array.length)) return element as T;
   throw new AssertionError("the offset is inside the array");
 }
 

@@ -170,7 +170,7 @@ export class EntryList {
    * at least `from`.
    */
   lastFitting(from: LogIndex, to: LogIndex, bytesMax: number): LogIndex {
-    if (from >= this.#oldEnd && this.bytesOf(from, to) <= bytesMax) return to;
+    if (from === to || (from >= this.#oldEnd && this.bytesOf(from, to) <= bytesMax)) return to;
     let end = from;
     for (let bytes = this.bytesAt(from); end < to; end++) {
       bytes += this.bytesAt(end + 1);

@@ -1,7 +1,7 @@
 // `@quorate/core` within this repository: what users get, and what only our own packages may use.
 export * from "./index.ts";
 
-export { assert, at, lastOf, unreachable } from "./assert.ts";
+export { assert, at, dropFirst, lastOf, sliceOf, unreachable } from "./assert.ts";
 export { hexOf, joinChunks, sameBytes, viewOf } from "./bytes.ts";
 export { completeOptions } from "./complete-options.ts";
 export { ascending } from "./conf-state.ts";

@@ -151,8 +151,9 @@ export class Log {
 
   /** The term of the entry at `index`, or undefined if the log does not reach there. */
   termAt(index: LogIndex): Term | undefined {
-    if (index === this.base.index) return this.base.term;
-    if (index < this.base.index || index > this.lastIndex) return undefined;
+    const base = this.#base;
+    if (index === base.index) return base.term;
+    if (index < base.index || index > this.lastIndex) return undefined;
     return this.#termOf(index);
   }
 
@@ -207,7 +208,9 @@ export class Log {
     // Changes are rare, but are looked for all the time, also among millions of entries yet to be applied.
     const outline = this.#outline;
     if (after < outline.lastIndex && outline.hasChange(after, to)) return true;
-    const end = Math.min(to, this.#entries.changeIndexMax);
+    const { changeIndexMax } = this.#entries;
+    if (after >= changeIndexMax) return false;
+    const end = Math.min(to, changeIndexMax);
     for (let index = Math.max(after, outline.lastIndex) + 1; index <= end; index++) {
       if (this.#entries.kindAt(index) === "conf-change") return true;
     }

@@ -32,6 +32,7 @@ export function allVoters(voters: Voters): NodeId[] {
 
 /** The highest index that both majorities have acknowledged (§5.3, thesis §4.3). */
 export function committedIndex(voters: Voters, matchIndex: (id: NodeId) => LogIndex): LogIndex {
+  if (voters.outgoing.size === 0) return majorityIndex(voters.incoming, matchIndex);
   return Math.min(
     majorityIndex(voters.incoming, matchIndex),
     majorityIndex(voters.outgoing, matchIndex),

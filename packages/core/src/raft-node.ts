@@ -74,6 +74,11 @@ export class RaftNode {
     return leaderOf(this.#state);
   }
 
+  /** A value that stays the same object only as long as `role`, `term` and `leader` stay the same. @internal */
+  get roleMark(): object {
+    return this.#state.role;
+  }
+
   get commitIndex(): LogIndex {
     return this.#state.commitIndex;
   }
@@ -464,6 +469,7 @@ export class RaftNode {
   /** Checks the invariants of this node's state, and throws an `AssertionError` if one is broken. */
   check(): void {
     checkState(this.#state);
+    this.#tracker.check();
   }
 
   #changed(): void {

@@ -1,4 +1,4 @@
-import { at, dropFirst, lastOf, sliceOf } from "./assert.ts";
+import { assert, at, dropFirst, lastOf, sliceOf } from "./assert.ts";
 import { noteSynced } from "./backoff.ts";
 import { countOwnVote } from "./election.ts";
 import type { Entry } from "./entry.ts";
@@ -49,6 +49,8 @@ export class ReadyTracker {
   #offer: Offer | undefined;
   /** Whether nothing has changed since `#offer` was created. */
   #offerIsCurrent = false;
+  /** Whether nothing has changed since `hasReady` was false. A driver asks several times for each event. */
+  #isKnownIdle = false;
   /** The number of the newest Ready created so far. */
   #madeNumber = 0;
   /** The accepted Readys that have not been reported durable, oldest first. */
@@ -97,6 +99,7 @@ export class ReadyTracker {
   /** Notes that the state has changed: the Ready on offer may no longer be all there is to do. */
   changed(): void {
     this.#offerIsCurrent = false;
+    this.#isKnownIdle = false;
     if (this.#held !== undefined) this.#holdIfHanded(this.#held);
   }
 
@@ -112,13 +115,14 @@ export class ReadyTracker {
 
   /** Whether a Ready would have anything to do. */
   get hasReady(): boolean {
-    const state = this.#state;
-    return (
-      !state.outbox.isEmpty ||
-      hasUnhandedWrite(state) ||
-      hasApplicable(state) ||
-      hasDueAppends(state)
-    );
+    if (this.#isKnownIdle) return false;
+    this.#isKnownIdle = !hasWork(this.#state);
+    return !this.#isKnownIdle;
+  }
+
+  /** Throws an `AssertionError` if work has arisen without a call of `changed`. */
+  check(): void {
+    assert(!this.#isKnownIdle || !hasWork(this.#state), "a node that seems idle has nothing to do");
   }
 
   /** What must be done now. */
@@ -320,6 +324,13 @@ export class ReadyTracker {
     }
     if (state.role.kind === "leader") announceChange(state, state.role, watched);
   }
+}
+
+/** Whether the next Ready has anything to do. */
+function hasWork(state: RaftState): boolean {
+  return (
+    !state.outbox.isEmpty || hasUnhandedWrite(state) || hasApplicable(state) || hasDueAppends(state)
+  );
 }
 
 /** Whether the next Ready has something to write. */

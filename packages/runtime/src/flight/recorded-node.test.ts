@@ -12,6 +12,7 @@ const reads = [
   "id",
   "term",
   "role",
+  "roleMark",
   "leader",
   "commitIndex",
   "commitNotices",
