@@ -88,9 +88,18 @@ export class Leadership {
 
   /** Whether this node leads a group of one: nobody relies on it to go on. */
   get isAlone(): boolean {
-    const { role, confState } = this.#rooms.node;
-    const { voters, votersOutgoing, learners } = confState;
-    return role === "leader" && voters.length + votersOutgoing.length + learners.length === 1;
+    const { node } = this.#rooms;
+    const { voters, votersOutgoing, learners } = node.confState;
+    return voters.length + votersOutgoing.length + learners.length === 1 && node.role === "leader";
+  }
+
+  /** Whether `observe` has nothing to do until the core's role, term, leader or configuration changes. */
+  get isSettled(): boolean {
+    return (
+      this.#handover === undefined &&
+      this.#retirement === undefined &&
+      !this.#rooms.members.mayHaveWitness
+    );
   }
 
   /** Whether a group on a host must not go idle. */
@@ -252,7 +261,7 @@ export class Leadership {
     if (hasCause || inquiry.isSurveying) this.#consult({ apply, isPriorityDue });
   }
 
-  /** The core may have changed. Call this before reporting a new role. */
+  /** The core may have changed. Call this before reporting a new role. See also `isSettled`. */
   observe(): void {
     this.#handover?.observe();
     if (this.#handover?.isOver === true) this.#handover = undefined;

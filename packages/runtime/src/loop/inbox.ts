@@ -1,5 +1,7 @@
 import {
+  type AppendEntries,
   type AppendEntriesRejection,
+  type AppendEntriesResponse,
   at,
   isMember,
   type Message,
@@ -147,6 +149,24 @@ export class Inbox {
     if (message.from !== from) {
       throw new RaftError("stranger", `node ${from} sent a message of node ${message.from}`);
     }
+    if (message.kind === "append-entries" || message.kind === "append-entries-response") {
+      this.#onReplication(message);
+    } else this.#onControl(message);
+  }
+
+  /** Takes one of the two kinds of message that every write causes. Only a few rooms need to see them. */
+  #onReplication(message: AppendEntries | AppendEntriesResponse): void {
+    const { witnesses, leadership } = this.#rooms;
+    if (witnesses.own?.ignores(message) === true) return;
+    const isAppend = message.kind === "append-entries" && message.entries.length > 0;
+    if (!isAppend || !this.#isBehind()) this.#step(message);
+    witnesses.onMessage(message);
+    leadership.own.onMessage(message);
+    this.#schedule?.onMessage?.(message);
+  }
+
+  /** Takes a message of any other kind. */
+  #onControl(message: Message): void {
     if (withFrames.has(message.kind)) {
       throw new RaftError("invalid_message", `${message.kind} comes in frames of its own`);
     }
@@ -157,9 +177,8 @@ export class Inbox {
     // A node whose state machine is far behind declines the leadership.
     if (message.kind === "timeout-now" && state.lag.isStalled) return;
     if (members.isFutile(message) || witness?.ignores(message) === true) return;
-    const isAppend = message.kind === "append-entries" && message.entries.length > 0;
     if (message.kind === "append-entries-rejection") this.#stepRejection(message);
-    else if (!isAppend || !this.#isBehind()) this.#step(message);
+    else this.#step(message);
     this.#rooms.witnesses.onMessage(message);
     observer.onMessage(message);
     leadership.own.onMessage(message);

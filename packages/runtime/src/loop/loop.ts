@@ -1,6 +1,7 @@
 import {
   asError,
   at,
+  type ConfState,
   type Entry,
   type LogIndex,
   type Message,
@@ -101,6 +102,9 @@ export class ReplicaLoop {
   #restored: Restorable | undefined;
   /** Whether the last batch of applied entries consisted only of commands. */
   #wereCommands = false;
+  /** The core's `roleMark` and configuration when they were last observed. */
+  #observedRole: object | undefined;
+  #observedConf: ConfState | undefined;
   readonly #pumpNow = (): void => this.#pump();
   readonly #pumpEvent = (): void => this.resume(this.#pumpNow);
   readonly #onLeadershipEnded = (): LeadershipEnd | undefined =>
@@ -249,8 +253,18 @@ export class ReplicaLoop {
     state.queue.install(snapshots.receiver.restorable(snapshot));
   }
 
-  /** Reports a new leader or role, and lets work that waited for a leader continue. */
+  /** Lets the rooms follow the core's role and configuration. Most events change neither. */
   #observe(): void {
+    const { roleMark, confState } = this.#node;
+    const isKnown = roleMark === this.#observedRole && confState === this.#observedConf;
+    if (isKnown && this.#removedBy === none && this.rooms.leadership.own.isSettled) return;
+    this.#observedRole = roleMark;
+    this.#observedConf = confState;
+    this.#observeRole();
+  }
+
+  /** Reports a new leader or role, and lets work that waited for a leader continue. */
+  #observeRole(): void {
     const { events, roleMonitor, background, leadership, snapshots, calls } = this.rooms;
     leadership.own.observe();
     snapshots.sender.observe();
@@ -431,7 +445,8 @@ export class ReplicaLoop {
    * since they would send heartbeats.
    */
   isSilent(): boolean {
-    return this.#node.role === "leader" && this.rooms.disk.guard.givesWay;
+    const { guard } = this.rooms.disk;
+    return guard.isFull && this.#node.role === "leader" && guard.givesWay;
   }
 
   /** Whether the replica refuses commands for lack of room on its disk. */

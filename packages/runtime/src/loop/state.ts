@@ -26,7 +26,7 @@ export type FinalState = Exclude<ReplicaState, { readonly kind: "running" | "ful
 
 /** Whether the state is final. */
 export function isOver({ kind }: ReplicaState): boolean {
-  return kind === "removed" || kind === "failed" || kind === "closed";
+  return kind !== "running" && kind !== "full";
 }
 
 /** Returns why a replica in `state` accepts no call, or undefined if it accepts calls. */

@@ -40,7 +40,7 @@ export class ReplicaTicks {
   /** Decides after a pump when the next ticks come, and whether their timer keeps the process alive. */
   adjust(): void {
     this.#ticker?.keepAlive(!this.#rooms.leadership.own.isAlone);
-    this.#ticker?.setStride(this.schedule?.stride(this.#isCalm()) ?? 1);
+    if (this.schedule !== undefined) this.#ticker?.setStride(this.schedule.stride(this.#isCalm()));
   }
 
   stop(): void {

@@ -155,6 +155,7 @@ export class Members {
    * too many witnesses.
    */
   isFutile(message: Message): boolean {
+    if (this.#rooms.node.lastIndex !== none) return false;
     const isCandidacy = message.kind === "pre-vote" || message.kind === "request-vote";
     if (!isCandidacy || message.last.index !== none) return false;
     return this.founded !== undefined || this.refusesFounding;
@@ -356,6 +357,7 @@ export class Members {
 
   /** Does what can be done now. Called after the core has changed, and at least once per tick. */
   observe(): void {
+    if (this.#operations.size === 0 && !this.#recorder.hasNews(this.#membership.table)) return;
     if (this.#membership.table.origin === undefined) this.#recallOrigin();
     for (const operation of this.#operations) {
       operation.advance();

@@ -60,14 +60,15 @@ export class PacedNetwork extends WrappedNetwork {
     const pacing: Receiver = {
       ...passingOn(receiver),
       onFrame: (from, frame) => {
-        this.#links.get(from)?.onHeard(frame.payload.length);
-        const completed = this.#take(from, frame);
-        if (completed !== undefined) {
-          for (const whole of completed) receiver.onFrame(from, whole);
-          return;
+        const link = this.#links.get(from);
+        link?.onHeard(frame.payload.length);
+        if (frame.type === "raft") {
+          this.#setPaced(from, link, announcedPieceForm(frame.payload));
+          return receiver.onFrame(from, frame);
         }
-        if (frame.type === "raft") this.#setPaced(from, announcedPieceForm(frame.payload));
-        receiver.onFrame(from, frame);
+        const completed = this.#take(from, frame);
+        if (completed === undefined) receiver.onFrame(from, frame);
+        else for (const whole of completed) receiver.onFrame(from, whole);
       },
       onConnected: (peer, log) => {
         // The peer may have restarted, perhaps with an older version.
@@ -111,7 +112,7 @@ export class PacedNetwork extends WrappedNetwork {
 
   override close(): Promise<void> {
     this.#connected.clear();
-    for (const peer of this.#links.keys()) this.#setPaced(peer, undefined);
+    for (const [peer, link] of this.#links) this.#setPaced(peer, link, undefined);
     this.#readers.clear();
     return super.close();
   }
@@ -136,8 +137,8 @@ export class PacedNetwork extends WrappedNetwork {
     this.#links.delete(peer);
   }
 
-  #setPaced(peer: NodeId, announced: PieceForm | undefined): void {
-    const link = this.#links.get(peer);
+  /** Replaces the present `link` to `peer`, unless it has the form that the peer has `announced`. */
+  #setPaced(peer: NodeId, link: PacedLink | undefined, announced: PieceForm | undefined): void {
     // A peer that asks for "own-frames" may not accept the other form. If this network cannot carry those
     // frames, the peer gets no pieces.
     const form = announced === "own-frames" && !this.#carriesPieces ? undefined : announced;

@@ -34,8 +34,9 @@ export class ApplyBacklog {
    * Counts what was committed since the last call, unless it is already applied, or covered by a snapshot.
    */
   count(): void {
-    const { appliedIndex, commitIndex, snapshot } = this.#node;
+    const { commitIndex } = this.#node;
     if (commitIndex <= this.#countedIndex) return;
+    const { appliedIndex, snapshot } = this.#node;
     const doneIndex = Math.max(appliedIndex, snapshot?.index ?? none);
     if (doneIndex >= this.#countedIndex) this.#meter.reset(doneIndex);
     else this.#meter.forget(doneIndex);
