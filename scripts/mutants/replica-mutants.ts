@@ -13,8 +13,8 @@ export const spotMutants: readonly Mutant[] = [
     patches: [
       {
         file: diskQueue,
-        find: "{ reset: ready.snapshot, entries: ready.entries }",
-        replace: "{ reset: undefined, entries: ready.entries }",
+        find: "ready.snapshot, ready.entries",
+        replace: "undefined, ready.entries",
       },
     ],
     why: "The log on the disk goes on behind a hole that a snapshot stands for.",
@@ -39,8 +39,8 @@ export const spotMutants: readonly Mutant[] = [
     patches: [
       {
         file: diskQueue,
-        find: "addWork(batch, later);",
-        replace: "addWork(batch, { reset: undefined, entries: later.entries });",
+        find: "later.reset, later.entries",
+        replace: "undefined, later.entries",
       },
     ],
     why: "What came while the disk was full is added to what it refused, but for the new beginning.",

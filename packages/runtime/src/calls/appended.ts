@@ -1,4 +1,4 @@
-import type { LogIndex } from "@quorate/core";
+import { type LogIndex, sliceOf } from "@quorate/core";
 import type { Proposal } from "./proposal.ts";
 
 /**
@@ -35,9 +35,9 @@ export class AppendedProposals {
     if (end === from) return none;
     // Cutting only once half of the array is gone keeps the cost per command constant.
     const isCut = 2 * end >= all.length;
-    if (isCut) this.#proposals = all.slice(end);
+    if (isCut) this.#proposals = sliceOf(all, end);
     this.#takenCount = isCut ? 0 : end;
-    return from === 0 && end === all.length ? all : all.slice(from, end);
+    return from === 0 && end === all.length ? all : sliceOf(all, from, end);
   }
 
   /** Removes and returns those from `index` on. */

@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import { newEntry } from "@quorate/core";
+import { newEntry, RaftError } from "@quorate/core";
 import { openWal, type OpenedWal } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -40,7 +40,7 @@ function roomsWith(
     reserve,
     node: { status: () => ({ voters: [1] }) },
     loop: { onDiskState() {}, onStorageFailed: (error) => expect.unreachable(String(error)) },
-    leadership: { own: { health: { disk: { during: (write) => write } } } },
+    leadership: { own: { health: { disk: { onBegun() {}, onEnded() {} } } } },
     snapshots: {
       snapshotter: {
         get isBusy() {
@@ -234,3 +234,31 @@ test("DiskGuard does not repeat an early snapshot that has failed before the log
   await guard.stop();
   await log.close();
 });
+
+test.each([
+  { refusalCount: 0, calls: "begun ended written" },
+  { refusalCount: 1, calls: "begun ended begun ended written" },
+  { refusalCount: 2, calls: "begun ended begun ended refused" },
+])(
+  "DiskGuard reports the end of each attempt to write, after $refusalCount refusals",
+  async ({ refusalCount, calls }) => {
+    const opened = await openWal(new MemoryDisk(), growingOptions);
+    const rooms = roomsWith(opened, {});
+    const seen: string[] = [];
+    const monitor = rooms.leadership.own.health.disk;
+    vi.spyOn(monitor, "onBegun").mockImplementation(() => void seen.push("begun"));
+    vi.spyOn(monitor, "onEnded").mockImplementation(() => void seen.push("ended"));
+    const append = vi.spyOn(opened.wal, "append");
+    for (let count = 0; count < refusalCount; count++) {
+      append.mockRejectedValueOnce(new RaftError("disk_full", "the disk is full"));
+    }
+    const guard = new DiskGuard(rooms, undefined);
+    await guard.append({ entries: [], hardState: { term: 1, vote: 0, commitIndex: 0 } }).then(
+      () => seen.push("written"),
+      () => seen.push("refused"),
+    );
+    expect(seen.join(" ")).toBe(calls);
+    await guard.stop();
+    await opened.wal.close();
+  },
+);

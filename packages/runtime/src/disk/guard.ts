@@ -75,7 +75,8 @@ export class DiskGuard {
   /** Whether the current write has met a transient error. */
   #isRetrying = false;
   readonly #afterAppend = (): void => {
-    const { log, reserve } = this.#rooms;
+    const { log, reserve, leadership } = this.#rooms;
+    leadership.own.health.disk.onEnded();
     this.#isRetrying = false;
     // Only once after a wait: if there is no room for a segment, empty writes would follow without a pause.
     if (this.#isWaiting && log.isLeavingSparse) this.#rooms.disk.queue.writeEmptyNext();
@@ -198,13 +199,14 @@ export class DiskGuard {
     );
   }
 
-  /** Makes one attempt to write, and measures it for this voter's health. */
+  /** Makes one attempt to write. It is measured for this voter's health, so the caller must report its end. */
   #write(append: Append, makesDo: boolean): Promise<void> {
     const { log, leadership } = this.#rooms;
     const how = { makesDo, untilRoom: this.#waitForSpace, untilRetry: this.#waitToRetry };
     const write = log.append(append, how);
     leadership.turn?.onWrite(write);
-    return leadership.own.health.disk.during(write);
+    leadership.own.health.disk.onBegun();
+    return write;
   }
 
   /** Whether a snapshot is being written, either this replica's own or one from the leader. */
@@ -240,10 +242,17 @@ export class DiskGuard {
   }
 
   async #appendInNeed(append: Append, error: unknown): Promise<void> {
+    const monitor = this.#rooms.leadership.own.health.disk;
+    monitor.onEnded();
     this.#isRetrying = false;
     if (!isDiskFull(error) || this.#isStopped) throw error;
     await this.#freeSpace();
-    await this.#write(append, true);
+    try {
+      await this.#write(append, true);
+    } catch (again) {
+      monitor.onEnded();
+      throw again;
+    }
     this.#afterAppend();
   }
 

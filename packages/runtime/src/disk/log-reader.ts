@@ -123,7 +123,7 @@ export class LogReader {
 
   /** Evicts the oldest applied entries, if they take too much memory. */
   evict(): void {
-    if (this.#meter.bytesAfter(none) <= this.#tailBytes) return;
+    if (this.#meter.bytes <= this.#tailBytes) return;
     const index = this.#meter.indexLeaving(this.#tailBytes * (1 - stepShare));
     this.#meter.restartAfter(index);
     this.#rooms.node.evict(index);

@@ -20,12 +20,6 @@ export class DiskMonitor {
   #writingTicks: Ticks = 0;
   /** How many ticks the write before it took. */
   #previousTicks: Ticks = 0;
-  readonly #onEnded = (): void => {
-    const now = this.#clock.now();
-    this.#isWriting = false;
-    this.#previousTicks = this.#writingTicks;
-    this.#times.add(now - this.#begunAt, now);
-  };
 
   /** `timeoutTicks` is how long a write may take. */
   constructor(timeoutTicks: Ticks, clock: Clock, times: WriteTimes) {
@@ -48,13 +42,19 @@ export class DiskMonitor {
     return this.#isWriting ? this.#writingTicks : 0;
   }
 
-  /** Watches a write and returns its result. There is only one at a time. */
-  during<T>(write: Promise<T>): Promise<T> {
+  /** A write has begun. There is only one at a time. */
+  onBegun(): void {
     this.#isWriting = true;
     this.#begunAt = this.#clock.now();
     this.#writingTicks = 0;
-    write.then(this.#onEnded, this.#onEnded);
-    return write;
+  }
+
+  /** The write has succeeded or failed. */
+  onEnded(): void {
+    const now = this.#clock.now();
+    this.#isWriting = false;
+    this.#previousTicks = this.#writingTicks;
+    this.#times.add(now - this.#begunAt, now);
   }
 
   onTicks(count: Ticks): void {

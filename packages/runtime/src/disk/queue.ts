@@ -9,6 +9,7 @@ import {
   none,
   RaftError,
   type Ready,
+  sliceOf,
   totalEntryBytes,
 } from "@quorate/core";
 import type { RoomsWith } from "../base/rooms.ts";
@@ -26,6 +27,8 @@ interface Batch {
   entries: Entry[];
   messages: Message[];
   bytes: number;
+  /** The hard state that is written with them. It is chosen when the write begins. */
+  hardState: HardState | undefined;
 }
 
 /**
@@ -52,8 +55,6 @@ export class DiskQueue {
   #writing: Batch | undefined;
   /** The latest hard state that has not been part of a write yet. */
   #hardState: HardState | undefined;
-  /** The hard state that is part of the current write. */
-  #writingHardState: HardState | undefined;
   /** Settles when the current write is over; never rejects. */
   #inFlight: Promise<void> = Promise.resolve();
   #full = false;
@@ -85,7 +86,7 @@ export class DiskQueue {
     if (ready.hardState !== undefined) this.#hardState = ready.hardState;
     if (ready.entries.length > 0 || ready.mustSync) {
       this.#queued ??= newBatch(ready.number);
-      addWork(this.#queued, { reset: ready.snapshot, entries: ready.entries });
+      addWork(this.#queued, ready.snapshot, ready.entries);
     }
     const batch = this.#queued ?? this.#writing;
     if (batch === undefined) {
@@ -133,7 +134,7 @@ export class DiskQueue {
 
   #begin(batch: Batch, hardState: HardState | undefined): void {
     this.#writing = batch;
-    this.#writingHardState = hardState;
+    batch.hardState = hardState;
     const { entries, reset } = batch;
     const { runs, disk, instrumentation } = this.#rooms;
     const append = { entries, hardState, reset, records: runs.recordsOf(entries) };
@@ -167,13 +168,13 @@ export class DiskQueue {
     // The refused batch is queued again, in front of whatever has arrived meanwhile.
     const later = this.#queued;
     if (later !== undefined) {
-      addWork(batch, later);
+      addWork(batch, later.reset, later.entries);
       batch.number = later.number;
       hold(batch, later.messages);
     }
     this.#writing = undefined;
     this.#queued = batch;
-    this.#hardState ??= this.#writingHardState;
+    this.#hardState ??= batch.hardState;
     this.#retry = this.#rooms.clock.setTimer(this.#rooms.options.diskFullRetryMs, () =>
       this.#rooms.loop.resumeAtOnce(() => this.#tryAgain()),
     );
@@ -186,14 +187,11 @@ export class DiskQueue {
 }
 
 function newBatch(number: number): Batch {
-  return { number, reset: undefined, entries: [], messages: [], bytes: 0 };
+  return { number, reset: undefined, entries: [], messages: [], bytes: 0, hardState: undefined };
 }
 
 /** Adds work to the next write. If the log starts again, earlier entries are no longer written. */
-function addWork(
-  batch: Batch,
-  { reset, entries }: { readonly reset: EntryId | undefined; readonly entries: readonly Entry[] },
-): void {
+function addWork(batch: Batch, reset: EntryId | undefined, entries: readonly Entry[]): void {
   if (reset !== undefined) {
     batch.reset = { term: reset.term, index: reset.index };
     batch.entries.length = 0;
@@ -230,7 +228,7 @@ function hold(batch: Batch, messages: readonly Message[]): void {
 
 /** Returns `list` with `more` added. For an empty list it copies `more`, since `push` over-allocates. */
 function joined<T>(list: T[], more: readonly T[]): T[] {
-  if (list.length === 0) return more.slice();
+  if (list.length === 0) return sliceOf(more);
   for (const item of more) list.push(item);
   return list;
 }

@@ -1,5 +1,6 @@
 import {
   assert,
+  at,
   type Entry,
   ignoreError,
   type LogIndex,
@@ -127,8 +128,10 @@ export class Snapshotter {
   /** Counts applied entries. */
   onEntriesApplied(entries: readonly Entry[]): void {
     this.compactor.add(entries);
-    const last = entries.findLast(({ kind }) => kind === "command");
-    if (last !== undefined) this.#setLastCommand(last.term, last.index);
+    for (let offset = entries.length - 1; offset >= 0; offset--) {
+      const { kind, term, index } = at(entries, offset);
+      if (kind === "command") return this.#setLastCommand(term, index);
+    }
   }
 
   /** Starts a snapshot if one is due. Call this after entries were applied, or a snapshot restored. */

@@ -1,12 +1,14 @@
 import {
   assert,
   at,
+  dropFirst,
   type Entry,
   isHollow,
   lastOf,
   type LogIndex,
   none,
   RaftError,
+  sliceOf,
   type Snapshot,
 } from "@quorate/core";
 import type { LoopWith } from "../base/rooms.ts";
@@ -132,14 +134,8 @@ export class ApplyQueue<Query, Answer> {
     if (entries.length === 0) return;
     assert(!isHollow(at(entries, 0)), "commands are applied with their data");
     const last = lastOf(this.#steps);
-    if (last?.kind !== "apply") {
-      const step: Step = { kind: "apply", entries: entries.slice() };
-      // An empty array would grow by many slots.
-      if (last === undefined) this.#steps = [step];
-      else this.#steps.push(step);
-      return;
-    }
-    for (const entry of entries) last.entries.push(entry);
+    if (last?.kind !== "apply") this.#steps.push({ kind: "apply", entries: sliceOf(entries) });
+    else for (const entry of entries) last.entries.push(entry);
   }
 
   /** Queues a snapshot that replaces the log up to its index, after everything that was queued before. */
@@ -181,7 +177,7 @@ export class ApplyQueue<Query, Answer> {
         return;
       }
       if (this.#askingCount > 0) return;
-      this.#steps.shift();
+      dropFirst(this.#steps, 1);
       if (step.kind === "apply") this.#apply(this.#takeBatch(step.entries));
       else void this.#restore(step.from);
       if (!this.#isBusy()) this.#askReady();
@@ -288,7 +284,7 @@ export class ApplyQueue<Query, Answer> {
   }
 
   #apply(entries: readonly Entry[]): void {
-    const commands = entries.every(isCommand) ? entries.slice() : entries.filter(isCommand);
+    const commands = commandsOf(entries);
     this.#busy = "apply";
     if (commands.length > 0) this.#pace?.begin();
     let results: readonly Uint8Array[] | PromiseLike<readonly Uint8Array[]>;
@@ -431,6 +427,15 @@ function applying(commands: readonly Entry[]): string {
   const first = at(commands, 0).index;
   const last = at(commands, commands.length - 1).index;
   return first === last ? `applying log index ${first}` : `applying log index ${first} to ${last}`;
+}
+
+/** Returns the commands among `entries`, in an array that the state machine may change. */
+function commandsOf(entries: readonly Entry[]): Entry[] {
+  // V8 often fails to inline the callback of `every`, which then costs several times as much as this loop.
+  for (let offset = 0; offset < entries.length; offset++) {
+    if (!isCommand(at(entries, offset))) return entries.filter(isCommand);
+  }
+  return sliceOf(entries);
 }
 
 function isCommand({ kind }: Entry): boolean {

@@ -35,6 +35,11 @@ export class LogMeter {
     this.#lastIndex = index;
   }
 
+  /** The size of all that was counted since the last restart, in bytes. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   /** Counts the next entry. */
   add(index: LogIndex, bytes: number): void {
     assert(index > this.#lastIndex, "entries are counted in order");
