@@ -295,7 +295,10 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     if (!this.#leads()) return;
     const { count } = this.ensureWindow();
     if (count > 0) this.#queue.serveUpTo(this.#rooms.node.appliedIndex, this.#rooms.clock.now());
-    if (this.#queue.window.count < count) [this.#open, this.#isStalled] = [undefined, false];
+    if (this.#queue.window.count < count) {
+      this.#open = undefined;
+      this.#isStalled = false;
+    }
     if (this.#lack !== "memory") this.release();
   }
 

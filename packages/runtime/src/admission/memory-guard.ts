@@ -226,8 +226,9 @@ export class MemoryGuard {
 
   /** How much memory the entries after `index` take. Evicted ones take none. */
   #logBytesAfter(index: LogIndex): number {
-    const bytes = this.#rooms.snapshots.compactor.bytesAfter(this.#inMemoryAfter(index));
-    return bytes + this.#logCountAfter(index) * entryMemoryBytes;
+    const { node, snapshots } = this.#rooms;
+    const after = this.#inMemoryAfter(index);
+    return snapshots.compactor.bytesAfter(after) + (node.lastIndex - after) * entryMemoryBytes;
   }
 
   /**

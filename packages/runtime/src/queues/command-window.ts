@@ -237,13 +237,15 @@ export class CommandWindow {
   hasRoom(weight: number, leftMs: number, clock: Pick<Clock, "now">): boolean {
     const count = this.#count;
     if (count === 0 || this.#isProbing) return count === 0;
-    const spareMs = this.#spareMs(leftMs);
+    const { fixedMs } = this;
+    const spareMs = this.#spareMs(leftMs, fixedMs);
     // A second command keeps the group busy while the first is answered, so it only needs the time.
-    const queueMs = count === 1 ? Infinity : this.#queueMs();
+    const queueMs = count === 1 ? Infinity : this.#queueMs(fixedMs);
     if (!this.#fitsWeight(weight, Math.min(queueMs, spareMs), leftMs, clock)) return false;
     const { apply } = this.#options;
     if (apply === undefined) return true;
-    return this.#fitsApply(apply.cost, Math.min(queueMs, this.#workMs(apply, spareMs)), clock);
+    const workMs = this.#workMs(apply, spareMs, fixedMs);
+    return this.#fitsApply(apply.cost, Math.min(queueMs, workMs), clock);
   }
 
   /** Adds a command of `weight`, at a later `position` than all before it. */
@@ -287,7 +289,8 @@ export class CommandWindow {
   serveUpTo(position: number, now: number): number {
     const oldest = this.#first;
     if (oldest === undefined || oldest.position > position) return 0;
-    const [before, count] = [this.#served, this.#count];
+    const before = this.#served;
+    const count = this.#count;
     let newest = oldest;
     while (this.#first !== undefined && this.#first.position <= position) {
       newest = this.#first;
@@ -358,8 +361,7 @@ export class CommandWindow {
    * For how long a command with `leftMs` may queue. Holding it back costs up to a round trip, so unless the
    * group is overloaded, it may always join a queue that is short beside the fixed delay.
    */
-  #spareMs(leftMs: number): number {
-    const { fixedMs } = this;
+  #spareMs(leftMs: number, fixedMs: number): number {
     if (this.#state === "overloaded") return overloadedShare * (leftMs - fixedMs);
     return Math.max(queuedShare * (leftMs - fixedMs), (1 - queuedShare) * fixedMs);
   }
@@ -368,9 +370,9 @@ export class CommandWindow {
    * For how long `apply` may be expected to work on the commands before one with `spareMs`. If their cost may
    * be mere jitter, only a larger call can show that, so a short timeout must not keep the calls small.
    */
-  #workMs({ cost, workShare }: ApplyCosts, spareMs: number): number {
+  #workMs({ cost, workShare }: ApplyCosts, spareMs: number, fixedMs: number): number {
     const isInDoubt = cost.hasLine && !cost.isSteep && this.#state !== "overloaded";
-    return isInDoubt ? Math.max(spareMs, fixedFactor * this.fixedMs) : workShare * spareMs;
+    return isInDoubt ? Math.max(spareMs, fixedFactor * fixedMs) : workShare * spareMs;
   }
 
   /** Whether links and disks take another `weight` within `queueMs`. */
@@ -437,8 +439,8 @@ export class CommandWindow {
     this.#isProbing = false;
   }
 
-  #queueMs(): number {
-    return queueMsOf(this.#state, this.#options.queueMs, this.fixedMs);
+  #queueMs(fixedMs = this.fixedMs): number {
+    return queueMsOf(this.#state, this.#options.queueMs, fixedMs);
   }
 
   #change(weight: number, count: number): void {
