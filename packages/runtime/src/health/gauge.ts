@@ -66,6 +66,8 @@ export class Gauge {
   /** The latest periods that have ended, the oldest first. */
   #periods: readonly Period[] = [];
   #open: Durations | undefined;
+  /** Whether no period was known when the open one began. */
+  #isFirstPeriod = false;
   /** The time for which the measurements of the open period stand, and their sum weighted by that time. */
   #spanMs = 0;
   #weightedSum = 0;
@@ -87,16 +89,13 @@ export class Gauge {
 
   add(ms: number, now: number): void {
     this.#beganAt ??= now;
-    if (now >= this.#endsAt) {
-      this.#endPeriod(now);
-      this.#endsAt = (now < this.#endsAt + periodMs ? this.#endsAt : now) + periodMs;
-    }
+    if (now >= this.#endsAt) this.#beginPeriod(now);
     (this.#open ??= new Durations()).add(Math.max(0, ms));
     const spanMs = Math.min(now - this.#addedAt, ms + idleMsMax);
     this.#spanMs += spanMs;
     this.#weightedSum += spanMs * ms;
     this.#addedAt = now;
-    if (this.#periods.length === 0) this.#usualMs = Math.min(this.#usualMs, ms);
+    if (this.#isFirstPeriod) this.#usualMs = Math.min(this.#usualMs, ms);
     const isStalled = isMuchLess(this.#usualMs, ms);
     this.#stalls ??= new StallMeter(now);
     if (isStalled) {
@@ -157,6 +156,13 @@ export class Gauge {
   #openMs(): number {
     const averageMs = this.#spanMs > 0 ? this.#weightedSum / this.#spanMs : 0;
     return Math.max(averageMs, this.#open?.quantile(share) ?? 0);
+  }
+
+  /** Apart from `add`, since V8 would otherwise compile its callers again when the first period ends. */
+  #beginPeriod(now: number): void {
+    this.#endPeriod(now);
+    this.#isFirstPeriod = this.#periods.length === 0;
+    this.#endsAt = (now < this.#endsAt + periodMs ? this.#endsAt : now) + periodMs;
   }
 
   #endPeriod(now: number): void {

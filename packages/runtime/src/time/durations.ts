@@ -19,7 +19,10 @@ export class Durations {
 
   add(ms: number): void {
     if (ms > this.#longest) this.#longest = ms;
-    if (this.#count++ % this.#stride !== 0) return;
+    if (this.#count++ % this.#stride === 0) this.#keep(ms);
+  }
+
+  #keep(ms: number): void {
     if (this.#kept.length === countMax) {
       this.#kept = this.#kept.filter((_, place) => place % 2 === 0);
       this.#stride *= 2;
