@@ -16,8 +16,8 @@ export interface Count {
 }
 
 /**
- * With these, V8 compiles and collects on the main thread, and at the same points in every run. It never
- * collects the whole heap unasked: that would add a fifth to one count, and nothing to the next.
+ * With these, V8 compiles and collects on the main thread, and at the same points in every run. It collects the
+ * whole heap only for the sake of buffers: else that would add a fifth to one count, and nothing to the next.
  */
 const v8Flags = [
   "--predictable",
@@ -28,6 +28,7 @@ const v8Flags = [
   "--initial-old-space-size=2000",
   "--no-incremental-marking",
   "--no-memory-reducer",
+  "--no-allocation-site-pretenuring",
   "--expose-gc",
 ];
 

@@ -111,7 +111,7 @@ export const loads: Readonly<Record<string, Load>> = {
   "many-writes": { start: writers(256), warmUpCount: 1500, count: 400 },
   "lone-put": { start: users("alone", put), warmUpCount: 15_000, count: 2000 },
   "many-puts": { start: users("all", put), warmUpCount: 300, count: 100 },
-  "lone-lock": { start: users("alone", lock), warmUpCount: 10_000, count: 1000 },
+  "lone-lock": { start: users("alone", lock), warmUpCount: 20_000, count: 1000 },
   "many-locks": { start: users("all", lock), warmUpCount: 150, count: 50 },
   "lone-limit": { start: users("alone", limit), warmUpCount: 15_000, count: 2000 },
   "lone-read": {

@@ -13,7 +13,7 @@ const taskMs = 0.03;
 /** An event loop in virtual time. It runs until the process ends. */
 export class Loop implements Clock {
   #now = 0;
-  /** The timers, the earliest last. */
+  /** A binary heap, since a store sets and cancels a timer for most calls. */
   readonly #timers: Due[] = [];
   #tasks: (() => void)[] = [];
   #doneCount = 0;
@@ -29,8 +29,28 @@ export class Loop implements Clock {
 
   setTimer(delayMs: number, work: () => void): Timer {
     const timer: Due = { at: this.#now + delayMs, work, cancel: () => (timer.work = undefined) };
-    this.#timers.splice(this.#timers.findLastIndex(({ at }) => at > timer.at) + 1, 0, timer);
+    const timers = this.#timers;
+    let place = timers.length;
+    for (let parent; (parent = timers[(place - 1) >> 1]) && parent.at > timer.at;) {
+      timers[place] = parent;
+      place = (place - 1) >> 1;
+    }
+    timers[place] = timer;
     return timer;
+  }
+
+  #dropFirstTimer(): void {
+    const timers = this.#timers;
+    const last = timers.pop();
+    if (last === undefined || timers.length === 0) return;
+    for (let place = 0; ;) {
+      const left = 2 * place + 1;
+      const next = (timers[left + 1]?.at ?? Infinity) < (timers[left]?.at ?? 0) ? left + 1 : left;
+      const child = timers[next];
+      if (child === undefined || child.at >= last.at) return void (timers[place] = last);
+      timers[place] = child;
+      place = next;
+    }
   }
 
   defer(work: () => void): void {
@@ -39,14 +59,14 @@ export class Loop implements Clock {
 
   /** Runs one task, and comes back once all promises have reacted to it. */
   readonly step = (): void => {
-    const timer = this.#timers[this.#timers.length - 1];
+    const timer = this.#timers[0];
     const task = this.#tasks[this.#doneCount];
     if (task !== undefined && (timer === undefined || timer.at > this.#now)) {
       if (++this.#doneCount === 64) [this.#tasks, this.#doneCount] = [this.#tasks.slice(64), 0];
       this.#now += taskMs;
       task();
     } else if (timer !== undefined) {
-      this.#timers.pop();
+      this.#dropFirstTimer();
       this.#now = Math.max(this.#now, timer.at);
       timer.work?.();
     }
