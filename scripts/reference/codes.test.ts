@@ -51,7 +51,7 @@ test("the reference has every finding once, in the order of the code, with a sev
 
 test.for(["Errors", "Findings"])("%s: each is explained, and leads to a symptom", (part) => {
   for (const { code, anchor, cells } of entriesOf(part)) {
-    expect(cells.at(-1), code).toMatch(/^.{30,}\.$/);
+    expect(cells.at(-1), code).toMatch(/^.{60,}\.$/);
     expect(symptoms, code).toContainEqual(expect.objectContaining({ anchor }));
   }
 });
