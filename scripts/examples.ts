@@ -12,7 +12,7 @@ export interface Example {
   /** The text after the opening fence. */
   readonly language: string;
   readonly code: string;
-  /** The comments `<!-- name: value -->` before the fence, by name. CONTRIBUTING.md explains them. */
+  /** The comments `<!-- name: value -->` before the fence, by name. manual/blocks.ts explains them. */
   readonly markers?: Readonly<Record<string, string>>;
 }
 

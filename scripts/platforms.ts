@@ -2,6 +2,20 @@ import { platforms, runPlatforms } from "./platforms/stages.ts";
 import { chosenStages, summary } from "./stage.ts";
 
 // `npm run platforms`: installs the package outside the repository, and tries it wherever it should work.
+// `-- --only bun` tries one platform. Node.js 26 is in the first tier, and the others are in the second.
+//
+// - Small programs run in Node.js 20, 22, 24 and 26, Bun, Deno and Chromium. A new check is a file in
+//   platforms/programs, and a line in platforms/trials.ts. The check with a stalled disk holds the system
+//   calls of its program, which needs Linux 5.5 or newer.
+// - The examples for Next.js and NestJS run in the real tools, and esbuild, webpack and Rollup bundle
+//   programs. A check visits an application with `fetchFresh`, since a busy server resets idle connections.
+// - `clone` and `git` build the last commit with npm 12, and install it with the manual's commands.
+//   `npm-10`, `npm-11` and `npm-12` try upgrades and later installs. They need no build, since their git URL
+//   is that of a small repository with the package's scripts.
+// - `windows` and `macos-branches` imitate those systems on Linux. The first needs Wine (`apt-get install
+//   wine wine64`), and takes Node.js for Windows from conda-forge or from `WINDOWS_NODE_BIN`.
+//
+// Runtimes and tools come from the package registry at pinned versions, and stay in node_modules/.cache.
 const stages = chosenStages(platforms, process.argv.slice(2));
 const tally = await runPlatforms(stages, console.log);
 console.log(summary(tally));

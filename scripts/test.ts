@@ -6,6 +6,11 @@ import { isWithin, partOf, type Project } from "./suite/projects.ts";
 import { readTree } from "./tree.ts";
 import { runVitest } from "./vitest-run.ts";
 
+// To save time, `npm test` patches Node.js: its workers get flags of V8, and the processes that tests start
+// load cached bytecode and optimize later. With `LONG=1`, only tests that just compute keep the flags, and
+// only the processes of the upgrade tests optimize later. Transpiled files and the bytecode are cached in
+// node_modules, until the next `npm ci`.
+
 /**
  * The tests of these folders are left to whichever lane is free, so that both lanes end at about the same
  * time. They run little of the code that the others do, so a second process compiles little again.

@@ -1,3 +1,12 @@
+// What packages and fuzzers need beyond the published entries goes into an `internal.ts`. In this
+// repository, that is what `@quorate/core`, `wire`, `wal`, `runtime` and `sim` mean, and
+// `@quorate/client/internal` and so on for the others. Released names that nobody should use are in a
+// `deprecated.ts`, which nothing new joins. A member of a published type that only our packages use has the
+// doc tag "internal", and the bundle's declarations leave it out.
+//
+// `quorate` always means the bundle. So does `@quorate/…` to Node.js, and in the benchmarks and the tests
+// of conformance. Elsewhere it means the source.
+
 /** Something that users import. */
 export interface Subpath {
   /** What follows `quorate/`; `index` for `quorate` itself. */

@@ -8,6 +8,14 @@ import { installed } from "../processes/installed.ts";
 import { needs } from "../suite/needs.ts";
 import { root } from "../tree.ts";
 
+// Call `Machines.create(processes, count)`, and then `start` or `node` for a process, which may listen on
+// any port at `addressOf(id)`. `setLink`, `setLinksOf` and `setAllLinks` give links a delay, losses or a
+// rate at any time, and `setDisk` gives a disk a time for syncs or a rate. `NetworkGroup`, in the
+// benchmarks, runs a group with default options on such machines, loads it, and kills its members.
+//
+// A test that demands a rate of these links or disks, or that no leader changes, needs the whole machine.
+// Call its file `slow-network….long.test.ts`, which puts it into the stage `slow-network`.
+
 /** What a link does to packets. It is perfect in each respect that is left out. */
 export interface LinkQuality {
   readonly roundTripMs?: number;

@@ -3,6 +3,30 @@ import { join } from "node:path";
 import { type Example, examplesIn, isProgram } from "../examples.ts";
 import { root } from "../tree.ts";
 
+// `npm run check` compiles every `ts` block of the manual strictly, and a test runs each in a process of
+// its own: all of them in the second tier, and a sample in `npm test`.
+//
+// A block is a whole program, without `declare`, that contacts no other host. It can import `quorate` and
+// this repository's dev dependencies. It starts in an empty folder with `QUORATE_DISCOVER=local`, unless it
+// calls `openStore`, `startReplica` or `startHost`, which would ignore that variable. It must reach its
+// last line, end at SIGTERM, and print no warning. The ports in `127.0.0.1:PORT`, `localhost:PORT` and
+// `.listen(PORT` are replaced by free ones.
+//
+// A comment `// => TEXT` says what the program prints. The test waits for these texts in order, and `…` in
+// them stands for anything.
+//
+// These markers, each on a line of its own before the fence, change how a block is run:
+//
+// - `<!-- file: NAME -->` saves the block under that name, and does not run it by itself. Another block of
+//   the page must import it, unless it also has `tested in`. If the name ends in `.mjs`, the fence may be
+//   `js`.
+// - `<!-- tested in: PATH -->` says that this test runs the block. It must read the block from the page, or
+//   compare the block with the file that it runs. `savedBlock` gives it a named block as a file.
+// - `<!-- with: servers -->` makes `QUORATE_ENDPOINTS` and `http://127.0.0.1:8001` lead to a running
+//   `quorate serve`. `QUORATE_DISCOVER` is then not set.
+// - `<!-- until: stopped -->` is for a program that loops for ever. It is stopped once it has printed its
+//   texts.
+
 /** Pages of which one test runs every program, and fails if the page gains another. They need no markers. */
 const testedAsWhole: Readonly<Record<string, string>> = {
   "README.md": "packages/app/test/readme.test.ts",
@@ -58,7 +82,7 @@ export function untested(
 function wrongMarkers({ markers = {} }: Example): readonly string[] {
   return Object.entries(markers)
     .filter(([name, value]) => markerValues[name]?.test(value) !== true)
-    .map(([name, value]) => `<!-- ${name}: ${value} --> is no marker that CONTRIBUTING.md lists`);
+    .map(([name, value]) => `<!-- ${name}: ${value} --> is no marker that manual/blocks.ts lists`);
 }
 
 function reasonNotRun(

@@ -5,6 +5,18 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type ProcessOptions, Subprocess } from "./subprocess.ts";
 
+// A test gets its group from `testProcesses`, which closes it afterwards, and prints all output if the test
+// has failed. Benchmarks and tools use `ProcessGroup.with`. Each process is a `Subprocess`.
+//
+// - Start a process with `start` or `node`, or with `fork` for a channel of messages.
+// - `env` adds to the variables of this process, and `inherits` filters those.
+// - Wait with `printed(pattern)`, `firstLine()` or `nextMessage()`, which fail with the output of the
+//   process if it ends first.
+// - End a process with `stop(signal)` or `kill()`. Its output is complete once `exited` has resolved.
+//
+// Open input and a channel can keep a process alive, so it has them only with `input: "open"`, and with
+// `ipc` or `fork`.
+
 export type { ProcessExit, ProcessOptions, Subprocess } from "./subprocess.ts";
 
 /** The processes and temporary directories of a test, a benchmark or a tool, which all end together. */

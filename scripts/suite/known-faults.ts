@@ -1,4 +1,13 @@
 // The faults that are known and not yet mended. CONTRIBUTING.md says how to add one, under "Known faults".
+//
+// A listed test stays as it is, and must fail in every run. Let it await the promise that rejects, since
+// `.resolves` cuts the message short. An entry that names no existing test fails the second tier. The stages
+// that draw new seeds ignore this list, so they can still meet one of its faults.
+//
+// A listed test runs with its file. These commands run the listed seeds, and the listed days:
+//
+//   LONG=1 npx vitest run packages/sim/test/known-faults
+//   LONG=1 npx vitest run packages/app/test/days/days
 
 /** What every entry of the list says. */
 export interface Fault {

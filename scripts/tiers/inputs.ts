@@ -1,6 +1,24 @@
 import { isWithin } from "../suite/projects.ts";
 import { type References, referencesOf, type Texts } from "./references.ts";
 
+// Each result has a fingerprint of its stage's inputs, and a pass is kept only while that fingerprint
+// matches. It covers the stage's command, the major version of Node.js, variables such as `SEED`, and the
+// contents of files, committed or not. If an input is written while the tier runs, the pass is not kept.
+//
+// - A test file repeats the stage that runs it, and `mutants` if a mutant names it.
+// - A page repeats the stages whose code names that page.
+// - Other TypeScript repeats the stages that import it or name its path, directly or not. A package's
+//   source also repeats every stage that uses the bundle.
+// - Data, or a program that nothing imports, repeats the stages that load any code from the same package,
+//   folder of tests or folder of scripts.
+// - Any other file, such as the lock file, repeats every stage.
+//
+// Every change also repeats the stages that search the whole repository: `site`, `long-scripts`, and in the
+// first tier `lint`, `checks`, `package` and `test`. A new commit repeats the stage `git`.
+//
+// If a test lists a folder outside its own, write the path as `../other/folder/`, or add the folder to what
+// its stage `reads` in the plan.
+
 /** What the bundle is made from, and the examples that are built with it. */
 export const product: readonly string[] = ["packages", "bin", "examples", "scripts/bundle.ts"];
 

@@ -3,6 +3,10 @@ import { join } from "node:path";
 import { at, listOf, parseJson, textAt } from "../json.ts";
 import type { Tally } from "../stage.ts";
 
+// A run keeps each stage's log, result, wall time and processor time. The second tier also writes
+// STAGE.tsv, whose columns are the processor time and the wall time in milliseconds, a test file, and one
+// of its tests or `(file)`.
+
 /** The last run of a stage. It has passed if it has no failures. */
 export interface Result extends Tally {
   readonly name: string;

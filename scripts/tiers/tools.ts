@@ -3,6 +3,9 @@ import { outputOf, run } from "../child.ts";
 import { condaProgram, installed, redis } from "../processes/installed.ts";
 import { minio } from "../processes/minio.ts";
 
+// MinIO, Redis, Go, Docker's clients and two Python libraries go into node_modules/.cache. `MINIO_BIN` and
+// `REDIS_BIN` can name your own copies. The other tools are installed on the system, with `apt-get`.
+
 /** What a stage may need besides Node.js. */
 export type Tool =
   | "namespaces"

@@ -11,6 +11,10 @@ import { until } from "../../node/test/until.ts";
 import { heldPort } from "./held-port.ts";
 import { type App, type Machine, newMachine } from "./instances.ts";
 
+// A `Platform` runs a service without lasting disks in a `ProcessGroup`. It gives each process an address,
+// a directory and a record in a name server. It can copy directories, cut processes apart or off their
+// backup target, freeze a second name server, and let machines die while they stay listed.
+
 const firewall = fileURLToPath(new URL("cuts.cjs", import.meta.url));
 const usualName = "peers.test";
 

@@ -19,6 +19,12 @@ import { MemoryGroup, type MemoryProcess, replicaOptionsOf } from "./memory-grou
 import type { ProcessClock } from "./process-clock.ts";
 import { roomsOf } from "./rooms.ts";
 
+// A `Cluster` is the `MemoryGroup` of plain replicas. Its `links` lose, hold or delay single messages.
+//
+// Do not wire the parts of a replica together in a test. Either test one part alone over `fakeRooms`, or
+// open a real replica. For what the interface of a replica can neither show nor cause, each member has the
+// replica's parts in `rooms`, and its core in `raft`.
+
 /** What a test may choose about its replicas. */
 export type ClusterOptions = Partial<ReplicaOptions<JournalQuery, readonly string[]>> & {
   /** The member is a witness, so its journal stays empty. */

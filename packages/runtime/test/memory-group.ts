@@ -11,6 +11,18 @@ import { MemoryDisks } from "./memory-disks.ts";
 import { ProcessClock } from "./process-clock.ts";
 import { promiseJobsDone } from "./promise-jobs.ts";
 
+// A `MemoryGroup` takes the function that opens a node, and gives that function a clock, a network, random
+// numbers and directories. `Members`, in the tests of the store, is a short example. Only tests of the
+// core, or of one part over a bare core, deliver messages themselves.
+//
+// - Start or restart a node with `start`, or with `launch` if no time may pass.
+// - End a node with `stop` in good order, with `kill` as by SIGKILL, or with `crash` as by a power failure.
+// - Pause a process with `clockOf(id).pause()` or `.block(ms)`.
+// - Give a process a wrong clock with `clockOf(id).setRate(rate)`, `.setWall(ms)` or `.suspend()`.
+// - Partition the network or lose frames with `hub.cut`, `hub.isolate` and `hub.meddle`.
+// - Let time pass with `run(ms)`, `until(condition)`, `done(promise)` or `untilLed()`. `settle()` runs only
+//   what needs no time.
+
 /** What a node is opened on. Each start of a node has a new process. */
 export interface MemoryProcess {
   readonly id: NodeId;

@@ -13,6 +13,11 @@ import {
 import type { Host } from "../stage/host.ts";
 import { ScenarioError, LineParser } from "../engine/line-parser.ts";
 
+// In a scenario of the core, messages that no line delivers are lost. A message is identified by its text,
+// or else is the last of its kind on that link, and an impossible line does nothing. So lines can be
+// removed independently. With `host auto`, hosts do all pending work after each line. `converge n1 n2
+// seed=1` heals these nodes, and requires progress. A file with anything meaningless in it is refused.
+
 /** The maximum number of lines in a scenario, where each tick counts as one, and of nodes. */
 const lineCountMax = 1_000_000;
 const nodeCountMax = 99;

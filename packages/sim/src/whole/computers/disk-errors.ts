@@ -2,6 +2,8 @@ import { scatter } from "../ports/scatter.ts";
 import type { CallFault, DiskCall } from "../ports/timed-disk.ts";
 import type { Microseconds } from "../ports/timeline.ts";
 
+// A quarter of the runs that trouble disks also have these errors.
+
 /** A time in which the system fails calls of a disk. */
 export interface DiskErrors {
   readonly until: Microseconds;

@@ -5,6 +5,9 @@ import { type Microseconds, usPerMs } from "../ports/timeline.ts";
 import { wishIn } from "../plan/wish-text.ts";
 import type { Operation } from "./operation.ts";
 
+// Replicas are asynchronous, but their runs are deterministic: after each event only promise jobs run, for
+// a fixed number of rounds, in the order that ECMAScript defines.
+
 /** How a process ends: by itself, leaving the kernel and its caches intact, or in a power failure. */
 export type CrashKind = "kill" | "power";
 

@@ -1,4 +1,6 @@
-// In some runs with leases, the processes of a group do not agree on the options that leases depend on.
+// In half of the runs with leases, the processes of a group do not agree on the options that leases depend on.
+// Election timeouts differ, and change after crashes, and some nodes have no leases at all. Lease reads are
+// checked all the same, also on leaders that have been replaced without knowing it.
 import type { NodeId } from "@quorate/core";
 import { Draw } from "../../engine/draw.ts";
 import type { WholePlan } from "./plan.ts";

@@ -3,6 +3,9 @@ import { keepsVotes } from "../plan/platform-plan.ts";
 import type { PlatformContext } from "./context.ts";
 import type { AppProcess } from "./process.ts";
 
+// Plans in which instances lack processor time pause them so often that little more than recovery is
+// demanded.
+
 /** The platform, as far as it decides whether there is an outage. */
 interface OutagesDeps extends Pick<PlatformContext, "plan" | "conditions" | "checkers"> {
   readonly running: readonly AppProcess[];

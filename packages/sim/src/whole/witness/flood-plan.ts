@@ -1,4 +1,12 @@
 // The parts of a plan in which the witness is small or far away, and the load is too much for it.
+//
+// The witness has 320 to 1,000 KiB of room, links of 48 to 128 KiB/s, or both. A flood would fill that room
+// within two seconds, and is at least twice as fast as the link. These runs have the default timeouts, and
+// some have all the default options. A witness's disk may become full only while other files take room on it.
+//
+// A third of the episodes add the flood to the usual lags, changes and losses, and the others have one fault.
+// If the witness was away or full when a machine is lost, or random faults have struck, the leader may have
+// appended more than fits. The operator then gives the witness a larger disk.
 import { flag, objectOf, oneOf, optional, type Shape, whole } from "@quorate/wire";
 import { Draw } from "../../engine/draw.ts";
 import { defaultOptions } from "../plan/defaults.ts";

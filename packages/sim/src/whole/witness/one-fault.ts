@@ -13,6 +13,22 @@ import type { Operator } from "./operator.ts";
 import { isRefused, type Traffic, type Write } from "./traffic.ts";
 import type { WitnessWorld } from "./world.ts";
 
+// At a random moment of the flood, a follower, the leader or the witness freezes, is cut off, has a stuck
+// disk, is killed, or loses its power. Before that, the leadership may move, a node may be replaced, the
+// witness may restart or have its disk filled by others, or one of four members may be down. The demands
+// are these:
+//
+// - While the members are sound, they take the whole flood, and each write succeeds within an election
+//   timeout.
+// - Once the witness's disk has been full for four election timeouts, or its link far too slow for five,
+//   the leader has the finding `witness_behind`.
+// - After the fault, once the flood has dwindled to one write a second, a write succeeds within eight
+//   election timeouts. If the witness is needed, its link also gets the time for 512 KiB, and for the
+//   writes that were not committed before the fault.
+// - A write may be refused as `disk_full` only if the witness is needed, and the commands that the faulty
+//   member lacks take at least a quarter of its room. A read must then succeed instead.
+// - A node that is lost for good is replaced within the same time, plus 20 election timeouts.
+
 /** Within this many election timeouts, a group must notice a fault, elect a leader, and count its witness. */
 const noticeTimeouts = 8;
 

@@ -7,6 +7,8 @@ import { SkewedClock, trueRatePerMille } from "../ports/skewed-clock.ts";
 import { Timeline } from "../ports/timeline.ts";
 import { Trace } from "../../engine/trace.ts";
 
+// From seed 100 on, the members run typed state in a quarter of the runs.
+
 /** What the members beside a witness run, and the calls that episodes make besides those of its workload. */
 export interface Registers {
   readonly app: App<unknown, unknown>;

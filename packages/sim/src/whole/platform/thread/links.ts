@@ -2,6 +2,11 @@ import { type Batch, Link } from "@quorate/coordinate";
 import { type Microseconds, type Timeline, usPerMs } from "../../ports/timeline.ts";
 import type { EventLoop } from "./event-loop.ts";
 
+// The simulation differs from real threads in three ways. A synchronous question to a stalled member always
+// goes unanswered, even if the stall ends within the 3 s for which it waits. Discovery runs on the member's
+// thread, whereas a user's function `discover` runs on the application's. And the calls of a client reach
+// the member directly, without passing through the application's thread.
+
 /** How long a batch takes from one thread to the other. */
 const crossingUs: Microseconds = 50;
 

@@ -5,6 +5,9 @@ import type { ToleranceChecker } from "../checkers/tolerance.ts";
 import type { Visitors } from "../checkers/visitors.ts";
 import { outcomeOf } from "./client.ts";
 
+// The bound of a tolerance is not checked while clocks are wrong, or just after an instance has joined
+// another group.
+
 /** A process that limits the requests of visitors. */
 interface Server {
   readonly store: Store;

@@ -22,6 +22,13 @@ import { writeWithoutWaiting } from "./pipeliner.ts";
 import { schedule } from "./scheduler.ts";
 import { watch } from "./watcher.ts";
 
+// To add a workload, list an async function of a `Client` beside the others. Its `store` is a `RawStore`
+// whose calls are checked, and `store.connection` has the clock and the life of its process. It may throw a
+// `Violation`. A checker that clients share goes into the `ClientContext`. In a world with users, every
+// call goes through `member.as(caller)`.
+//
+// In a scenario, a line such as `@412ms errand node=2 number=17` begins a workload.
+
 /** One kind of client. */
 export interface Workload {
   readonly label: string;
