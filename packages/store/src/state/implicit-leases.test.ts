@@ -130,3 +130,12 @@ test("leases that end together leave no chunk behind, and the one found last is 
   expect(table.has(numberedLeaseId(7))).toBe(false);
   expect([...table.from(0)]).toEqual([]);
 });
+
+test.for([1, 1_800_000_000_000_001, 1_800_002_400_000_001])(
+  "a listing from the start has the lease with the number %i, as after a restore",
+  (number) => {
+    const table = new ImplicitLeases<Keyed>();
+    table.attach(table.add(number, 1000, false, 5000), itemOf("key"));
+    expect(allOf(table).map((lease) => lease.number)).toEqual([number]);
+  },
+);

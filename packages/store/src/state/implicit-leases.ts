@@ -392,9 +392,6 @@ function earliestEndOf(chunk: Chunk): number {
 
 /** The first slot whose number is not less than `number`. */
 function slotFor(chunk: Chunk, number: number): number {
-  // Numbers are consecutive, unless other writes came between them, or the chunk was rebuilt.
-  const guess = Math.min(number - numberAt(chunk, 0), chunk.items.length - 1) | 0;
-  if (guess >= 0 && numberAt(chunk, guess) === number) return guess;
   let low = 0;
   for (let high = chunk.items.length; low < high;) {
     const middle = (low + high) >> 1;
