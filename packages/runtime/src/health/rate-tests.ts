@@ -7,16 +7,17 @@ import { encodeHealth, rateTestBytes } from "./messages.ts";
 /** The least time between two tests of one link, and the longest that one may take, in milliseconds. */
 const pauseMs = 10_000;
 
-interface Test {
-  readonly beganAt: number;
-  /** The time of this test, or of the one before while this one is under way. */
-  ms: number | undefined;
+interface Link {
+  /** When the latest test began. */
+  testedAt: number;
+  /** The latest test that was answered. */
+  result?: { readonly beganAt: number; readonly ms: number };
 }
 
 /** Finds out whether an idle link is narrow, which small round trips do not show, by one large round trip. */
 export class RateTests {
   readonly #rooms: RoomsWith<"peers">;
-  readonly #tests = new LazyMap<NodeId, Test>();
+  readonly #links = new LazyMap<NodeId, Link>();
 
   constructor(rooms: RoomsWith<"peers">) {
     this.#rooms = rooms;
@@ -24,21 +25,23 @@ export class RateTests {
 
   /** How long the latest test of the link to `id` has taken; undefined if there was none lately. */
   msOf(id: NodeId): number | undefined {
-    const test = this.#tests.get(id);
-    return this.#rooms.clock.now() - (test?.beganAt ?? 0) < 2 * pauseMs ? test?.ms : undefined;
+    const { beganAt = -Infinity, ms } = this.#links.get(id)?.result ?? {};
+    return this.#rooms.clock.now() - beganAt < 2 * pauseMs ? ms : undefined;
   }
 
   /** Tests the link to `id`, unless that was done a moment ago. */
   begin(id: NodeId): void {
     const { clock, peers } = this.#rooms;
-    if (clock.now() - (this.#tests.get(id)?.beganAt ?? -Infinity) < pauseMs) return;
-    const test: Test = { beganAt: clock.now(), ms: this.msOf(id) };
-    this.#tests.set(id, test);
+    const beganAt = clock.now();
+    const link: Link = this.#links.get(id) ?? { testedAt: -Infinity };
+    if (beganAt - link.testedAt < pauseMs) return;
+    link.testedAt = beganAt;
+    this.#links.set(id, link);
     // This is an empty question, followed by spaces.
     const payload = new Uint8Array(rateTestBytes).fill(0x20);
     payload.set(encodeHealth({}));
     const onAnswer = (answer: Uint8Array | RaftError): void => {
-      test.ms = answer instanceof RaftError ? undefined : clock.now() - test.beganAt;
+      if (!(answer instanceof RaftError)) link.result = { beganAt, ms: clock.now() - beganAt };
     };
     peers.requests.ask(
       id,
