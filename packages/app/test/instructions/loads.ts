@@ -101,7 +101,7 @@ function lock(store: Store, key: string): Promise<unknown> {
 }
 
 function limit(store: Store, key: string): Promise<unknown> {
-  return store.rateLimit(key, { limit: 1_000_000, windowMs: 60_000 });
+  return store.rateLimit(`limit/${key}`, { limit: 1_000_000, windowMs: 60_000 });
 }
 
 /** The loads by their names. */
