@@ -163,7 +163,7 @@ export class Witness {
 
   async #answer(leader: NodeId, requestId: number): Promise<void> {
     const rooms = this.#rooms;
-    const { disk, reserveBytes } = this.#rooms.options;
+    const { disk, reserveBytes, segmentBytes = 0 } = this.#rooms.options;
     this.#isMeasuring = true;
     const measure = async (): Promise<number> =>
       (await disk.freeBytes?.().catch(orElse(Infinity))) ?? Infinity;
@@ -175,9 +175,9 @@ export class Witness {
     }
     this.#isMeasuring = false;
     rooms.loop.resume(() => {
-      const offered = rooms.loop.isDiskFull()
-        ? 0
-        : Math.floor(offeredShare * freeBytes - reserveBytes);
+      // Space that is too small for a segment of a fixed length takes no entries.
+      const usableBytes = Math.min(offeredShare * freeBytes, freeBytes - segmentBytes);
+      const offered = rooms.loop.isDiskFull() ? 0 : Math.floor(usableBytes - reserveBytes);
       const bytes = Math.min(Math.max(0, offered), Number.MAX_SAFE_INTEGER);
       rooms.peers.requests.answer(leader, requestId, encodeRoom(bytes));
     });
