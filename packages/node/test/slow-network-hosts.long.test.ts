@@ -5,7 +5,8 @@ import { testProcesses } from "../../../scripts/processes/of-test.ts";
 
 const script = new URL("restarted-host-child.mjs", import.meta.url);
 const count = 32;
-const waitMsMax = 180_000;
+/** The restart takes about three minutes. This limit only ends a test that hangs. */
+const waitMsMax = 480_000;
 
 interface Report {
   readonly warnings: readonly string[];
