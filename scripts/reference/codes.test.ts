@@ -61,16 +61,6 @@ test("the reference leads from a finding to the same symptom as its printed warn
   expect(linked).toEqual(findingCodes.map((code) => sectionOfFinding(code)));
 });
 
-test("each listed warning leads to a symptom, and has only codes that exist", () => {
-  const rows = rowsIn(under(textOf("docs/reference/logs.md"), "Warnings in an application"));
-  expect(rows).not.toEqual([]);
-  for (const [warning = "", , codes = ""] of rows) {
-    const [, anchor] = /troubleshooting\.md#([\w-]+)/.exec(warning) ?? [];
-    expect(symptoms, warning).toContainEqual(expect.objectContaining({ anchor }));
-    expect(codeIn(codes).filter((code) => !isErrorCode(code))).toEqual([]);
-  }
-});
-
 test("the refusals for lack of memory are quoted as the code words them", () => {
   const source = textOf("packages/runtime/src/admission/memory-guard.ts");
   const section = under(troubleshooting, "The store refuses writes because memory is full");

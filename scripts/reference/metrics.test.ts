@@ -1,21 +1,39 @@
-// The tables of metrics are compared with real registries in packages/cli/test/metrics.test.ts and
+// The promised metrics are compared with real registries in packages/cli/test/metrics.test.ts and
 // packages/app/test/hosts-shown.long.test.ts.
 import { expect, test } from "vitest";
-import { documentedMetrics } from "./metrics.ts";
-import { textOf } from "./page.ts";
+import { promisedMetrics, withoutHelp } from "./metrics.ts";
+import { codeIn, rowsIn, textOf, under } from "./page.ts";
 
-test.for(["guides/monitor", "guides/troubleshooting", "reference/metrics"])(
-  "the alerts and the text of %s use only metrics and labels that exist",
-  (page) => {
+const rules = "examples/deploy/prometheus-alerts.yaml";
+
+test.for(["docs/guides/monitor.md", "docs/guides/troubleshooting.md", rules])(
+  "%s uses only metrics and labels that exist",
+  (path) => {
     const labelsOf = new Map(
-      Object.values(documentedMetrics())
+      Object.values(promisedMetrics())
         .flat()
-        .map((line) => /^`(\w+)(?:\{(.*?)\})?`/.exec(line) ?? [])
+        .map((line) => /^(\w+)(?:\{(.*?)\})?/.exec(line) ?? [])
         .map(([, name, labels = ""]) => [name, labels.split(",")]),
     );
     const uses = /(?<![#\w])(quorate_\w+?)(?:_bucket)?\b(?:\{(\w+)!?=)?/g;
-    for (const [use, name, label] of textOf(`docs/${page}.md`).matchAll(uses)) {
+    for (const [use, name, label] of textOf(path).matchAll(uses)) {
       expect(labelsOf.get(name), use).toEqual(expect.arrayContaining(label ? [label] : []));
     }
   },
 );
+
+test("the guide has the first alerts of the shipped rules, with their metrics", () => {
+  const listed = rowsIn(under(textOf("docs/guides/monitor.md"), "Alerts")).map(
+    ([alert = "", metrics = ""]) => codeIn(alert + metrics),
+  );
+  const shipped = [...textOf(rules).matchAll(/- alert: (\w+).*\n +expr: (.*)/g)].map(
+    ([, alert, expression = ""]) => [alert].concat(expression.match(/quorate_\w+/g) ?? []),
+  );
+  expect(listed).toEqual(shipped.slice(0, 8));
+});
+
+test("a metric lacks help if it is missing, or if its help is no sentence", () => {
+  const promised = ["quorate_a{kind} gauge", "quorate_b gauge", "quorate_c counter"];
+  const text = "# HELP quorate_a Calls, by kind.\n# HELP quorate_b b\n";
+  expect(withoutHelp(promised, text)).toEqual(promised.slice(1));
+});

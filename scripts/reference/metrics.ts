@@ -1,33 +1,35 @@
-// Puts the metrics of a registry and those of the manual into one form, so that a test can compare them.
-import { rowsIn, textOf, under } from "./page.ts";
+// Puts the metrics of a registry and those that are promised into one form, so that a test can compare them.
+import { textOf } from "./page.ts";
 
 /** What a registry of prom-client knows of a metric. */
 interface Metric {
   readonly name: string;
 }
 
-/** A line for each of Quorate's `metrics`, with its name, labels, type and help. Sorted. */
+/** A line for each of Quorate's `metrics`, with its name, labels and type. Sorted. */
 export function described(metrics: readonly Metric[]): readonly string[] {
   return metrics
     .filter(({ name }) => name.startsWith("quorate_"))
     .map((metric) => {
       const field = (name: string): string => String(Reflect.get(metric, name));
       const labels = field("labelNames") === "" ? "" : `{${field("labelNames")}}`;
-      return `\`${metric.name}${labels}\` ${field("type")} ${field("help")}`;
+      return `${metric.name}${labels} ${field("type")}`;
     })
     .toSorted();
 }
 
-/** The lines of `described` for the metrics that the reference lists: of every member, and only of hosts. */
-export function documentedMetrics(): Readonly<Record<"members" | "hosts", readonly string[]>> {
-  const page = textOf("docs/reference/metrics.md");
-  const hosts = metricsIn(under(page, "Metrics of hosts"));
-  return { hosts, members: metricsIn(page).filter((line) => !hosts.includes(line)) };
+/** The lines of `described` for the metrics that are promised: of every member, and only of hosts. */
+export function promisedMetrics(): Readonly<Record<"members" | "hosts", readonly string[]>> {
+  const [members = "", hosts = ""] = textOf("scripts/reference/metrics.txt").split("[hosts]");
+  return { members: metricsIn(members), hosts: metricsIn(hosts) };
+}
+
+/** The lines of `promised` whose metric has no sentence as its help in `text`, an answer of `/metrics`. */
+export function withoutHelp(promised: readonly string[], text: string): readonly string[] {
+  const explained = new Set(text.match(/(?<=^# HELP )\w+(?= [A-Z\d]\S* .+\.$)/gm));
+  return promised.filter((line) => !explained.has(line.replace(/\W.*/, "")));
 }
 
 function metricsIn(text: string): readonly string[] {
-  return rowsIn(text)
-    .filter(([name]) => name?.startsWith("`quorate_"))
-    .map((cells) => cells.join(" "))
-    .toSorted();
+  return (text.match(/^quorate_.*/gm) ?? []).toSorted();
 }

@@ -28,7 +28,7 @@ export const floorPlan: FloorPlan = {
     "queues/":
       "holds the queue for writes, with its window and its model of cost. Replicas, " +
       "sessions, threads, hosts and clients share it (`docs/internals/overload.md`).",
-    "flight/": "holds the flight recorder around the core (`docs/guides/operate.md`).",
+    "flight/": "holds the flight recorder around the core (`docs/guides/monitor.md`).",
     "base/":
       "holds what every later room is built on: the events, random ids, majorities, maps that " +
       "keep only their latest entries, and the type through which a part sees the others.",

@@ -2,7 +2,7 @@ import type { Host, HostsUpdate } from "@quorate/host";
 import type { GroupUpdate } from "@quorate/runtime";
 import { createDashboard, NodeMetrics } from "@quorate/server";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { described, documentedMetrics } from "../../../scripts/reference/metrics.ts";
+import { described, promisedMetrics, withoutHelp } from "../../../scripts/reference/metrics.ts";
 import { Cluster, words } from "../../host/test/cluster.ts";
 import { askerOf, byCookie, firstUpdate } from "./mounts.ts";
 
@@ -87,5 +87,7 @@ test("the metrics of a host are sums that never fall, with series for the groups
   const added = metrics.registry
     .getMetricsAsArray()
     .filter(({ name }) => usual.getSingleMetric(name) === undefined);
-  expect(documentedMetrics().hosts).toEqual(described(added));
+  const { hosts } = promisedMetrics();
+  expect(described(added)).toEqual(hosts);
+  expect(withoutHelp(hosts, (await metrics.text()).text)).toEqual([]);
 });

@@ -3,7 +3,7 @@ import { RaftError } from "@quorate/core";
 import { NodeMetrics } from "@quorate/server";
 import { version } from "@quorate/server/internal";
 import { expect, test } from "vitest";
-import { described, documentedMetrics } from "../../../scripts/reference/metrics.ts";
+import { described, promisedMetrics, withoutHelp } from "../../../scripts/reference/metrics.ts";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { until } from "../../node/test/until.ts";
 import { confStateOf, MemoryReplica } from "../../server/test/memory-replica.ts";
@@ -129,7 +129,9 @@ test("what has not happened yet is counted as 0, so that an alert sees the first
   expect(text).toContain('\nquorate_leaderships_ended_total{reason="disk-stuck"} 0\n');
 });
 
-test("the reference lists the metrics that there are, with their labels, and no others", () => {
-  const metrics = new NodeMetrics().registry.getMetricsAsArray();
-  expect(documentedMetrics().members).toEqual(described(metrics));
+test("there are the promised metrics, with their labels and a help text, and no others", async () => {
+  const metrics = new NodeMetrics();
+  const { members } = promisedMetrics();
+  expect(described(metrics.registry.getMetricsAsArray())).toEqual(members);
+  expect(withoutHelp(members, (await metrics.text()).text)).toEqual([]);
 });

@@ -21,7 +21,8 @@ import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 import { until } from "./until.ts";
 
-const guide = resolve(import.meta.dirname, "..", "..", "..", "docs", "reference", "logs.md");
+/** The doc comment of `withTracing` lists the spans. */
+const source = resolve(import.meta.dirname, "..", "src", "tracing", "tracing.ts");
 const exporter = new InMemorySpanExporter();
 const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
 
@@ -187,7 +188,7 @@ test("elections and snapshots of a group are spans of traces of their own", asyn
     const above = calls.has(name) ? parent.spanContext().spanId : undefined;
     expect([name, parentSpanContext?.spanId]).toEqual([name, above]);
   }
-  const listed = (await readFile(guide, "utf8")).matchAll(/^\| `(quorate\.[a-z_.]+)`/gm);
+  const listed = (await readFile(source, "utf8")).matchAll(/^ \* - `(quorate\.[a-z_.]+)`/gm);
   expect(new Set(made.map(({ name }) => name))).toEqual(
     new Set([...listed].map(([, name]) => name)),
   );

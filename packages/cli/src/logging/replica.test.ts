@@ -1,7 +1,6 @@
 import { RaftError } from "@quorate/core";
 import type { ToldEvent } from "@quorate/runtime";
 import { expect, test } from "vitest";
-import { textOf } from "../../../../scripts/reference/page.ts";
 import { createLog } from "./log.ts";
 import { replicaLogger } from "./replica.ts";
 
@@ -42,15 +41,41 @@ const events: readonly ToldEvent[] = [
   { kind: "failed", error },
 ];
 
-test("the reference tells message, level and fields of what is logged of every event", () => {
-  const page = textOf("docs/reference/logs.md");
-  const listed = [
-    ...page.matchAll(/^\| `([^`]+)` \| ([a-z, ]+) \| ([^|]*)\| `([a-z-]+)` \|$/gm),
-  ].map(([, message = "", levels = "", fields = "", kind]) => ({
+/** People match on the events and the fields, so those that were released never change. */
+const promised: readonly (readonly [
+  event: string,
+  message: string,
+  levels: string,
+  fields: string,
+])[] = [
+  ["leader-changed", "node 1 leads", "info", "leader term"],
+  ["leader-changed", "no leader", "warn", "term"],
+  ["role-changed", "election started", "info", "term"],
+  ["role-changed", "no longer the leader", "info warn", "term reason handover to"],
+  ["role-changed", "became leader", "debug", "role term"],
+  ["peer-connected", "peer connected", "info", "peer"],
+  ["peer-disconnected", "peer disconnected", "info", "peer reason"],
+  ["message-refused", "message refused", "warn debug", "peer reason"],
+  ["members-changed", "members changed", "info", "index voters votersOutgoing learners"],
+  ["snapshot-taken", "snapshot taken", "info", "index bytes ms"],
+  ["snapshot-failed", "snapshot failed", "error", "reason"],
+  ["snapshot-sent", "snapshot sent", "info", "peer index ms"],
+  ["snapshot-given-up", "snapshot abandoned", "warn", "peer reason"],
+  ["snapshot-received", "snapshot received", "info", "peer index bytes ms"],
+  ["snapshot-restored", "snapshot restored", "info", "index ms"],
+  ["disk-full", "the disk is full: writes are refused until there is room", "error", ""],
+  ["disk-recovered", "the disk has room again", "info", ""],
+  ["diverged", "the states of the nodes differ", "error", "index term digests wrong"],
+  ["removed", "the group has removed this node", "fatal", "by"],
+  ["failed", "the replica failed", "fatal", "err"],
+];
+
+test("every event is logged with its promised message, level and fields", () => {
+  const listed = promised.map(([kind, message, levels, fields]) => ({
     kind,
-    message: message.replace("N", "1").replace("…", "leader"),
-    levels: levels.split(/, then | or /),
-    fields: [...fields.matchAll(/`(\w+)`/g)].map(([, field]) => field),
+    message,
+    levels: levels.split(" "),
+    fields: fields.match(/\w+/g) ?? [],
   }));
   expect(listed).toHaveLength(events.length);
   for (const event of events) {

@@ -19,7 +19,7 @@ const refusalAlerts: AlertOptions = { keyCountMax: 1024, whenFull: "forget-idles
 /**
  * A listener that logs what happens to a replica: one line per election and per change of leader, none per
  * entry. Events that a misconfigured peer causes again and again are logged once. Every line has the kind of
- * its event in `event`; `docs/reference/logs.md` lists them, with their fields.
+ * its event in `event`; `docs/guides/monitor.md` lists them. Events and fields that were released never change.
  */
 export function replicaLogger(replicaLog: Logger): (event: ToldEvent) => void {
   const refused = new Alerts(refusalAlerts);
@@ -86,7 +86,10 @@ export function replicaLogger(replicaLog: Logger): (event: ToldEvent) => void {
   };
 }
 
-/** Logs what a replica reports about a damaged log before it starts, in the same way as events. */
+/**
+ * Logs what a replica reports about a damaged log before it starts, in the same way as events. `place` is a
+ * file and a byte offset. `first` and `last` are the entries that are asked for, or that the member `by` sent.
+ */
 export function repairLogger(log: Logger): {
   onMissing(missing: Missing): void;
   onMended(mended: Mended): void;

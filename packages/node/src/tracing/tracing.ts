@@ -44,13 +44,24 @@ const failed = 2;
 
 /**
  * Wraps a replica so that each call becomes a span of `tracer`, as a child of the span that is active when
- * the call is made: `quorate.propose`, `quorate.read`, `quorate.snapshot`, `quorate.transfer_leadership` and
- * `quorate.change_members`.
+ * the call is made. Pass your own tracer, or the one that `registeredTracer` finds.
  *
- * What the replica does by itself starts new traces: `quorate.election`, from when it starts to campaign
- * until it has won or given up, and `quorate.snapshot.take`, `send`, `receive` and `restore`, which are
- * recorded once they are over, with the time that they took. Attributes begin with `quorate.`: `node`,
- * `index`, `term`, and the `code` and `outcome` of an error.
+ * - `quorate.propose` is a write.
+ * - `quorate.read` is a read.
+ * - `quorate.snapshot` is a caller's wait for a snapshot.
+ * - `quorate.transfer_leadership` is a handover to another member.
+ * - `quorate.change_members` includes the time for a new member to catch up.
+ *
+ * What the replica does by itself starts new traces. The steps of snapshots are recorded once they are over.
+ *
+ * - `quorate.election` lasts from when the replica starts to campaign until it has won or given up.
+ * - `quorate.snapshot.take` writes a snapshot.
+ * - `quorate.snapshot.send` sends one to another member.
+ * - `quorate.snapshot.receive` receives one.
+ * - `quorate.snapshot.restore` loads one.
+ *
+ * Every span has the attributes `quorate.node` and `quorate.term`, and those about a log entry have
+ * `quorate.index`. A span that has failed also has `quorate.code` and `quorate.outcome`.
  */
 export function withTracing<Query, Answer>(
   replica: Replica<Query, Answer>,

@@ -20,7 +20,11 @@ export interface SlowMember {
   readonly othersMs: number;
 }
 
-/** Why a leader hands over. `leadership/rule.ts` explains each reason. */
+/**
+ * Why a leader hands over: an operator or the program has `requested` it, the leader's `state-machine` has
+ * fallen behind, or the successor reaches a member that is `unreachable` for the leader, is much faster
+ * (`slow`), or has a higher `priority`. `leadership/rule.ts` has the rules, and the other reasons.
+ */
 export const handoverReasons = [
   "requested",
   "shutting-down",

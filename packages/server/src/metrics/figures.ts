@@ -21,9 +21,13 @@ export const figureMetrics: readonly FigureMetric[] = [
   count("quorate_elections_won_total", "Elections won by this node.", ({ counters }) => {
     return counters.elections.won;
   }),
-  count("quorate_sent_frames_total", "Frames sent to peers.", ({ counters }) => {
-    return counters.sent.frames;
-  }),
+  count(
+    "quorate_sent_frames_total",
+    "Frames sent to peers. A frame can carry several messages.",
+    ({ counters }) => {
+      return counters.sent.frames;
+    },
+  ),
   count(
     "quorate_sent_messages_total",
     "Protocol messages sent to peers.",
@@ -46,7 +50,7 @@ export const figureMetrics: readonly FigureMetric[] = [
   {
     name: "quorate_proposals_total",
     type: "counter",
-    help: "Proposals made on this node, by outcome.",
+    help: "Proposals (writes) made on this node, even if it forwarded them to the leader, by outcome.",
     labels: ["outcome"],
     read: ({ counters: { proposals } }) => [
       [proposals.applied, "applied"],

@@ -17,7 +17,8 @@ const healths = ["healthy", "behind", "silent"] as const;
 export const formingMetrics: readonly FigureMetric[] = [
   ofInstance(
     "quorate_instance_phase",
-    "The phase of this instance: 1 for the current one.",
+    "The phase of this instance: 1 for the current one. It is seeking without a group, joining while it " +
+      "copies the data, joined when it is ready, and stranded when it has lost contact with its leader.",
     ["phase"],
     ({ phase }) => phases.map((each) => [Number(each === phase), each]),
   ),
@@ -92,7 +93,7 @@ export const formingMetrics: readonly FigureMetric[] = [
   ]),
   ofGroup(
     "quorate_spare_voters",
-    "How many voters may fail at once without stopping the group.",
+    "How many voters may fail at once without stopping the group. Absent while no leader answers.",
     [],
     ({ spareCount }) => [[spareCount]],
   ),

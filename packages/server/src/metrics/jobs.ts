@@ -8,7 +8,7 @@ export function addJobMetrics(
 ): void {
   const jobs: Gauge = new Gauge({
     name: "quorate_jobs",
-    help: "Number of scheduled jobs in the group.",
+    help: "Number of scheduled jobs in the group. Every member counts all jobs, so aggregate with max.",
     registers: [registry],
     async collect() {
       const known = await survey();
@@ -18,7 +18,7 @@ export function addJobMetrics(
   });
   const findings: Gauge = new Gauge({
     name: "quorate_job_findings",
-    help: "Number of jobs that have the finding with this code.",
+    help: "Number of jobs in the group that have the finding with this code. Aggregate with max.",
     labelNames: ["code"],
     registers: [registry],
     async collect() {

@@ -34,7 +34,23 @@ const peerKinds = ["probe", "replicate", "snapshot"] as const;
  * what has happened since the process started. Pass `observer` to the replica when starting it, and then
  * call `watch` with the replica. Uses a registry of its own, so that an application can have others.
  *
- * For a host, pass `observer` among its `limits`. Counters, queues and sizes are then sums over its copies.
+ * For a host, pass `observer` among its `limits`, and watch the host. Counters, histograms, queues and sizes
+ * are then sums over its copies, so the series do not grow with the groups, and no counter falls when a copy
+ * moves away. Role, term, indexes, lags and peers are those of the host in the catalog's group. A slow
+ * `member` is a host, with the largest delay among its groups.
+ *
+ * @example
+ * ```ts
+ * import { openStore } from "quorate";
+ * import { NodeMetrics } from "quorate/server";
+ *
+ * const metrics = new NodeMetrics();
+ * const store = await openStore({ dataDir: "data", observer: metrics.observer });
+ * metrics.watch(store.replica, store);
+ *
+ * const { text, contentType } = await metrics.text(); // answer a scrape with these
+ * console.log(contentType, text);
+ * ```
  */
 export class NodeMetrics {
   readonly registry: Registry = new Registry();
@@ -48,7 +64,10 @@ export class NodeMetrics {
   readonly #groups: readonly string[];
   #host: MeasuredHost | undefined;
 
-  /** `groups` are the names of a host's groups, or sets of shards, that get series of their own. */
+  /**
+   * `groups` are the names of a host's groups, or sets of shards, that get series of their own, named
+   * `quorate_group_…`. These cover the copies on this host, and sum up the shards of a set.
+   */
   constructor({ groups = [] }: { readonly groups?: readonly string[] | undefined } = {}) {
     if (
       !Array.isArray(groups) ||
@@ -135,7 +154,8 @@ export class NodeMetrics {
   #addNode(): void {
     this.#gauge(
       "quorate_info",
-      "Always 1; the labels identify the node.",
+      "Always 1; the labels identify the node. An instance that rejoins its group gets a new id, and its " +
+        "replica's counters start again from 0.",
       ["node", "cluster", "version"],
       (gauge, { id, clusterId }) => {
         gauge.set({ node: String(id), cluster: clusterId, version }, 1);
@@ -150,7 +170,7 @@ export class NodeMetrics {
     );
     this.#oneOf(
       "quorate_state",
-      "The state of the replica: 1 for the current one.",
+      "The state of the replica: 1 for the current one. The state full means that the disk is full.",
       "state",
       states,
       ({ state }) => state,
@@ -301,7 +321,8 @@ export class NodeMetrics {
     );
     this.#gauge(
       "quorate_peer_state",
-      "How this leader replicates to the peer: 1 for the current mode.",
+      "How this leader replicates to the peer: 1 for the current mode. It looks for the peer's last " +
+        "entry (probe), streams entries (replicate), or sends a snapshot.",
       ["peer", "state"],
       (gauge, { progress }) => {
         for (const { id, kind } of progress) {

@@ -75,7 +75,8 @@ export function observerOf(registry: Registry): ReplicaObserver {
   const applied = counter("quorate_applied_commands_total", "Commands applied.");
   const commit = histogram(
     "quorate_commit_seconds",
-    "Time from the write of a batch until it was committed and handed to the state machine.",
+    "Time from the write of a batch until it was committed and handed to the state machine. " +
+      "Only on the leader is this the round trip to a majority, since followers learn of a commit later.",
     secondsBuckets,
   );
   const stages = new Histogram({

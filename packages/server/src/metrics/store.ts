@@ -43,7 +43,8 @@ const counters: typeof gauges = [
   ],
   [
     "tolerant_calls_at_once",
-    "Calls of rate limits with a tolerance that this process has answered at once.",
+    "Calls of rate limits with a tolerance that this process has answered at once, without waiting " +
+      "for the group or for the store's thread.",
     ({ tolerance }) => tolerance?.atOnceCount ?? 0,
   ],
 ];
