@@ -67,7 +67,11 @@ function CostCard({ title, cost }: { readonly title: string; readonly cost: Cost
   );
 }
 
-/** The word for how a member is doing, and the class of its colour. */
+/**
+ * The word for how a member is doing, and the class of its colour. A member is "down" if it has failed or
+ * nobody hears from it, and "not seen" if it runs but the member that serves the page cannot ask it. It is
+ * "catching up" while it receives the data, and "lagging" if it lacks what was committed a second ago.
+ */
 function stateOf(member: MemberUpdate, verdict: Verdict): readonly [word: string, tone: string] {
   const state = verdict.forming?.instances.get(member.id)?.state;
   if (state === "leaving") return ["leaving", "muted"];

@@ -12,7 +12,11 @@ export interface DashboardOptions {
   /**
    * Decides what the sender of `request` may do: nothing ("none"), see the group and all its keys ("read"),
    * or also change them ("change"). It is called for every request except the readiness check, and gets the
-   * request as your framework made it. If it fails, the request gets the status 500.
+   * request as your framework made it. NestJS passes that of Express, or an `IncomingMessage` if it runs on
+   * Fastify. If the function fails, the request gets the status 500.
+   *
+   * If the store has users and roles, their rules apply as well, and the tabs Jobs, Locks and Keys ask for a
+   * login. If the store is a client, the dashboard reaches the group with that client's token and user.
    *
    * @default nobody may see anything
    */
@@ -42,9 +46,14 @@ export interface Dashboard {
 
 /**
  * Creates a request handler that serves the dashboard of a store or a host, and that you can mount
- * under any path. Below that path, `readyz` answers 200 or 503 to anybody. If `store` is a
- * function, such as `defaultStore`, it is called at the first request. Throws `invalid_options` if
- * an argument is wrong.
+ * under any path. Every path with `/readyz` that reaches the handler answers 200 or 503 to anybody,
+ * and gives no reason. `store` may be a promise. If it is a function, such as `defaultStore`, it is
+ * called at the first request. Throws `invalid_options` if an argument is wrong.
+ *
+ * The handler serves no snapshots, flight records or metrics. It refuses a browser's requests on
+ * behalf of another origin, so a login by cookie needs no CSRF token. In Express, it also works after
+ * `express.json()` and `compression()`. If a proxy renames the last segment of the path, link to the
+ * page with a final slash. The page shows names, errors and values as text, and never as HTML.
  *
  * @example
  * ```ts
