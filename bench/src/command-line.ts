@@ -6,7 +6,7 @@ import { buildIn } from "./redis/systems.ts";
 const modes: Readonly<Record<string, Mode>> = {
   ...parts,
   page: {
-    about: "measures all that docs/performance.md and the README quote, into DIR/page",
+    about: "measures all that docs/performance.md and the READMEs show, into DIR/page",
     takes: ["only"],
     words: Object.keys(steps),
   },

@@ -5,8 +5,8 @@ import { ratioCell } from "./cells.ts";
 import { fill } from "./fill.ts";
 
 const rate: Figure = {
-  group: "releases",
-  name: "256 at a time",
+  group: "throughput",
+  name: "16 B, 1 per Ready",
   unit: "entries/s",
   better: "more",
   value: 12_000,
@@ -18,12 +18,12 @@ const report: Report = {
   effort: "full",
   missing: [],
   figures: [
-    { ...rate, peers: [{ name: "0.3.0", value: 6000, spread: [5000, 8000] }] },
-    { ...rate, name: "1 at a time", failedCount: 2 },
+    { ...rate, peers: [{ name: "raft-rs", value: 6000, spread: [5000, 8000] }] },
+    { ...rate, name: "16 B, 64 per Ready", failedCount: 2 },
+    { ...rate, name: "256 B, 64 per Ready" },
   ],
 };
-const page =
-  "<!-- bench:source -->\n\nBefore.\n\n<!-- bench:releases -->\n| old |\n|---|\n\nAfter.\n";
+const page = "<!-- bench:source -->\n\nBefore.\n\n<!-- bench:core -->\n| old |\n|---|\n\nAfter.\n";
 
 test.each<[Figure["better"], Partial<PeerValue>, string]>([
   ["more", { spread: [5000, 8000] }, "2.00× (1.25–3.00)"],
@@ -36,16 +36,17 @@ test.each<[Figure["better"], Partial<PeerValue>, string]>([
 });
 
 test("fill replaces only what follows the markers", () => {
-  expect(fill(page, new Map([["releases", report]]), false)).toBe(`<!-- bench:source -->
+  expect(fill(page, new Map([["core", report]]), false)).toBe(`<!-- bench:source -->
 > Commit abc, Z80, 2 cores, Node.js v24.
 
 Before.
 
-<!-- bench:releases -->
-| writes of 64 B | Quorate | to 0.3.0 |
+<!-- bench:core -->
+| entries in a batch | Quorate | to raft-rs |
 |---|---:|---:|
-| 256 clients | 12,000/s (10,000–15,000) | 2.00× (1.25–3.00) |
-| one client | 12,000/s (10,000–15,000); failed calls: 2 | |
+| one of 16 B | 12,000/s (10,000–15,000) | 2.00× (1.25–3.00) |
+| 64 of 16 B | 12,000/s (10,000–15,000); failed calls: 2 | |
+| 64 of 256 B | 12,000/s (10,000–15,000) | |
 
 After.
 `);
@@ -58,6 +59,6 @@ test.each<[string, Partial<Report>]>([
   ["has 0 figures", { figures: [] }],
   ["has 2 figures", { figures: [rate, rate] }],
 ])("fill refuses a step that %s", (reason, change) => {
-  const reports = new Map(Object.entries({ core: report, releases: { ...report, ...change } }));
-  expect(() => fill(page, reports, false)).toThrow(`the step releases ${reason}`);
+  const reports = new Map(Object.entries({ peers: report, core: { ...report, ...change } }));
+  expect(() => fill(page, reports, false)).toThrow(`the step core ${reason}`);
 });

@@ -12,19 +12,15 @@ export interface Step {
   readonly peers?: readonly Peer[];
 }
 
-/** The steps that measure the page on performance, by their words for `--only`. */
+/** The steps that measure what the pages show, by their words for `--only`. */
 export const steps: Readonly<Record<string, Step>> = {
   peers: { args: "--peers", minutes: 5.5, peers: wholePeers },
-  "peers-1ms": { args: "--peers --round-trip 1", minutes: 5, peers: wholePeers },
   core: { args: "--core", minutes: 1.2, peers: corePeers },
   voters: { args: "--elections --whole --counts", minutes: 1.5 },
   failover: { args: "--failover", minutes: 2, peers: [hashicorp] },
   "catch-up": { args: "--catch-up", minutes: 2, peers: [hashicorp] },
-  releases: { args: "--releases --only engine", minutes: 3 },
-  large: { args: "--large", minutes: 1.2 },
   redis: { args: `--redis --only ${Object.keys(rows).join(",")}`, minutes: 5.7 },
   requests: { args: "--redis --only full,light,six,pages", minutes: 8.3 },
-  expiry: { args: "--redis --only expiry", minutes: 1 },
   thread: { args: "--thread", minutes: 1.1 },
   etcd: { args: "--etcd", minutes: 2.3, peers: etcdPeers },
   overload: {
@@ -33,5 +29,5 @@ export const steps: Readonly<Record<string, Step>> = {
     peers: etcdPeers,
   },
   zones: { args: "--network --only three-zones,three-regions,store", minutes: 1.7 },
-  sizes: { args: "--hosts --typed", minutes: 1.3 },
+  hosts: { args: "--hosts", minutes: 1.1 },
 };

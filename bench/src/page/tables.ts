@@ -31,46 +31,41 @@ const byLoad = across(loads);
 const bySystem = across(["overload/store,leader,2x", "overload/etcd,leader,2x"]);
 const byLayout = across(["zones/zones,store", "zones/regions,store"]);
 
-function engineRows(step: string): readonly Row[] {
-  return [
-    ["256 clients, 256 B", `${step}/256 clients, 256 B`],
-    ["1,024 clients, 256 B", `${step}/1024 clients, 256 B`],
-    ["256 clients, 4 KiB", `${step}/256 clients, 4096 B`],
-    ["one client, 16 B", `${step}/lone write, 16 B, 3 voters, median`],
-    ["its 99th percentile", `${step}/lone write, 16 B, 3 voters, 99th`],
-  ];
-}
+const smallWrites: Row = ["256 clients, 16 B", "peers/256 clients, 16 B"];
+const largeWrites: Row = ["256 clients, 4 KiB", "peers/256 clients, 4096 B"];
+const loneWrite: Row = ["one client, 16 B", "peers/lone write, 16 B, 3 voters, median"];
+const limits: Row = ["exact rate limits", "redis/known visitors"];
+const locks: Row = ["locks, taken and released", "redis/locks, taken"];
 
-const loopbackRows: readonly Row[] = [
-  ["256 clients, 16 B", "peers/256 clients, 16 B"],
-  ...engineRows("peers"),
-  ["its median in a new process", "peers/100 lone writes, 16 B, 3 voters, median"],
-];
-const redisRows: readonly Row[] = [
-  ["exact rate limits", "redis/known visitors"],
-  ["locks, taken and released", "redis/locks, taken"],
-  ["puts with a TTL", "redis/puts"],
-  ["reads of different keys", "redis/reads"],
-  ["one exact rate limit", "redis/one rate limit"],
-];
+/** The pages that have markers, by their paths from the root. */
+export const pages: readonly string[] = ["docs/performance.md", "README.md", "bench/README.md"];
 
 /** The tables, by the names in their markers. */
 export const tables: Readonly<Record<string, Table>> = {
-  engine: { isBrief: true, ...beside("writes to bare replicas", loopbackRows) },
+  engine: {
+    isBrief: true,
+    ...beside("writes to bare replicas", [smallWrites, largeWrites, loneWrite]),
+  },
   calls: {
     isBrief: true,
     ...beside("an application's calls", [
-      ...redisRows,
+      limits,
+      locks,
       [
         "one rate limit with [a tolerance](docs/guides/counters.md#make-a-limit-fast)",
         "requests/three instances: median wait",
       ],
-      ["its 99th percentile in bursts", "requests/ten requests: 99th"],
-      ["HTTP requests with that limit", "requests/three instances: requests"],
     ]),
   },
-  peers: beside("writes", loopbackRows),
-  "peers-1ms": beside("writes", engineRows("peers-1ms")),
+  peers: beside("writes", [
+    smallWrites,
+    ["256 clients, 256 B", "peers/256 clients, 256 B"],
+    ["1,024 clients, 256 B", "peers/1024 clients, 256 B"],
+    largeWrites,
+    loneWrite,
+    ["its 99th percentile", "peers/lone write, 16 B, 3 voters, 99th"],
+    ["its median in a new process", "peers/100 lone writes, 16 B, 3 voters, median"],
+  ]),
   core: beside("entries in a batch", [
     ["one of 16 B", "core/16 B, 1 per"],
     ["64 of 16 B", "core/16 B, 64 per"],
@@ -107,20 +102,12 @@ export const tables: Readonly<Record<string, Table>> = {
     ["a million of them", "catch-up/1000000 entries"],
     ["a snapshot of 1 GiB", "catch-up/snapshot"],
   ]),
-  releases: beside("writes of 64 B", [
-    ["256 clients", "releases/256 at"],
-    ["one client", "releases/1 at"],
-  ]),
-  large: beside(
-    "each process has",
-    [
-      ["an empty heap", "large/heap: commands/s"],
-      ["120 MB of live objects", "large/objects: commands/s"],
-    ],
-    "with the option",
-  ),
   redis: beside("", [
-    ...redisRows,
+    limits,
+    locks,
+    ["puts with a TTL", "redis/puts"],
+    ["reads of different keys", "redis/reads"],
+    ["one exact rate limit", "redis/one rate limit"],
     ["one lock and its release", "redis/one lock"],
     ["one read", "redis/one read"],
     ["rate limits with new keys", "redis/new visitors"],
@@ -141,14 +128,6 @@ export const tables: Readonly<Record<string, Table>> = {
     ],
     "with a tolerance",
   ),
-  expiry: {
-    head: ["", "a single trial"],
-    rows: [
-      ["until the keys are gone everywhere", "expiry/gone"],
-      ["99th percentile of the calls before", "expiry/before"],
-      ["the same meanwhile", "expiry/meanwhile"],
-    ],
-  },
   thread: beside(
     "at a follower",
     [
@@ -192,19 +171,11 @@ export const tables: Readonly<Record<string, Table>> = {
   hosts: {
     head: ["", "one host"],
     rows: [
-      ["processor time", "sizes/processor"],
-      ["memory", "sizes/memory"],
-      ["disk", "sizes/disk"],
-      ["from its start until it serves all groups", "sizes/start"],
-      ["from its death until all groups serve", "sizes/kill"],
-    ],
-  },
-  typed: {
-    head: ["a `Map` with a million entries", "time"],
-    rows: [
-      ["a command that changes one entry", "sizes/a command"],
-      ["a snapshot", "sizes/: a snapshot"],
-      ["its longest pause of the event loop", "sizes/pause"],
+      ["processor time", "hosts/processor"],
+      ["memory", "hosts/memory"],
+      ["disk", "hosts/disk"],
+      ["from its start until it serves all groups", "hosts/start"],
+      ["from its death until all groups serve", "hosts/kill"],
     ],
   },
 };

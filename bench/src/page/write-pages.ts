@@ -4,8 +4,7 @@ import { drawCharts } from "../charts/draw-charts.ts";
 import { readReport } from "../report.ts";
 import { fill } from "./fill.ts";
 import { steps } from "./steps.ts";
-
-const pages = ["docs/performance.md", "README.md"];
+import { pages } from "./tables.ts";
 
 /** Writes the tables and charts from the reports in `dir`. If a figure is missing, nothing is written. */
 export async function writePages(dir: string, allowsQuick: boolean): Promise<void> {
