@@ -22,7 +22,7 @@ export const exceptions: Exceptions = {
     "Message",
     "WholeCoverageKind",
   ],
-  // Later programs read the new members, so these cannot become optional. The changelog names them.
+  // Later programs read the new members, so these cannot become optional. The changelog refers here.
   grown: {
     "0.1.0": [
       "CompleteReplicaOptions",
@@ -74,7 +74,7 @@ export const exceptions: Exceptions = {
     "RaftNode in quorate and quorate/core",
     "SeededRandom in quorate/core and quorate/testing",
   ],
-  // Those of 0.1.0 changed in 0.2.0, whose programs need them as they are. The changelog names them.
+  // Those of 0.1.0 changed in 0.2.0, whose programs need them as they are. The changelog refers here.
   breaks: {
     "0.1.0": [
       // They also take strings. Implementations for bytes alone still compile: see programs/0.1.0.
