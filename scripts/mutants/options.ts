@@ -16,7 +16,16 @@ export interface MutantOptions extends CampaignOptions {
   readonly write: boolean;
 }
 
-/** How to use the command. */
+/**
+ * How to use the command.
+ *
+ * - `--jobs` runs so many mutants at a time, and `--seeds` gives up a search after so many seeds.
+ * - `--after-test` trusts that the recorded tests and the exhaustive searches pass without a mutant.
+ * - `--statistics` searches once from each of five seeds, which takes hours. Only this option updates the
+ *   record's column "seeds needed", so its figures can be from older code.
+ * - `--write` records the outcomes and updates the page, and `--resume` leaves out the mutants that the
+ *   record has as caught. `--json` prints the outcomes as JSON.
+ */
 export const usage: string =
   "usage: npm run mutants -- [--only ROW|LEVEL|NAME,…] [--jobs N] [--seeds N] [--statistics]" +
   " [--after-test] [--json] [--write] [--resume]";

@@ -43,7 +43,7 @@ test("the record keeps a reason of several lines on one", () => {
   expect(parseRecord(formatRecord(mutants, broken)).get("E1-early")?.detail).toBe("it hangs");
 });
 
-test("pageOf counts what was caught, and names what survived, was not run, or has no mutant", () => {
+test("pageOf counts what was caught, and names what survived or was not run", () => {
   const rows = [
     { id: "E1", bug: "a vote leaves early" },
     { id: "E2", bug: "a term is old", test: { file: "term.test.ts", name: "terms grow" } },
@@ -55,7 +55,6 @@ test("pageOf counts what was caught, and names what survived, was not run, or ha
   expect(page).toMatch(/`E1-rare`: A vote leaves early\.\s+.* from 1 of 5 starts/);
   expect(page).toMatch(/`E1-hidden`: .*\s+Outcome: survived \(no seed fails\)/);
   expect(page).toContain("- elections: `E1-new`");
-  expect(page).toContain("- E2: a term is old ([test](../../term.test.ts))");
 });
 
 const read = (path: string): string => readFileSync(join(root, path), "utf8");

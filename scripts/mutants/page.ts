@@ -1,8 +1,7 @@
-import { defaultSeedCountMax, starts } from "./campaign.ts";
 import { maySurvive, type Mutant, rowsOf } from "./mutant.ts";
 import { type Outcome, type Outcomes, outcomeOf, summaryOf } from "./outcome.ts";
 import { recordPath } from "./record.ts";
-import type { Row, Subject } from "./rows.ts";
+import type { Subject } from "./rows.ts";
 
 /** The path of the page. */
 export const pagePath = "docs/internals/mutants.md";
@@ -17,60 +16,33 @@ const guide = `# Mutants
 
 <!-- Written by \`npm run mutants -- --write\`, from scripts/mutants/page.ts. -->
 
-A mutant is a deliberate bug, patched into a copy of the code to show that the [simulator](simulator.md) or
-a test notices it. The [list of pitfalls](../../scripts/mutants/rows.ts) has mistakes of other Raft
-implementations and of etcd, and the guards of our own protocols. The
-[catalogue](../../scripts/mutants/catalogue.ts) has the mutants for them.
+A mutant is a deliberate bug that is patched into a copy of the code, to show that the [simulator](simulator.md)
+or a test notices it. It is *caught* if one seed or test fails with the mutant, and passes without it. That shows
+that the bug can be detected, and not how soon a random search would meet it.
 
 \`\`\`sh
 npm run mutants                       # all of them
 npm run mutants -- --only R1,store    # by pitfall, level or name
-npm run mutants -- --write            # also record the outcomes, and update this page
-npm run mutants -- --write --resume   # only those that the record does not have as caught
+npm run mutants -- --write --resume   # those not yet caught; updates the record and this page
 \`\`\`
 
-| option | effect |
-|---|---|
-| \`--jobs N\` | runs N mutants at a time; the default is 2 |
-| \`--seeds N\` | gives up a search after N seeds |
-| \`--after-test\` | trusts that the recorded tests and the exhaustive searches pass without a mutant |
-| \`--statistics\` | searches once from each of the seeds ${starts.join(", ")}, which takes hours |
-| \`--json\` | prints the outcomes as JSON |
+The command fails if a mutant survives, or if its run proves nothing. Only a mutant for the simulator that harms
+nothing but liveness or availability may survive. [\`options.ts\`](../../scripts/mutants/options.ts) has the other options.
+\`npm test\` runs no mutants, but checks that every patch still applies, and that every named test still exists.
 
-## Which bugs have a mutant
+## Add a mutant
 
-A bug has a mutant if it loses or corrupts data, breaks a guarantee, lets somebody in, or ends a process.
-That includes a bug that leaves a group without a leader for good, and one that costs a group without disks
-its majority. A bug also has a mutant if only a seed catches it, since nothing else shows that the simulator
-still finds it.
+Write a mutant for a bug that loses or corrupts data, breaks a guarantee, lets somebody in, or ends a process.
+That includes leaving a group without a leader for good, and costing a group without disks its majority. A bug
+that only a seed catches needs one too, since nothing else shows that the simulator still finds it.
+Any other bug needs only a test, because a mutant must be mended whenever the source that it quotes changes.
 
-A bug that harms only speed, availability or a warning needs a test, and no mutant. A mutant quotes source, so
-somebody has to mend it whenever that source changes. For the same reason, a patch should quote only the
-expression or statement that it changes, without its indentation. The quote must occur once in its file.
-
-## How a mutant is run
-
-A mutant is *caught* if one seed of the simulator, or one of the tests that it names, fails with the mutant
-and passes without it. That shows that the bug can be detected, and not how soon a random campaign meets it.
-
-The simulator or the test file is bundled with the mutant's patches, and runs in a new process. Tests run at
-their long size. A test file that calls \`vi.mock\` cannot be bundled, and so cannot catch a mutant.
-
-A run first tries the seed or the test that caught the mutant last time. If that passes, it searches: through
-all test files that the mutant names, or through up to ${defaultSeedCountMax} seeds, beginning with those
-that catch other mutants. Mutants of access control have the level \`users\`, and get only the
-seeds that have users. Those of the level \`witness\` get the seeds of
-[groups with a witness](simulator.md#witnesses). Searches are slow, and changes to the product alter what a
-seed does. So a run that had to search ends with the command that brings the record up to date.
-
-The command fails if a mutant survives. The exception is a mutant for the simulator that only harms
-liveness or availability, since the simulator demands progress only of a healed cluster, within a generous
-time. The command also fails if a mutant is *broken*: it does not run, or the unmodified code fails the same
-seed or test.
-
-\`npm test\` runs no mutants. It checks that every patch still applies, and that every test
-which the record or a pitfall names is still defined. It reads the titles of tests from the text of their
-files, so it cannot tell whether a table of cases still has a certain row.`;
+1. Find or add the bug's row in the [list of pitfalls](../../scripts/mutants/rows.ts), which has mistakes of other
+   Raft implementations, and the guards of our own protocols.
+2. Add the mutant to the [catalogue](../../scripts/mutants/catalogue.ts). Quote only the expression or statement
+   that changes, without its indentation. The quote must occur once in its file.
+3. Name a level of the simulator, or test files. A file that calls \`vi.mock\` cannot catch a mutant.
+4. Run the mutant with \`--write\`.`;
 
 /** The page in the documentation that sums up which deliberate bugs are caught, and by what. */
 export function pageOf(
@@ -84,22 +56,14 @@ export function pageOf(
 ## Results
 
 ${summaryOf(entries)}. [The record](../../${recordPath}) has the
-outcome of each, with its seed or test. Its column "seeds needed" says how many seeds a search tried until one
-failed, as the median and the maximum of five searches. Only \`--statistics\` updates that column, so its
-figures can be from older code. For a mutant that a named test catches, the simulator is not run.
+outcome of each, with the seed or test that the next run tries first.
 
 ${subjectTable(subjects, entries)}
 
 ${catcherTable(entries)}
 
-Three conditions of a follower's read are [precautions](reads.md#which-conditions-are-precautions).
-Their mutants are caught by scenarios that compare messages, and not by a stale read.
-
-## Pitfalls without a mutant
-
-These bugs harm only speed or availability, and a test guards against each.
-
-${listOf(subjects.flatMap(({ rows }) => rows.flatMap(testedRowLines)))}
+The mutants of three [precautions](reads.md#which-conditions-are-precautions) are caught by scenarios that compare
+messages, and not by a stale read.
 
 ## Survivors
 
@@ -151,10 +115,6 @@ function survivorLine({ mutant, status, detail }: Entry): string {
   ]
     .flat()
     .join("\n  ");
-}
-
-function testedRowLines({ id, bug, test }: Row): readonly string[] {
-  return test === undefined ? [] : [`${id}: ${bug} ([test](../../${test.file}))`];
 }
 
 /** Which mutants of `subject` are unproven, or how many if they are more than a few. */

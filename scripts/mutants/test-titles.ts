@@ -6,6 +6,8 @@ const placeholder = /%[a-zO#$]|\$[\w.]+/;
 /**
  * The titles of the tests and groups in a test file. They are read from its text, since loading the file
  * takes far longer, and does not define the long tests in `npm test`.
+ *
+ * So nothing checks whether a table of cases still has a certain row.
  */
 export class TestTitles {
   /** Any string of the file can be a title, since a table of cases may hold it. */
