@@ -1,3 +1,16 @@
+// The form of the bundle:
+//
+// - Subpaths share their chunks, so a process has each class once, and a command loads only what it needs.
+// - Bundlers and browsers get ES modules. Node.js, Bun, Deno and Jest get CommonJS, since Jest cannot
+//   `require` an ES module. Each tool gets one form for both `import` and `require`, since two would mean two
+//   of each class and of each module's state.
+// - The ES modules are made for tree shaking. Every declaration is marked as pure, and each bundled library
+//   has a chunk of its own. Each `import()` becomes static, so that an application stays one file and loses
+//   what it does not call. Only the CommonJS form loads code late.
+// - The modules are not minified, so stack traces are readable without source maps. The programs that are
+//   embedded as texts are minified, since a process keeps them on its heap, and a browser downloads the
+//   dashboard. Those are the dashboard, with its own simulator, and the threads for passwords and the store.
+// - The client for S3 is loaded only for `s3://`, in a way that no bundler follows.
 import { fileURLToPath } from "node:url";
 import { updateBundle } from "./bundle/update.ts";
 import { runScript } from "./child.ts";

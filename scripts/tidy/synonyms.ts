@@ -1,3 +1,9 @@
+// A few released names do not use the words of docs/ARCHITECTURE.md in their usual sense. `store.members`
+// lists the processes that have called `join`, the option `host` of an instance names its machine,
+// `CompanionHost` is what a replica offers its companion, a `Host` of `quorate/sim` is the program around one
+// simulated node, and `"warning"` is also a severity of findings. In the core's `NodeImage`, `handover` holds
+// the Readys that are pending. The `round` of a claim is a field of a stored format, and a new member catches
+// up in *rounds*, as in the thesis.
 /** A name that this project does not use, since it has another one for the same thing. */
 export interface Synonym {
   /** Matches a whole identifier, or words in it. */

@@ -9,6 +9,12 @@
 //
 // Only the timer for campaigns grows. The wait for a silent leader, loyalty, leases and the quorum check go
 // by `options.electionTimeoutTicks`.
+//
+// The better rival has the newer log, or with equal logs the lower id. A node forgets the longer timeout once
+// a leader has committed an entry of its term. `slow-disks.test.ts` demands a leader within five timeouts
+// after the disks recover, in nine trials of ten. But if they recover while the best rival waits out its
+// longer timeout, or after an election has failed for a lost message, the next election comes only after the
+// longer timeout.
 import { mustSync } from "./hard-state.ts";
 import { none, type Term, type Ticks } from "./ids.ts";
 import type { RequestVote, RequestVoteResponse } from "./message.ts";

@@ -81,6 +81,8 @@ const gone = newEntry(origin, "no-op");
  *
  *     oldStart   firstIndex                   oldEnd       lastIndex
  *        │  gone  │ chunk │ chunk │ chunk │ chunk │   recent   │
+ *
+ * Limits on memory count packed entries as unpacked, since the limits must hold for any commands.
  */
 export class EntryList {
   /** The index of the last entry. Only the list changes it; it is read too often to be computed. */

@@ -1,3 +1,19 @@
+// Between two replicas, the state machine is restored to the snapshot that was taken of it before the first
+// command, which is why it needs snapshots of the kind `memory`. A store meanwhile shows the status and the
+// access rules that it had. In the same group, watches then go on from the history, and sessions and leases
+// hold. In another group:
+//
+// - A call that has waited is refused as not applied, unless it is a read without `atLeast`. Sessions and
+//   stores make it again.
+// - A session is replaced. A command that may have been applied in the former group fails as
+//   `session_expired`.
+// - Typed state proposes its initial fields again before any command. A listener receives nothing until it
+//   gets `restored`.
+// - Jobs leave out the slots that were due before the bump, also with `catchUp`. An attempt that was under
+//   way is still repeated if the job has `retries`.
+//
+// The bump of a founding has lost nothing, so it is in no status, and the store can be read and watched from
+// revision 1.
 import { assert, type NodeId, none, RaftError, type Term } from "@quorate/core";
 import {
   type Answered,

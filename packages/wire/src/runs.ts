@@ -52,6 +52,8 @@ const heldBytesMax = 32 * 1024 * 1024;
 /**
  * The records of recent entries, as they were proposed or received. So an entry is encoded once, and the same
  * bytes go to every follower and to every log. This is only a cache: what it lacks is encoded again.
+ *
+ * Each entry still has two objects, since the state machine asks for them on every replica.
  */
 export class Runs {
   #runs: Run[] = [];

@@ -24,6 +24,10 @@ const connectionCountMax = 1024;
  *
  * A member has one if `defaultStore`, `schedule`, or `openStore` with `discover` has opened its store. The
  * application's thread serves it, so a script's calls wait while the application blocks.
+ *
+ * The command and `connectStore` already speak that interface, so the socket is only one more kind of
+ * endpoint. The mode of its folder takes the place of tokens, since whoever can enter that folder can read
+ * the log. The store's users apply as at any port, so that access is decided in one place.
  */
 export class MemberListener {
   readonly #options: AnyStoreOptions;

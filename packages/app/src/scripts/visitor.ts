@@ -3,6 +3,10 @@
 //
 // If the instance is leaving, is not ready or has no socket, a script waits until it can become a client, or
 // a member. `defaultStore()` eventually rejects with `locked`, whereas `schedule` warns and keeps waiting.
+//
+// A process with the instance's command line counts as its successor, and waits for the directory. If a
+// successor was taken for a script, and has jobs or a port, it takes the directory once that is free. For
+// other clients, see stand-in.ts.
 import { connectStore, type ConnectStoreOptions } from "@quorate/client";
 import { endpointIn, relayOf } from "@quorate/client/internal";
 import type { HookedRawStore, QuorateStore } from "@quorate/coordinate";

@@ -1,3 +1,14 @@
+// A fault lasts for 25 or 35 s. Meanwhile three members get a few small writes and reads, and one of them
+// also gets large writes. The faults are:
+//
+// - A member is closed or killed, and must catch up when it returns.
+// - The syncs of one member take up to 2.4 s, and its disk may write as little as 2 MB/s.
+// - One member has no room but what it frees.
+// - A member returns after 10 s, and needs a sector of its own log or of the leader's that cannot be read. A
+//   member that stops for this is started again after 3 s, and its calls fail until then.
+// - One link of a member is cut or carries at most 5 Mbit/s, or all its links do.
+// - One member gets up to three times what the links or the state machine can take, with short or long
+//   timeouts.
 import { Draw } from "../../../sim/src/engine/draw.ts";
 import type { Day, Defect, Fault, Load, Phase, Role } from "./day.ts";
 import { withReadsAndStalls } from "./draw-ordinary.ts";

@@ -1,3 +1,18 @@
+// Not every failed call is harm. These terms leave out what no version could have done better:
+//
+// - A *write time* is the time of one small write to the idle group, from the caller's member.
+// - The *grace* is 4 s and four write times.
+// - A call is *exempt* if it overlaps an incident, the start or the end of a fault, or the grace after any of
+//   these. A restart lasts until the member has replayed its log. A stall of a disk exempts a call if it
+//   lasts for more than a quarter of the call's timeout, and the times of a load that has met a stall are not
+//   compared. Calls are exempt in a release too, so a failed call counts only if the same call succeeded
+//   there.
+// - A release has *served* a load if all its calls succeeded within three quarters of their timeout. A burst
+//   counts as served only if its calls took at most a quarter of their timeout, and none was exempt. The
+//   loads beside it must have been served too, except those whose timeouts are meant to be too short.
+//
+// The releases play an ordinary day only if a call has failed, a warning was given, or a load took so long
+// that a release might have been much faster.
 import { at } from "@quorate/core";
 import type { Call } from "./callers.ts";
 import { type Day, describeLoad, type Load, type Phase, idleWriteMsOf } from "./day.ts";

@@ -1,3 +1,6 @@
+// A job's history, requests and pause are all in one key. A scheduler of 0.2.0 keeps fields that it does not
+// know, but stops at any other key below the job, and a user may have no rights outside the job. The price is
+// a short history.
 import { assert, at, RaftError, shown } from "@quorate/core";
 import { backoffMs, type CallOptions, retrying } from "@quorate/runtime";
 import { type Comparison, type Operation, prefixRange } from "@quorate/store";

@@ -18,6 +18,8 @@ const renewalCountMax = 3;
  * Keeps the contents of a mirror current. A watch that is cut off is as silent as one whose keys do
  * not change. So a *check* compares the contents with a linearizable read, and loads all keys anew
  * if the watch does not make up the difference.
+ *
+ * A check runs every two seconds, and reads how many keys the range has, and the revision of the newest.
  */
 export class Tracker implements OpenMirror {
   readonly range: KeyRange;

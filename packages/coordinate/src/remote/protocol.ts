@@ -1,5 +1,17 @@
 // What an application and its member of the store say to each other over a `Link`. Each method stands for
 // the call of the same name in `GuardedStore`, `StoreMember` or `Replica`, unless its comment says otherwise.
+//
+// This is no stored format, since both sides are always of one version. A new call must keep to three rules:
+//
+// - The member enforces each deadline, since only the member knows whether a write was handed over. For the
+//   same reason, an abort is passed on, and the member's answer says what became of the call.
+// - The member never waits for the application, since the whole group would then wait too. So the application
+//   pulls watches and scans one batch at a time, and large answers wait while too much is unread.
+// - Renewals of leases must find the link free. So under overload, writes wait on the application's thread,
+//   and are refused there (write-queue.ts).
+//
+// Released methods such as `replica.status()` return without a promise. They ask a *question*, which blocks
+// the application's thread until the member replies.
 import { type LogIndex, type NodeId, RaftError } from "@quorate/core";
 import {
   type Answered,

@@ -3,6 +3,14 @@
 // start. A voter without a leader waits for an election while it is connected to a majority. Without a
 // majority, it waits for nobody if its directory lasts, and for half a second with `local`. If it has
 // to end with its vote, it warns, unless its directory lasts.
+//
+// A leaver reports at once, and again until the leader says that it may go. The leader waits 30 ms for other
+// leavers, replaces them all in one change, and answers once a majority knows of that change. The leaver
+// stays a learner until its connection ends, so its store works while the application drains. A platform that
+// drains a machine starts the replacements only afterwards, which is why the last voters wait for them.
+//
+// Leaving itself is not written to the log. An entry would need a change of its own before the one that
+// matters, and a new leader learns of all leavers from their next reports, which it awaits before it decides.
 import type { Policy } from "./policy.ts";
 
 /** A member that has asked its leader to let it go. */

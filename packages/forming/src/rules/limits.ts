@@ -2,7 +2,7 @@
 export const instanceCountMax = 100;
 
 /**
- * The durations that the rules use, in milliseconds. docs/internals/forming.md gives the reasons for them.
+ * The durations that the rules use, in milliseconds. The rules and docs/internals/forming.md give the reasons.
  */
 export const times = {
   /** How long the set of answering instances must stay the same before they found a group. */

@@ -1,3 +1,22 @@
+// An instance without a log waits for as long as it sees one of these:
+//
+// - a member without a leader, since a group exists;
+// - something with another secret, cluster id or service, or with this instance's address, of which it warns;
+// - a listed address that is silent;
+// - an address that refuses, from a name that has several, since a proxy or a firewall may be refusing for an
+//   instance that runs;
+// - any other candidate that has been silent for less than 30 s.
+//
+// A founder withdraws if the proposer has given up, refuses connections, or is silent for 10 s. A founder
+// that knows of no commit after 10 s without a leader discards its log, and starts over (member.ts). It keeps
+// waiting if the founding may only be slow: it sees a majority of the voters, a founder without a log, or a
+// candidate that has been silent for less than 30 s.
+//
+// Instances announce the newest backup that they find, and wait for one another's first reading for up to the
+// duration of a lease. An instance that finds none, as when it lacks a mount, leaves the restore to the
+// others. If the claim was released, or there is none, instances may restore after 3 s, even if they are
+// fewer than `expect`. Those whose directories last wait for `expect` all the same, since those directories
+// may be about to return.
 import { at, none } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
 import { instanceCountMax, times } from "./limits.ts";

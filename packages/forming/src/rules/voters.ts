@@ -1,3 +1,25 @@
+// Who votes, and why:
+//
+// - Three instances vote, and five once five have run for 20 s. So the surge of a deploy changes nothing.
+// - Of two instances, the second votes after a minute. The survivor then has every write, but a script or a
+//   version that crashes must not take the first instance down. Two newcomers vote beside a single voter
+//   without that wait, unless the voter has run for a minute.
+// - A learner is promoted after 3 s of health, so that an instance in a crash loop displaces nobody. It need
+//   not wait if a voter has gone, if the group has two voters, or if it has one and `expect` is higher.
+// - A learner whose version cannot apply the log is not promoted, and counts as behind. So a rollback holds
+//   up no change.
+// - A voter whose connections are closed, and whose address refuses or is another's, is swapped for a healthy
+//   learner at once, since the next kill of a rollout follows within seconds.
+// - A voter that is silent, or stores nothing, for 10 s is swapped for a learner. Until then, the voters stay
+//   the same. So a dead voter never raises the majority, and a blocked event loop causes no swaps.
+// - Without a learner, five voters become three, and three stay. A short split must not leave one voter.
+// - If all voters are healthy, one is swapped to spread zones, and then hosts. So the loss of a zone leaves a
+//   majority.
+// - A learner is removed after 60 s of silence, or 10 s among more than 50 members. So a restart needs no
+//   snapshot, and the table of members is bounded.
+// - A new leader, or one that was paused, counts silence from then on. It judges only what it has seen.
+//
+// The leader's answers to reports tell each member how the others are, for findings and metrics.
 import { ascending, type NodeId, quorum } from "@quorate/core";
 import { instanceCountMax, times } from "./limits.ts";
 

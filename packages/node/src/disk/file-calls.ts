@@ -1,6 +1,9 @@
 // Node.js makes the calls of `node:fs` on a pool of four threads, which all threads of a process share. An
 // application can fill that pool, for example by hashing passwords. So the thread of a store has threads of
 // its own for files: see docs/internals/store.md.
+//
+// A descriptor may be used only by the thread that opened it, because Node.js closes a thread's descriptors
+// when that thread ends, and their numbers are then used again.
 import fs from "node:fs";
 import { parseFileName } from "@quorate/wal";
 import { PoolWatch } from "./pool-watch.ts";

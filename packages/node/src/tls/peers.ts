@@ -1,3 +1,6 @@
+// An untrusted peer completes the TLS handshake and is then told why it is refused, since TLS 1.3 would drop
+// it without a word. Sessions are not resumed, which would skip the check of a certificate whose authority
+// may have been removed.
 import type net from "node:net";
 import tls from "node:tls";
 import { isOn, type NodeId, none, RaftError } from "@quorate/core";

@@ -54,6 +54,8 @@ interface OwnDigest extends Told {
  * A replica stops only if a majority agrees on a different digest. Without such a majority, nobody can say
  * which state is right, and stopping would end the service without correcting any answer: all replicas
  * continue, and report the difference.
+ *
+ * Digests travel in `call` frames, because a new type of frame would cost the connection to older versions.
  */
 export class Digests {
   /** The interval of comparison: see `nextDigestIndex`; 0 for none. */

@@ -49,6 +49,8 @@ const firstPauseShare = 1 / 8;
  *
  * If the disks of all members are full, one keeps leading so that reads work. Every 30 election timeouts, it
  * offers its role to any member that has space again, unless it is sending a snapshot.
+ *
+ * The reserve is kept through the `Disk` port, so that the simulator runs the same code.
  */
 export class DiskGuard {
   readonly #rooms: UsedRooms;

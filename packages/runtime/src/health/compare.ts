@@ -1,4 +1,12 @@
 // Pure functions that compare the reports of voters.
+//
+// The leader's best figure of three periods is compared with another voter's mean, so that one pause moves
+// nothing. Only real writes are timed, and a replay of the log is not. Stalls count only if, with twelve of
+// them left out, they have taken three times as long as those of half of the other voters. So a stall in
+// every two seconds shows after about 25 s. Links have no such allowance.
+//
+// A host measures once for all its groups, except for their state machines. At most eight groups leave a slow
+// host in a tick, and an idle group stays until it is used.
 import { type NodeId, quorum } from "@quorate/core";
 import type { Bottleneck } from "../api/observations.ts";
 import type { SlowMember } from "../api/slowness.ts";
@@ -140,6 +148,12 @@ export function findSlowMembers(
  * Whether `behind` falls behind for its link to the leader alone, so that `third` might feed it. If the
  * leader's link to `third` has a queue too, the load is the cause. If the link between these two has one,
  * `behind` is. That link is idle, so a test must have shown that it carries half as much again as the log.
+ *
+ * Without that test, a member whose links are all narrow would cause two handovers in vain.
+ *
+ * A narrow link whose follower keeps up, but sends large commands, goes unnoticed. That follower's round
+ * trips are long, but so they are on an equal link if it sends bursts (`narrow-links.test.ts`). Only the
+ * rates of the links would tell the two apart, and voters do not report those.
  */
 export function mayFeed(third: Voter, behind: Voter, { leader }: Voters): boolean {
   const [full, busy, idle] = [

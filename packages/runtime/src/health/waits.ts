@@ -5,7 +5,16 @@ import { LazyMap } from "../time/lazy-collections.ts";
 
 const tenMinutesMs = 600_000;
 
-/** Every wait before a leadership moves. `docs/internals/leadership.md` has the same table. */
+/**
+ * Every wait before a leadership moves. `docs/internals/leadership.md` says why.
+ *
+ * A member loses the leadership by a failure, a cut link or slowness, or by failing to take it over. Its wait
+ * begins anew at each failure, and is forgotten after ten good minutes. If the member is slow again after its
+ * return, its next return waits for ten minutes.
+ *
+ * A handover for slowness has not helped if, 20 s later, the former leader is no worse than the new one.
+ * After two of those in a row, further ones wait, and so does the return of those leaders.
+ */
 export interface LeadershipWaits {
   /** How long a member must have been well before it leads again, by the number of its losses. */
   readonly afterLosses: Backoff;

@@ -27,6 +27,19 @@ interface Sample {
  * election timeout apart. All results come from that state machine, so the group is only as fast as it is.
  *
  * Voters of 0.5.0 cannot say how far they have applied, and are never chosen.
+ *
+ * With the default options, the leader hands over in these cases:
+ *
+ * - It has let an entry wait for 2 s. The successor was already further a second ago, and its own calls and
+ *   waits take at most a quarter of that wait.
+ * - It has let an entry wait for 30 s behind `pin` or `digest`, or for 60 s during a change of members. The
+ *   successor was already further a second ago.
+ * - It has held commands back for 4 s because of its state machine. The successor applies an entry four times
+ *   as fast.
+ *
+ * Once handovers have not helped, a leader hands over for a query or a `pin` only after two minutes. A node
+ * at which an entry has waited for 2 s declines a transfer of leadership. It still campaigns if the leader is
+ * lost, since nobody else may have the log, and then hands over.
  */
 export class ApplyMonitor {
   readonly #rooms: UsedRooms;

@@ -29,6 +29,9 @@ const patienceFactor = 16;
  * The queue counts the writes that elections have under way here, whichever host has started them. It only
  * holds back new campaigns, and never a write. The limit on that count follows from the latest write to any
  * log of the host. On a fast disk, the limit is hundreds or thousands.
+ *
+ * The writes of running groups are not counted. An election needs no turn after a handover, in a group with a
+ * single voter, or in the host's catalog.
  */
 export class ElectionQueue {
   readonly #clock: Clock;

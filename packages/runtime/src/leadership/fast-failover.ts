@@ -32,6 +32,16 @@ interface LeaderlessPeriod {
  * All followers notice at about the same time. Random waits spread their campaigns, as they do after an
  * election timeout, and whoever has promised its vote to another waits once more. The waits double every
  * time, until election timers take over.
+ *
+ * A wrong report costs little:
+ *
+ * - If a firewall refuses one follower, nothing follows while the leader's own connection to that follower is
+ *   open. Otherwise the follower asks in vain until the next heartbeat.
+ * - If the leader's own proxy stops, or the leader restarts at once, there is one election, which the group
+ *   needs anyway.
+ * - If a proxy accepts connections for a process that has ended, the election timeout decides.
+ * - If the leader's machine pauses for more than 0.6 election timeouts, the leader is replaced, and follows
+ *   when it is back.
  */
 export class FastFailover {
   readonly #rooms: UsedRooms;

@@ -37,6 +37,13 @@ interface Attempt {
  *
  * Commands go on while it asks, and wait while it transfers. A handover belongs to one term: once the term is
  * over, it has no further effect, whoever leads.
+ *
+ * It asks the voters until one without a flaw has answered, or for a quarter of an election timeout. A
+ * successor has a third of an election timeout to get ready, before the next one is asked.
+ *
+ * A closing leader waits until another node leads, since the successor may need its vote. It then answers its
+ * own proposals as they commit, and hands over the rest. What is still open after `handOverTimeoutMs` fails
+ * with `closed` if it had no effect, and otherwise with `stopped`.
  */
 export class Handover {
   readonly term: Term;

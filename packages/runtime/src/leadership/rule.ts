@@ -1,4 +1,7 @@
 // Who should lead, and why. Everything here is pure: `Inquiry` gathers the facts, and `Handover` acts.
+//
+// The best voter answers, is not behind in applying, is not leaving and is not slow, in that order. Its log
+// and its priority decide among equals.
 import { assert, at, type LogIndex, type NodeId } from "@quorate/core";
 import type { HandoverReason } from "../api/slowness.ts";
 import {

@@ -35,6 +35,9 @@ import type { Opened, RunningOptions } from "./opened.ts";
 /**
  * Everything that one replica consists of. Each part keeps a reference to this object, and calls other parts
  * through it. `RoomsWith` limits what a part sees.
+ *
+ * The rooms are built in a fixed order. If a room has several parts, its `parts.ts` puts them together. A
+ * helper with several users, or one that a part builds for itself, may declare a small interface instead.
  */
 export class Rooms {
   readonly options: RunningOptions;

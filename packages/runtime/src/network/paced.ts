@@ -37,6 +37,11 @@ export function pieceFormOf(network: Network): PieceForm {
  * A network on which heartbeats, votes and reads do not wait behind much data. It keeps data back until the
  * peer has confirmed what went before, so the queues of the network around which it is wrapped stay short.
  * Frames for a peer that has not announced pieces pass unchanged. docs/internals/overload.md says more.
+ *
+ * A peer announces pieces in its first Raft message. Frames for 0.6.0 and older always travel whole, and over
+ * a user's transport so do those for 0.7.0 and 0.8.0. If a transport does not report a peer's restart, frames
+ * that had not left completely go to the peer's new run. Pieces do so even if that run is of an older
+ * version.
  */
 export class PacedNetwork extends WrappedNetwork {
   readonly #network: Network;

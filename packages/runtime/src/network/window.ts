@@ -42,6 +42,17 @@ const pauseSpansMax = 3;
  * While the peer sends much data too, confirmations wait behind that data and arrive in bunches, which would
  * pass for a wide link. The window is then steered towards a target for the round trip. Both sides see the
  * same round trip, so a side's target rises as its share falls, or the other would starve it.
+ *
+ * The window has these limits:
+ *
+ * - The smallest window must cross a link well within an election timeout. With the default options, large
+ *   commands still cost an occasional election if three replicas share 2 Mbit/s, but not at 4 Mbit/s. The
+ *   smallest window between hosts is four times as large.
+ * - If a link narrows after a heavy load, one window of the old size delays the heartbeats.
+ * - The window takes seven round trips to grow to 4 MB, so the first large frame or burst on a long link is
+ *   slower than later ones.
+ * - If the round trip of a connection grows, the window may fall to its minimum before it adapts. It does not
+ *   adapt to a rise beyond 500 ms.
  */
 export class SendWindow {
   /** Whether this side takes the smaller share while data flows in both directions. */

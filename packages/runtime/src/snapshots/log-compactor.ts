@@ -20,6 +20,10 @@ const againMs = 10_000;
  * Removes what the latest snapshot covers: from memory, from the disk, and older snapshots. The part of the
  * log that stays is a tail for followers that are slightly behind, and whatever other followers are known to
  * need, up to a limit.
+ *
+ * That limit is `snapshotKeepBytesMax`. The log is kept for a follower that is being sent a snapshot, may
+ * still be restoring one, or was heard from within an election timeout. Only the leader keeps these entries,
+ * so a change of leader can cost a second snapshot.
  */
 export class LogCompactor {
   readonly #options: CompleteSnapshotOptions;

@@ -22,6 +22,14 @@ type UsedRooms = RoomsWith<"peers" | "calls" | "members">;
 /**
  * Keeps a command or a format out of the log while a member lacks it, since that member would stop at the
  * entry. The caller's replica checks, and so does the leader: either may run a Quorate that does not.
+ *
+ * A command passes unless a member is in one of these cases:
+ *
+ * - The member says that it lacks the command. The command is refused if it is unused, or the log reports
+ *   that lack. Otherwise it waits until the member reports or stops, and is refused after 2 s.
+ * - The member has just connected, and not answered. A command that is unused, or that the member is reported
+ *   to lack, waits up to 2 s, and is then treated as if the member were down.
+ * - The member is down, and is reported to lack the command, which is then refused.
  */
 export class CommandGate {
   readonly #registry: CommandRegistry;

@@ -35,6 +35,10 @@ type UsedRooms = RoomsWith<"peers" | "snapshots", CoreOf<"witness">>;
 /**
  * What a replica does differently because it is a witness. To Raft it is an ordinary voter. But it drops only
  * the entries that its leader allows, and it leads only to give a voter with state what that lacks.
+ *
+ * Before it campaigns, it waits out any lease, also after a restart. An empty witness never campaigns. It
+ * remembers a rival's log for a while, so it may campaign beside a member that has just caught up, which
+ * costs one handover. As the leader, it refuses commands and changes of members as `transferring`.
  */
 export class Witness {
   readonly #rooms: UsedRooms;

@@ -61,6 +61,34 @@ const firstLine = 1_000_000_001;
  *   was done (thesis §10.2.1), or an unsynced commit index. About a quarter of the runs with faults end so.
  * - A message that the specification lacks, such as the answer to a forwarded read, has changed a node.
  * - The configuration has changed, or a node was running before the trace began.
+ *
+ * A program records a run like this:
+ *
+ * ```ts
+ * import { simulate, TlaTrace } from "quorate/sim";
+ *
+ * let trace: TlaTrace | undefined;
+ * try {
+ *   simulate(17, {
+ *     raft: { preVote: false },
+ *     observe: (plan) => [(trace = new TlaTrace({ raft: plan.options, write: console.log }))],
+ *   });
+ * } finally {
+ *   trace?.finish();
+ * }
+ * ```
+ *
+ * To check the trace, put `tla2tools.jar`, `CommunityModules-deps.jar`, and `etcdraft.tla`,
+ * `Traceetcdraft.tla` and `Traceetcdraft.cfg` from etcd/raft into one folder, and run TLC:
+ *
+ * ```sh
+ * JSON=run-tla.ndjson java -XX:+UseParallelGC -cp tla2tools.jar:CommunityModules-deps.jar \
+ *   tlc2.TLC -config Traceetcdraft.cfg Traceetcdraft.tla -lncheck final
+ * ```
+ *
+ * A few hundred lines take seconds, and the time grows faster than their number, so `MAX_TRACE` limits how
+ * many are read. If `TraceMatched` is violated, the last `l` of the counterexample is the line that TLC could
+ * not follow.
  */
 export class TlaTrace implements Observer {
   readonly #write: (line: string) => void;

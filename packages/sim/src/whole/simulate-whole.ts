@@ -1,3 +1,19 @@
+// The service `registers` replicates four numbers. Most plans limit the log to a few entries, so that some
+// node always needs a snapshot. In half of the runs, clocks stay within what leases allow, and lease reads
+// and bounded staleness are checked too. One fault can hide the effect of another, so seeds that end in 9
+// have only partitions.
+//
+// Besides the invariants, the checkers require that every call ends within its timeout and with a documented
+// error, and that a closed replica leaves nothing behind. A replica may stop for an error of its disk only if
+// that leaves its log in doubt. At the end, the clients' calls are compared with the log, and given to a
+// linearizability checker that knows nothing of logs. Some plans damage what is stored:
+//
+// - After bit rot in a log or a snapshot, a repaired log must honour all that its node promised. The disk
+//   must be in use again in the end, if running replicas have the entries that it lacks.
+// - A wiped disk must be refused, even by a node that was cut off during the first election.
+// - Groups that were founded separately under the same name must each keep their data.
+// - A replica with an altered state must stop within four comparisons of digests and stay down, unless its
+//   snapshot has spread that state to a majority. In other plans, no replica may find that states differ.
 import { kvApp, checkKvHistory } from "./apps/kv-app.ts";
 import type { WholeCoverageKind } from "./plan/coverage.ts";
 import { nameWholeFailure } from "./checks/failure.ts";

@@ -43,7 +43,7 @@ interface Peer {
  *
  * A member reports that it is leaving before it asks, so two closing members never count on each
  * other. A member that is leaving needs no majority, so closing members never wait for each other.
- * docs/internals/membership.md says which members need a majority, and for how long.
+ * The list below says which members need a majority, and for how long.
  *
  * A member leaves once it has finished its own work and revoked its leases. It closes as soon as its vote is
  * of no use: nobody needs a majority, those that stay are one without it, or they are none even with it.
@@ -51,6 +51,16 @@ interface Peer {
  * A peer that dies needs nothing. If its event loop is blocked, its last answer counts while it is
  * connected. Without any answer, it is waited for 2 s, and not counted on. A peer that is not stopping at
  * all looks like a handler that awaits its lock, so its present work is waited for, but no later work.
+ *
+ * How long `close()` waits depends on the other member:
+ *
+ * - If it is stopping a job, ending a task of `lead` or closing its store: until that is finished, and 2 s
+ *   more. A member in the same process is waited for only in this case.
+ * - If it has a run under way, or holds a lock: until the run or the lock ends, and 2 s more. Work that
+ *   begins more than 2 s after the call of `close()` does not count.
+ * - If it is idle: for 2 s, in case its own signal is late. It counts as idle if it only has a role from
+ *   `lead`, a presence, a watch, a lease, or a lock from `lock` with `timeoutMs: Infinity`.
+ * - If it is a server, has closed or is not connected: not at all.
  */
 export class Departure {
   readonly #group: Group;

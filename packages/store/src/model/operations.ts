@@ -1,3 +1,22 @@
+// Before you add an operation to the store, see whether these can express it. For example, `store.expire` is
+// a put that keeps the value, so it works with older members, and needs only the first two steps. Paths are
+// below `packages/`.
+//
+// - The call. Make it an option of an existing method, or a function that takes a store, since the types of
+//   stores can gain no required method. Implement it in `coordinate/src/front/`. Add a case to
+//   `app/test/store-suite/`, which runs on members, threads and clients.
+// - HTTP. Add its kind, path and methods to `client/src/api/request.ts`, where it is also one of the
+//   `laterKinds`. In `server/src/http/`, name the kind in `batch.ts`, and its handler in `store-answers.ts`.
+// - A new step in the log. Specify it in `store/FORMAT.md`, in a format that no release has, and add it to
+//   `Action` in `store/src/format/steps.ts`. The compiler then asks for its row in that file's table, its
+//   effect in `Applier`, and its text in `cli/src/storage/command-text.ts`. A new kind of result goes into
+//   `store/src/format/result.ts`.
+// - A call that proposes the step. Add it to `RawStore`, marked as internal. The compiler asks for it in each
+//   implementation, and for a row in `coordinate/src/remote/calls.ts`.
+// - The simulator. Give the step its effect in `sim/src/whole/store/model/`, without using the store's code,
+//   and let one of the `clients/` make the call.
+//
+// Then describe the operation in the manual and the changelog, and run `npm run api`.
 import type { Bytes, ByteString } from "./bytes.ts";
 import { endOf, type KeyRange, type KeyValue, type LeaseId, type Revision } from "./keys.ts";
 

@@ -1,3 +1,11 @@
+// To add a format, extend `ownFormats` under the rules in docs/internals/membership.md. A group switches as a
+// store does, with these differences:
+//
+// - Every member must be connected, and agree. There are no exceptions, since no call needs a newer format.
+// - The switch is the first entry in the new format, and does nothing else. The leader checks the members
+//   again when it appends that entry.
+// - A result has the format of its command, so a command that is repeated across the switch keeps both.
+// - To become a voter, a learner must also have the migrations that the group has used.
 import { RaftError } from "@quorate/core";
 import { DataDecoder } from "../values/decoder.ts";
 import { DataEncoder } from "../values/encoder.ts";

@@ -1,3 +1,14 @@
+// The service `hosts` runs three to six real hosts, which two more may join, under the faults of whole
+// replicas. Each group is a few registers with checkers of its own, and clients call it from all hosts.
+// During each episode, an operator creates and removes groups, reuses their names, and adds, drains and
+// removes hosts. Most groups get no calls meanwhile, so that faults hit idle groups. The checkers also demand
+// these things:
+//
+// - A removed group acknowledges no new call, and its state machine has ended before a successor with the
+//   same name gets one.
+// - While a single fault outlasts the others, each group with a majority elects a leader and catches up
+//   without being called, and then sends nothing.
+// - Afterwards, copies and leaders are spread evenly, and no directory is left over.
 import { Draw } from "../../engine/draw.ts";
 import { type ScriptedSimulation, scriptedSimulation } from "../scripted/simulation.ts";
 import type { RunReport, Writer } from "../scripted/world.ts";

@@ -1,3 +1,18 @@
+// The service `overload` gives three or five voters with the default options one bottleneck: a link of 2 to
+// 20 Mbit/s, a disk of 2 or 4 MB/s, or a slow `apply`. Every third seed runs on hosts. The capacity is
+// calculated from the plan, and these are the demands (L13):
+//
+// - Under light loads and short bursts, all calls succeed, also while a delay rises or a minority is slow.
+// - At 1.3 to 5 times the capacity, the group serves three quarters of its capacity. Once it has measured the
+//   load, at most one write has an unknown outcome for 50 successes.
+// - From twice the capacity on, a replica names the right bottleneck.
+// - Under every load, there is no election, all reads succeed, and the writes of one process keep their
+//   order. No link and no log holds more work than fits into the timeout of a call.
+// - Five seconds after the load, all calls succeed, and their median time is at most 1.5 times as long as
+//   before, plus 50 ms.
+//
+// Three overloads in ten also have a kill, a restart, a power failure, lost frames or broken connections.
+// Those runs demand only safety, and recovery once all members have caught up.
 import type { NodeId, Term } from "@quorate/core";
 import { Violation } from "../../checking/checker.ts";
 import { checkCallOrder } from "../checkers/call-order.ts";

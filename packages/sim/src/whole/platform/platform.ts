@@ -1,3 +1,7 @@
+// The service `deploys` has one, three or five fixed members and up to two clients, and `forming` has three
+// to six instances. Each member gets its store from the same assembly as in `openStore`. Pauses and splits
+// last up to 150 s, also while DNS is stale or fails. A simulated operator runs `quorate continue` only where
+// no recovery is promised (L12).
 import type { Processes as ProcessesPort } from "@quorate/coordinate";
 import { assert, type NodeId, RaftError } from "@quorate/core";
 import { allEnded, type ReplicaStatus } from "@quorate/runtime";

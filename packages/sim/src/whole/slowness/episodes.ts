@@ -1,3 +1,14 @@
+// The service `slowness` makes one member or link slow for one to twelve minutes. The group has three or five
+// voters, and sometimes a learner or a host without a copy. A slow member has slow syncs, a slow `apply` or a
+// late event loop, is distant, or loses a tenth of its packets. These are the demands (L16):
+//
+// - After 30 s and at most one handover, nine in ten calls at each sound member take at most 1.5 times as
+//   long as before, plus 20 ms.
+// - The leader names the slow voter and the cause, and no member ever names another.
+// - There is no handover if all members are equally distant, and there are at most two in ten minutes if all
+//   are slow.
+// - A priority or the placement gets the leadership back after a recovery, and a leader is elected however
+//   slow the disks are.
 import { assert, at, type NodeId } from "@quorate/core";
 import { Draw } from "../../engine/draw.ts";
 import { usPerMs } from "../ports/timeline.ts";

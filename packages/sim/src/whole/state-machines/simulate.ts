@@ -1,3 +1,7 @@
+// The service `state-machines` demands progress while a fault lasts (L14). The doc comment of
+// `stateMachineFaults` lists the faults and the checks. These runs have the default timeouts and a sound
+// network, so a single failed call can fail the run. An episode gives the group time to react to its fault,
+// and then judges the calls of the next 16 s. On hosts, one of three groups gets the faults.
 import { kvApp } from "../apps/kv-app.ts";
 import { machineFaultNames } from "../plan/coverage.ts";
 import { type ScriptedSimulation, scriptedSimulation } from "../scripted/simulation.ts";

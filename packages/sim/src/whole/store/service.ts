@@ -1,3 +1,15 @@
+// In the service `store`, each replica runs a real `StoreMember` with tiny limits, and clients move between
+// nodes while they run short workloads. Each entry also goes to a naive model, which shares only the decoding
+// of commands with the store. The answer to a call must fit one of the states that the model went through
+// during the call (I18 to I21).
+//
+// In seeds 1, 6, 11 and so on, workloads call as a user with a fresh login, an old one or a certificate, or
+// as nobody, while administrators change the rules. The model checks every answer and every refusal by its
+// own implementation of rights (I24).
+//
+// Some seeds, here and on the platform, flood a rate limit from all processes (I30). Random runs seldom use a
+// whole tolerance, so `sim/test/platform/tolerance.test.ts` sets up the worst cases.
+// `store/test/guards.test.ts` has rare coincidences, such as a change of members during a renewal.
 import { assembleMember, type MemberAssembly, type StorePlatform } from "@quorate/coordinate";
 import { type Entry, ignoreError, type NodeId, quorum, RaftError } from "@quorate/core";
 import type { Companion, CompanionHost, StateMachine } from "@quorate/runtime";

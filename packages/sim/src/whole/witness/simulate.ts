@@ -1,3 +1,11 @@
+// The service `witness` runs two to four members and a witness, sometimes with a learner, durable state
+// machines or typed state. In each episode, members or the witness lag because they are down, cut off or have
+// a full disk. Meanwhile random faults may strike, and an operator changes the members, often with a fault in
+// the joint configuration. Then one machine is lost with its disk. reach-checker.ts says what must hold
+// throughout.
+//
+// Every third seed from 100 on gives the witness a small disk, a narrow link or both, and floods the group
+// with large writes. one-fault.ts has the demands and the bounds of those runs.
 import { asError } from "@quorate/core";
 import { checkCalls } from "../checkers/verdict.ts";
 import { demandWholeLiveness } from "../checks/liveness.ts";

@@ -1,4 +1,8 @@
 // Episodes for members that have threads of their own. They do nothing to other members.
+//
+// In three plans of four, each member runs on a simulated thread, and the application calls it through the
+// real link. Some processes answer SIGTERM with `process.exit()`. A blocked application must cause no
+// election. An exit must not cost the group its majority, and must pass on the locks of its process at once.
 import { Violation } from "../../../checking/checker.ts";
 import { WholeLivenessFailure } from "../../checks/liveness.ts";
 import { periodOf } from "../../plan/platform-plan.ts";
