@@ -85,7 +85,11 @@ export type ErrorCode =
   | "corrupt"
   /** The disk is full. Proposals are refused until there is room again. */
   | "disk_full"
-  /** A write or a sync failed. The replica has stopped; what was pending may or may not be durable. */
+  /**
+   * A file operation failed. A replica stops if a write to its log or a sync of its directory fails, or
+   * if its log is damaged or gone; what was pending may or may not be durable. After other errors, it
+   * tries again. A start, a snapshot or a backup that failed in this way can be repeated.
+   */
   | "storage_failed"
   /** The state machine threw. The replica has stopped: it can no longer follow the log. */
   | "state_machine_failed"
@@ -96,7 +100,8 @@ export type ErrorCode =
   | "diverged"
   /**
    * The command's session is unknown or has expired, so the command was not applied this time;
-   * nobody can tell whether an earlier attempt was.
+   * nobody can tell whether an earlier attempt was. The outage was long, the group was restored, or the
+   * result was too large to remember. Later writes of a store work normally.
    */
   | "session_expired"
   /** Another write was made with the same idempotency key, or the same number in a session. */
@@ -119,7 +124,10 @@ export type ErrorCode =
   | "precondition_failed"
   /** Another leader's entry was committed in place of this one. */
   | "superseded"
-  /** Leadership was lost after the append: the entry may still commit. */
+  /**
+   * Leadership was lost after the append: the entry may still commit. A store retries by itself, unless
+   * the write has lost its place in the order of writes.
+   */
   | "leadership_lost"
   /** The deadline passed before the command was handed to a leader. */
   | "unavailable"
@@ -226,7 +234,9 @@ export class RaftError extends Error {
   readonly leader: NodeId;
   /**
    * Whether the call may have taken effect. Repeat a command that is not idempotent only after
-   * "not-applied".
+   * "not-applied". A call with several steps has "unknown" once one step may have taken effect: that is
+   * so for the calls of a host, and for `withLock` and `lead` once your function has begun. The outcome
+   * of `update` concerns only its write.
    */
   readonly outcome: Outcome;
 

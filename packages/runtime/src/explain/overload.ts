@@ -3,7 +3,10 @@ import type { Finding } from "../api/finding.ts";
 import type { ReplicaStatus } from "../api/status.ts";
 import { span } from "./words.ts";
 
-/** What limits a group that makes progress, but gets more commands than it can take. */
+/**
+ * What limits a group that makes progress, but gets more commands than it can take. Calls whose timeouts
+ * are too short even for an idle group do not count as an overload.
+ */
 export function explainOverload({
   id,
   overload,
