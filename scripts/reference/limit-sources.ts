@@ -3,12 +3,6 @@
  * the row, and the code that stands before the number.
  */
 export const limitSources: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  "app/src/default-store.ts": {
-    "Wait for a data directory that is in use": "claimWaitMs",
-  },
-  "app/src/limiters/windows.ts": {
-    "Length of the prefix of a rate limiter's adapter": "prefixBytesMax",
-  },
   "client/src/api/batch.ts": {
     "Requests in a batch": "batchCountMax",
   },
@@ -16,57 +10,21 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
     "Size of a value in `PUT /v1/kv/{key}`": "valueBytesMax",
     "JSON body of a request to the store": "jsonBytesMax",
   },
-  "client/src/api/request.ts": {
-    "Longest timeout that a request may ask for": "timeoutMsMax",
-  },
   "client/src/api/store/key-range.ts": {
     "Time for which a streamed list waits for its reader": "listIdleMsMax",
   },
   "client/src/api/store/watch-list.ts": {
     "Watches on one stream": "watchCountMax",
   },
-  "client/src/calls/requests.ts": {
-    "Timeout of a call on a client": "timeoutMs",
-  },
   "client/src/store/watches.ts": {
     "Watches of a client": "watchCountMax",
   },
-  "coordinate/src/front/update-queue.ts": {
-    "Waiting calls of `update` for one key": "updateCountMax",
-  },
-  "coordinate/src/jobs/expression.ts": {
-    "Characters in a cron expression": "cronLengthMax",
-  },
-  "coordinate/src/jobs/history.ts": {
-    "Attempts that are recorded for a job": "attemptCountMax",
-    "Characters recorded of an earlier error": "errorLengthMax",
-  },
-  "coordinate/src/jobs/moves.ts": {
-    "Runs of one job at the same time": "openCountMax",
-  },
   "coordinate/src/jobs/records.ts": {
     "Requested runs that wait": "requestCountMax",
-    "Characters recorded of a job's last result or error": "recordedLengthMax",
   },
   "coordinate/src/locks/claims.ts": {
     "Length of the name of a lock, a leader or a presence": "nameBytesMax",
-    "Shortest `ttlMs` of a lock": "ttlMsMin",
     "Calls of one store that wait for a lock": "waitingCountMax",
-  },
-  "coordinate/src/locks/lists.ts": {
-    "Holders, waiters or members listed for one name": "placeCountMax",
-  },
-  "coordinate/src/locks/locks.ts": {
-    "Holders of a semaphore": "holdersMax",
-  },
-  "coordinate/src/locks/pages.ts": {
-    "Names in one page of `store.locks()`": "limitMax",
-  },
-  "coordinate/src/mirror/open.ts": {
-    "Size of a mirror": "bytesMax",
-  },
-  "coordinate/src/mirror/checker.ts": {
-    "Mirrors of a store": "mirrorCountMax",
   },
   "forming/src/backup/claims.ts": {
     "Backups of replaced groups that a target keeps": "keptBackupCountMax",
@@ -74,16 +32,9 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   "forming/src/rules/limits.ts": {
     "Members of a group that forms itself": "instanceCountMax",
   },
-  "host/src/api/ids.ts": {
-    "Highest id of a host with many groups": "hostIdMax",
-  },
   "host/src/catalog/state.ts": {
     "Shards under one name": "shardCountMax",
-    "Copies of a group on hosts": "copyCountMax",
     "Length of the name of a group on hosts": "nameBytesMax",
-  },
-  "node/src/disk/flight-files.ts": {
-    "Flight records kept in the data directory": "flightFileCountMax",
   },
   "node/src/logins/password-thread.ts": {
     "Logins that wait for their password check": "passwordQueueCountMax",
@@ -92,9 +43,6 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
     "Allowance for the process": "baseBytes",
     "Allowance for the store's thread": "threadBytes",
     "Part of the heap that is kept free of keys": "workingBytes",
-  },
-  "node/src/system/watched-files.ts": {
-    "Size of a token file or certificate file": "fileBytesMax",
   },
   "runtime/src/options/replica.ts": {
     "Size of one write": "commandBytesDefault",
@@ -113,36 +61,13 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   },
   "server/src/http/admission/control.ts": {
     "Requests per second from one address": "perSecond",
-    "Requests in progress": "limits.requestCountMax",
-  },
-  "server/src/http/admission/tokens.ts": {
-    "Tokens in a token file": "tokenCountMax",
   },
   "server/src/http/answers.ts": {
     "Body of an administrative request": "adminBytesMax",
   },
-  "server/src/http/server.ts": {
-    "Size of a request's headers": "options.headBytesMax",
-    "Time until an idle connection is closed": "options.idleTimeoutMs",
-    "Time for the TLS handshake, and again for the headers": "options.headTimeoutMs",
-    "Time for a whole request to arrive": "options.requestTimeoutMs",
-  },
-  "server/src/http/service.ts": {
-    "Downloads of snapshots and flight records in progress": "options.snapshotCountMax",
-  },
   "server/src/http/watches.ts": {
     "Watches from one address": "watchesPerClientMax",
     "Watches in total": "watchCountMax",
-  },
-  "store/src/group/departure.ts": {
-    "Wait of a closing member for the work of others": "stayMsMax",
-  },
-  "store/src/member/options.ts": {
-    "Timeout of a call on a member": "callTimeoutMs",
-  },
-  "store/src/member/parts.ts": {
-    "Smallest reserve for locks, leaders and jobs": "reserveBytesMin",
-    "Largest reserve for locks, leaders and jobs": "reserveBytesMax",
   },
   "runtime/src/sessions/once.ts": {
     "Time for which an idempotency key is remembered": "onceTtlMs",

@@ -7,6 +7,8 @@ import { root } from "../tree.ts";
 export interface PublicOption {
   /** With the path of its object, such as `raft.preVote`. */
   readonly name: string;
+  /** The text of its doc comment, without the tags. */
+  readonly comment: string;
   /** The text of its tag `@default`; empty if it has none. */
   readonly byDefault: string;
 }
@@ -60,6 +62,7 @@ function optionsIn(checker: ts.TypeChecker, type: ts.Type, path: string): Public
     if (tags.has("internal") || (own.flags & ts.TypeFlags.Never) !== 0) return [];
     const name = path + property.name;
     if (nested.has(name)) return optionsIn(checker, own, `${name}.`);
-    return [{ name, byDefault: ts.displayPartsToString(tags.get("default")) }];
+    const comment = ts.displayPartsToString(property.getDocumentationComment(checker));
+    return [{ name, comment, byDefault: ts.displayPartsToString(tags.get("default")) }];
   });
 }

@@ -30,7 +30,8 @@ export interface StoreSettings extends Omit<
   readonly cluster?: ReplicaSettings["cluster"] | undefined;
   /**
    * How much history the group keeps for watches and for reads of older revisions. Give every
-   * member the same limits.
+   * member the same limits. Each new leader applies its own to the group, and they stay in force if
+   * you later remove this option.
    */
   readonly history?: Partial<HistoryLimits> | undefined;
   /**
@@ -43,7 +44,16 @@ export interface StoreSettings extends Omit<
   /**
    * Whether the member runs on a thread of its own. It then keeps serving its group while the application
    * blocks, and leaves the group in good order when the process exits. The options `isMemoryFull`,
-   * `onMemoryUse` and `tls.onChange` need the caller's thread.
+   * `onMemoryUse` and `tls.onChange` need the caller's thread, and are refused together with `true`.
+   *
+   * Each call travels to the thread and back, which slows local reads the most. The store's files then
+   * bypass the thread pool of Node.js, which can delay only the start, the close and lookups of host names.
+   * For that, the store starts up to three more threads, and a fourth for a backup directory. Each takes
+   * about 8 MiB of memory and four file descriptors.
+   *
+   * The thread does not load what you preload with `--require`, `--import` or `--preload`. It inherits the
+   * other options of Node.js, except experimental ones and those for debugging, profiling and testing. Under
+   * the permission model, give `--allow-worker` and all permissions on the command line or in `NODE_OPTIONS`.
    *
    * @default true with `discover`, unless `QUORATE_THREAD` is 0 or an option needs the caller's thread
    */

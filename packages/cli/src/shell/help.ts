@@ -44,11 +44,15 @@ Example: a fourth node, which joins them and asks to be added
 
 --cluster names the first members. It is used only if the data directory is empty: after that, the group
 keeps track of its members itself. A node that joins need only name itself. With --join and no URLs, it
-waits for quorate member add.
+waits for quorate member add. With https URLs, it presents its own --tls-cert and its own token, and trusts
+--join-ca, or else --tls-ca. If there are users, it logs in with QUORATE_USER and QUORATE_PASSWORD, or with
+its certificate.
 
 SIGTERM and SIGINT stop the node, and so does closing its terminal, except under nohup. A leader hands over
 first, and an instance leaves its group. SIGUSR2 writes a flight record to the data directory. Exit status:
 0 stopped, 1 failed, 2 cannot run with these settings, 5 a fixed member was removed from the group for good.
+A node that stops refuses new requests, which clients can safely retry at another. It gives pending requests
+up to 2 seconds, and takes up to 4 seconds to hand over the leadership.
 
 Certificates and tokens are read again when their files change, and at once at SIGHUP. A certificate speaks
 for node 1 of the cluster "default" if it names URI:quorate://default/1. If other machines can connect, peers must
@@ -89,6 +93,14 @@ Examples:
 Each command describes the members that you want, not the steps to get there: if you do not know whether a
 change took effect, run the same command again.
 
+A new node is a learner until it has the data. If it stops before then, it may stay a learner until you run
+promote. replace waits until the new node has the data, and then swaps the nodes in one step. An add followed
+by a remove is worse: in between, one of four voters is dead, and every write needs all three others.
+
+remove needs a majority of the voters, and a leader first hands over. A removed server exits with status 5 at
+every start. A node that starts at a new address tells the others. A voter with a higher priority takes over
+once it has all the data, and the present leader has led for ten election timeouts.
+
 A group that forms itself needs none of these changes: its leader chooses the voters, and may undo yours.
 Start and stop instances instead. There, remove drops a dead instance at once, but one that still runs joins
 again under another id, and list shows only the last 32 of the removed ids.`;
@@ -100,7 +112,8 @@ Example: the leader's machine is gone
 
 Use this if you know that the leader is gone before the nodes notice: the node may then vote for another,
 and forwards nothing more to the old leader. It starts no election by itself. If the leader is alive
-after all, the node follows it again as soon as it hears from it.
+after all, the node follows it again as soon as it hears from it, and the mistake costs at most one election.
+Nodes notice a crashed process at once, but a dead machine only after an election timeout.
 ${statuses}`;
 
 /** The text after the options of `snapshot restore`. */
@@ -134,6 +147,14 @@ running instance, as the user who owns the data directory. The instance need not
 who is missing and what may be lost, and asks. If the missing voters are only cut off, two groups may serve.
 The instance can be an application, a server, or a program that calls startReplica with discover. After you
 confirm, the command waits up to 90 seconds for the group to serve.
+
+--dry-run --json prints action, summary, missing and risks, and waitsFor if the instance waits. The action is:
+  continue    the majority is lost. A new group begins from the newest log, or from a newer backup, unless
+              the backup target shows that the former group still runs
+  resume      the group has a majority, but cannot use its backup target. It serves again, with all its data
+  none        the group serves, or is about to, so the command does nothing
+  impossible  no log or backup is in sight, or the instance is starting, is shutting down or has only just
+              lost its leader
 
 Exit status:
   0 done, or not needed    1 not possible, not confirmed, or a voter came or went while the command asked

@@ -67,7 +67,7 @@ export interface JobOptions {
    * @default 0
    */
   readonly retries?: number | undefined;
-  /** How long to wait before a retry, in milliseconds. @default 5000 */
+  /** How long to wait before each retry, in milliseconds. The delay does not grow. @default 5000 */
   readonly retryDelayMs?: number | undefined;
   /**
    * How late a slot may start, in milliseconds. A slot that could not start within this time is
@@ -164,7 +164,7 @@ export interface JobStatus {
   readonly processes: readonly string[];
   /**
    * Up to ten attempts that have ended, newest first, beginning with `last`. The older attempts
-   * have no `result`, and their `error` is shortened.
+   * have no `result`, and their `error` is shortened to 160 characters.
    */
   readonly recent: readonly JobAttempt[];
   /** When the job was paused. Undefined if the job is not paused. */

@@ -47,8 +47,17 @@ export interface LockOptions {
    */
   readonly holders?: number | undefined;
   /**
-   * How long the lock stays held after its process has died, in milliseconds. The minimum is 100. If
-   * you leave this option out, a process that exits or is proved to be gone loses the lock sooner.
+   * How long the lock stays held after its process has died, in milliseconds. The minimum is 100,
+   * which does not survive an election. If you leave this option out, a process that exits or is proved to
+   * be gone loses the lock sooner.
+   *
+   * There are two such proofs:
+   *
+   * - A process of the same user, on the same machine and in the same container, consults the kernel's
+   *   process table. This needs a writable file, `/dev/shm/quorate-processes-UID`. On macOS and
+   *   Windows, where this proof has not been tested, the file is in the temporary directory.
+   * - An instance restarts with the same data directory, and obtains its file lock. This works on every
+   *   platform, and frees the locks for callers on all machines.
    *
    * @default 10000
    */

@@ -72,7 +72,7 @@ export type GroupMachine<Query, Answer> =
 export interface GroupOptions<Query, Answer> extends GroupLimits, CallOptions {
   readonly stateMachine: GroupMachine<Query, Answer>;
   /**
-   * How many hosts hold a copy, and vote.
+   * How many hosts hold a copy, and vote: at most 9.
    *
    * @default 3, or all hosts while there are fewer
    */
@@ -93,7 +93,7 @@ export interface ShardsOptions<Query, Answer> extends GroupLimits, CallOptions {
   /** The result of `replicated`, or a function that makes the state machine of a shard. */
   readonly stateMachine: StateMachineMaker<Query, Answer> | NewGroupMachine<Query, Answer>;
   /**
-   * How many hosts hold a copy of each shard, and vote.
+   * How many hosts hold a copy of each shard, and vote: at most 9.
    *
    * @default 3, or all hosts while there are fewer
    */

@@ -82,8 +82,8 @@ export interface StartOptions<Query, Answer> extends Omit<
   readonly connections?: Partial<TcpLimits>;
 
   /**
-   * Called with the outcome of writing the flight record that a failed replica leaves in its data directory.
-   * Must not throw.
+   * Called with the outcome of writing the flight record that a failed replica leaves in its data
+   * directory, which keeps the newest eight. Must not throw.
    */
   readonly onFlightRecord?: ((result: FlightRecordResult) => void) | undefined;
 

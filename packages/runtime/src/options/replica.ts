@@ -110,7 +110,8 @@ export interface ReplicaOptions<Query, Answer>
   readonly tickMs?: number;
 
   /**
-   * The default timeout of a call, in milliseconds, 1 to 2^31 - 1.
+   * The default timeout of a call, in milliseconds, 1 to 2^31 - 1. For typed state and sessions, the
+   * option can only raise their default.
    *
    * @default 5000
    */
@@ -257,7 +258,7 @@ export interface ReplicaOptions<Query, Answer>
    * How much disk space to set aside, in bytes. When the log fills the disk, this reserve makes
    * room for a snapshot, so that the log can be compacted. It should be at least as large as the
    * state that `save` produces. The reserve is restored before proposals are accepted again. 0
-   * reserves nothing.
+   * reserves nothing. Set this option if a small command can add much to the state.
    *
    * @default `segmentBytes` if that is given; otherwise as much as the newest snapshot and the log,
    * up to 64 MiB
