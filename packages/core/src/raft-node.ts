@@ -297,6 +297,9 @@ export class RaftNode {
    * Reports what became of an `install-snapshot` in a Ready: `peer` has installed it (`ok`), or the
    * transfer was given up. Until this call or its own answer, `peer` is sent no entries and no other
    * snapshot. So give each transfer a deadline. A report that follows the peer's answer is ignored.
+   *
+   * One timer for each peer is therefore enough. A wrong `ok` can delay the next attempt by an election
+   * timeout.
    */
   reportSnapshot(peer: NodeId, ok: boolean): void {
     this.#tracker.snapshotReported(peer, ok);

@@ -11,7 +11,12 @@ import { recipes, shipped } from "./shipped.ts";
 const files = readdirSync(join(root, recipes)).filter((name) => name.endsWith(".ts"));
 
 /** These never reach their last line. */
-const endless = new Set(["listener-demo.ts", "outbox-demo.ts", "partitions-demo.ts"]);
+const endless = new Set([
+  "hand-over-demo.ts",
+  "listener-demo.ts",
+  "outbox-demo.ts",
+  "partitions-demo.ts",
+]);
 
 function blockOf(file: string): Example {
   const markers = { file, ...(endless.has(file) && { until: "stopped" }) };

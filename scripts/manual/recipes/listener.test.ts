@@ -2,17 +2,9 @@ import type { Store } from "quorate";
 import { fakeStore } from "quorate/testing";
 import { expect, test, vi } from "vitest";
 import { listen } from "../../../examples/recipes/listener.ts";
+import { subscribe } from "../../../examples/recipes/pub-sub.ts";
 import { longTest } from "../../suite/effort.ts";
-import { importedBlock } from "../imported.ts";
 import { recipeGroup } from "./group.ts";
-
-interface Subscriber {
-  readonly subscribe: (
-    store: Store,
-    onMessage: (id: unknown) => void,
-    onGap: () => void,
-  ) => Promise<void>;
-}
 
 /** Three instances with the key `r/a`. The first has a listener, which runs only during `next`. */
 async function listening() {
@@ -64,10 +56,6 @@ longTest("a listener ends with its store, and does not retry a wrong call", asyn
 });
 
 longTest("the subscriber for pub/sub reports a gap, and carries on", async () => {
-  const { subscribe } = await importedBlock<Subscriber>(
-    "docs/start/coming-from.md",
-    "subscribe.ts",
-  );
   const group = await recipeGroup();
   const [reader, writer] = group.stores;
   await writer.put("stale/products", 1);

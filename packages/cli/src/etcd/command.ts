@@ -56,10 +56,29 @@ Each flag is also read from a variable, such as ETCD_DATA_DIR. The other flags o
 accepted if they do no harm, and otherwise refused with a reason. After its first start, a member needs
 no --initial-cluster. SIGTERM and SIGINT stop it; a leader hands over first.
 
+As in etcd, Authenticate returns a login token, which a client of gRPC sends as the metadata token.
 For JSON Web Tokens, give --auth-token jwt,sign-method=RS256,priv-key=FILE,ttl=10m. The method is EdDSA, or
 HS, RS, PS or ES with 256, 384 or 512, and an RSA key needs 2048 bits. With only pub-key=FILE, the member
 accepts tokens that were signed elsewhere: they need the claims username and revision, and without exp they
 never expire. After any change of users or roles, clients with such tokens must log in again.
+
+Members get the ids that etcd would assign. Quorate's own log and status show their lowest 53 bits, in decimal.
+
+An import is refused if its source is damaged or may lack writes. A key that is too large counts even in the
+history, so delete it and compact. If etcd no longer starts, etcdutl snapshot restore member/snap/db
+--skip-hash-check creates a directory that you can import, without the changes that were only in etcd's log.
+
+Routes of a client port, over HTTP/1.1 and HTTP/2:
+  POST /v3/...  etcd's JSON gateway, with a login token in Authorization; a stream has one answer on each line
+  GET /health   200 if there is no alarm and a read succeeds; takes ?serializable=true and ?exclude=NOSPACE
+  GET /livez    200 if the member can read its own state; takes ?verbose and ?exclude=NAME
+  GET /readyz   the same for the cluster's current state
+  GET /version  the emulated version of etcd
+  GET /metrics  etcd's most common metrics, and Quorate's own
+
+On a loopback address without TLS or users, a call of the gateway under a host name with a dot gets 421, unless
+--host-whitelist allows that name. A member closes a connection that floods it with cancelled calls or empty
+frames, leaves the answers to its pings unread, or sends more than 64 KiB of headers.
 
 Exit status:
   0 stopped, or removed from the cluster    1 failed, or cannot run with these settings    2 wrong flags

@@ -27,7 +27,11 @@ const help = `
 The command finds its fence in QUORATE_FENCE, and the name in QUORATE_LOCK or QUORATE_LEAD.
 Signals and its exit status are passed on. This does not work on Windows.
 Until it runs, SIGINT, SIGTERM, SIGQUIT and SIGHUP end the wait.
-If the lock is lost, it and its children get SIGTERM, and SIGKILL a tenth of --ttl-ms later.`;
+If the lock is lost, it and its children get SIGTERM, and SIGKILL a tenth of --ttl-ms later.
+The same happens if a higher priority takes over, or if quorate is killed or stopped. After a loss, lead
+waits for its next turn. The command runs in a process group of its own, with the input and output of
+quorate, but cannot open /dev/tty. When it exits, the rest of its group is killed, and the lock is released.
+The status is 128 plus the number of a signal that ended it, 126 if it cannot be run, and 127 if it is not found.`;
 
 const leadStatuses = `
 Exit status: that of the command, if it ends by itself. Otherwise:

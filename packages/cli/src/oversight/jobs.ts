@@ -27,7 +27,10 @@ const help = `
   quorate jobs run NAME     run it once more, now, in one of its processes
   quorate jobs pause NAME   skip its scheduled runs until it is resumed
   quorate jobs resume NAME  let it run again, from its next scheduled time
-  quorate jobs forget NAME  delete a job that no process schedules any more`;
+  quorate jobs forget NAME  delete a job that no process schedules any more
+
+With --wait-ms, run waits for the first attempt. It exits with 0 if the attempt succeeds, 1 if it does not,
+and 4 if it has not ended in time.`;
 
 const actions = new Map<string, Action>([
   ["run", run],

@@ -6,6 +6,9 @@ import type { ConnectStoreOptions } from "./options.ts";
  * any of `endpoints` that can serve it, and each write takes effect once. Connections are made when
  * they are needed, so the group may start later. Rejects with `invalid_options` if an option is
  * wrong.
+ *
+ * A client sends its writes over several connections, and retries each one by itself. So its writes
+ * have no order, unless each is awaited.
  */
 export async function connectStore(options: ConnectStoreOptions): Promise<QuorateStore> {
   // Members need not load HTTP, nor users of `Client` the store.

@@ -233,6 +233,11 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
    * Closes the store: ends all its watches and calls, and revokes its leases. A member also stops
    * its replica, but first stays for up to 25 seconds while other members need it for a majority to
    * finish their work. Safe to call again.
+   *
+   * Until this call, a member keeps its program running if its group has other members or other
+   * addresses, or if it waits to be added to a group. A client or a group of one lets the program end
+   * once it has no pending call, open watch, job, call of `lead`, lease, lock or presence. A mirror
+   * does not count.
    */
   close(): Promise<void>;
 }

@@ -26,6 +26,16 @@ export interface LeaseOptions extends CallOptions {
   /**
    * How long the lease outlasts its last renewal, in milliseconds.
    *
+   * A lease can last longer in these cases:
+   *
+   * - A renewal counts from its arrival at the leader, which a blocked member can delay.
+   * - Renewals are kept only in memory, so the TTL can start again under a new leader if members have
+   *   restarted, fallen behind or changed.
+   * - Time for which the whole group was down counts only with Node.js on Linux, and only if the last
+   *   leader's machine did not reboot. A lease that was renewed in the minute before the outage may
+   *   start again with its full TTL.
+   * - If a member leads after its machine was suspended, the lease can expire late by that long.
+   *
    * The lease is renewed after a quarter of this time. Choose at least twice the time of an
    * election in your group, and three times that of a slow answer.
    *

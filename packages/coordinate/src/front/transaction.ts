@@ -26,6 +26,9 @@ import { type ListShape, shapeFields } from "./listing.ts";
  * A condition of a transaction, which compares one property of all selected keys. Values are
  * compared by their bytes. If no key is selected, a comparison of values is false, the revisions
  * and the version count as 0, and the lease counts as null.
+ *
+ * The condition must hold for every selected key, and sees the store as it was before the transaction.
+ * Since values are bytes, the order of an object's fields matters, and `10` is less than `9`.
  */
 export type StoreCondition<Value = Untyped> = KeySelection & {
   /**
@@ -44,7 +47,12 @@ export type StoreCondition<Value = Untyped> = KeySelection & {
     | { readonly lease: Lease | LeaseId | null }
   );
 
-/** A step of a transaction, which does what the store's method of the same name does. */
+/**
+ * A step of a transaction, which does what the store's method of the same name does.
+ *
+ * Each step has an item in `results`, and sees the changes of earlier steps. A `put` accepts `lease`
+ * but not `ttlMs`, and no other step may put or delete its key.
+ */
 export type StoreStep<Value = Untyped> =
   | {
       readonly put: StoreKey;

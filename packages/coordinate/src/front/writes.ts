@@ -37,7 +37,20 @@ export interface StoreDeleteOptions extends StoreWriteOptions {
 export interface StorePutOptions extends StoreDeleteOptions {
   /** Makes the call reject with `precondition_failed` if the key exists. */
   readonly ifAbsent?: boolean | undefined;
-  /** Deletes the key no sooner than this many milliseconds after the call. */
+  /**
+   * Deletes the key no sooner than this many milliseconds after the call.
+   *
+   * Expiry is less exact in these cases:
+   *
+   * - A new leader needs a moment to delete the keys whose time ran out before its election. A read may
+   *   still see such a key, and in rare cases `expire` or `increment` can revive it.
+   * - A new leader measures a key's age by the time of day on a majority. So the key can expire early
+   *   or late by as much as the clocks differ, and late by the time that the leader took to ask. If
+   *   answers are lost while the connections stay open, the leader asks again after five seconds.
+   * - The TTL can start again if no majority knows the right time, or if members crash within about 250
+   *   ms of the put. If a majority has a wrong time, the key can expire at once.
+   * - If a member leads after its machine was suspended, the key can expire late by that long.
+   */
   readonly ttlMs?: number | undefined;
   /** Deletes the key when this lease ends. You cannot give both `lease` and `ttlMs`. */
   readonly lease?: Lease | LeaseId | undefined;

@@ -115,6 +115,15 @@ export interface DiscoverOptions extends FormingOptions {
    * The target is also the group's arbiter: it lets the survivors of a lost majority continue by
    * themselves. Without a target, they wait for that majority or for `quorate continue`.
    *
+   * Bundlers do not include the S3 package, so install it beside the bundle or in the current
+   * directory.
+   *
+   * A bucket is reached through the proxy that Node.js uses, but members never are. Set `HTTPS_PROXY`,
+   * or `HTTP_PROXY` for an endpoint without TLS. Then turn the proxy on with `NODE_USE_ENV_PROXY=1` or
+   * `--use-env-proxy`, or call `http.setGlobalProxyFromEnv()` before the store opens. Node.js 20 has
+   * none of these, and Node.js 22 lacks that function. Only the hosts in `NO_PROXY` are reached
+   * directly, so even `localhost` and the address of EC2's credentials must be listed there.
+   *
    * @default none, so the data ends with the last instance
    */
   readonly backup?: string | BackupTarget | undefined;

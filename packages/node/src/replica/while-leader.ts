@@ -15,6 +15,10 @@ import { printWarning } from "../system/warnings.ts";
  * so the work runs on two machines for a while. Give each command the option `ifTerm: term`, which protects
  * the replicated state. Send `term` to any other system too, and let that refuse a lower term than it has seen.
  *
+ * The replica can be a fixed member, an instance, or a copy on a host. The pause after an error grows
+ * from 1 to 30 seconds. When an instance may acknowledge again, the work starts again. A process can be
+ * paused for any time, so no wait in the successor could rule out the overlap.
+ *
  * Work that keeps throwing stays on this replica. To let another one try, call `replica.transferLeadership()`.
  * Work that goes on for 10 seconds after its signal has aborted causes a warning.
  */

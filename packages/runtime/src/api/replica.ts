@@ -52,6 +52,9 @@ export interface ReadOptions extends CallOptions {
    *   `leaseReads` of `raft` on every node.
    * - `local`: whatever this replica has applied, which may be arbitrarily old.
    *
+   * A linearizable read takes two round trips on a learner, and on a follower among more than three
+   * voters.
+   *
    * @default "linearizable"
    */
   readonly consistency?: "linearizable" | "lease" | "local" | undefined;

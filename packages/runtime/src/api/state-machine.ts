@@ -28,6 +28,9 @@ export interface StateMachine<Query, Answer> {
    * wrapper of your own must keep the promise too. In `simulateApp`, and with a `ManualClock`, `apply` gets
    * copies that are filled with 0xdd once it has ended, so that a mistake shows at once.
    *
+   * If full garbage collections remain, try Node's flag `--initial-old-space-size=128`. With many
+   * writes in progress at once, `--max-semi-space-size=64` raises their rate.
+   *
    * @default true
    */
   readonly keepsCommands?: boolean | undefined;
@@ -48,6 +51,8 @@ export interface StateMachine<Query, Answer> {
    * A digest of the current state: 1 to 64 bytes. Replicas compare their digests at the same entries of the
    * log (see `ReplicaOptions.digestEveryCount`), and a replica that a majority disagrees with stops. Without
    * this method, nothing is compared.
+   *
+   * One digest that `apply` can keep up to date is the sum of one hash for each record.
    *
    * Equal states must give equal digests: on every machine, with every version of the program that may be in
    * the group, and however the state came about, by commands or by a restore. So cover everything that

@@ -109,6 +109,11 @@ export interface Replicated<State, Commands, Queries> extends StateMachineMaker<
   /**
    * Functions that describe calls instead of making them, for the `workload` of `simulateApp`. The
    * arguments are not checked against the schemas.
+   *
+   * Give `simulateApp` the `newStateMachine` of this definition as its `stateMachine`, and a `workload`
+   * that returns such calls. The simulator calls `stateMachine` whenever a replica starts, so that
+   * function can return different versions. In that case, pass the newest version as `model`. The
+   * repository has an introduction in `examples/simulate-your-app`.
    */
   readonly calls: {
     readonly [Name in keyof (Commands & Queries)]: (
