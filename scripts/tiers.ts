@@ -1,5 +1,3 @@
-// `npm run test:all`. CONTRIBUTING.md has the usual options. `--no-skip` also runs the stages that could be
-// skipped, and `--install` only installs the tools. All options apply to `--first` too.
 import { join } from "node:path";
 import { chosenStages, summary } from "./stage.ts";
 import { Fingerprints } from "./tiers/fingerprints.ts";

@@ -4,6 +4,7 @@
 // simulated node, and `"warning"` is also a severity of findings. In the core's `NodeImage`, `handover` holds
 // the Readys that are pending. The `round` of a claim is a field of a stored format, and a new member catches
 // up in *rounds*, as in the thesis.
+
 /** A name that this project does not use, since it has another one for the same thing. */
 export interface Synonym {
   /** Matches a whole identifier, or words in it. */

@@ -1,7 +1,8 @@
-// Between two replicas, the state machine is restored to the snapshot that was taken of it before the first
-// command, which is why it needs snapshots of the kind `memory`. A store meanwhile shows the status and the
-// access rules that it had. In the same group, watches then go on from the history, and sessions and leases
-// hold. In another group:
+// When an instance replaces its replica, the state machine is restored to the snapshot that was taken of it
+// before the first command, which is why it needs snapshots of the kind `memory`. A store meanwhile shows the
+// status and the access rules that it had. If the next replica is in the same group, watches go on from the
+// history, and sessions and leases hold. If it is in another group, the store's revision jumps, which is
+// called a *bump*, and these things happen:
 //
 // - A call that has waited is refused as not applied, unless it is a read without `atLeast`. Sessions and
 //   stores make it again.

@@ -11,7 +11,8 @@
 //   and are refused there (write-queue.ts).
 //
 // Released methods such as `replica.status()` return without a promise. They ask a *question*, which blocks
-// the application's thread until the member replies.
+// the application's thread until the member replies. The calls of a `Store` need no question, so they would
+// also work over a socket.
 import { type LogIndex, type NodeId, RaftError } from "@quorate/core";
 import {
   type Answered,

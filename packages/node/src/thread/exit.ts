@@ -1,10 +1,10 @@
 // No promise or timer runs once a process exits. But other threads do, while the `exit` event blocks.
 //
-// Two listeners block the application's thread until the member has done its part, or has been silent for
-// 10 s. In the first, the application sends its last calls, and gives back the slots of jobs that it has
-// claimed but not begun. The member then leaves its group, or hands over its leadership. In the last, the
-// application revokes the leases of its locks, leaderships, presences and jobs, unless another listener
-// follows.
+// Two listeners block the application's thread until the member has done its part, has been silent for 10 s,
+// or has used up `stageMsMax`. In the first, the application sends its last calls, and gives back the slots
+// of jobs that it has claimed but not begun. The member then leaves its group, or hands over its leadership.
+// In the last, the application revokes the leases of its locks, leaderships, presences and jobs. It does so
+// only if no other listener follows, since that listener could still rely on a lock.
 import { performance } from "node:perf_hooks";
 import { exitPollMs, type ExitStage, type MemberConnection, stageMsMax } from "@quorate/coordinate";
 import { processWide } from "@quorate/core";

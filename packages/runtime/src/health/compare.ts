@@ -1,9 +1,12 @@
 // Pure functions that compare the reports of voters.
 //
-// The leader's best figure of three periods is compared with another voter's mean, so that one pause moves
-// nothing. Only real writes are timed, and a replay of the log is not. Stalls count only if, with twelve of
-// them left out, they have taken three times as long as those of half of the other voters. So a stall in
-// every two seconds shows after about 25 s. Links have no such allowance.
+// The leader's best figure of three periods of 5 s is compared with another voter's mean, so that one pause
+// moves nothing. Only real writes are timed, and a replay of the log is not.
+//
+// Equal disks that stall at random each have a bad quarter of a minute now and then. So stalls are compared
+// over about five minutes, and count only if, with twelve of them left out, they have taken three times as
+// long as those of half of the other voters. A stall in every two seconds shows after about 25 s. Links have
+// no such allowance.
 //
 // A host measures once for all its groups, except for their state machines. At most eight groups leave a slow
 // host in a tick, and an idle group stays until it is used.

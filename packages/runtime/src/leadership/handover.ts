@@ -38,8 +38,9 @@ interface Attempt {
  * Commands go on while it asks, and wait while it transfers. A handover belongs to one term: once the term is
  * over, it has no further effect, whoever leads.
  *
- * It asks the voters until one without a flaw has answered, or for a quarter of an election timeout. A
- * successor has a third of an election timeout to get ready, before the next one is asked.
+ * It asks the voters until one without a flaw has answered, or for a quarter of an election timeout. For a
+ * placement, it asks for up to a whole timeout. A successor has a third of an election timeout to get ready,
+ * before the next one is asked.
  *
  * A closing leader waits until another node leads, since the successor may need its vote. It then answers its
  * own proposals as they commit, and hands over the rest. What is still open after `handOverTimeoutMs` fails

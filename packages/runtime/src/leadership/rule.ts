@@ -1,7 +1,5 @@
 // Who should lead, and why. Everything here is pure: `Inquiry` gathers the facts, and `Handover` acts.
-//
-// The best voter answers, is not behind in applying, is not leaving and is not slow, in that order. Its log
-// and its priority decide among equals.
+// `decide` says which of several voters is the best.
 import { assert, at, type LogIndex, type NodeId } from "@quorate/core";
 import type { HandoverReason } from "../api/slowness.ts";
 import {
