@@ -58,11 +58,13 @@ export type DefaultStoreOptions = Pick<OpenStoreOptions, "onError"> &
  * If another program is running with the same data directory, this process is taken for a script,
  * and becomes a client of that instance.
  *
- * A script needs a file or an argument that the instance does not have, and the instance's
- * `QUORATE_DISCOVER` and `QUORATE_CLUSTER_ID`, and the instance must be ready. Otherwise this process
- * waits for the directory, as the instance's replacement would. A script that has got the directory of
- * an ended instance keeps it from the restarted application if the script has scheduled jobs, listens
- * on a port or is suspended. `connectStore` reaches an instance with the endpoint `dir:PATH`.
+ * For that, the instance must be ready, and have the same `QUORATE_DISCOVER` and `QUORATE_CLUSTER_ID`.
+ * The script also needs a file or an argument of its own. Otherwise this process waits for the
+ * directory, as the instance's replacement would. `connectStore` can reach an instance too, with the
+ * endpoint `dir:PATH`.
+ *
+ * If the instance ends, the script may take over its directory. It gives the directory back to the
+ * restarted application, unless the script has scheduled jobs, listens on a port or is suspended.
  *
  * If the member in this process fails for good, the process exits with status 1 after 15 seconds,
  * unless the program closes the store by then, or listens to the events of its replica.

@@ -94,12 +94,14 @@ Each command describes the members that you want, not the steps to get there: if
 change took effect, run the same command again.
 
 A new node is a learner until it has the data. If it stops before then, it may stay a learner until you run
-promote. replace waits until the new node has the data, and then swaps the nodes in one step. An add followed
-by a remove is worse: in between, one of four voters is dead, and every write needs all three others.
+promote. replace waits until the new node has the data, and then swaps the nodes in one step. If one of three
+voters is dead, an add followed by a remove is worse: in between, every write needs all three living voters.
 
-remove needs a majority of the voters, and a leader first hands over. A removed server exits with status 5 at
-every start. A node that starts at a new address tells the others. A voter with a higher priority takes over
-once it has all the data, and the present leader has led for ten election timeouts.
+remove also works for a node that is down, as long as a majority of the voters runs. A leader hands over before
+it is removed. A removed server exits with status 5, now and at every later start.
+
+A node that starts at a new address tells the others. A voter with a higher priority takes over once it has all
+the data and the present leader has led for ten election timeouts, which is ten seconds by default.
 
 A group that forms itself needs none of these changes: its leader chooses the voters, and may undo yours.
 Start and stop instances instead. There, remove drops a dead instance at once, but one that still runs joins

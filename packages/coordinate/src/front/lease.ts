@@ -26,6 +26,9 @@ export interface LeaseOptions extends CallOptions {
   /**
    * How long the lease outlasts its last renewal, in milliseconds.
    *
+   * The lease is renewed after a quarter of this time. Choose at least twice the time of an
+   * election in your group, and three times that of a slow answer.
+   *
    * A lease can last longer in these cases:
    *
    * - A renewal counts from its arrival at the leader, which a blocked member can delay.
@@ -35,9 +38,6 @@ export interface LeaseOptions extends CallOptions {
    *   leader's machine did not reboot. A lease that was renewed in the minute before the outage may
    *   start again with its full TTL.
    * - If a member leads after its machine was suspended, the lease can expire late by that long.
-   *
-   * The lease is renewed after a quarter of this time. Choose at least twice the time of an
-   * election in your group, and three times that of a slow answer.
    *
    * @default 10000
    */

@@ -102,6 +102,7 @@ export interface JoinOptions extends CallOptions {
   /**
    * How long a process stays listed after it has died, in milliseconds. The minimum is 100. If
    * you leave this option out, a process that exits or is proved to be gone is removed sooner.
+   * `LockOptions.ttlMs` describes the proofs.
    *
    * @default 5000
    */

@@ -7,17 +7,19 @@ import { printWarning } from "../system/warnings.ts";
  * Runs `work` whenever `replica` leads its group, once it has applied the commands of all earlier leaders.
  * Returns a function that stops this, and resolves when the work has ended.
  *
- * `signal` aborts when that leadership ends, also because the replica fails or closes, or because an instance
- * may no longer acknowledge. Work that throws before then is reported to `onError`, and starts again after a
- * pause. Work that returns waits for the next leadership, and its signal still aborts at the end of this one.
+ * The replica can be a fixed member, an instance, or a copy on a host.
+ *
+ * `signal` aborts when that leadership ends, also because the replica fails or closes. It aborts too while an
+ * instance cannot prove that no other group has replaced its own, and the work starts again afterwards.
+ *
+ * Work that throws before the abort is reported to `onError`, and starts again with a new signal, after a
+ * pause that grows from 1 to 30 seconds. Work that returns waits for the next leadership, and its signal still
+ * aborts at the end of this one.
  *
  * Runs of one call never overlap. But whenever a leader is cut off or paused, it learns late of its successor,
  * so the work runs on two machines for a while. Give each command the option `ifTerm: term`, which protects
  * the replicated state. Send `term` to any other system too, and let that refuse a lower term than it has seen.
- *
- * The replica can be a fixed member, an instance, or a copy on a host. The pause after an error grows
- * from 1 to 30 seconds. When an instance may acknowledge again, the work starts again. A process can be
- * paused for any time, so no wait in the successor could rule out the overlap.
+ * A process can be paused for any time, so no wait in the successor could rule out the overlap.
  *
  * Work that keeps throwing stays on this replica. To let another one try, call `replica.transferLeadership()`.
  * Work that goes on for 10 seconds after its signal has aborted causes a warning.

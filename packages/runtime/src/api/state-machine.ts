@@ -52,16 +52,15 @@ export interface StateMachine<Query, Answer> {
    * log (see `ReplicaOptions.digestEveryCount`), and a replica that a majority disagrees with stops. Without
    * this method, nothing is compared.
    *
-   * One digest that `apply` can keep up to date is the sum of one hash for each record.
-   *
    * Equal states must give equal digests: on every machine, with every version of the program that may be in
    * the group, and however the state came about, by commands or by a restore. So cover everything that
    * commands produce and nothing else: no insertion order, no cache, no clock. States that differ by
    * accident should have different digests; the digest need not resist deliberate forgery.
    *
    * Called between applies, which wait for it, so it is best kept up to date by `apply` rather than computed
-   * here. By default, a slow digest is called less often. Queries may run at the same time. If it throws,
-   * rejects or returns anything else, the replica stops with `state_machine_failed`.
+   * here, for example as the sum of one hash for each record. By default, a slow digest is called less
+   * often. Queries may run at the same time. If it throws, rejects or returns anything else, the replica
+   * stops with `state_machine_failed`.
    *
    * A state machine that wraps another must combine both digests. `exactlyOnce` adds the number of its
    * sessions.

@@ -52,11 +52,11 @@ export interface ReplicatedOptions<State extends object, Commands, Queries> {
    * depend only on the state and their arguments, and cannot be `async`. A command that throws
    * changes nothing.
    *
-   * A member that lacks a command stops with `state_machine_failed` when it meets the command in the
-   * log, and the other members keep working. If it starts from a later snapshot, or receives one, it
-   * keeps running and warns. The group then refuses the command until this member has it again, or is
-   * removed. If the command is a migration, the member stops instead, and a new member without the
-   * migration never becomes a voter.
+   * If a member lacks a command that has already run, it stops with `state_machine_failed` when it meets
+   * the command in the log, and the other members keep working. If it starts from a later snapshot, or
+   * receives one, it keeps running and warns. The group then refuses the command until this member has it
+   * again, or is removed. If the command is a migration, the member stops instead, and a new member
+   * without the migration never becomes a voter.
    *
    * The state, arguments and results are plain data. An instance of a subclass of `Map`, `Set`, `Date` or
    * `Uint8Array` becomes one of the base class, and holes in arrays become undefined.
