@@ -19,15 +19,8 @@ interface Setting {
   readonly byDefault: string;
 }
 
-/** The table of further options has only the columns for the option and its default. */
-function widened(cells: readonly string[]): readonly string[] {
-  const [options = "", byDefault = ""] = cells;
-  return cells.length === 2 ? [options, "", "", byDefault, ""] : cells;
-}
-
 function settingsIn(text: string): Setting[] {
   return rowsIn(text)
-    .map(widened)
     .filter((cells) => cells.length === 5)
     .map(([options = "", variables = "", , byDefault = ""]) => {
       return { options: codeIn(options), variables: codeIn(variables), byDefault };
@@ -66,11 +59,14 @@ test("the table has every public option once, and no other", () => {
   expect(optionsIn(page)).toEqual(namesOf([...members, ...defaultStore]));
 });
 
-test("each option that the page does not explain has a doc comment", () => {
+test("the page says what each setting means", () => {
+  const rows = rowsIn(page).filter((cells) => cells.length === 5);
+  expect(rows.filter((cells) => !cells.at(-1)?.endsWith("."))).toEqual([]);
+});
+
+test("each option has a doc comment", () => {
   const explained = members.flat().filter(({ comment }) => comment !== "");
-  expect(namesOf([explained])).toEqual(
-    expect.arrayContaining(optionsIn(under(page, "Further options"))),
-  );
+  expect(namesOf([explained])).toEqual(namesOf(members));
 });
 
 test("the page says which function takes which options", () => {

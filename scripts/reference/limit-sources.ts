@@ -19,12 +19,22 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   "client/src/store/watches.ts": {
     "Watches of a client": "watchCountMax",
   },
+  "coordinate/src/front/update-queue.ts": {
+    "Waiting calls of `update` for one key": "updateCountMax",
+  },
+  "coordinate/src/jobs/expression.ts": {
+    "Characters in a cron expression": "cronLengthMax",
+  },
   "coordinate/src/jobs/records.ts": {
     "Requested runs that wait": "requestCountMax",
+    "Characters recorded of a job's last result or error": "recordedLengthMax",
   },
   "coordinate/src/locks/claims.ts": {
     "Length of the name of a lock, a leader or a presence": "nameBytesMax",
     "Calls of one store that wait for a lock": "waitingCountMax",
+  },
+  "coordinate/src/mirror/checker.ts": {
+    "Mirrors of a store": "mirrorCountMax",
   },
   "forming/src/backup/claims.ts": {
     "Backups of replaced groups that a target keeps": "keptBackupCountMax",
@@ -36,6 +46,9 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
     "Shards under one name": "shardCountMax",
     "Length of the name of a group on hosts": "nameBytesMax",
   },
+  "node/src/disk/flight-files.ts": {
+    "Flight records kept in the data directory": "flightFileCountMax",
+  },
   "node/src/logins/password-thread.ts": {
     "Logins that wait for their password check": "passwordQueueCountMax",
   },
@@ -43,6 +56,9 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
     "Allowance for the process": "baseBytes",
     "Allowance for the store's thread": "threadBytes",
     "Part of the heap that is kept free of keys": "workingBytes",
+  },
+  "node/src/system/watched-files.ts": {
+    "Size of a token file or certificate file": "fileBytesMax",
   },
   "runtime/src/options/replica.ts": {
     "Size of one write": "commandBytesDefault",
@@ -61,13 +77,30 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   },
   "server/src/http/admission/control.ts": {
     "Requests per second from one address": "perSecond",
+    "Requests in progress": "limits.requestCountMax",
+  },
+  "server/src/http/admission/tokens.ts": {
+    "Tokens in a token file": "tokenCountMax",
   },
   "server/src/http/answers.ts": {
     "Body of an administrative request": "adminBytesMax",
   },
+  "server/src/http/server.ts": {
+    "Size of a request's headers": "options.headBytesMax",
+    "Time until an idle connection is closed": "options.idleTimeoutMs",
+    "Time for the TLS handshake, and again for the headers": "options.headTimeoutMs",
+    "Time for a whole request to arrive": "options.requestTimeoutMs",
+  },
+  "server/src/http/service.ts": {
+    "Downloads of snapshots and flight records in progress": "options.snapshotCountMax",
+  },
   "server/src/http/watches.ts": {
     "Watches from one address": "watchesPerClientMax",
     "Watches in total": "watchCountMax",
+  },
+  "store/src/member/parts.ts": {
+    "Smallest reserve for locks, leaders and jobs": "reserveBytesMin",
+    "Largest reserve for locks, leaders and jobs": "reserveBytesMax",
   },
   "runtime/src/sessions/once.ts": {
     "Time for which an idempotency key is remembered": "onceTtlMs",

@@ -130,15 +130,84 @@ export interface TcpNetworkOptions {
 
 /** The limits of a `TcpNetwork`, with all defaults filled in. */
 export interface TcpLimits {
+  /**
+   * How many bytes may wait for one peer, not counting snapshot chunks. Further frames are dropped, and
+   * sent again later. It must be at least `frameBytesMax`.
+   *
+   * @default 32 MiB, or `frameBytesMax` if that is more
+   */
   readonly sendQueueBytesMax: number;
+
+  /**
+   * How many bytes of snapshot chunks may wait for one peer. Further frames are dropped. It must be at
+   * least `frameBytesMax`.
+   *
+   * @default `frameBytesMax`
+   */
   readonly snapshotQueueBytesMax: number;
+
+  /**
+   * The largest frame to accept, in bytes, 1 KiB to 1 GiB. A frame can carry several messages, and a
+   * larger one ends its connection. A replica refuses a value that is too small for the limits of
+   * `raft`.
+   *
+   * @default 16 MiB, or more if the limits of `raft` require that
+   */
   readonly frameBytesMax: number;
+
+  /**
+   * The maximum wait before the first attempt to reconnect, in milliseconds, 1 to 60,000. It doubles
+   * with every failure, and the actual wait is a random part of it.
+   *
+   * @default 50
+   */
   readonly reconnectMsMin: number;
+
+  /**
+   * The maximum wait before any attempt to connect, in milliseconds, `reconnectMsMin` to 60,000.
+   *
+   * @default 2000, or `reconnectMsMin` if that is more
+   */
   readonly reconnectMsMax: number;
+
+  /**
+   * How long connecting and the handshake may take together, in milliseconds, 1 to 60,000. Looking up
+   * the name of a peer may take as long again.
+   *
+   * @default 5000, but 30,000 for the incoming connections of an instance
+   */
   readonly handshakeTimeoutMs: number;
+
+  /**
+   * How long a connection may be silent in either direction before it is replaced, in milliseconds, 1000
+   * to 600,000.
+   *
+   * @default 5000
+   */
   readonly deadConnectionMs: number;
+
+  /**
+   * How many incoming connections may be in their handshake at once, 1 to 65,536. Beyond that, the
+   * oldest connection from the address with the most of them is closed.
+   *
+   * @default 64, but 400 for an instance
+   */
   readonly handshakeCountMax: number;
+
+  /**
+   * How many nodes of the same cluster that this node does not know as members may be connected at once,
+   * 0 to 4096. Beyond that, the oldest connection is closed.
+   *
+   * @default 16
+   */
   readonly guestCountMax: number;
+
+  /**
+   * How long the connections of a removed peer stay open, so that both sides can finish sending, in
+   * milliseconds, 0 to 60,000.
+   *
+   * @default 1000
+   */
   readonly lingerMs: number;
 }
 

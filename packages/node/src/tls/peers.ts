@@ -33,12 +33,19 @@ export interface PeerTlsOptions extends TlsSource {
   readonly verifyNode?: boolean | undefined;
 
   /**
-   * Further restrictions on the certificates of other nodes: each must have one of these common
-   * names, and be valid for one of `hosts`.
+   * A further restriction on the certificates of other nodes: each must have one of these common names.
    *
-   * @default any name and any host
+   * @default any name
    */
   readonly commonNames?: readonly string[] | undefined;
+
+  /**
+   * A further restriction on the certificates of other nodes: each must be valid for one of these host
+   * names or IP addresses. Only its subject alternative names count, and not its common name. If you also
+   * give `commonNames`, a certificate must meet both restrictions.
+   *
+   * @default any host
+   */
   readonly hosts?: readonly string[] | undefined;
 
   /** Called when certificate files have changed, with whether the new ones are used. Must not throw. */
