@@ -31,7 +31,9 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   "node-clients":
     /node\/src\/(addresses\/(?!address|free|reachability)|tls\/(pem|certificate-problem)|system\/variables)/,
   address: /node\/src\/addresses\/address\./,
-  "node-store": /node\/src\/platform\/(store|jobs)/,
+  "node-store": /node\/src\/(platform\/(store|jobs)|tracing\/(store-option|spans|registered))/,
+  // Loaded when a store is given a tracer.
+  "store-spans": /node\/src\/tracing\/store-spans/,
   // A client loads these only when it looks into a data directory.
   "node-sockets":
     /node\/src\/(disk\/(data-directory|member-sockets|temporary-directory)|addresses\/reachability)/,

@@ -18,10 +18,14 @@ export function described(metrics: readonly Metric[]): readonly string[] {
     .toSorted();
 }
 
-/** The lines of `described` for the metrics that are promised: of every member, and only of hosts. */
-export function promisedMetrics(): Readonly<Record<"members" | "hosts", readonly string[]>> {
-  const [members = "", hosts = ""] = textOf("scripts/reference/metrics.txt").split("[hosts]");
-  return { members: metricsIn(members), hosts: metricsIn(hosts) };
+/** The metrics that are promised: of every member, only of hosts, and only of `metricsOf`. */
+type Promised = Readonly<Record<"members" | "hosts" | "applications", readonly string[]>>;
+
+/** The lines of `described` for the metrics that are promised. */
+export function promisedMetrics(): Promised {
+  const sections = textOf("scripts/reference/metrics.txt").split(/^\[\w+\]$/m);
+  const [, members = [], hosts = [], applications = []] = sections.map(metricsIn);
+  return { members, hosts, applications };
 }
 
 /** The lines of `promised` whose metric has no sentence as its help in `text`, an answer of `/metrics`. */

@@ -310,7 +310,7 @@ export const floorPlan: FloorPlan = {
     "mount/":
       "holds `createDashboard`, the page in an application's server. It decides " +
       "who may ask, and passes requests on through the store or the host.",
-    "metrics/": "collects the metrics of a node or a host.",
+    "metrics/": "collects the metrics of a node, a host, or the calls of an application.",
   },
   app: {
     "start/":
@@ -322,7 +322,7 @@ export const floorPlan: FloorPlan = {
       "runs the member on a thread of its own. It holds that thread's program, and the " +
       "options, observers and viewers that cross to it (`docs/internals/store.md`).",
     "./":
-      "holds `schedule`, `defaultStore` and `openStore`, what all copies of the library in " +
+      "holds `schedule`, `defaultStore`, `openStore` and `metricsOf`, what all copies of the library in " +
       "a process share, and the entries of `quorate` that have no package of their own.",
     "limiters/":
       "holds stores for the rate limiters of frameworks: an adapter for each, the windows that they share, and " +

@@ -102,7 +102,7 @@ function realTests(files: readonly string[]): readonly TierStage[] {
     const own = long(rest.filter((path) => realPartOf(path) === name));
     // The tests of the scripts search the manual, the source and the other tests.
     const work = name === "long-scripts" ? onAnyFile(own) : onProduct(own);
-    return stage(name, "waits", 30, work, ["namespaces", "minio", "redis", "gcc"]);
+    return stage(name, "waits", 30, work, ["namespaces", "minio", "redis", "prometheus", "gcc"]);
   });
   const demanding = onProduct(long(matching(files, demandingRates)));
   return [

@@ -2,15 +2,18 @@ import { delimiter, dirname, join } from "node:path";
 import { outputOf, run } from "../child.ts";
 import { condaProgram, installed, redis } from "../processes/installed.ts";
 import { minio } from "../processes/minio.ts";
+import { prometheusFolder } from "../processes/prometheus.ts";
 
-// MinIO, Redis, Go, Docker's clients and two Python libraries go into node_modules/.cache. `MINIO_BIN` and
-// `REDIS_BIN` can name your own copies. The other tools are installed on the system, with `apt-get`.
+// MinIO, Redis, Prometheus, Go, Docker's clients and two Python libraries go into node_modules/.cache.
+// `MINIO_BIN`, `REDIS_BIN` and `PROMETHEUS_DIR` can name your own copies. The other tools are installed on
+// the system, with `apt-get`.
 
 /** What a stage may need besides Node.js. */
 export type Tool =
   | "namespaces"
   | "minio"
   | "redis"
+  | "prometheus"
   | "spin"
   | "gcc"
   | "valgrind"
@@ -27,6 +30,7 @@ type Variables = Record<string, string>;
 const installers: Readonly<Record<Tool, (env: Variables) => Promise<unknown>>> = {
   minio: () => condaProgram(minio),
   redis: () => condaProgram(redis),
+  prometheus: prometheusFolder,
   spin: () => fromSystem("spin -V", ["spin"]),
   gcc: () => fromSystem("gcc --version", ["gcc", "libc6-dev"]),
   valgrind: () => fromSystem("valgrind --version", ["valgrind"]),

@@ -1,11 +1,13 @@
 import { connectStore, type ConnectStoreOptions } from "@quorate/client";
-import { beforeClose, type QuorateStore } from "@quorate/coordinate";
+import { beforeClose, hooksOf, type QuorateStore } from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
 import {
   captureContext,
+  checkTracer,
   type DiscoverOptions,
   guardedListener,
   hostName,
+  loadSpanHook,
   networkInterfaces,
   orTemporary,
   prepareVariables,
@@ -43,7 +45,7 @@ export const claimWaitMs = 30_000;
  * be given before the store begins to open, which the first call of `schedule` also causes. A warning
  * names each option that is not used.
  */
-export type DefaultStoreOptions = Pick<OpenStoreOptions, "onError"> &
+export type DefaultStoreOptions = Pick<OpenStoreOptions, "onError" | "tracer"> &
   Partial<
     Pick<DiscoverOptions, "discover" | "mayFound" | "onForming" | "backup" | "backupIntervalMs">
   >;
@@ -80,20 +82,26 @@ export function defaultStore(): Promise<QuorateStore>;
  * that variables cannot express.
  *
  * `onError` receives the warnings of this store and of `schedule`, and `onForming` receives the
- * events of a group that forms itself. These two take effect in whichever call they are given, even
- * if the store is already open.
+ * events of a group that forms itself. These two and `tracer` take effect in whichever call they are given,
+ * even if the store is already open, and its jobs are scheduled.
  */
 export function defaultStore(options: DefaultStoreOptions): Promise<QuorateStore>;
 export async function defaultStore(options?: DefaultStoreOptions): Promise<QuorateStore> {
   adopt(options ?? {});
+  if (options?.tracer !== undefined) shared.spanHook = await loadSpanHook(options.tracer, onError);
   const scope = new Scope(new UnfakedClock(), undefined, claimWaitMs);
   for (; ; await scope.sleep(250)) {
     try {
-      return await tryDefaultStore();
+      return traced(await tryDefaultStore());
     } catch (error) {
       if (!hasCode(error, "locked") || scope.isOverdue()) throw error;
     }
   }
+}
+
+function traced(store: QuorateStore): QuorateStore {
+  if (shared.spanHook !== undefined) hooksOf(store).set("spans", shared.spanHook);
+  return store;
 }
 
 /** Throws `invalid_options`. A module that is evaluated again may repeat what it has said. */
@@ -101,6 +109,7 @@ function adopt(options: DefaultStoreOptions): void {
   const {
     onError: handler,
     onForming,
+    tracer,
     discover,
     mayFound,
     backup,
@@ -113,6 +122,7 @@ function adopt(options: DefaultStoreOptions): void {
   if (onForming !== undefined && typeof onForming !== "function") {
     throw misconfigured("onForming must be a function");
   }
+  checkTracer(tracer);
   const hooks = {
     ...(discover !== undefined && { discover }),
     ...(mayFound !== undefined && { mayFound }),
@@ -152,7 +162,7 @@ export function tryDefaultStore(): Promise<QuorateStore> {
   shared.opening = opening.then(
     (store) => {
       beforeClose(store.raw, forget);
-      return store;
+      return traced(store);
     },
     (error: unknown) => {
       shared.opening = undefined;

@@ -1,5 +1,6 @@
 import {
   disposable,
+  hooksKey,
   invalid,
   type QuorateStore,
   type Store,
@@ -70,6 +71,9 @@ export function fakeStore<Value = Untyped>(
   };
   // Whatever prints or copies the fake must not ask for it.
   Object.defineProperty(fake, "raw", { enumerable: false });
+  Object.defineProperty(fake, hooksKey, {
+    get: (): unknown => rest && Reflect.get(rest, hooksKey),
+  });
   for (const name of Object.keys(everyMethod)) {
     Reflect.set(fake, name, (...given: unknown[]): unknown => {
       if (Reflect.get(methods, name) !== undefined) return call(methods, name, given);

@@ -1,3 +1,4 @@
-// What a member needs for HTTP. It has a file of its own so that a member that serves none does not load it.
+// What a store needs for HTTP and metrics. It has a file of its own so that a program without them does not
+// load it.
 export { createHttpServer, NodeMetrics } from "@quorate/server";
-export { relayTo } from "@quorate/server/internal";
+export { ApplicationMetrics, relayTo } from "@quorate/server/internal";

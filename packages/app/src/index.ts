@@ -60,7 +60,10 @@ export { openSession, proposeOnce, whileLeader } from "@quorate/node";
 export { explain, explainGroup, explainIndex, findingCodes, findingKey } from "@quorate/runtime";
 export { none } from "@quorate/core";
 
-// Trace calls with OpenTelemetry.
+// Add the metrics of a store to those of an application, for Prometheus.
+export { metricsOf, type StoreMetrics } from "./metrics.ts";
+
+// Trace the calls of a replica with OpenTelemetry. A store has the option `tracer`.
 export { withTracing, registeredTracer } from "@quorate/node";
 
 // Check, back up, restore and recover a data directory.

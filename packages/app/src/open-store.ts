@@ -1,5 +1,6 @@
 import {
   beforeClose,
+  hooksOf,
   type QuorateStore,
   type Store,
   storeOverMember,
@@ -8,6 +9,7 @@ import {
 import {
   discovers,
   GuestClock,
+  loadSpanHook,
   memberProcesses,
   storePlatform,
   UnfakedClock,
@@ -16,6 +18,7 @@ import {
 import type { Replica } from "@quorate/runtime";
 import type { KvAnswer, KvQuery, StoreMember, StoreStatus } from "@quorate/store";
 import { exitAtFailure, exitPolicyOf, noteOpening } from "./failure-exit.ts";
+import { offerMember } from "./measured-member.ts";
 import { MemberListener } from "./scripts/listener.ts";
 import { afterStandIn } from "./scripts/stand-in.ts";
 import { show } from "./shown-member.ts";
@@ -126,6 +129,7 @@ async function openOver(
   const ports = { platform, warn, applicationId };
   const run = wantsThread(options, isOfService) ? runOnThread : runHere;
   const exitPolicy = exitPolicyOf(isOfService || options.cluster !== undefined);
+  const spanHook = options.tracer && (await loadSpanHook(options.tracer, warn));
   noteOpening();
   const running = await run(options, ports);
   const { member, replica, stopped, overview, ownDirectory, currentDirectory } = running;
@@ -135,6 +139,8 @@ async function openOver(
   // A script reaches its store through a client, which outlasts the member that stands in.
   if (options.isStandIn !== true) exitAtFailure(store, running, exitPolicy);
   show(member, { replica, overview, warn, stopped, currentDirectory });
+  offerMember(store, { replica, member, observe: running.observe });
+  if (spanHook !== undefined) hooksOf(store).set("spans", spanHook);
   const parts = { raw: member, replica, status: () => storeStatusOf(member) };
   return { store: Object.assign(store, parts), running };
 }

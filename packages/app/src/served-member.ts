@@ -1,9 +1,10 @@
 import { beforeClose } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import { GuestClock, parseAddress, systemCode } from "@quorate/node";
-import { Alerts, type ReplicaObserver, Scope } from "@quorate/runtime";
+import { Alerts, Scope } from "@quorate/runtime";
 import type { NodeMetrics } from "@quorate/server";
 import type { InstanceConfig, MemberConfig } from "./environment.ts";
+import { memberOf } from "./measured-member.ts";
 import type { OpenedStore } from "./open-store.ts";
 import { onError } from "./shared.ts";
 import { servingOptionsOf } from "./shown-member.ts";
@@ -28,13 +29,7 @@ export async function openServed<Config extends MemberConfig | InstanceConfig>(
   if (http === undefined) return open(config);
   // Made when they are first asked for: they sample the event loop from then until the process ends.
   let metrics: NodeMetrics | undefined;
-  const observer: ReplicaObserver = {
-    onPersisted: (batch) => metrics?.observer.onPersisted?.(batch),
-    onCommitted: (batch) => metrics?.observer.onCommitted?.(batch),
-    onApplied: (batch) => metrics?.observer.onApplied?.(batch),
-    onProposal: (stages) => metrics?.observer.onProposal?.(stages),
-  };
-  const store = await open({ ...config, options: { ...config.options, observer } });
+  const store = await open(config);
   try {
     const { createHttpServer, NodeMetrics: Metrics } = await import("./http.ts");
     const { replica, raw } = store;
@@ -43,7 +38,10 @@ export async function openServed<Config extends MemberConfig | InstanceConfig>(
       tokenFile,
       letsProcessEnd: config.options.isStandIn,
       metrics: (status) => {
-        if (metrics === undefined) (metrics = new Metrics()).watch(replica, raw);
+        if (metrics === undefined) {
+          (metrics = new Metrics()).watch(replica, raw);
+          memberOf(store)?.observe(metrics.observer);
+        }
         return metrics.text(status);
       },
       onRefusedClient: (refused) => metrics?.countRefusedClient(refused),

@@ -1,4 +1,4 @@
-import type { JobTrouble, QuorateStore } from "@quorate/coordinate";
+import type { Hook, JobTrouble, QuorateStore } from "@quorate/coordinate";
 import { processWide } from "@quorate/core";
 import { printWarning, type Warn } from "@quorate/node";
 import type { Context, FormingEvent } from "@quorate/runtime";
@@ -24,6 +24,8 @@ export const shared: {
   standIn?: QuorateStore | undefined;
   /** What `defaultStore` was last given as `onError`. */
   warn?: Warn | undefined;
+  /** Makes the spans of the `tracer` that it was last given. */
+  spanHook?: Hook | undefined;
   /** What it was last given for an instance. */
   onForming?: ((event: FormingEvent) => void) | undefined;
   hooks?: FormingHooks | undefined;

@@ -17,6 +17,14 @@ export { checkFields, checkTolerance, invalid } from "./front/checks.ts";
 export { beforeClose, CloseHooks, type HookedRawStore } from "./front/close-hooks.ts";
 export { isStructured, type ValueCodec } from "./front/codec.ts";
 export { CallScope, Connection, type StoreWriteOptions } from "./front/connection.ts";
+export {
+  decisionOf,
+  type Hook,
+  type Hooks,
+  hooksKey,
+  hooksOf,
+  type Observed,
+} from "./front/hooks.ts";
 export { type AdapterCounters, countersKey } from "./limits/tolerance.ts";
 export type { RateLimit } from "./limits/rate-limit.ts";
 export type { StoreEntry, Untyped } from "./front/entries.ts";

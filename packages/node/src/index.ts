@@ -138,5 +138,7 @@ export {
   type RegisteredTracer,
   type TraceHeaders,
 } from "./tracing/registered-tracer.ts";
-export { type Span, type Tracer, withTracing } from "./tracing/tracing.ts";
+export type { Span, Tracer } from "./tracing/spans.ts";
+export { checkTracer, loadSpanHook, type TracingOptions } from "./tracing/store-option.ts";
+export { withTracing } from "./tracing/tracing.ts";
 export { structured } from "./platform/structured.ts";

@@ -15,7 +15,8 @@ export type { ConnectionLimits, RefusedClient } from "./http/admission/connectio
 export type { HttpTlsOptions } from "./http/admission/listener.ts";
 export type { ServedStore } from "./http/served-store.ts";
 export type { KvReplica } from "./http/kv-calls.ts";
-export { NodeMetrics, type MeasuredReplica } from "./metrics/node.ts";
+export { NodeMetrics } from "./metrics/node.ts";
+export type { MeasuredReplica } from "./metrics/replica.ts";
 export { createDashboard, type Dashboard, type DashboardOptions } from "./mount/dashboard.ts";
 export { GroupOverview } from "./overview/overview.ts";
 

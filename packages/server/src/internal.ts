@@ -6,6 +6,7 @@ export { loadPageFiles } from "./page/files.ts";
 export { HttpPage } from "./http/page.ts";
 export { methodNotAllowed } from "./http/refusal.ts";
 export { createInstanceHttpServer, type InstanceHttpServer } from "./http/server.ts";
+export { ApplicationMetrics, type Ending } from "./metrics/application.ts";
 export { relayTo } from "./mount/relay.ts";
 export { GroupOverview } from "./overview/overview.ts";
 export { version } from "./version.ts";

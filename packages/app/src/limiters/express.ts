@@ -100,6 +100,7 @@ export function expressLimitStore(
           windowMs,
           countedMax ?? countMax,
           allowedMax === 0 ? undefined : allowedMax,
+          allowedMax,
         ),
       );
     },

@@ -143,7 +143,7 @@ class Limiter implements FastifyLimitStore {
     const countedMax = this.#countsAll || punishes ? countMax : max + Math.max(0, ban);
     // These options take every hit above `max` for a refusal, and would punish those that were tolerated.
     const allowedMax = ban > 0 || exponentialBackoff === true ? undefined : max;
-    const window = await this.#windows.hit(path, windowMs, countedMax, allowedMax);
+    const window = await this.#windows.hit(path, windowMs, countedMax, allowedMax, max);
     const { count } = window;
     if (!punishes || count <= max || count === 1) return window;
     const restart = await this.#windows.restart(path, windowMs, { by: 0, min: 1, max: countMax });

@@ -1,6 +1,7 @@
 import {
   CallScope,
   checkFields,
+  hooksOf,
   invalid,
   keyOf,
   type Store,
@@ -37,6 +38,14 @@ export async function refundRateLimit(
   if (typeof store?.rateLimit !== "function") {
     throw invalid(`refundRateLimit takes an open store, and then a key: got ${shown(store)}`);
   }
+  return hooksOf(store).call("refundRateLimit", () => refund(store, key, options));
+}
+
+async function refund(
+  store: Store,
+  key: StoreKey,
+  options: CallOptions & { readonly cost?: number | undefined },
+): Promise<boolean> {
   checkFields("the options of refundRateLimit", options, fields);
   const { cost = 1 } = options;
   platform ??= {
@@ -73,7 +82,7 @@ async function refundByUpdate(
     return Buffer.from(String(count - cost));
   };
   try {
-    await store.as("bytes").update(key, lower, options);
+    await hooksOf(store).without(() => store.as("bytes").update(key, lower, options));
     return true;
   } catch (error) {
     if (error === tooLow) return false;

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { checkTolerance, invalid, type RateLimit, type Store } from "@quorate/coordinate";
+import { checkTolerance, hooksOf, invalid, type RateLimit, type Store } from "@quorate/coordinate";
 import { ignoreError, inSection, RaftError, shown } from "@quorate/core";
 import { UnfakedClock } from "@quorate/node";
 import { Alerts, allEnded } from "@quorate/runtime";
@@ -140,31 +140,38 @@ export class VisitorWindows {
    * Counts a hit, and returns the count that includes it. Only the first `countedMax` hits of a window
    * are written, and at least one, so each later hit has the count that follows the last of those.
    * The tolerance is a fraction of `allowedMax`, so it does not apply if that is missing, or `countMax`.
+   * `limit` is the count above which the limiter refuses a hit, or `countMax` if it does not say.
    */
   async hit(
     path: string,
     windowMs: number,
     countedMax: number,
     allowedMax: number = countMax,
+    limit: number = allowedMax,
   ): Promise<VisitorWindow> {
     if (windowMs <= 0) return { count: 1, leftMs: 0 };
     const key = this.#prefix + path;
     const tolerance = allowedMax === countMax ? 0 : this.#tolerance;
     if (tolerance < this.#tolerance) this.#warnOfExactness();
     const exact = { limit: limitOf(countedMax), windowMs: ttlOf(windowMs) };
-    const tolerantly = async (store: Store): Promise<RateLimit> => {
-      const answer = await store.rateLimit(key, {
-        limit: limitOf(allowedMax),
-        windowMs: exact.windowMs,
-        tolerance,
-      });
+    const tolerant = { limit: limitOf(allowedMax), windowMs: exact.windowMs, tolerance };
+    const write = async (
+      ask: (options: typeof exact) => Promise<RateLimit>,
+    ): Promise<RateLimit> => {
+      if (!(allowedMax * tolerance >= 1)) return ask(exact);
+      const answer = await ask(tolerant);
       // A refusal has not been written, and some limiters need it to be.
-      return answer.allowed || answer.count > exact.limit ? answer : store.rateLimit(key, exact);
+      return answer.allowed || answer.count > exact.limit ? answer : ask(exact);
     };
-    const { count, resetMs } = await this.#call(
-      path,
-      allowedMax * tolerance >= 1 ? tolerantly : (store) => store.rateLimit(key, exact),
-    );
+    // For the hooks, a hit is one call. Its decision is that of the limiter, which differs from the store's.
+    const { count, resetMs } = await this.#call(path, (store) => {
+      const hooks = hooksOf(store);
+      return hooks.call("rateLimit", async () => {
+        const answer = await write((options) => hooks.without(() => store.rateLimit(key, options)));
+        const allowed = limit === countMax ? undefined : answer.count <= limit;
+        return { count: answer.count, resetMs: answer.resetMs, allowed };
+      });
+    });
     // A limiter of another process shows only by the windows that it has begun.
     if (
       resetMs > windowMs + overestimateMs &&

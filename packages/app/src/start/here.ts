@@ -21,8 +21,10 @@ import {
   storeObjectBytesMax,
   type Warn,
 } from "@quorate/node";
+import type { ReplicaObserver } from "@quorate/runtime";
 import { GroupOverview } from "@quorate/server/internal";
 import { startAlone } from "./alone.ts";
+import { Observers } from "./observers.ts";
 import type { AnyStoreOptions, ReplicaSettings } from "./options.ts";
 
 /** What the member of an application needs from the thread on which it runs. */
@@ -46,6 +48,8 @@ export interface ApplicationPorts {
 /** The member of an application, on whichever thread it runs. */
 export interface ApplicationMember extends RunningMember {
   readonly overview: GroupOverview;
+  /** Tells `observer` of all that the replica measures from now on. The observer must not throw. */
+  readonly observe: (observer: ReplicaObserver) => void;
   /**
    * The member's directory, if holding its lock proves that every earlier holder has ended. In a local
    * group, a directory may pass from one running process to another.
@@ -66,6 +70,7 @@ export async function runHere(
   const { history, formatMax, callTimeoutMs, signal } = options;
   const { platform, applicationId } = ports;
   const overview = new GroupOverview(platform.clock);
+  const observers = new Observers(overview.observer(options.observer));
   const limits = { objectBytesMax: storeObjectBytesMax(), history, formatMax, callTimeoutMs };
   let directories: Directories | undefined;
   const running = await runMember(
@@ -77,7 +82,7 @@ export async function runHere(
           ...overview.companion(program.companion),
           afterProposers: ports.afterProposers,
         },
-        observer: overview.observer(options.observer),
+        observer: observers,
         leadsAlone: options.leadsAlone ?? program.leadsAlone,
         isMemoryFull: options.isMemoryFull ?? program.isMemoryFull,
       });
@@ -87,7 +92,13 @@ export async function runHere(
   );
   assert(directories !== undefined, "a member that runs was started");
   const { ownDirectory, currentDirectory } = directories;
-  return { ...running, overview, ownDirectory, currentDirectory };
+  return {
+    ...running,
+    overview,
+    observe: (observer) => observers.add(observer),
+    ownDirectory,
+    currentDirectory,
+  };
 }
 
 /** Starts the kind of replica that `options` ask for, with the store's `own` options on top. */

@@ -1,12 +1,14 @@
 import type { JobTrouble } from "@quorate/coordinate";
 import { checkFlag, type NodeId, RaftError, shown } from "@quorate/core";
 import {
+  checkTracer,
   type DiscoverOptions,
   discovers,
   type OptionNames,
   refuseWitness,
   restoreVariables,
   type StartOptions,
+  type TracingOptions,
   warnOfUnreadVariables,
   warnOfUnusedOptions,
 } from "@quorate/node";
@@ -16,10 +18,10 @@ import type { HistoryLimits, KvAnswer, KvQuery } from "@quorate/store";
 export type ReplicaSettings = StartOptions<KvQuery, KvAnswer>;
 
 /** The options of `openStore` that apply both to a store on disk and to one in memory. */
-export interface StoreSettings extends Omit<
-  ReplicaSettings,
-  "id" | "cluster" | "dataDir" | "stateMachine" | "companion" | "onError"
-> {
+export interface StoreSettings
+  extends
+    Omit<ReplicaSettings, "id" | "cluster" | "dataDir" | "stateMachine" | "companion" | "onError">,
+    TracingOptions {
   /** The node id of this member. It is required if `cluster` is given. @default 1 */
   readonly id?: NodeId | undefined;
   /**
@@ -107,6 +109,7 @@ export function checkStoreOptions(options: AnyStoreOptions): void {
   if (problem !== undefined) throw new RaftError("invalid_options", problem);
   refuseWitness(options, "the leases of a store need a majority of members that run the store");
   checkFlag("thread", options.thread ?? false);
+  checkTracer(options.tracer);
 }
 
 /** Warns of the options and variables that `openStore` ignores. */
@@ -116,6 +119,7 @@ export function warnOfUnusedSettings(options: AnyStoreOptions): void {
     history,
     formatMax: true,
     thread: true,
+    tracer: true,
     inMemory: true,
     isStandIn: true,
   };

@@ -1,4 +1,4 @@
-import type { QuorateStore } from "@quorate/coordinate";
+import { hooksKey, hooksOf, type QuorateStore } from "@quorate/coordinate";
 import { type Callers, callOn } from "./callers.ts";
 import type { TestProcess } from "./process.ts";
 
@@ -27,6 +27,7 @@ export function lastingStore(
       return current().store.raw;
     },
   };
+  Object.defineProperty(lasting, hooksKey, { get: () => hooksOf(current().store) });
   for (const name of names.filter((one) => !(one in lasting))) {
     const call = (...given: unknown[]): unknown =>
       callers.call(current(), viewOf(current()), name, given);

@@ -7,12 +7,14 @@ import { runHere } from "../start/here.ts";
 import type { AnyStoreOptions } from "../start/options.ts";
 import { remoteTarget } from "./backup.ts";
 import { serveOverview } from "./overview.ts";
-import type {
-  FilesProtocol,
-  HooksProtocol,
-  Observation,
-  SentOption,
-  ThreadRequest,
+import {
+  type FilesProtocol,
+  type HooksProtocol,
+  type Observation,
+  observerNames,
+  type ObserversProtocol,
+  type SentOption,
+  type ThreadRequest,
 } from "./protocol.ts";
 
 /** How long observations wait for a batch that is sent anyway, in milliseconds. */
@@ -32,7 +34,7 @@ async function start(
   const { applicationId, claimedPath, options, observed, programPath, proxies } = request;
   const given = {
     ...Object.fromEntries(options.map((option) => [option[0], valueOf(option)])),
-    observer: forwardingObserver(observed),
+    observer: forwardingObserver(observed, "observe"),
     onError: warn,
     signal,
   };
@@ -53,6 +55,9 @@ async function start(
   const running = await runHere(given as AnyStoreOptions, ports);
   serveOverview(link, running.overview, running.replica);
   link.serve<FilesProtocol>({ currentDirectory: () => running.currentDirectory() });
+  link.serve<Pick<ObserversProtocol, "beginObserving">>({
+    beginObserving: () => running.observe(forwardingObserver(observerNames, "tellObservers")),
+  });
   return running;
 }
 
@@ -75,11 +80,14 @@ function valueOf([name, way, value]: SentOption): unknown {
 }
 
 /**
- * Returns an observer with the methods `names`, which passes its calls on to the application. They travel
- * with other messages, so that they seldom wake an application that is idle.
+ * Returns an observer with the methods `names`, which passes its calls on to the application's `method`.
+ * They travel with other messages, so that they seldom wake an application that is idle.
  */
-function forwardingObserver(names: readonly (keyof ReplicaObserver)[]): ReplicaObserver {
-  const remote = link.remote<HooksProtocol>();
+function forwardingObserver(
+  names: readonly (keyof ReplicaObserver)[],
+  method: "observe" | "tellObservers",
+): ReplicaObserver {
+  const remote = link.remote<HooksProtocol & ObserversProtocol>();
   const waiting: Observation[] = [];
   let unreadCount = 0;
   let timer: Timer | undefined;
@@ -88,7 +96,7 @@ function forwardingObserver(names: readonly (keyof ReplicaObserver)[]): ReplicaO
     const count = waiting.length;
     const onRead = (): void => void (unreadCount -= count);
     void remote
-      .waitFor("observe", [waiting.splice(0)])
+      .waitFor(method, [waiting.splice(0)])
       .catch(ignoreError)
       .then(onRead);
   };

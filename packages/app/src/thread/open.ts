@@ -21,7 +21,7 @@ import { type ApplicationMember, type ApplicationPorts, runHere } from "../start
 import type { AnyStoreOptions } from "../start/options.ts";
 import { RemoteOverview } from "./overview.ts";
 import type { FilesProtocol, ThreadRequest } from "./protocol.ts";
-import { requestOf, serveHooks, uncrossableOption } from "./request.ts";
+import { remoteObserve, requestOf, serveHooks, uncrossableOption } from "./request.ts";
 
 /** Whether the member that `options` describe is to have a thread of its own. Throws `invalid_options`. */
 export function wantsThread(options: AnyStoreOptions, prefersThread: boolean): boolean {
@@ -92,6 +92,7 @@ export async function runOnThread(
   return {
     ...running,
     overview: new RemoteOverview(thread.link),
+    observe: remoteObserve(thread.link, ports.warn),
     ownDirectory: claimed?.path,
     currentDirectory: () => thread.link.remote<FilesProtocol>().call("currentDirectory", []),
   };

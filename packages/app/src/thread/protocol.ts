@@ -12,7 +12,7 @@ export type Crossing =
   | "told"
   /** It is a backup target, which the application's thread serves. */
   | "target"
-  /** The member's thread has a counterpart of its own, whatever the value is. */
+  /** The member's thread has a counterpart of its own, or needs none, whatever the value is. */
   | "replaced"
   /** It cannot cross, so the member stays on the application's thread. */
   | "stays";
@@ -47,6 +47,7 @@ export const crossings: Readonly<Record<string, Crossing>> = {
   onError: "replaced",
   signal: "replaced",
   observer: "replaced",
+  tracer: "replaced",
   isMemoryFull: "stays",
   onMemoryUse: "stays",
   tls: "stays",
@@ -81,7 +82,15 @@ export interface ThreadRequest {
 /** What the member's thread calls on the application's. */
 export interface HooksProtocol {
   callHook(name: string, args: readonly unknown[]): unknown;
+  /** Tells the option `observer`. */
   observe(observations: readonly Observation[]): void;
+}
+
+/** How observers are added to a member that runs. */
+export interface ObserversProtocol {
+  /** Asks the member's thread to call `tellObservers` from now on. */
+  beginObserving(): void;
+  tellObservers(observations: readonly Observation[]): void;
 }
 
 /** How the application's thread finds the files of its member. */

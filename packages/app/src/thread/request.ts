@@ -2,6 +2,7 @@ import type { Link } from "@quorate/coordinate";
 import { assert, ignoreError } from "@quorate/core";
 import { isBackupTarget } from "@quorate/forming";
 import { guardedListener, type Warn } from "@quorate/node";
+import type { ReplicaObserver } from "@quorate/runtime";
 import { encodeData } from "@quorate/typed";
 import type { AnyStoreOptions } from "../start/options.ts";
 import { serveTarget } from "./backup.ts";
@@ -10,6 +11,7 @@ import {
   crossings,
   type HooksProtocol,
   observerNames,
+  type ObserversProtocol,
   type SentOption,
   type ThreadRequest,
 } from "./protocol.ts";
@@ -58,6 +60,22 @@ export function serveHooks(link: Link, options: AnyStoreOptions, warn: Warn): vo
       for (const [name, measurement] of observations) observers.get(name)?.(measurement);
     },
   });
+}
+
+/** Returns a function that adds an observer to the member on the other side of `link`. */
+export function remoteObserve(link: Link, warn: Warn): (observer: ReplicaObserver) => void {
+  const added: ReturnType<typeof listenersOf>[] = [];
+  link.serve<Pick<ObserversProtocol, "tellObservers">>({
+    tellObservers: ([observations]) => {
+      for (const observer of added) {
+        for (const [name, measurement] of observations) observer.get(name)?.(measurement);
+      }
+    },
+  });
+  return (observer) => {
+    if (added.length === 0) link.remote<ObserversProtocol>().tell("beginObserving", []);
+    added.push(listenersOf(observer, observerNames, warn));
+  };
 }
 
 /** Returns the methods of `owner` that have these `names`, each guarded by itself. */

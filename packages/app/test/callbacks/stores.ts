@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { Client, connectStore } from "@quorate/client";
 import type { QuorateStore } from "@quorate/coordinate";
-import { newSecret } from "@quorate/node";
+import { newSecret, type Tracer } from "@quorate/node";
 import { createDashboard, createHttpServer, type HttpServerOptions } from "@quorate/server";
 import { vi } from "vitest";
 import { fetchFresh } from "../../../../scripts/processes/fetch.ts";
@@ -22,11 +22,17 @@ import type { Scene, Stage, Trial } from "./trial.ts";
 /** A month that no test reaches, so that a job runs only on request. */
 export const never: string = `0 0 1 ${((new Date().getMonth() + 6) % 12) + 1} *`;
 
+function tracerOf(trial: Trial): Tracer | undefined {
+  const span = { setAttribute() {}, setStatus() {}, end() {} };
+  return trial.name === "tracer" ? { startSpan: trial.fn("tracer", () => span) } : undefined;
+}
+
 async function openMember(trial: Trial, thread = false): Promise<OpenedStore> {
   const options = {
     ...limits,
     thread,
     observer: observerOf(trial),
+    tracer: tracerOf(trial),
     onError: trial.fn("onError", trial.onError),
   };
   return trial.own(await openStore({ ...options, inMemory: true }));
@@ -100,7 +106,11 @@ export const thread: Stage = async (trial) => memberScene(trial, await openMembe
 
 /** A store that is a client of a server. */
 export const client: Stage = async (trial) => {
-  const options = { endpoints: [await listen(trial)], onError: trial.fn("onError", trial.onError) };
+  const options = {
+    endpoints: [await listen(trial)],
+    tracer: tracerOf(trial),
+    onError: trial.fn("onError", trial.onError),
+  };
   return sceneOf(trial, trial.own(await connectStore(options)));
 };
 

@@ -48,6 +48,7 @@ const stages: Record<string, readonly Stage[]> = {
   decode: stores,
   "mirror.onChange": stores,
   onError: stores,
+  tracer: stores,
   store: [limiter],
   discover: instances,
   mayFound: instances,

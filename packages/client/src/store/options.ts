@@ -1,10 +1,11 @@
 import type { JobTrouble } from "@quorate/coordinate";
 import { RaftError, shown, shownForNumber } from "@quorate/core";
+import { checkTracer, type TracingOptions } from "@quorate/node";
 import { checkCallOptions } from "@quorate/runtime";
 import type { ClientOptions } from "../calls/client.ts";
 
 /** Options of `connectStore`. */
-export interface ConnectStoreOptions extends ClientOptions {
+export interface ConnectStoreOptions extends ClientOptions, TracingOptions {
   /**
    * How long a watch waits for a sign of life from its node before it continues at another node, in
    * milliseconds, 300 to 180,000. The node is asked for three signs of life in that time.
@@ -30,6 +31,7 @@ const types = new Map([
   ["token", "string"],
   ["user", "object"],
   ["tls", "object"],
+  ["tracer", "object"],
 ]);
 
 /** Throws `invalid_options`. What endpoints and credentials say is checked where they are used. */
@@ -37,6 +39,7 @@ export function checkConnectOptions(options: ConnectStoreOptions): void {
   if (!Array.isArray(options?.endpoints)) {
     throw invalid('connectStore needs a list of URLs: { endpoints: ["http://127.0.0.1:8001"] }');
   }
+  checkTracer(options.tracer);
   for (const [name, value] of Object.entries(options)) {
     if (name === "endpoints" || value === undefined) continue;
     const type = types.get(name);

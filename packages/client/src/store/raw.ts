@@ -1,6 +1,6 @@
-import { CloseHooks, type HookedRawStore, type QuorateStore } from "@quorate/coordinate";
+import { CloseHooks, type HookedRawStore, hooksOf, type QuorateStore } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
-import { guestStore, warnThrough } from "@quorate/node";
+import { guestStore, loadSpanHook, warnThrough } from "@quorate/node";
 import { type CallOptions, checkCallOptions } from "@quorate/runtime";
 import {
   checkChoice,
@@ -58,15 +58,18 @@ import { ClientWatches } from "./watches.ts";
 /** What the requests of a store have in common. */
 const usual = { replyBytesMax: resultBytesMax, isBatchable: true };
 
-/** The store of the group at some endpoints. Throws `invalid_options`. Makes no connection yet. */
-export function httpStore(options: ConnectStoreOptions): QuorateStore {
+/** The store of the group at some endpoints. Rejects with `invalid_options`. Makes no connection yet. */
+export async function httpStore(options: ConnectStoreOptions): Promise<QuorateStore> {
   checkConnectOptions(options);
   try {
     const warn = warnThrough(options.onError);
     const requests = new ClientRequests(options, { retriesGateways: true, warn });
     const raw = new HttpRawStore(requests, options.silenceMs ?? 3_000);
     setRelay(raw, relayThrough(requests));
-    return guestStore(raw, { warn });
+    const store = guestStore(raw, { warn });
+    const { tracer } = options;
+    if (tracer !== undefined) hooksOf(store).set("spans", await loadSpanHook(tracer, warn));
+    return store;
   } catch (cause) {
     throw cause instanceof ApiError
       ? new RaftError("invalid_options", cause.message, { cause })

@@ -90,21 +90,28 @@ export interface Oversight {
 export function oversightOn(connection: Connection): Oversight {
   const controls = (name: string, options: CallOptions = {}): JobControls =>
     new JobControls(connection, name, options);
+  const jobs = async (options: CallOptions): Promise<JobStatus[]> => {
+    checkFields("the options of jobs", options, callFields);
+    const all: JobStatus[] = [];
+    for await (const some of new JobReader(connection).all(options)) all.push(...some);
+    return all;
+  };
+  const { hooks } = connection;
   return {
-    async jobs(options = {}) {
-      checkFields("the options of jobs", options, callFields);
-      const all: JobStatus[] = [];
-      for await (const some of new JobReader(connection).all(options)) all.push(...some);
-      return all;
-    },
-    job: async (name, options) => controls(name, options).status(),
-    runJob: async (name, options) => (await controls(name, options).run()).slot,
-    pauseJob: async (name, options) => controls(name, options).pause(),
-    resumeJob: async (name, options) => controls(name, options).resume(),
-    forgetJob: async (name, options) => controls(name, options).forget(),
-    locks: (options = {}) => listQueues(connection, "locks", options),
-    leaders: (options = {}) => listQueues(connection, "leaders", options),
-    presence: (options = {}) => listPresence(connection, options),
-    leases: (options = {}) => listLeases(connection, options),
+    jobs: (options = {}) => hooks.call("jobs", () => jobs(options)),
+    job: (name, options) => hooks.call("job", async () => controls(name, options).status()),
+    runJob: (name, options) =>
+      hooks.call("runJob", async () => (await controls(name, options).run()).slot),
+    pauseJob: (name, options) =>
+      hooks.call("pauseJob", async () => controls(name, options).pause()),
+    resumeJob: (name, options) =>
+      hooks.call("resumeJob", async () => controls(name, options).resume()),
+    forgetJob: (name, options) =>
+      hooks.call("forgetJob", async () => controls(name, options).forget()),
+    locks: (options = {}) => hooks.call("locks", () => listQueues(connection, "locks", options)),
+    leaders: (options = {}) =>
+      hooks.call("leaders", () => listQueues(connection, "leaders", options)),
+    presence: (options = {}) => hooks.call("presence", () => listPresence(connection, options)),
+    leases: (options = {}) => hooks.call("leases", () => listLeases(connection, options)),
   };
 }

@@ -5,6 +5,7 @@ import { checkFields, checkInteger, readFields, writeFields } from "../front/che
 import { codecOf, type ValueFormat } from "../front/codec.ts";
 import { Connection, type StoreWriteOptions } from "../front/connection.ts";
 import { Entries, entryOf, type StoreEntry, type Untyped } from "../front/entries.ts";
+import { type Hooks, hooksKey } from "../front/hooks.ts";
 import { keyOf, type KeySelection, rangeOf, type StoreKey } from "../front/keys.ts";
 import { holdLease, type Lease, type LeaseOptions } from "../front/lease.ts";
 import {
@@ -80,6 +81,7 @@ const noOptions = {};
 class StoreView {
   readonly raw: RawStore;
   readonly #connection: Connection;
+  readonly #hooks: Hooks;
   readonly #parts: SharedParts;
   readonly #entries: Entries;
   readonly #writer: KeyWriter;
@@ -89,14 +91,23 @@ class StoreView {
     const { connection } = parts;
     this.raw = connection.raw;
     this.#connection = connection;
+    this.#hooks = connection.hooks;
     this.#parts = parts;
     this.#entries = new Entries(connection.platform, codecOf(connection.platform, format));
     this.#writer = new KeyWriter(connection, this.#entries);
     this.#counters = new Counters(connection, this.#entries, parts.windows, parts.tolerance);
   }
 
-  /** A local read takes about a microsecond, so the usual case skips what it can, even `await`. */
+  get [hooksKey](): Hooks {
+    return this.#hooks;
+  }
+
   get(key: StoreKey, options: StoreGetOptions = noOptions): Promise<StoreEntry | undefined> {
+    return this.#hooks.call("get", () => this.#get(key, options));
+  }
+
+  /** A local read takes about a microsecond, so the usual case skips what it can, even `await`. */
+  #get(key: StoreKey, options: StoreGetOptions): Promise<StoreEntry | undefined> {
     try {
       for (const name in options) {
         if (name !== "consistency") checkFields("the options of get", options, readFields);
@@ -115,18 +126,18 @@ class StoreView {
   }
 
   put(key: StoreKey, value: unknown, options: StorePutOptions = noOptions): Promise<StorePut> {
-    return this.#writer.put(key, value, options);
+    return this.#hooks.call("put", () => this.#writer.put(key, value, options));
   }
 
   expire(key: StoreKey, ttlMs: number, options: StoreWriteOptions = noOptions): Promise<boolean> {
-    return this.#writer.expire(key, ttlMs, options);
+    return this.#hooks.call("expire", () => this.#writer.expire(key, ttlMs, options));
   }
 
   delete(
     keys: StoreKey | KeySelection,
     options: StoreDeleteOptions = noOptions,
   ): Promise<StoreDeleted> {
-    return this.#writer.delete(keys, options);
+    return this.#hooks.call("delete", () => this.#writer.delete(keys, options));
   }
 
   update(
@@ -134,43 +145,48 @@ class StoreView {
     change: (value: Untyped) => unknown,
     options: StoreUpdateOptions = noOptions,
   ): Promise<StoreEntry> {
-    return update(this.#parts, this.#entries, key, change, options);
+    return this.#hooks.call("update", () =>
+      update(this.#parts, this.#entries, key, change, options),
+    );
   }
 
   increment(key: StoreKey, by = 1, options: IncrementOptions = noOptions): Promise<number> {
-    return this.#counters.increment(key, by, options);
+    return this.#hooks.call("increment", () => this.#counters.increment(key, by, options));
   }
 
   rateLimit(key: StoreKey, options: RateLimitOptions): Promise<RateLimit> {
-    try {
-      return Promise.resolve(this.#counters.rateLimit(key, options));
-    } catch (error) {
-      return Promise.reject(asError(error));
-    }
+    return this.#hooks.call("rateLimit", () => {
+      try {
+        return Promise.resolve(this.#counters.rateLimit(key, options));
+      } catch (error) {
+        return Promise.reject(asError(error));
+      }
+    });
   }
 
   list(keys: StoreKey | KeySelection = "", options: StoreListOptions = noOptions): Listing {
-    return new PagedListing(this.raw, this.#entries, keys, options);
+    return new PagedListing(this.#connection, this.#entries, keys, options);
   }
 
-  async count(
-    keys: StoreKey | KeySelection = "",
-    options: StoreGetOptions = noOptions,
-  ): Promise<number> {
-    checkFields("the options of count", options, readFields);
-    const { key, end } = rangeOf(this.#entries.platform, keys, "prefix");
-    const page = await this.raw.range(
-      { key, end, revision: options.revision, count: "only" },
-      options,
-    );
-    return page.count ?? 0;
+  count(keys: StoreKey | KeySelection = "", options: StoreGetOptions = noOptions): Promise<number> {
+    return this.#hooks.call("count", async () => {
+      checkFields("the options of count", options, readFields);
+      const { key, end } = rangeOf(this.#entries.platform, keys, "prefix");
+      const page = await this.raw.range(
+        { key, end, revision: options.revision, count: "only" },
+        options,
+      );
+      return page.count ?? 0;
+    });
   }
 
   transaction(
     transaction: StoreTransaction<unknown>,
     options: StoreWriteOptions = noOptions,
   ): Promise<TransactionResult> {
-    return transact(this.#connection, this.#entries, transaction, options);
+    return this.#hooks.call("transaction", () =>
+      transact(this.#connection, this.#entries, transaction, options),
+    );
   }
 
   watch(
@@ -181,32 +197,40 @@ class StoreView {
   }
 
   mirror(prefix: string, options: MirrorOptions = noOptions): Promise<Mirror> {
-    return openMirror(this.#connection, this.#parts.mirrorChecker, this.#entries, prefix, options);
+    return this.#hooks.call("mirror", () =>
+      openMirror(this.#connection, this.#parts.mirrorChecker, this.#entries, prefix, options),
+    );
   }
 
-  async lease(options: LeaseOptions = noOptions): Promise<Lease> {
-    const lease = await holdLease(this.#connection, options);
-    const { signal } = lease;
-    const release = signal.aborted ? undefined : this.#connection.platform.hold?.("waiting");
-    if (release !== undefined) whenAborted(signal, release);
-    return lease;
+  lease(options: LeaseOptions = noOptions): Promise<Lease> {
+    return this.#hooks.call("lease", async () => {
+      const lease = await holdLease(this.#connection, options);
+      const { signal } = lease;
+      const release = signal.aborted ? undefined : this.#connection.platform.hold?.("waiting");
+      if (release !== undefined) whenAborted(signal, release);
+      return lease;
+    });
   }
 
   schedule(...definition: JobDefinition): Job {
     return this.#parts.scheduler.schedule(definition);
   }
 
-  async compact(revision: Revision, options: StoreWriteOptions = noOptions): Promise<void> {
-    checkFields("the options of compact", options, writeFields);
-    checkInteger("the revision", revision, 1);
-    await this.raw.compact(revision, this.#connection.rawOptions(options));
+  compact(revision: Revision, options: StoreWriteOptions = noOptions): Promise<void> {
+    return this.#hooks.call("compact", async () => {
+      checkFields("the options of compact", options, writeFields);
+      checkInteger("the revision", revision, 1);
+      await this.raw.compact(revision, this.#connection.rawOptions(options));
+    });
   }
 
-  async limitHistory(limits: HistoryLimits, options: StoreWriteOptions = noOptions): Promise<void> {
-    checkFields("the options of limitHistory", options, writeFields);
-    checkInteger("countMax", limits?.countMax, 0);
-    checkInteger("bytesMax", limits.bytesMax, 0);
-    await this.raw.limitHistory(limits, this.#connection.rawOptions(options));
+  limitHistory(limits: HistoryLimits, options: StoreWriteOptions = noOptions): Promise<void> {
+    return this.#hooks.call("limitHistory", async () => {
+      checkFields("the options of limitHistory", options, writeFields);
+      checkInteger("countMax", limits?.countMax, 0);
+      checkInteger("bytesMax", limits.bytesMax, 0);
+      await this.raw.limitHistory(limits, this.#connection.rawOptions(options));
+    });
   }
 
   as(format: ValueFormat): QuorateStore {
@@ -220,16 +244,19 @@ class StoreView {
 
 /** Returns the methods for locks, leaders and presence, which all views of a store share. */
 function coordinationOn(connection: Connection): Coordination {
+  const { hooks } = connection;
   const claims = new KeyClaims(connection);
   const locks = new Locks(claims);
   const leaders = new Leaders(claims);
   const presences = new Presences(claims);
   return {
-    lock: (name, options = {}) => locks.lock(name, options),
-    tryLock: (name, options = {}) => locks.tryLock(name, options),
-    withLock: (name, work, options = {}) => locks.withLock(name, work, options),
+    lock: (name, options = {}) => hooks.call("lock", () => locks.lock(name, options)),
+    tryLock: (name, options = {}) => hooks.call("tryLock", () => locks.tryLock(name, options)),
+    withLock: (name, work, options = {}) =>
+      hooks.call("withLock", () => locks.withLock(name, work, options)),
     lead: (name, work, options = {}) => leaders.lead(name, work, options),
-    join: (name, value = null, options = {}) => presences.join(name, value, options),
+    join: (name, value = null, options = {}) =>
+      hooks.call("join", () => presences.join(name, value, options)),
     members: (name, options = {}) => presences.members(name, options),
   };
 }

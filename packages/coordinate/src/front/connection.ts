@@ -23,6 +23,7 @@ import {
 } from "@quorate/store";
 import { invalid } from "./checks.ts";
 import { EarlierWrites } from "./earlier-writes.ts";
+import { Hooks } from "./hooks.ts";
 import { ImplicitLeaseSupport } from "./implicit-leases.ts";
 import { keyOf } from "./keys.ts";
 import type { StorePlatform } from "./platform.ts";
@@ -70,6 +71,7 @@ export class Connection {
   readonly leaseIds: LeaseIds;
   /** The application's writes in progress, without those of locks and jobs. */
   readonly writes: EarlierWrites;
+  readonly hooks: Hooks = new Hooks();
   /** The store's open mirrors. */
   readonly mirrors: Set<OpenMirror> = new Set();
   /** The counts of rate limits with a tolerance, while the store has such calls. */

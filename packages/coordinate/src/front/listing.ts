@@ -1,6 +1,9 @@
+import { ignoreError } from "@quorate/core";
 import type { RawPage, RawStore, Revision, ScanRequest, StoreReadOptions } from "@quorate/store";
 import { checkFields, type Fields, invalid, readFields } from "./checks.ts";
+import type { Connection } from "./connection.ts";
 import type { Entries, StoreEntry, Untyped } from "./entries.ts";
+import type { Hooks } from "./hooks.ts";
 import { type KeySelection, rangeOf, type StoreKey } from "./keys.ts";
 
 /** Options of `get` and `count`. */
@@ -48,6 +51,7 @@ const listFields: Fields = { ...shapeFields, keysOnly: "boolean", ...readFields 
 /** A listing that fetches pages as they are needed. */
 export class PagedListing implements Listing<unknown> {
   readonly #raw: RawStore;
+  readonly #hooks: Hooks;
   readonly #entries: Entries;
   readonly #request: ScanRequest;
   readonly #options: StoreListOptions;
@@ -55,7 +59,7 @@ export class PagedListing implements Listing<unknown> {
 
   /** Throws `invalid_argument`. */
   constructor(
-    raw: RawStore,
+    { raw, hooks }: Connection,
     entries: Entries,
     keys: StoreKey | KeySelection,
     options: StoreListOptions,
@@ -63,6 +67,7 @@ export class PagedListing implements Listing<unknown> {
     checkFields("the options of list", options, listFields);
     const { limit, descending, keysOnly, revision, ...rest } = options;
     this.#raw = raw;
+    this.#hooks = hooks;
     this.#entries = entries;
     this.#request = { ...rangeOf(entries.platform, keys, "prefix"), limit, descending, keysOnly };
     this.#options = rest;
@@ -74,14 +79,28 @@ export class PagedListing implements Listing<unknown> {
     throw invalid("a list has no revision until it is read: use for await or toArray() first");
   }
 
-  async toArray(): Promise<StoreEntry<unknown>[]> {
-    const all = [];
-    for await (const page of this.#pages()) for (const entry of page) all.push(entry);
-    return all;
+  toArray(): Promise<StoreEntry<unknown>[]> {
+    return this.#hooks.call("list", async () => {
+      const all = [];
+      for await (const page of this.#pages()) for (const entry of page) all.push(entry);
+      return all;
+    });
   }
 
+  /** For the hooks, a loop over the listing is one call, which lasts until the loop ends. */
   async *[Symbol.asyncIterator](): AsyncIterator<StoreEntry<unknown>> {
-    for await (const page of this.#pages()) for (const entry of page) yield entry;
+    let end: (() => void) | undefined;
+    let fail: ((error: unknown) => void) | undefined;
+    const looping = new Promise<void>((...ways) => void ([end, fail] = ways));
+    this.#hooks.call("list", () => looping).catch(ignoreError);
+    try {
+      for await (const page of this.#pages()) for (const entry of page) yield entry;
+    } catch (error) {
+      fail?.(error);
+      throw error;
+    } finally {
+      end?.();
+    }
   }
 
   /** Many lists may wait for their next pages at once, so each page is emptied once it has been read. */

@@ -2,6 +2,7 @@ import { RaftError } from "@quorate/core";
 import type { Timer } from "@quorate/runtime";
 import type { ByteString, Operation, Revision } from "@quorate/store";
 import { type Lease, partingMs } from "../front/lease.ts";
+import type { Hooks } from "../front/hooks.ts";
 import type { StorePlatform } from "../front/platform.ts";
 import type { JobCache } from "./cache.ts";
 import type { JobCaches } from "./caches.ts";
@@ -39,6 +40,7 @@ const troubleMs = 60_000;
 /** What a participant needs from its scheduler. */
 export interface ParticipantDeps {
   readonly platform: StorePlatform;
+  readonly hooks: Hooks;
   readonly caches: JobCaches;
   readonly reports: Reports;
   /** How long calls to the group currently take, in whole milliseconds. */
@@ -132,7 +134,7 @@ export class JobParticipant {
     this.#job = job;
     this.#headStart = new HeadStart(job);
     this.#writes = new WriteCycle(deps.platform.clock, job.ttlMs / 10);
-    this.#runs = new LocalRuns(deps.platform, job, this.#report, () => {
+    this.#runs = new LocalRuns(deps, job, this.#report, () => {
       this.#awaitStop();
       deps.wake(this);
     });

@@ -1,6 +1,7 @@
 import { hasCode, ignoreError, RaftError, shown } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
 import { HeldBackError } from "../front/held-back.ts";
+import type { Hooks } from "../front/hooks.ts";
 import { jsonLossIn } from "../front/json-loss.ts";
 import type { Lease } from "../front/lease.ts";
 import type { Aborter, StorePlatform } from "../front/platform.ts";
@@ -36,7 +37,8 @@ export class LocalRun {
 
   /** Calls the work, reports what goes wrong, and sets `ended`. Never rejects. */
   async perform(
-    { work, timeoutMs }: JobSettings,
+    { name, work, timeoutMs }: JobSettings,
+    hooks: Hooks,
     report: (trouble: Trouble) => void,
   ): Promise<void> {
     const { claim } = this;
@@ -46,9 +48,8 @@ export class LocalRun {
     const endings = [whenAborted(held, () => this.aborter.abort(held.reason))];
     if (held.aborted) this.aborter.abort(held.reason);
     const startMs = clock.now();
-    let how: Pick<SlotClaim, "outcome" | "result" | "error">;
-    try {
-      const result = await new Promise((resolve, reject) => {
+    const run = (): Promise<unknown> =>
+      new Promise((resolve, reject) => {
         if (timeoutMs !== undefined) {
           const timer = clock.setTimer(timeoutMs, () => {
             const message = `the run took longer than its timeoutMs of ${timeoutMs}`;
@@ -66,6 +67,9 @@ export class LocalRun {
         }
         Promise.resolve(work({ slot, attempt, signal: this.aborter.signal })).then(resolve, reject);
       });
+    let how: Pick<SlotClaim, "outcome" | "result" | "error">;
+    try {
+      const result = await hooks.around({ kind: "run", job: name, slot, attempt }, run);
       how = { outcome: "succeeded", result: recordable(result, report) };
     } catch (error) {
       how = { outcome: "failed", error: messageOf(error).slice(0, recordedLengthMax) };

@@ -1,4 +1,5 @@
 import type { LeaseId } from "@quorate/store";
+import type { Hooks } from "../front/hooks.ts";
 import type { SharedLease } from "../front/lease-pool.ts";
 import type { StorePlatform } from "../front/platform.ts";
 import { ending, idOf } from "./moves.ts";
@@ -14,6 +15,7 @@ const unstartedCountMax = 3;
 /** The runs of a job in this process, from their claim until their end is known to be recorded. */
 export class LocalRuns {
   readonly #platform: StorePlatform;
+  readonly #hooks: Hooks;
   readonly #job: JobSettings;
   readonly #runs = new Map<string, { readonly run: LocalRun; readonly release: () => void }>();
   readonly #claimed: LocalRun[] = [];
@@ -23,12 +25,13 @@ export class LocalRuns {
   #isRetracted = false;
 
   constructor(
-    platform: StorePlatform,
+    { platform, hooks }: { readonly platform: StorePlatform; readonly hooks: Hooks },
     job: JobSettings,
     report: (trouble: Trouble) => void,
     onEnded: () => void,
   ) {
     this.#platform = platform;
+    this.#hooks = hooks;
     this.#job = job;
     void this.#perform(report, onEnded);
   }
@@ -109,7 +112,7 @@ export class LocalRuns {
         if (this.#isRetracted) break;
         const id = idOf(run.claim);
         this.#unstarted = this.#unstarted.filter(({ ids }) => !ids.includes(id));
-        void run.perform(this.#job, report).then(onEnded);
+        void run.perform(this.#job, this.#hooks, report).then(onEnded);
       }
     }
   }

@@ -3,6 +3,7 @@ import { currentContext, type Routine, routinely, Scope, type Timer } from "@quo
 import type { ByteString, LeaseId, Operation } from "@quorate/store";
 import { invalid } from "../front/checks.ts";
 import type { Connection } from "../front/connection.ts";
+import type { Hooks } from "../front/hooks.ts";
 import { LeasePool, SharedLease } from "../front/lease-pool.ts";
 import { partingMs, relinquish } from "../front/lease.ts";
 import { disposable, type StorePlatform } from "../front/platform.ts";
@@ -56,12 +57,12 @@ interface Planned {
  */
 export class Scheduler implements ParticipantDeps {
   readonly platform: StorePlatform;
+  readonly hooks: Hooks;
   readonly caches: JobCaches;
   readonly reports: Reports;
   callMs = 0;
   readonly #connection: Connection;
   readonly #leases: LeasePool;
-  readonly #names = new Set<string>();
   readonly #cohorts = new Map<string, Cohort>();
   /**
    * The participants by the key of their job. A job has several if it was scheduled again before
@@ -96,6 +97,7 @@ export class Scheduler implements ParticipantDeps {
     this.#connection = connection;
     this.#leases = new LeasePool(connection, (lease) => new SharedLease(platform.clock, lease, 0));
     this.platform = platform;
+    this.hooks = connection.hooks;
     this.reports = new Reports(platform);
     this.caches = new JobCaches(this.#connection, {
       onLoaded: (callMs, key) => {
@@ -116,7 +118,7 @@ export class Scheduler implements ParticipantDeps {
     if (jobs === undefined) throw invalid("the platform of this store cannot schedule jobs");
     const job = jobSettingsOf(jobs, definition, currentContext(this.platform.clock));
     const { name } = job;
-    if (this.#names.has(name)) {
+    if (this.hooks.jobNames.has(name)) {
       throw invalid(`job ${shown(name)} is scheduled already: use another name`);
     }
     const unlisten = this.#connection.onClose(() => close());
@@ -133,7 +135,7 @@ export class Scheduler implements ParticipantDeps {
     let isScheduled = true;
     const stop = (): Promise<void> => {
       if (isScheduled) {
-        this.#names.delete(name);
+        this.hooks.jobNames.delete(name);
         void over.finally(this.platform.hold?.("stopping"));
       }
       isScheduled = false;
@@ -150,7 +152,7 @@ export class Scheduler implements ParticipantDeps {
       await over;
     };
     const { key } = participant;
-    this.#names.add(name);
+    this.hooks.jobNames.add(name);
     cohort.participants.add(participant);
     this.#cohortOf.set(participant, cohort);
     this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), participant]);

@@ -67,6 +67,8 @@ export class KeyClaim {
   revision: Revision = 0;
   /** Whether the user's function has been called. From then on, a loss has an unknown outcome. */
   hasRun = false;
+  /** Whether `release` was called. A signal that aborts before then means that the claim is lost. */
+  isReleased = false;
   /** Whether the key is to stay until its lease expires if the process exits now. */
   outlastsExit = false;
   /** Called, possibly more than once, when the claim has been released or lost. */
@@ -176,6 +178,7 @@ export class KeyClaim {
    */
   release(): Promise<void> {
     if (this.#releasing !== undefined) return this.#releasing;
+    this.isReleased = true;
     this.outlastsExit = false;
     const { platform } = this.#connection;
     // The release counts as work, so that members which are shutting down keep a majority until it

@@ -1,6 +1,7 @@
-import { assert, inSection, RaftError, shown } from "@quorate/core";
+import { asError, assert, ignoreError, inSection, RaftError, shown } from "@quorate/core";
 import { type AlertOptions, Alerts, type Timer } from "@quorate/runtime";
 import { callFields, checkFields, type Fields, invalid } from "../front/checks.ts";
+import type { Hooks, Observed } from "../front/hooks.ts";
 import { disposable, type Flow } from "../front/platform.ts";
 import type { KeyClaim } from "./claim.ts";
 import type { KeyClaims } from "./claims.ts";
@@ -8,7 +9,7 @@ import type { Lock, LockOptions, Work } from "./coordination.ts";
 import { OwnNote } from "./places.ts";
 import { type QueueRequest, Queues } from "./queues.ts";
 import { tenureOf } from "./tenure.ts";
-import { checkSignal } from "./waits.ts";
+import { checkSignal, onAbort } from "./waits.ts";
 
 const holdersMax = 1000;
 /** How long a call from within `withLock` waits for the same lock before the user is warned. */
@@ -17,11 +18,15 @@ const reentryMs = 2000;
 const reentryAlerts: AlertOptions = { keyCountMax: 16, whenFull: "ignore-new" };
 const lockFields: Fields = { holders: "positive", ttlMs: "other", ...callFields };
 
+const lockWait: Observed = { kind: "lock-wait" };
+const lockHeld: Observed = { kind: "lock-held" };
+
 type Call = "lock" | "tryLock" | "withLock";
 
 /** The locks and semaphores of one store. */
 export class Locks {
   readonly #claims: KeyClaims;
+  readonly #hooks: Hooks;
   readonly #queues: Queues;
   /** The calls of `withLock` from whose work the running code descends. */
   readonly #flow: Flow<readonly { name: string; isRunning: boolean }[]> | undefined;
@@ -31,6 +36,7 @@ export class Locks {
 
   constructor(claims: KeyClaims) {
     this.#claims = claims;
+    this.#hooks = claims.connection.hooks;
     this.#queues = new Queues(claims);
     this.#flow = claims.connection.platform.newFlow?.();
   }
@@ -38,12 +44,12 @@ export class Locks {
   async lock(name: string, options: LockOptions): Promise<Lock> {
     const claim = await this.#take(name, options, "lock");
     assert(claim !== undefined, "who waits is not turned away");
-    return this.#lockOf(claim);
+    return this.#handOut(claim);
   }
 
   async tryLock(name: string, options: LockOptions): Promise<Lock | undefined> {
     const claim = await this.#take(name, options, "tryLock");
-    return claim && this.#lockOf(claim);
+    return claim && this.#handOut(claim);
   }
 
   async withLock<T>(name: string, work: Work<T>, options: LockOptions): Promise<T> {
@@ -56,10 +62,12 @@ export class Locks {
     const outer = this.#flow?.current()?.filter(({ isRunning }) => isRunning) ?? [];
     const run = (): Promise<T> => this.#claims.run(claim, () => work(this.#lockOf(claim)));
     try {
-      checkSignal(claim.signal);
-      const result = await (this.#flow?.run([...outer, call], run) ?? run());
-      checkSignal(claim.signal);
-      return result;
+      return await this.#hooks.around(lockHeld, async () => {
+        checkSignal(claim.signal);
+        const result = await (this.#flow?.run([...outer, call], run) ?? run());
+        checkSignal(claim.signal);
+        return result;
+      });
     } finally {
       call.isRunning = false;
       await claim.release();
@@ -93,7 +101,9 @@ export class Locks {
       note,
     };
     const suspicion = waits ? this.#suspectReentry(name) : undefined;
-    const taking = this.#queues.take(request, { signal, timeoutMs });
+    const take = (): Promise<KeyClaim | undefined> =>
+      this.#queues.take(request, { signal, timeoutMs });
+    const taking = waits ? this.#hooks.around(lockWait, take) : take();
     return suspicion === undefined ? taking : taking.finally(() => suspicion.cancel());
   }
 
@@ -108,6 +118,14 @@ export class Locks {
       this.#notes.set(id, note);
     }
     return note;
+  }
+
+  /** Returns a lock that the caller will release. */
+  #handOut(claim: KeyClaim): Lock {
+    if (!this.#hooks.isEmpty) {
+      this.#hooks.around(lockHeld, () => released(claim)).catch(ignoreError);
+    }
+    return this.#lockOf(claim);
   }
 
   #lockOf(claim: KeyClaim): Lock {
@@ -136,4 +154,11 @@ export class Locks {
       );
     });
   }
+}
+
+/** Resolves when `claim` is released, and rejects if it is lost before. */
+function released(claim: KeyClaim): Promise<void> {
+  return new Promise((resolve, reject) => {
+    onAbort(claim.signal, (reason) => (claim.isReleased ? resolve() : reject(asError(reason))));
+  });
 }

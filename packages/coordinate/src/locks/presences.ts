@@ -99,7 +99,7 @@ export class Presences {
       const range = this.#rangeOf(name, options);
       return this.#listOf(range, (await this.#read(range, options)).entries);
     };
-    const listing = list();
+    const listing = this.#claims.connection.hooks.call("members", list);
     const watch = (): AsyncIterable<Participant[]> => {
       listing.catch(ignoreError);
       return this.#watch(this.#rangeOf(name, options), options);

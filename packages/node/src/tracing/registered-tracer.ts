@@ -1,5 +1,5 @@
 import type * as Api from "@opentelemetry/api";
-import type { Tracer } from "./tracing.ts";
+import type { Span, Tracer } from "./spans.ts";
 
 /** The headers of a request, with lower-case names. */
 export type TraceHeaders = Readonly<Record<string, string | string[] | undefined>>;
@@ -48,6 +48,16 @@ function continueTrace<T>(headers: TraceHeaders, work: () => T): T {
   const active = context.active();
   if (active.getValue(spanKey) !== undefined) return work();
   return context.with(propagation.extract(active, headers, headerGetter), work);
+}
+
+/**
+ * Runs `work` with `span` as the active span, so that the spans of `work` become its children. A span that
+ * is not OpenTelemetry's is not activated, since other instrumentation would fail on it.
+ */
+export function inSpan(span: Span, work: () => void): void {
+  const { context } = registered();
+  if (context === undefined || !("spanContext" in span)) work();
+  else context.with(context.active().setValue(spanKey, span), work);
 }
 
 function registered(): Registered {

@@ -1,4 +1,4 @@
-import { isError, type NodeId, RaftError, type RoleKind, type Term } from "@quorate/core";
+import { isError, type NodeId, type RaftError, type RoleKind, type Term } from "@quorate/core";
 import {
   type Answered,
   type Applied,
@@ -13,34 +13,7 @@ import {
   type ReplicaMembers,
   type SnapshotTaken,
 } from "@quorate/runtime";
-
-/** The part of OpenTelemetry's `Span` that Quorate uses. */
-export interface Span {
-  setAttribute(key: string, value: string | number): unknown;
-  /** Sets the status of the span. `code` 2 means that the operation failed. */
-  setStatus(status: { readonly code: number; readonly message?: string }): unknown;
-  /** Ends the span at `endTime`, in milliseconds since 1970, or by default now. */
-  end(endTime?: number): void;
-}
-
-/** The part of OpenTelemetry's `Tracer` that Quorate uses. Any result of `trace.getTracer` fits. */
-export interface Tracer {
-  /**
-   * Starts a span. `startTime` is in milliseconds since 1970. With `root`, the span starts a new
-   * trace.
-   */
-  startSpan(
-    name: string,
-    options?: {
-      readonly attributes?: Readonly<Record<string, string | number>>;
-      readonly startTime?: number;
-      readonly root?: boolean;
-    },
-  ): Span;
-}
-
-/** `SpanStatusCode.ERROR`. */
-const failed = 2;
+import { failSpan, type Span, type Tracer } from "./spans.ts";
 
 /**
  * Wraps a replica so that each call becomes a span of `tracer`, as a child of the span that is active when
@@ -158,7 +131,7 @@ class TracedReplica<Query, Answer> extends ForwardingReplica<Query, Answer> {
     try {
       return await work(span);
     } catch (error) {
-      failSpan(span, error);
+      failSpan(span, error, isError(error) ? error.message : "");
       throw error;
     } finally {
       span.setAttribute("quorate.term", this.#term);
@@ -225,7 +198,7 @@ class TracedReplica<Query, Answer> extends ForwardingReplica<Query, Answer> {
     const now = Date.now();
     const span = this.#start(`snapshot.${step}`, attributes, now - ms);
     span.setAttribute("quorate.term", this.#term);
-    if (error !== undefined) failSpan(span, error);
+    if (error !== undefined) failSpan(span, error, error.message);
     span.end(now);
   }
 
@@ -237,13 +210,4 @@ class TracedReplica<Query, Answer> extends ForwardingReplica<Query, Answer> {
     span.setAttribute("quorate.term", this.#term);
     span.end();
   }
-}
-
-/** Records in `span` what went wrong. */
-function failSpan(span: Span, error: unknown): void {
-  if (error instanceof RaftError) {
-    span.setAttribute("quorate.code", error.code);
-    span.setAttribute("quorate.outcome", error.outcome);
-  }
-  span.setStatus({ code: failed, message: isError(error) ? error.message : "" });
 }

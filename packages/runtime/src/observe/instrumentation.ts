@@ -16,7 +16,8 @@ export class Instrumentation {
   readonly #clock: Clock;
   /** Follows commands; undefined if nobody observes them. */
   readonly monitor: ProposalMonitor<Proposal> | undefined;
-  readonly #commits: CommitMonitor | undefined;
+  readonly #observer: ReplicaObserver;
+  readonly #commits: CommitMonitor;
 
   constructor(observer: ReplicaObserver, clock: Clock, warn?: (error: unknown) => void) {
     const guard = <Measured>(tell: (measured: Measured) => void) => guarded(clock, tell, warn);
@@ -30,19 +31,18 @@ export class Instrumentation {
             clock,
             guard((stages) => observer.onProposal?.(stages)),
           );
-    this.#commits =
-      observer.onCommitted === undefined
-        ? undefined
-        : new CommitMonitor(
-            clock,
-            guard((batch) => observer.onCommitted?.(batch)),
-          );
+    this.#observer = observer;
+    this.#commits = new CommitMonitor(
+      clock,
+      guard((batch) => observer.onCommitted?.(batch)),
+    );
   }
 
   /** Measures a write that was just started, and settles as it does. */
   async persist({ entries }: Append, write: Promise<void>): Promise<void> {
     const begin = this.#clock.now();
-    this.#commits?.written(entries);
+    // The observer of a store gains this method when its metrics are first asked for.
+    if (this.#observer.onCommitted !== undefined) this.#commits.written(entries);
     await write;
     this.monitor?.persisted(entries.at(-1)?.index ?? none);
     this.#onPersisted({
@@ -54,7 +54,7 @@ export class Instrumentation {
 
   /** The state machine was restored from the snapshot that ends at `index`. */
   restored(index: LogIndex): void {
-    this.#commits?.restored(index);
+    this.#commits.restored(index);
   }
 
   /** The functions of `stateMachine` that the apply queue uses, with measurements. */
@@ -73,7 +73,7 @@ export class Instrumentation {
     const begin = this.#clock.now();
     const index = entries.at(-1)?.index ?? none;
     this.monitor?.committed(index);
-    this.#commits?.committed(index);
+    this.#commits.committed(index);
     const results = stateMachine.apply(entries);
     const tell = (): void => {
       const ms = this.#clock.now() - begin;

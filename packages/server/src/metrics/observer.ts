@@ -1,45 +1,12 @@
 import type { ReplicaObserver } from "@quorate/runtime";
 import { Counter, Histogram, type Registry } from "prom-client";
+import { DeferredValues, type RecordValue } from "./deferred.ts";
 
 /** From a tenth of a millisecond to ten seconds. */
-const secondsBuckets = [
+export const secondsBuckets: number[] = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10,
 ];
 const countBuckets = [1, 4, 16, 64, 256, 1024, 4096, 16_384];
-
-/** How many values may wait for their metric. */
-const waitingCountMax = 256;
-
-type RecordValue = (value: number) => void;
-
-/**
- * Keeps values until their metric is read, or there are many. One at a time, between the system calls of a
- * lone write, prom-client takes several times as long for each as in a loop.
- */
-class DeferredValues {
-  readonly #flushes: (() => void)[] = [];
-
-  /** Passes on all that waits. */
-  readonly collect = (): void => {
-    for (const flush of this.#flushes) flush();
-  };
-
-  /** Returns a function that does the same as `record`, later. */
-  defer(record: RecordValue): RecordValue {
-    const values = new Float64Array(waitingCountMax);
-    let count = 0;
-    const flush = (): void => {
-      const waiting = values.subarray(0, count);
-      count = 0;
-      for (const value of waiting) record(value);
-    };
-    this.#flushes.push(flush);
-    return (value) => {
-      values[count++] = value;
-      if (count === waitingCountMax) flush();
-    };
-  }
-}
 
 /** An observer that reports to `registry` what passes through a replica. */
 export function observerOf(registry: Registry): ReplicaObserver {

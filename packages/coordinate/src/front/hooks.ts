@@ -1,0 +1,72 @@
+/** Something that a store does for the application. It has no key, no value, and no name of a lock. */
+export type Observed =
+  /** A call that the application has made, such as `put`. */
+  | { readonly kind: "call"; readonly name: string }
+  /** The time until a call of `lock` or `withLock` has the lock. */
+  | { readonly kind: "lock-wait" }
+  /** The time for which a lock is held. It fails if the lock is lost, or if the work under it fails. */
+  | { readonly kind: "lock-held" }
+  /** One attempt at a slot of a job. */
+  | { readonly kind: "run"; readonly job: string; readonly slot: number; readonly attempt: number };
+
+/**
+ * Observes `work`, on the caller's thread and in its asynchronous context. A hook calls `work` exactly once,
+ * and before it returns, since writes take effect in the order of their calls. Its promise settles as that
+ * of `work` does.
+ */
+export type Hook = <T>(observed: Observed, work: () => Promise<T>) => Promise<T>;
+
+/** The property of a store that holds its `Hooks`. All copies of the library use the same symbol. */
+export const hooksKey: unique symbol = Symbol.for("quorate.hooks");
+
+/** The hooks of one store, which all its views share. Without any, work is simply called. */
+export class Hooks {
+  /** The names of the jobs that the store has scheduled, and not stopped. */
+  readonly jobNames: Set<string> = new Set();
+  readonly #byPurpose = new Map<string, Hook>();
+  /** All hooks as one. */
+  #hook: Hook | undefined;
+
+  get isEmpty(): boolean {
+    return this.#hook === undefined;
+  }
+
+  /** Lets `hook` observe all that begins from now on, in place of the earlier hook for `purpose`. */
+  set(purpose: "spans" | "metrics", hook: Hook): void {
+    this.#hook = [...this.#byPurpose.set(purpose, hook).values()].reduce(
+      (outer, inner) => (observed, work) => outer(observed, () => inner(observed, work)),
+    );
+  }
+
+  around<T>(observed: Observed, work: () => Promise<T>): Promise<T> {
+    return this.#hook === undefined ? work() : this.#hook(observed, work);
+  }
+
+  call<T>(name: string, work: () => Promise<T>): Promise<T> {
+    return this.#hook === undefined ? work() : this.#hook({ kind: "call", name }, work);
+  }
+
+  /** Hides the calls that `step` makes before it returns, since they are part of a call that is observed. */
+  without<T>(step: () => T): T {
+    const hook = this.#hook;
+    this.#hook = undefined;
+    try {
+      return step();
+    } finally {
+      this.#hook = hook;
+    }
+  }
+}
+
+/** Returns the hooks of `store`. A fake has none, and gets new ones that observe nothing. */
+export function hooksOf(store: object & { readonly [hooksKey]?: Hooks | undefined }): Hooks {
+  return store[hooksKey] ?? new Hooks();
+}
+
+/** Says whether a call of `rateLimit` was allowed. An adapter does not always know the limit. */
+export function decisionOf(observed: Observed, result: unknown): "allowed" | "refused" | undefined {
+  const isLimit = observed.kind === "call" && observed.name === "rateLimit";
+  const allowed: unknown = isLimit ? Reflect.get(Object(result), "allowed") : undefined;
+  if (allowed === undefined) return undefined;
+  return allowed === true ? "allowed" : "refused";
+}
