@@ -1,14 +1,17 @@
 // The socket of a member, from inside its process.
-import { chmod, mkdir, readdir, stat, symlink } from "node:fs/promises";
+import fs, { chmod, mkdir, readdir, stat, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { connectStore } from "@quorate/client";
 import { connectInDirectory } from "@quorate/node";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { needs } from "../../../scripts/suite/needs.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
+import { until } from "../../node/test/until.ts";
 import { control } from "../../server/test/users.ts";
 import { type MemberStore, openStore } from "../src/open-store.ts";
+import { MemberListener } from "../src/scripts/listener.ts";
+import type { ApplicationMember } from "../src/start/here.ts";
 
 const patiently = { timeoutMs: 60_000 };
 
@@ -32,6 +35,23 @@ test("only the owner can reach the socket, which is gone with its store", async 
   await store.close();
   await hungUp;
   expect(await readdir(folder)).toEqual([]);
+});
+
+longTest("a member gets its socket although its directory came late", async () => {
+  const dataDir = (await SecretFiles.create()).path("data");
+  const making = vi.spyOn(fs, "mkdir");
+  onTestFinished(() => making.mockRestore());
+  const listener = new MemberListener({ discover: "local", dataDir });
+  onTestFinished(() => listener.close());
+  await until(
+    "the early attempt fails",
+    () => making.mock.settledResults.at(-1)?.type === "rejected",
+  );
+  await mkdir(dataDir);
+  await listener.attach({ stopped: new AbortController().signal } as ApplicationMember);
+  const { socket, pid } = await connectInDirectory(dataDir);
+  socket.destroy();
+  expect(pid).toBe(process.pid);
 });
 
 test("there is no socket in a folder that leads elsewhere", async () => {

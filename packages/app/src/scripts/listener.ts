@@ -8,7 +8,7 @@ import type { AnyStoreOptions } from "../start/options.ts";
 import { labelOf } from "./label.ts";
 
 /**
- * A member that has not opened after this time, in milliseconds, has its directory and waits for its group.
+ * A member that has not opened after this time, in milliseconds, is probably waiting for its group.
  * It then gets its socket already, so that `quorate status` can say what it waits for.
  */
 const earlyMs = 2000;
@@ -75,7 +75,11 @@ export class MemberListener {
     if (!this.#scope.isRunning || dataDir === undefined) return;
     const listen = async (): Promise<() => Promise<void>> =>
       listenInDirectory(dataDir, labelOf(this.#options), (socket) => this.#onConnection(socket));
-    await (this.#listening ??= listen().catch(ignoreError));
+    // The early attempt fails if the start is so slow that there is no directory yet.
+    this.#listening = Promise.resolve(this.#listening).then(
+      (remove) => remove ?? listen().catch(ignoreError),
+    );
+    await this.#listening;
   }
 
   /** Those who only look whether the member is alive send nothing, and so load nothing. */
