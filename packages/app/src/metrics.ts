@@ -26,6 +26,7 @@ export interface StoreMetrics {
  * keys. No label has a key, a value or the name of a lock.
  *
  * Counting begins with the first call for a store. Later calls, also for its views, return the same object.
+ * In a `testGroup`, an instance that restarts is a new store.
  *
  * @example
  * ```ts

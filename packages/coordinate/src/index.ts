@@ -18,6 +18,7 @@ export { beforeClose, CloseHooks, type HookedRawStore } from "./front/close-hook
 export { isStructured, type ValueCodec } from "./front/codec.ts";
 export { CallScope, Connection, type StoreWriteOptions } from "./front/connection.ts";
 export {
+  codeOf,
   decisionOf,
   type Hook,
   type Hooks,

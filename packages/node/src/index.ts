@@ -137,6 +137,7 @@ export {
   registeredTracer,
   type RegisteredTracer,
   type TraceHeaders,
+  untraced,
 } from "./tracing/registered-tracer.ts";
 export type { Span, Tracer } from "./tracing/spans.ts";
 export { checkTracer, loadSpanHook, type TracingOptions } from "./tracing/store-option.ts";

@@ -100,7 +100,6 @@ export function expressLimitStore(
           windowMs,
           countedMax ?? countMax,
           allowedMax === 0 ? undefined : allowedMax,
-          allowedMax,
         ),
       );
     },

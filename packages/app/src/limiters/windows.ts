@@ -155,22 +155,15 @@ export class VisitorWindows {
     if (tolerance < this.#tolerance) this.#warnOfExactness();
     const exact = { limit: limitOf(countedMax), windowMs: ttlOf(windowMs) };
     const tolerant = { limit: limitOf(allowedMax), windowMs: exact.windowMs, tolerance };
-    const write = async (
-      ask: (options: typeof exact) => Promise<RateLimit>,
-    ): Promise<RateLimit> => {
-      if (!(allowedMax * tolerance >= 1)) return ask(exact);
-      const answer = await ask(tolerant);
-      // A refusal has not been written, and some limiters need it to be.
-      return answer.allowed || answer.count > exact.limit ? answer : ask(exact);
-    };
-    // For the hooks, a hit is one call. Its decision is that of the limiter, which differs from the store's.
-    const { count, resetMs } = await this.#call(path, (store) => {
-      const hooks = hooksOf(store);
-      return hooks.call("rateLimit", async () => {
-        const answer = await write((options) => hooks.without(() => store.rateLimit(key, options)));
-        const allowed = limit === countMax ? undefined : answer.count <= limit;
-        return { count: answer.count, resetMs: answer.resetMs, allowed };
-      });
+    const isTolerant = allowedMax * tolerance >= 1;
+    const { count, resetMs } = await this.#observedCall("rateLimit", path, async (store) => {
+      const ask = (options: typeof exact): Promise<RateLimit> =>
+        hooksOf(store).without(() => store.rateLimit(key, options));
+      let answer = await ask(isTolerant ? tolerant : exact);
+      // A tolerant refusal has not been written, and some limiters need it to be.
+      if (isTolerant && !answer.allowed && answer.count <= exact.limit) answer = await ask(exact);
+      // The hooks get the decision of the limiter, which differs from that of the store.
+      return { ...answer, allowed: limit === countMax ? undefined : answer.count <= limit };
     });
     // A limiter of another process shows only by the windows that it has begun.
     if (
@@ -184,7 +177,7 @@ export class VisitorWindows {
 
   /** Reads a window. Resolves with undefined if there is none. */
   read(path: string): Promise<VisitorWindow | undefined> {
-    return this.#call(path, async (store) => {
+    return this.#observedCall("get", path, async (store) => {
       const key = this.#bytesOf(path);
       await countersOf(store.raw).report(key);
       const [entry] = (await store.raw.range({ key })).entries;
@@ -248,6 +241,13 @@ export class VisitorWindows {
     });
     this.#corrections.set(path, all);
     return call;
+  }
+
+  /** Makes a call that the hooks see as one. Once the store is open, they also see the breaker's refusals. */
+  #observedCall<T>(name: string, path: string, work: (store: Store) => Promise<T>): Promise<T> {
+    return this.#store
+      ? hooksOf(this.#store).call(name, () => this.#call(path, work))
+      : this.#call(path, (store) => hooksOf(store).call(name, () => work(store)));
   }
 
   #call<T>(path: string, work: (store: Store) => Promise<T>): Promise<T> {

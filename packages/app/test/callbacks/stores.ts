@@ -24,7 +24,11 @@ export const never: string = `0 0 1 ${((new Date().getMonth() + 6) % 12) + 1} *`
 
 function tracerOf(trial: Trial): Tracer | undefined {
   const span = { setAttribute() {}, setStatus() {}, end() {} };
-  return trial.name === "tracer" ? { startSpan: trial.fn("tracer", () => span) } : undefined;
+  // A stranger's calls have spans too, which rightly start in the stranger's context.
+  const startPut = trial.fn("tracer", () => span);
+  return trial.name === "tracer"
+    ? { startSpan: (name) => (name === "put" ? startPut() : span) }
+    : undefined;
 }
 
 async function openMember(trial: Trial, thread = false): Promise<OpenedStore> {

@@ -16,7 +16,7 @@ import {
 } from "../../src/index.ts";
 import { fakeStore, testGroup } from "../../src/testing.ts";
 import { expressApp, fastifyApp, nestApp, windowMs } from "../limiters/apps.ts";
-import { visit } from "../limiters/beside.ts";
+import { groupWithDate, visit, warnings } from "../limiters/beside.ts";
 import { kinds, member, never, runJob } from "./stores.ts";
 
 /** The value of each series of the store's metrics, by its name without `quorate_`, and its labels. */
@@ -160,6 +160,50 @@ longTest.for([false, true])("a member without a majority answers (thread: %s)", 
   metricsOf(store);
   await expect(store.put("a", 1, { timeoutMs: 100 })).rejects.toThrow(Error);
   expect(await seriesOf(store)).toMatchObject({ leader: 0, 'call_seconds_count{method="put"}': 1 });
+});
+
+longTest("a limiter that does not say its limit counts calls, and no decisions", async () => {
+  const store = await member();
+  metricsOf(store);
+  const url = await expressApp({ limit: () => 100, store: expressLimitStore(store, "hits/") });
+  await visit(url, "/", "ann");
+  expect(await seriesOf(store)).toMatchObject({
+    'call_seconds_count{method="rateLimit"}': 1,
+    'rate_limit_decisions_total{decision="allowed"}': 0,
+    'rate_limit_decisions_total{decision="refused"}': 0,
+  });
+});
+
+longTest("a limiter counts the hits that it refuses at once during an outage", async () => {
+  warnings();
+  const group = await groupWithDate();
+  const [store] = group.stores;
+  metricsOf(store);
+  const limiter = expressLimitStore(store, "hits/");
+  await limiter.increment("ann");
+  await group.cutOff(0);
+  for (let count = 0; count < 5; count++) {
+    await expect(limiter.increment("ann")).rejects.toThrow(Error);
+  }
+  expect(await seriesOf(store)).toMatchObject({ 'call_seconds_count{method="rateLimit"}': 6 });
+});
+
+test("a limiter works on a proxy of a store, and on a mock that has every property", async () => {
+  const store = await member();
+  metricsOf(store);
+  const proxy = new Proxy(store, {
+    get(target, name, receiver) {
+      const value: unknown = Reflect.get(target, name, receiver);
+      return typeof value === "function" ? (value.bind(target) as unknown) : value;
+    },
+  });
+  const answer = async () => ({ count: 7, resetMs: 1 });
+  const mock = new Proxy(store, {
+    get: (_, name) => (name === "rateLimit" ? answer : name !== "then" && (() => {})),
+  });
+  expect((await expressLimitStore(proxy, "hits/").increment("ann")).totalHits).toBe(1);
+  expect((await expressLimitStore(mock, "hits/").increment("ann")).totalHits).toBe(7);
+  expect(await seriesOf(proxy)).toMatchObject({ 'call_seconds_count{method="rateLimit"}': 1 });
 });
 
 test("the stores of tests have metrics too, and a promise is refused", async () => {

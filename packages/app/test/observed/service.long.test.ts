@@ -117,6 +117,23 @@ test.for(Object.entries(roles))(
   },
 );
 
+test.for(["0", "1"])(
+  "QUORATE_HTTP and metricsOf both time commits (thread: %s)",
+  async (thread) => {
+    const processes = testProcesses();
+    const program = savedBlock(page, "app.mjs", emptyProject(processes));
+    const http = `127.0.0.1:${(await freePorts(1)).join()}`;
+    const env = { ...local, QUORATE_THREAD: thread, QUORATE_HTTP: http };
+    const { address } = await orderFrom(processes, program, env);
+    for (const [at, port] of [http, address].entries()) {
+      await until(`a commit is timed at ${port}`, async () => {
+        await fetchFresh(`http://${http}/v1/kv/${at}`, { method: "PUT", body: "1" });
+        return /^quorate_commit_seconds_count [1-9]/m.test(await textAt(`http://${port}/metrics`));
+      });
+    }
+  },
+);
+
 test("a bundle has the same trace and metrics, where nothing is installed", async () => {
   const processes = testProcesses();
   const input = savedBlock(page, "app.mjs", emptyProject(processes));

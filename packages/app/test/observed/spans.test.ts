@@ -1,6 +1,8 @@
 // @module-tag long
+import { Agent } from "node:http";
 import { context, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
+import { isTracingSuppressed } from "@opentelemetry/core";
 import {
   BasicTracerProvider,
   InMemorySpanExporter,
@@ -208,6 +210,25 @@ test("a tracer that defaultStore gets late lets each run of a scheduled job begi
   await (await defaultStore()).count();
   await (await defaultStore()).close();
   expect(paths()).toContain("count");
+});
+
+test("a client hides its requests from the instrumentation of HTTP only if it has a tracer", async () => {
+  const endpoints = [await served()];
+  const hidden: boolean[] = [];
+  const agents = Agent.prototype as unknown as { addRequest(...given: unknown[]): void };
+  const { addRequest } = agents;
+  const spy = vi.spyOn(agents, "addRequest").mockImplementation(function (this: Agent, ...given) {
+    hidden.push(isTracingSuppressed(context.active()));
+    addRequest.apply(this, given);
+  });
+  onTestFinished(() => spy.mockRestore());
+  for (const given of [undefined, tracer]) {
+    hidden.length = 0;
+    await using store = await connectStore({ endpoints, tracer: given });
+    await store.withLock("a", () => store.update("a", () => within("query", () => 1)));
+    expect(new Set(hidden)).toEqual(new Set([given !== undefined]));
+  }
+  expect(paths()).toContain("withLock > lock held > update > query");
 });
 
 test("writes that are traced and measured keep the order of their calls", async () => {

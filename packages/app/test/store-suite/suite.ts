@@ -1,4 +1,4 @@
-import type { QuorateStore } from "@quorate/coordinate";
+import { hooksKey, type QuorateStore } from "@quorate/coordinate";
 import type { RawStore } from "@quorate/store";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { Check } from "./check.ts";
@@ -84,7 +84,9 @@ export function storeSuite(
       const keys = [view, Reflect.getPrototypeOf(view) ?? {}].flatMap((each) =>
         Reflect.ownKeys(each),
       );
-      const calls = keys.map(nameOf).filter((key) => key !== "constructor" && key !== "raw");
+      const calls = keys
+        .filter((key) => key !== "constructor" && key !== "raw" && key !== hooksKey)
+        .map(nameOf);
       const all = [...calls, ...Object.keys(rawCalls).map((key) => `raw.${key}`)];
       expect([...checked].toSorted()).toEqual(all.toSorted());
     });

@@ -9,6 +9,7 @@ import {
 import { Agent as SecureAgent, request as startSecureRequest } from "node:https";
 import type { LookupFunction, Socket } from "node:net";
 import { newLookup } from "@quorate/node";
+import type { Context } from "@quorate/runtime";
 import { checkToken, type ClientCredentials, loginHeader } from "./credentials.ts";
 import { directoryOf } from "./dir.ts";
 import { UsableTls } from "./tls.ts";
@@ -48,6 +49,8 @@ const portOf: Readonly<Record<string, number>> = { "http:": 80, "https:": 443 };
 
 /** The connections of a client, which are kept for further requests, and their settings. */
 export class ClientConnections {
+  /** The context in which requests start. */
+  readonly #context: Context;
   readonly #agents: Record<Lane, Agents>;
   readonly #headers: OutgoingHttpHeaders;
   readonly #order = new AddressOrder(newLookup());
@@ -57,7 +60,12 @@ export class ClientConnections {
    * An idle connection is kept for `idleMs` milliseconds. Throws `invalid_argument` for credentials that
    * no request could use.
    */
-  constructor({ token, user, tls = {} }: ClientCredentials, idleMs: number) {
+  constructor(
+    { token, user, tls = {} }: ClientCredentials,
+    idleMs: number,
+    context: Context = (work) => work(),
+  ) {
+    this.#context = context;
     checkToken(token);
     const { lookup } = this.#order;
     const { ca, cert, key } = tls instanceof UsableTls ? tls : new UsableTls(tls);
@@ -96,10 +104,11 @@ export class ClientConnections {
     const { plain, secure, direct } = this.#agents[lane];
     const socketPath = directoryOf(endpoint);
     const route = socketPath === undefined ? { agent: plain } : { agent: direct, socketPath };
-    const request =
+    const request = this.#context(() =>
       protocol === "https:"
         ? startSecureRequest({ agent: secure, ...options })
-        : startRequest(Object.assign(options, route));
+        : startRequest(Object.assign(options, route)),
+    );
     // Even a destroyed agent makes connections, at first for requests that were waiting for one.
     request.once("socket", () => {
       if (this.#isClosed) request.destroy(new Error("the client was closed"));

@@ -1,6 +1,6 @@
 import { withNumbers, RaftError } from "@quorate/core";
 import { captureContext } from "@quorate/node";
-import { CallQueue, inCurrentContext, isSignal, type Scope } from "@quorate/runtime";
+import { CallQueue, type Context, inCurrentContext, isSignal, type Scope } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
 import { adminTimeoutMsMax, timeoutMsMax } from "../api/request.ts";
 import { overloadErrors, RequestAttempts } from "./attempts.ts";
@@ -44,6 +44,8 @@ export interface RequestPolicy {
   readonly retriesGateways?: boolean;
   /** Told once when the group has served no call for some seconds. @default nobody is told */
   readonly warn?: (error: RaftError) => void;
+  /** The context in which requests start. @default that of the running code */
+  readonly context?: Context;
 }
 
 /**
@@ -80,7 +82,7 @@ export class ClientRequests {
     if (!Array.isArray(endpoints)) {
       throw new ApiError("invalid_argument", "endpoints must be a list of URLs");
     }
-    this.#connections = new ClientConnections(options, idleMs);
+    this.#connections = new ClientConnections(options, idleMs, policy.context);
     this.#choice = new EndpointChoice(endpoints.map(parseEndpoint), this.#connections);
     this.#timeoutMs = timeoutMs;
     this.#attemptMs = attemptMs;

@@ -1,7 +1,7 @@
 import { CloseHooks, type HookedRawStore, hooksOf, type QuorateStore } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
-import { guestStore, loadSpanHook, warnThrough } from "@quorate/node";
-import { type CallOptions, checkCallOptions } from "@quorate/runtime";
+import { guestStore, loadSpanHook, untraced, warnThrough } from "@quorate/node";
+import { type CallOptions, checkCallOptions, type Context } from "@quorate/runtime";
 import {
   checkChoice,
   checkGrant,
@@ -63,7 +63,10 @@ export async function httpStore(options: ConnectStoreOptions): Promise<QuorateSt
   checkConnectOptions(options);
   try {
     const warn = warnThrough(options.onError);
-    const requests = new ClientRequests(options, { retriesGateways: true, warn });
+    // The instrumentation of HTTP would record the keys in URLs. It would also put batches and the renewals
+    // of leases beneath whichever call has begun them.
+    const context: Context = (start) => (hooksOf(store).has("spans") ? untraced(start) : start());
+    const requests = new ClientRequests(options, { retriesGateways: true, warn, context });
     const raw = new HttpRawStore(requests, options.silenceMs ?? 3_000);
     setRelay(raw, relayThrough(requests));
     const store = guestStore(raw, { warn });

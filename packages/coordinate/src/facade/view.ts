@@ -5,7 +5,7 @@ import { checkFields, checkInteger, readFields, writeFields } from "../front/che
 import { codecOf, type ValueFormat } from "../front/codec.ts";
 import { Connection, type StoreWriteOptions } from "../front/connection.ts";
 import { Entries, entryOf, type StoreEntry, type Untyped } from "../front/entries.ts";
-import { type Hooks, hooksKey } from "../front/hooks.ts";
+import { type Hooks, setHooks } from "../front/hooks.ts";
 import { keyOf, type KeySelection, rangeOf, type StoreKey } from "../front/keys.ts";
 import { holdLease, type Lease, type LeaseOptions } from "../front/lease.ts";
 import {
@@ -72,6 +72,7 @@ export function storeOn(platform: StorePlatform, raw: RawStore): QuorateStore {
 function viewOf(parts: SharedParts, format: ValueFormat): QuorateStore {
   const { connection, coordination } = parts;
   const view = Object.assign(new StoreView(parts, format), coordination, oversightOn(connection));
+  setHooks(view, connection.hooks);
   return disposable(view, () => connection.close());
 }
 
@@ -96,10 +97,6 @@ class StoreView {
     this.#entries = new Entries(connection.platform, codecOf(connection.platform, format));
     this.#writer = new KeyWriter(connection, this.#entries);
     this.#counters = new Counters(connection, this.#entries, parts.windows, parts.tolerance);
-  }
-
-  get [hooksKey](): Hooks {
-    return this.#hooks;
   }
 
   get(key: StoreKey, options: StoreGetOptions = noOptions): Promise<StoreEntry | undefined> {

@@ -1,3 +1,5 @@
+import { type ErrorCode, isErrorCode, RaftError } from "@quorate/core";
+
 /** Something that a store does for the application. It has no key, no value, and no name of a lock. */
 export type Observed =
   /** A call that the application has made, such as `put`. */
@@ -16,6 +18,8 @@ export type Observed =
  */
 export type Hook = <T>(observed: Observed, work: () => Promise<T>) => Promise<T>;
 
+type Purpose = "spans" | "metrics";
+
 /** The property of a store that holds its `Hooks`. All copies of the library use the same symbol. */
 export const hooksKey: unique symbol = Symbol.for("quorate.hooks");
 
@@ -23,7 +27,7 @@ export const hooksKey: unique symbol = Symbol.for("quorate.hooks");
 export class Hooks {
   /** The names of the jobs that the store has scheduled, and not stopped. */
   readonly jobNames: Set<string> = new Set();
-  readonly #byPurpose = new Map<string, Hook>();
+  readonly #byPurpose = new Map<Purpose, Hook>();
   /** All hooks as one. */
   #hook: Hook | undefined;
 
@@ -31,8 +35,12 @@ export class Hooks {
     return this.#hook === undefined;
   }
 
+  has(purpose: Purpose): boolean {
+    return this.#byPurpose.has(purpose);
+  }
+
   /** Lets `hook` observe all that begins from now on, in place of the earlier hook for `purpose`. */
-  set(purpose: "spans" | "metrics", hook: Hook): void {
+  set(purpose: Purpose, hook: Hook): void {
     this.#hook = [...this.#byPurpose.set(purpose, hook).values()].reduce(
       (outer, inner) => (observed, work) => outer(observed, () => inner(observed, work)),
     );
@@ -58,9 +66,23 @@ export class Hooks {
   }
 }
 
-/** Returns the hooks of `store`. A fake has none, and gets new ones that observe nothing. */
+/** Gives `store` its hooks, in a property that a proxy passes on, and that is never printed. */
+export function setHooks(store: object, hooks: Hooks): void {
+  Object.defineProperty(store, hooksKey, { value: hooks, configurable: true });
+}
+
+/**
+ * Returns the hooks of `store`. A fake has none, or a function as it has for every property. It gets new
+ * hooks, which observe nothing.
+ */
 export function hooksOf(store: object & { readonly [hooksKey]?: Hooks | undefined }): Hooks {
-  return store[hooksKey] ?? new Hooks();
+  const hooks = store[hooksKey];
+  return typeof hooks === "object" && typeof hooks?.around === "function" ? hooks : new Hooks();
+}
+
+/** Returns the code of an error of Quorate. The application may throw anything, even a code of its own. */
+export function codeOf(error: unknown): ErrorCode | undefined {
+  return error instanceof RaftError && isErrorCode(error.code) ? error.code : undefined;
 }
 
 /** Says whether a call of `rateLimit` was allowed. An adapter does not always know the limit. */

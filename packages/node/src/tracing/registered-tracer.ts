@@ -25,6 +25,7 @@ interface Registered {
 }
 
 const spanKey = Symbol.for("OpenTelemetry Context Key SPAN");
+const suppressKey = Symbol.for("OpenTelemetry SDK Context Key SUPPRESS_TRACING");
 
 const headerGetter: Api.TextMapGetter<TraceHeaders> = {
   keys: (headers) => Object.keys(headers),
@@ -58,6 +59,14 @@ export function inSpan(span: Span, work: () => void): void {
   const { context } = registered();
   if (context === undefined || !("spanContext" in span)) work();
   else context.with(context.active().setValue(spanKey, span), work);
+}
+
+/** Runs `work` so that OpenTelemetry's SDK records none of its spans. */
+export function untraced<T>(work: () => T): T {
+  const { context } = registered();
+  return context === undefined
+    ? work()
+    : context.with(context.active().setValue(suppressKey, true), work);
 }
 
 function registered(): Registered {

@@ -1,5 +1,5 @@
-import { decisionOf, type Hook, type Observed } from "@quorate/coordinate";
-import { isError, RaftError } from "@quorate/core";
+import { codeOf, decisionOf, type Hook, type Observed } from "@quorate/coordinate";
+import { isError } from "@quorate/core";
 import { Alerts } from "@quorate/runtime";
 import { NodeClock } from "../system/clock.ts";
 import type { Warn } from "../system/warnings.ts";
@@ -70,11 +70,8 @@ function start(tracer: Tracer, observed: Observed): Span {
 
 /** The message of an error is left out, since it may quote a key or a value. */
 function fail(span: Span, { kind }: Observed, error: unknown): void {
-  failSpan(span, error);
-  if (error instanceof RaftError) {
-    span.setAttribute("error.type", error.code);
-    if (kind === "call") span.setAttribute("db.response.status_code", error.code);
-  } else {
-    span.setAttribute("error.type", (isError(error) && error.constructor.name) || "_OTHER");
-  }
+  const code = codeOf(error);
+  failSpan(span, code === undefined ? undefined : error);
+  span.setAttribute("error.type", code ?? ((isError(error) && error.constructor.name) || "_OTHER"));
+  if (code !== undefined && kind === "call") span.setAttribute("db.response.status_code", code);
 }

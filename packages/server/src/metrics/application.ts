@@ -1,5 +1,4 @@
-import type { Observed } from "@quorate/coordinate";
-import { isErrorCode, RaftError } from "@quorate/core";
+import { codeOf, type Observed } from "@quorate/coordinate";
 import type { ReplicaObserver } from "@quorate/runtime";
 import type { StoreStatus } from "@quorate/store";
 import { Counter, Histogram, Registry } from "prom-client";
@@ -125,7 +124,7 @@ export class ApplicationMetrics {
       this.#calls.set(method, record);
     }
     record(seconds);
-    if ("error" in ending) this.#callErrors.inc({ method, code: codeOf(ending.error) });
+    if ("error" in ending) this.#callErrors.inc({ method, code: codeOf(ending.error) ?? "other" });
     else if (ending.decision !== undefined) this.#decisions.inc({ decision: ending.decision });
   }
 
@@ -147,9 +146,4 @@ export class ApplicationMetrics {
   ): Histogram {
     return new Histogram({ name, help, labelNames, buckets, registers: [this.#registry] });
   }
-}
-
-/** The application's own function may throw anything, also a `RaftError` with a code that it has made up. */
-function codeOf(error: unknown): string {
-  return error instanceof RaftError && isErrorCode(error.code) ? error.code : "other";
 }
