@@ -99,6 +99,8 @@ export function decodeBatch(payload: Uint8Array): Message[] {
 /** Like `decodeBatch`, and notes the records of the entries in `runs`. */
 export function readBatch(payload: Uint8Array, runs: Runs | undefined): Message[] {
   const reader = new ProtoReader(payload);
+  // `announcedPieceForm` reads this field, with which nearly every payload begins.
+  reader.expected(tagTakesPieces);
   let messages: Message[] | undefined;
   while (reader.more) {
     const tag = reader.tag();

@@ -47,28 +47,25 @@ export function writeCommandEntry(writer: ChunkWriter, data: Uint8Array): void {
   writer.prefixed(data);
 }
 
-/** How many bytes the record of a command of `length` bytes takes. */
-export function commandRecordBytes(term: Term, index: LogIndex, length: number): number {
-  return 1 + prefixedBytes(commandBytes(term, index, length));
+/** How many bytes the entry of a command of `length` bytes takes, without the tag and length of its record. */
+export function commandBytes(term: Term, index: LogIndex, length: number): number {
+  return 5 + varintBytes(term) + varintBytes(index) + prefixedBytes(length);
 }
 
-/** Writes that record at `start`, up to where its data begin, and returns that offset. */
+/** Writes the record of that entry at `start`, up to where its data begin, and returns that offset. */
 export function writeCommandHead(
   bytes: Uint8Array,
   start: number,
   term: Term,
   index: LogIndex,
   length: number,
+  entryBytes: number = commandBytes(term, index, length),
 ): number {
-  let offset = writeField(bytes, start, tagRecord, commandBytes(term, index, length));
+  let offset = writeField(bytes, start, tagRecord, entryBytes);
   offset = writeField(bytes, offset, tagType, entryNormal);
   offset = writeField(bytes, offset, tagTerm, term);
   offset = writeField(bytes, offset, tagIndex, index);
   return writeField(bytes, offset, tagData, length);
-}
-
-function commandBytes(term: Term, index: LogIndex, length: number): number {
-  return 5 + varintBytes(term) + varintBytes(index) + prefixedBytes(length);
 }
 
 /** The bytes of `entry` as `raftpb.Entry`. They must not be changed: they may be the entry's own. */

@@ -158,16 +158,16 @@ export function decodeMessage(bytes: Uint8Array): Message {
  * rest in any. Notes the records of its entries in `runs`.
  */
 export function readMessage(reader: ProtoReader, runs?: Runs): Message {
-  let type = Math.max(0, reader.expected(tagType));
-  let to = Math.max(0, reader.expected(tagTo));
-  let from = Math.max(0, reader.expected(tagFrom));
-  let term = Math.max(0, reader.expected(tagTerm));
-  let logTerm = Math.max(0, reader.expected(tagLogTerm));
-  let index = Math.max(0, reader.expected(tagIndex));
+  let type = reader.expected(tagType, 0);
+  let to = reader.expected(tagTo, 0);
+  let from = reader.expected(tagFrom, 0);
+  let term = reader.expected(tagTerm, 0);
+  let logTerm = reader.expected(tagLogTerm, 0);
+  let index = reader.expected(tagIndex, 0);
   let entries = readCommands(reader, runs);
-  let commit = Math.max(0, reader.expected(tagCommit));
+  let commit = reader.expected(tagCommit, 0);
   let reject = reader.expected(tagReject) > 0;
-  let rejectHint = Math.max(0, reader.expected(tagRejectHint));
+  let rejectHint = reader.expected(tagRejectHint, 0);
   reader.expected(tagVote);
   let snapshot: Uint8Array | undefined;
   let context: Uint8Array | undefined;
@@ -230,16 +230,14 @@ export function readMessage(reader: ProtoReader, runs?: Runs): Message {
 
 /** Reads the records of commands that come next, if any, and notes them in `runs`. */
 function readCommands(reader: ProtoReader, runs: Runs | undefined): Entry[] | undefined {
-  let entries: Entry[] | undefined;
-  for (let start = reader.offset; ; start = reader.offset) {
-    const entry = readCommandRecord(reader);
-    if (entry === undefined) return entries;
-    const { buffer, byteOffset, offset } = reader;
-    runs?.add(entry.index, entry.data, buffer, byteOffset + start, byteOffset + offset);
-    // Not `withItem`, which sees all kinds of arrays: its `push` is a call, and this one is not.
-    if (entries === undefined) entries = [entry];
-    else entries.push(entry);
-  }
+  const start = reader.offset;
+  const first = readCommandRecord(reader);
+  if (first === undefined) return undefined;
+  const entries = [first];
+  for (let entry; (entry = readCommandRecord(reader)) !== undefined;) entries.push(entry);
+  const { buffer, byteOffset, offset } = reader;
+  runs?.addAll(entries, buffer, byteOffset + start, byteOffset + offset);
+  return entries;
 }
 
 /** Skips a field that no kind of message uses. */

@@ -207,20 +207,20 @@ export class ProtoReader {
 
   /**
    * Reads the next field if it is as `writeField` writes one with `tag`, and returns its number. Otherwise
-   * reads nothing, and returns -1. Most fields come in a known order, and this finds them in one call.
+   * reads nothing, and returns `absent`. Most fields come in a known order, and this finds them in one call.
    * @internal
    */
-  expected(tag: number): number {
+  expected(tag: number, absent = -1): number {
     const offset = this.#offset;
-    if (offset + 2 > this.#end || this.#bytes[offset] !== tag) return -1;
+    if (offset + 2 > this.#end || this.#bytes[offset] !== tag) return absent;
     const byte = this.#bytes[offset + 1] ?? 0;
-    if (byte >= 0x80) return this.#longExpected(byte);
+    if (byte >= 0x80) return this.#longExpected(byte, absent);
     this.#offset = offset + 2;
     return byte;
   }
 
   /** Goes on with `expected`, whose number has more bytes than the `first`. */
-  #longExpected(first: number): number {
+  #longExpected(first: number, absent: number): number {
     const bytes = this.#bytes;
     const limit = Math.min(this.#end, this.#offset + expectedBytesMax);
     let value = first & 0x7f;
@@ -228,11 +228,11 @@ export class ProtoReader {
       const byte = bytes[next++] ?? 0;
       value += (byte & 0x7f) * scale;
       if (byte >= 0x80) continue;
-      if (byte === 0) return -1;
+      if (byte === 0) return absent;
       this.#offset = next;
       return value;
     }
-    return -1;
+    return absent;
   }
 
   /**

@@ -1,7 +1,7 @@
 import { at, type Entry, lastOf, type LogIndex, none, type Term } from "@quorate/core";
-import { commandRecordBytes, writeCommandHead } from "./entry.ts";
+import { commandBytes, writeCommandHead } from "./entry.ts";
 import { allocateOwn } from "./own-buffers.ts";
-import { withItem, writeRaw } from "./protobuf.ts";
+import { prefixedBytes, withItem, writeRaw } from "./protobuf.ts";
 
 /**
  * Successive entries with their records, which lie one after the other in a buffer. A *record* is an entry as
@@ -16,17 +16,16 @@ class Run {
   readonly start: number;
   end: number;
 
-  /** A run of one entry. Most stay so, and the first `push` to an empty array makes room for seventeen. */
   constructor(
-    index: LogIndex,
-    data: Uint8Array,
+    firstIndex: LogIndex,
+    data: Uint8Array[],
     buffer: ArrayBufferLike,
     start: number,
     end: number,
   ) {
     this.buffer = buffer;
-    this.firstIndex = index;
-    this.data = [data];
+    this.firstIndex = firstIndex;
+    this.data = data;
     this.start = start;
     this.end = end;
   }
@@ -74,12 +73,21 @@ export class Runs {
     if (last?.buffer === buffer && last.isNext(index, start)) {
       last.data.push(data);
       last.end = end;
-    } else if (this.#runs.length < runCountMax && this.#heldBytes < heldBytesMax) {
-      if (last?.buffer !== buffer) this.#heldBytes += buffer.byteLength;
-      const run = new Run(index, data, buffer, start, end);
-      if (last === undefined) this.#runs = [run];
-      else this.#runs.push(run);
-    }
+    } else this.#keep(new Run(index, [data], buffer, start, end));
+  }
+
+  /** Like `add`, for one or more `entries` whose records lie one after the other. */
+  addAll(entries: readonly Entry[], buffer: ArrayBufferLike, start: number, end: number): void {
+    this.#keep(new Run(at(entries, 0).index, dataOf(entries), buffer, start, end));
+  }
+
+  #keep(run: Run): void {
+    if (this.#runs.length >= runCountMax || this.#heldBytes >= heldBytesMax) return;
+    const last = lastOf(this.#runs);
+    if (last?.buffer !== run.buffer) this.#heldBytes += run.buffer.byteLength;
+    // Mostly there is only one run, and the first `push` to an empty array makes room for seventeen.
+    if (last === undefined) this.#runs = [run];
+    else this.#runs.push(run);
   }
 
   /** The records of `entries`, in chunks; undefined unless there are any, and all are known. */
@@ -104,6 +112,13 @@ export class Runs {
     if (this.#runs.length > 0) this.#runs = [];
     this.#heldBytes = 0;
   }
+}
+
+function dataOf(entries: readonly Entry[]): Uint8Array[] {
+  // oxlint-disable-next-line unicorn/no-new-array -- an array that grows is copied again and again
+  const data = new Array<Uint8Array>(entries.length);
+  for (let place = 0; place < entries.length; place++) data[place] = at(entries, place).data;
+  return data;
 }
 
 /** How many of `entries`, from `from` on, have the `data` from `first` on. */
@@ -192,12 +207,13 @@ export class RunWriter {
   /** A copy of `command`, which is expected to become the entry at `index`. Throws if it cannot be read. */
   copy(command: Uint8Array, term: Term, index: LogIndex): Uint8Array {
     const { length } = command;
-    const recordBytes = commandRecordBytes(term, index, length);
+    const entryBytes = commandBytes(term, index, length);
+    const recordBytes = 1 + prefixedBytes(entryBytes);
     const isShared = recordBytes <= recordBytesMax;
     if (isShared && this.#usedBytes + recordBytes > this.#shared.length) this.#renew(recordBytes);
     const bytes = isShared ? this.#shared : allocateOwn(recordBytes);
     const start = isShared ? this.#usedBytes : 0;
-    const dataStart = writeCommandHead(bytes, start, term, index, length);
+    const dataStart = writeCommandHead(bytes, start, term, index, length, entryBytes);
     // An array whose memory was given away is empty, and only `set` tells it from one that always was.
     if (length === 0) bytes.set(command, dataStart);
     this.#end = writeRaw(bytes, dataStart, command);
