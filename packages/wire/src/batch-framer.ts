@@ -4,11 +4,14 @@ import { FrameMemory } from "./chunk-writer.ts";
 import { frameHeaderBytes, resealFrame, sealFrame } from "./frame.ts";
 import { receiverOffset } from "./message.ts";
 import type { PieceForm } from "./piece.ts";
-import { varintBytes, viewOf, writeVarint } from "./protobuf.ts";
+import { varintBytes, viewOf, writeRaw, writeVarint } from "./protobuf.ts";
 import type { Runs } from "./runs.ts";
 
 /** From this size on, in bytes, a piece costs less as a chunk of its own than as a copy. */
 const pieceBytesMin = 16_384;
+
+/** Up to this size, in bytes, it costs less to sum a frame again than to correct its checksum. */
+const summedBytesMax = 256;
 
 /** A frame that carries nothing but `append`, and those that were made before it. */
 interface Made {
@@ -28,7 +31,7 @@ const memory = new FrameMemory();
 export class BatchFramer {
   readonly #runs: Runs | undefined;
   /** What precedes the messages in each payload. */
-  readonly #prefix: readonly number[];
+  readonly #prefix: Uint8Array;
   #latest: Made | undefined;
 
   /**
@@ -36,7 +39,7 @@ export class BatchFramer {
    * @internal
    */
   constructor(runs?: Runs, pieceForm?: PieceForm) {
-    this.#prefix = pieceForm === undefined ? [] : announcementOf(pieceForm);
+    this.#prefix = Uint8Array.from(pieceForm === undefined ? [] : announcementOf(pieceForm));
     this.#runs = runs;
   }
 
@@ -63,7 +66,7 @@ export class BatchFramer {
     const prefix = this.#prefix;
     const freeBytes = frameHeaderBytes + prefix.length;
     const chunks = writeBatch(messages, freeBytes, pieceBytesMin, memory, this.#runs);
-    for (let i = 0; i < prefix.length; i++) at(chunks, 0)[frameHeaderBytes + i] = at(prefix, i);
+    writeRaw(at(chunks, 0), frameHeaderBytes, prefix);
     return sealFrame("raft", chunks);
   }
 }
@@ -97,6 +100,7 @@ function readdressed(frame: readonly Uint8Array[], to: NodeId, prefixBytes: numb
   const head = memory.take(isCopied ? first.length : end);
   head.set(isCopied ? first : viewOf(first, 0, end));
   writeVarint(head, start, to);
+  if (frame.length === 1 && first.length <= summedBytesMax) return sealFrame("raft", [head]);
   resealFrame(head, first, end);
   return isCopied
     ? frame.with(0, head)

@@ -168,23 +168,27 @@ function foldBody(): number[] {
   ].flat(2);
 }
 
-/** Takes eight bytes at a time, each through a table of its own, and the last few one by one. */
+/** Takes eight bytes at a time, each through a table of its own, then four, and the last few one by one. */
 function sumBody(): number[] {
   const crc = 0;
   const shifted = (count: number) => [op.get, crc, op.constant, 8 * count, op.shiftRight];
-  const lowestByte = [op.constant, 0xff, 1, op.and];
+  // The first four bytes of a slice have been added to the register, and the others are still in the memory.
+  const byteAt = (place: number) =>
+    place < 4
+      ? [...shifted(place), op.constant, 0xff, 1, op.and]
+      : [op.get, from, op.loadByte, place];
   const lookUp = (place: number, table: number) => [
-    ...[op.get, from, op.loadByte, place],
-    ...(place < 4 ? [...shifted(place), ...lowestByte, op.xor] : []),
+    ...byteAt(place),
     ...[op.constant, 2, op.shiftLeft, op.loadWord, leb(tablesStart + table * tableBytes)],
   ];
   const slices = (count: number) => [
     [op.loop, op.get, from, op.constant, count, op.add, op.get, until, op.atMost, op.if],
+    [op.get, crc, op.get, from, count < 4 ? op.loadByte : op.loadWord, 0, op.xor, op.set, crc],
     count < 4 ? shifted(count) : [op.constant, 0],
     ...Array.from({ length: count }, (_, place) => [...lookUp(place, count - 1 - place), op.xor]),
     [op.set, crc, advance(from, count), op.repeat, op.end, op.end],
   ];
-  return [...slices(8), ...slices(1), [op.get, crc]].flat(2);
+  return [...slices(8), ...slices(4), ...slices(1), [op.get, crc]].flat(2);
 }
 
 function advance(local: number, count: number): number[] {
