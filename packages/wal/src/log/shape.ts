@@ -125,8 +125,7 @@ export function contradiction(log: LogState, addition: Addition): string | undef
     return "the entries follow one that the log does not hold";
   }
   let { index, term } = prev;
-  for (let place = 0; place < entries.length; place++) {
-    const entry = at(entries, place);
+  for (const entry of entries) {
     if (entry.index !== index + 1) return "the indexes of the entries do not grow by one";
     if (entry.term < term) return "the terms of the entries decrease";
     index += 1;

@@ -161,6 +161,15 @@ test("Wal.append gives a batch that is longer than a segment one of its own", as
   expect(wal.bytes).toBe(disk.bytes);
 });
 
+test("Wal.bytes counts the segments that were found at the start", async () => {
+  const disk = new MemoryDisk();
+  const { wal } = await reopen(disk);
+  await wal.append({ entries: entries(1, 1, 2), hardState: state(1) });
+  await wal.append({ entries: entries(1, 3, 4, 5000), hardState: undefined });
+  const later = disk.afterPowerLoss(nothing);
+  expect((await reopen(later)).wal.bytes).toBe(later.bytes);
+});
+
 test.each([
   ["a hole", entries(1, 4, 4), undefined],
   ["an index before the first", [newEntry({ term: 1, index: 0 }, "no-op")], undefined],

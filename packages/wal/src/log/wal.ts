@@ -41,7 +41,9 @@ import {
 import { KeptFiles } from "../segments/kept.ts";
 import { nextLength, type SegmentLengths } from "../segments/lengths.ts";
 import type { SnapshotStore } from "../snapshots/store.ts";
-import { offsetAfter, stamp, writtenBytes } from "../segments/sectors.ts";
+import { offsetAfter, stamp } from "../segments/sectors.ts";
+import { sectorBytes } from "../segments/segment.ts";
+import { roundUp } from "../files/bytes.ts";
 
 /** Batches up to this length share one buffer; longer ones get one of their own. */
 const sharedBufferBytesMax = 1024 * 1024;
@@ -64,6 +66,8 @@ export class Wal {
   readonly #disk: Disk;
   readonly #incarnation: Uint8Array;
   readonly #segments: Segment[];
+  /** The sum of their sizes, which is asked for after every append. A segment in use keeps its size. */
+  #segmentBytes: number;
   readonly #snapshots: Pick<SnapshotStore, "newest">;
   readonly #shape: LogShape;
   #file: DiskFile | undefined;
@@ -87,6 +91,7 @@ export class Wal {
     this.#disk = parts.disk;
     this.#incarnation = parts.incarnation;
     this.#segments = parts.segments;
+    this.#segmentBytes = parts.segments.reduce((bytes, { size }) => bytes + size, 0);
     this.#snapshots = parts.snapshots;
     this.#file = parts.file;
     const { disk, identity, incarnation, lengths, keepsVersion3, now, segments } = parts;
@@ -123,9 +128,7 @@ export class Wal {
 
   /** The total length of the log's files, in bytes. */
   get bytes(): number {
-    let bytes = this.#next.bytes + this.#kept.bytes;
-    for (const segment of this.#segments) bytes += segment.size;
-    return bytes;
+    return this.#segmentBytes + this.#next.bytes + this.#kept.bytes;
   }
 
   /** How many of `bytes` `dropKept` would free. @internal */
@@ -242,9 +245,8 @@ export class Wal {
       }
       const file = next?.file ?? this.#file;
       assert(file !== undefined, "the segment with room is open");
-      const span = writtenBytes(segment.header, segment.end, length);
-      const bytes = file.memoryFor?.(segment.end, span) ?? this.#bufferOf(span);
-      stamp(segment.header, segment.end, bytes, encodeBatch(batch, segment, bytes, records));
+      const end = offsetAfter(segment.header, segment.end, length);
+      const bytes = this.#encode(batch, records, segment, file, end);
       try {
         await file.writeSynced(segment.end, [bytes], segment.header.fill);
       } catch (error) {
@@ -252,8 +254,8 @@ export class Wal {
       }
       if (next === undefined) {
         this.#next.onWritten();
-        this.#noteWritten(batch, segment, length);
-      } else await this.#moveOn(next, batch, length);
+        this.#noteWritten(batch, segment, end);
+      } else await this.#moveOn(next, batch, end);
     } finally {
       this.#isAppending = false;
     }
@@ -388,6 +390,7 @@ export class Wal {
     const file = keeps && this.#isWorthKeeping(first) ? await this.#kept.rename(first) : undefined;
     if (file === undefined) await removeFile(this.#disk, first.name);
     this.#segments.shift();
+    this.#segmentBytes -= first.size;
     this.#shape.compact(lowestOf(this.#segments));
     return file;
   }
@@ -450,6 +453,20 @@ export class Wal {
     this.#hardState = hardState;
   }
 
+  /** Returns what is written to `file` for `batch`, which is to end at `end` of `segment`. */
+  #encode(
+    batch: Batch,
+    records: Append["records"],
+    segment: Segment,
+    file: DiskFile,
+    end: number,
+  ): Uint8Array {
+    const span = roundUp(end, sectorBytes) - segment.end;
+    const bytes = file.memoryFor?.(segment.end, span) ?? this.#bufferOf(span);
+    stamp(segment.header, segment.end, bytes, encodeBatch(batch, segment, bytes, records));
+    return bytes;
+  }
+
   /** Whether a batch of `length` bytes goes into `segment`, which is the last. */
   #takes(segment: Segment, length: number): boolean {
     return hasRoom(segment, length) && !this.#next.replaces(segment);
@@ -468,9 +485,9 @@ export class Wal {
     }
   }
 
-  /** Records that `batch`, of `length` bytes, is durable in `segment`, which is the last. */
-  #noteWritten(batch: Batch, segment: Segment, length: number): void {
-    noteBatch(this.#segments, batch, offsetAfter(segment.header, segment.end, length));
+  /** Records that `batch` is durable in `segment`, which is the last, and ends there at `end`. */
+  #noteWritten(batch: Batch, segment: Segment, end: number): void {
+    noteBatch(this.#segments, batch, end);
     if (batch.isReset) this.#shape.reset(batch.prev);
     this.#shape.replace(batch.prev, batch.entries);
     this.#hardState = batch.hardState;
@@ -479,7 +496,7 @@ export class Wal {
   }
 
   /** Like `#noteWritten`, for the first batch of `next`, which becomes the last segment. */
-  async #moveOn(next: OpenSegment, batch: Batch, length: number): Promise<void> {
+  async #moveOn(next: OpenSegment, batch: Batch, end: number): Promise<void> {
     const previous = lastOf(this.#segments);
     const before = this.#file;
     this.#file = undefined;
@@ -489,9 +506,10 @@ export class Wal {
       await this.#orFail(finishSegment(before, previous));
     }
     this.#segments.push(next.segment);
+    this.#segmentBytes += next.segment.size;
     this.#file = next.file;
     this.#next.onTaken();
-    this.#noteWritten(batch, next.segment, length);
+    this.#noteWritten(batch, next.segment, end);
   }
 
   /**

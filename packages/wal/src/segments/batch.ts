@@ -8,6 +8,7 @@ import {
   viewOf,
 } from "@quorate/core";
 import {
+  bytesOf,
   crc32c,
   crc32cBetween,
   encodedEntryBytes,
@@ -86,13 +87,9 @@ export function batchBytesIn(
   records?: readonly Uint8Array[],
 ): number {
   const isAtHand = records !== undefined && header.version !== 3;
-  const length = isAtHand ? records.reduce(addLength, 0) : recordBytesIn(header, entries);
+  const length = isAtHand ? bytesOf(records) : recordBytesIn(header, entries);
   assert(length <= payloadBytesMax, "a batch holds at most 1 GiB of entries");
   return batchBytes(length);
-}
-
-function addLength(sum: number, chunk: Uint8Array): number {
-  return sum + chunk.length;
 }
 
 /** The length of `entries` as records of `header`'s version, even if they are too long for a payload. */
@@ -110,10 +107,19 @@ export function recordBytesIn(
 
 /**
  * Writes `entries` at `start` as a `raftpb.Message` has them: each with its tag and its length. Returns the
- * offset after them.
+ * offset after them. If their `records` are at hand, those are copied.
  */
-function writeRecords(into: Uint8Array, start: number, entries: readonly Entry[]): number {
+function writeRecords(
+  into: Uint8Array,
+  start: number,
+  entries: readonly Entry[],
+  records: readonly Uint8Array[] | undefined,
+): number {
   let offset = start;
+  if (records !== undefined) {
+    for (let i = 0; i < records.length; i++) offset = writeRaw(into, offset, at(records, i));
+    return offset;
+  }
   for (let place = 0; place < entries.length; place++) {
     const entry = at(entries, place);
     offset = writeEntry(into, writeField(into, offset, recordTag, encodedEntryBytes(entry)), entry);
@@ -156,8 +162,7 @@ export function encodeBatch(
   const isOld = header.version === 3;
   const offset = isOld
     ? writeOldRecords(into, batchHeaderBytes, batch.entries)
-    : (records?.reduce((end, chunk) => writeRaw(into, end, chunk), batchHeaderBytes) ??
-      writeRecords(into, batchHeaderBytes, batch.entries));
+    : writeRecords(into, batchHeaderBytes, batch.entries, records);
   const length = batchBytes(offset - batchHeaderBytes);
   assert(length <= into.length, "the buffer has room for the batch");
   // A call of `fill` costs more than these few bytes.

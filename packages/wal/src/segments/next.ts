@@ -201,10 +201,9 @@ export class NextSegment {
 
   /** Starts creating the next segment once half of `current` is used, so that no append waits for it. */
   maybePrepare(current: Segment): void {
+    if (this.#spare.kind !== "none" || this.#isShortOfRoom || this.#hasFailed) return;
     const isHalfUsed = 2 * (current.end - segmentHeaderBytes) >= current.size - segmentHeaderBytes;
-    const isDue = isHalfUsed || this.#isLeaving(current);
-    const mayTry = !this.#isShortOfRoom && !this.#hasFailed;
-    if (this.#spare.kind === "none" && mayTry && isDue) this.#makeSpare();
+    if (isHalfUsed || this.#isLeaving(current)) this.#makeSpare();
   }
 
   /** Tries again if there was no room. Resolves with whether there is now, as far as any is needed. */

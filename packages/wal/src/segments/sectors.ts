@@ -64,21 +64,27 @@ export function stamp(
     end = start;
   }
   const usedBytes = length + count * alignmentBytes;
-  bytes.set(new Uint8Array(sectorOf(fill), 0, bytes.length - usedBytes), usedBytes);
+  bytes.set(repeated(fill, bytes.length - usedBytes), usedBytes);
 }
 
-/** The results of `sectorOf`. One copy from them costs less than to repeat the fill after every batch. */
-const filledSectors = new WeakMap<Uint8Array, ArrayBuffer>();
+/** A sector that has nothing but one fill, and views of its beginning by their numbers of fills. */
+interface FilledSector {
+  readonly buffer: ArrayBuffer;
+  readonly views: (Uint8Array | undefined)[];
+}
 
-/** A sector that has nothing but `fill`. It must not be changed. */
-function sectorOf(fill: Uint8Array): ArrayBuffer {
+/** One copy from these costs less than to repeat the fill after every batch, or even to make a view. */
+const filledSectors = new WeakMap<Uint8Array, FilledSector>();
+
+/** Returns `length` bytes of `fill` over and over: at most a sector, and aligned. They must not be changed. */
+function repeated(fill: Uint8Array, length: number): Uint8Array {
   let sector = filledSectors.get(fill);
   if (sector === undefined) {
-    sector = new ArrayBuffer(sectorBytes);
-    repeatInto(new Uint8Array(sector), 0, fill);
+    sector = { buffer: new ArrayBuffer(sectorBytes), views: [] };
+    repeatInto(new Uint8Array(sector.buffer), 0, fill);
     filledSectors.set(fill, sector);
   }
-  return sector;
+  return (sector.views[length / alignmentBytes] ??= new Uint8Array(sector.buffer, 0, length));
 }
 
 /**
