@@ -47,6 +47,7 @@ export function sliceOf<T>(array: readonly T[], start = 0, end: number = array.l
 export function dropFirst(array: unknown[], count: number): void {
   if (count === 0) return;
   assert(count >= 0 && count <= array.length, "what is dropped is inside the array");
+  if (array.length === 1) return void array.pop();
   for (let offset = count; offset < array.length; offset++) array[offset - count] = array[offset];
   for (let left = count; left > 0; left--) array.pop();
 }

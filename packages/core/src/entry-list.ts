@@ -47,11 +47,11 @@ class Pack {
     const all = new Uint8Array(end + bytes);
     const starts = new Uint32Array(all.buffer, 0, entries.length + 1);
     starts[0] = end;
-    for (let place = 0; place < entries.length; place++) {
-      const { data } = at(entries, place);
+    let place = 0;
+    for (const { data } of entries) {
       all.set(data, end);
       end += data.length;
-      starts[place + 1] = end;
+      starts[++place] = end;
     }
     this.term = term;
     this.#starts = starts;
@@ -61,6 +61,11 @@ class Pack {
   /** The length of the command at `place`. */
   lengthAt(place: number): number {
     return (this.#starts[place + 1] ?? 0) - (this.#starts[place] ?? 0);
+  }
+
+  /** Adds `count` commands, from the one at `place` on, to `outline`. */
+  addTo(outline: Outline, place: number, count: number): void {
+    outline.pushCommands(this.term, this.#starts.subarray(place, place + count + 1));
   }
 
   /** The entry at `place`, which has this `index`. */
@@ -235,7 +240,7 @@ export class EntryList {
       }
       const start = this.#placeOf(next);
       const count = Math.min(chunkLength - start, index + 1 - next);
-      outline.pushLengths(pack.term, count, (place) => pack.lengthAt(start + place));
+      pack.addTo(outline, start, count);
     }
   }
 

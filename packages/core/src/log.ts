@@ -273,7 +273,10 @@ export class Log {
 
   /** Adds one entry at the end. */
   append(entry: Entry): void {
-    const last = this.last;
+    this.#appendAfter(this.last, entry);
+  }
+
+  #appendAfter(last: EntryId, entry: Entry): void {
     assert(entry.index === last.index + 1, "an entry is appended right after the last");
     assert(entry.term >= last.term, "terms never decrease along the log");
     this.#entries.push(entry);
@@ -290,7 +293,11 @@ export class Log {
     if (fresh === entries.length) return;
     const first = at(entries, fresh);
     if (first.index <= this.lastIndex) this.#truncate(first.index);
-    for (let offset = fresh; offset < entries.length; offset++) this.append(at(entries, offset));
+    for (let offset = fresh, { last } = this; offset < entries.length; offset++) {
+      const entry = at(entries, offset);
+      this.#appendAfter(last, entry);
+      last = entry;
+    }
   }
 
   /** Removes the entry at `from` and all after it. Writes of them that are under way no longer count. */

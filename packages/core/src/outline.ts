@@ -87,11 +87,12 @@ export class Outline {
       const own = newEntry(entry, kind, new Uint8Array(data), encoded && new Uint8Array(encoded));
       this.#others.set(index, own);
     }
-    this.pushLengths(term, 1, () => data.length);
+    this.pushCommands(term, [0, data.length]);
   }
 
-  /** Adds `count` commands of `term` after the last entry. `lengthOf` gives the length of each, from 0 on. */
-  pushLengths(term: Term, count: number, lengthOf: (place: number) => number): void {
+  /** Adds commands of `term` after the last entry. Each reaches from one of `offsets` to the next. */
+  pushCommands(term: Term, offsets: ArrayLike<number>): void {
+    const count = offsets.length - 1;
     const index = this.lastIndex + 1;
     if (this.#terms[this.#terms.length - 1]?.term !== term) this.#terms.push({ term, index });
     const blocks = this.#blocks;
@@ -99,7 +100,9 @@ export class Outline {
       let place = (index + done - this.#blockStart) % blockLength;
       if (place === 0) blocks.push(new Uint32Array(blockLength));
       const block = at(blocks, blocks.length - 1);
-      while (done < count && place < blockLength) block[place++] = lengthOf(done++);
+      for (; done < count && place < blockLength; done++) {
+        block[place++] = (offsets[done + 1] ?? 0) - (offsets[done] ?? 0);
+      }
     }
     this.lastIndex += count;
   }

@@ -129,8 +129,8 @@ export class RaftNode {
     }
     const state = this.#state;
     const { role, options, id: from } = state;
-    const leader = leaderOf(state);
-    if (role.kind === "leader" || !options.forwardProposals || leader === none) {
+    const leader = options.forwardProposals && role.kind === "follower" ? role.leader : none;
+    if (leader === none) {
       const index = appendCommands(state, [data]);
       this.#changed();
       return index;

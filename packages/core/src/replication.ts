@@ -242,7 +242,8 @@ export function onAppendEntriesResponse(
 ): void {
   const { firstIndex } = state.log;
   peer.progress = acked(peer.progress, message.matchIndex, firstIndex, state.options.inflight);
-  advanceCommit(state, leader);
+  // The slower followers acknowledge what is committed already, which cannot commit anything further.
+  if (message.matchIndex > state.commitIndex) advanceCommit(state, leader);
 }
 
 /** A follower lacks the entry before an append: look further back, a whole term at a time (§5.3). */
