@@ -396,7 +396,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   }
 
   #leads(): boolean {
-    return this.#rooms.node.leader === this.#rooms.node.id;
+    return this.#rooms.node.role === "leader";
   }
 
   #heldBytes(): number {

@@ -204,7 +204,8 @@ export class MemoryGuard {
   }
 
   #isLogLong(): boolean {
-    const { logCountMax = Infinity } = this.#rooms.options;
+    const { logCountMax } = this.#rooms.options;
+    if (logCountMax === undefined) return false;
     return this.#logCountAfter(none) + this.#reservedCount >= logCountMax;
   }
 

@@ -445,10 +445,11 @@ export class Proposals {
     this.#count--;
     this.#bytes -= proposal.bytes;
     proposal.deadline?.leave();
-    this.#monitor?.settled(proposal, !(result instanceof RaftError));
+    const isError = result instanceof RaftError;
+    this.#monitor?.settled(proposal, !isError);
     proposal.unlisten?.();
     if (!proposal.remote) tally(this.outcomes, result);
-    if (result instanceof RaftError) return proposal.reject(result);
+    if (isError) return proposal.reject(result);
     this.#waiting.onApplied(proposal);
     proposal.resolve(result);
   }

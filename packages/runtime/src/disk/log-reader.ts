@@ -11,7 +11,6 @@ import {
   type NodeId,
   none,
   RaftError,
-  totalEntryBytes,
 } from "@quorate/core";
 import { isPassingDiskError } from "@quorate/wal";
 import type { CoreOf } from "../api/core.ts";
@@ -115,10 +114,10 @@ export class LogReader {
     return this.#reads.size > 0 || this.needsTicks;
   }
 
-  /** Counts applied entries, at least one. `evict` follows once the core knows of them. */
-  onEntriesApplied(entries: readonly Entry[]): void {
-    const bytes = totalEntryBytes(entries) + entries.length * entryMemoryBytes;
-    this.#meter.add(at(entries, entries.length - 1).index, bytes);
+  /** Counts applied entries, at least one, of `bytes` in total. `evict` follows once the core knows of them. */
+  onEntriesApplied(entries: readonly Entry[], bytes: number): void {
+    const { index } = at(entries, entries.length - 1);
+    this.#meter.add(index, bytes + entries.length * entryMemoryBytes);
   }
 
   /** Evicts the oldest applied entries, if they take too much memory. */

@@ -54,8 +54,13 @@ export class DiskParts {
     this.buffers?.giveUp();
   }
 
-  onEntriesApplied(entries: readonly Entry[], results: readonly (Uint8Array | undefined)[]): void {
-    this.reader.onEntriesApplied(entries);
+  /** `bytes` is the `totalEntryBytes` of `entries`. */
+  onEntriesApplied(
+    entries: readonly Entry[],
+    bytes: number,
+    results: readonly (Uint8Array | undefined)[],
+  ): void {
+    this.reader.onEntriesApplied(entries, bytes);
     this.buffers?.onResults(results);
     // `keepsCommands` can change: the store stops reporting false once a program has patched its `apply`.
     if (this.#rooms.options.stateMachine.keepsCommands !== false) this.buffers?.giveUp();

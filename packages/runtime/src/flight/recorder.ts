@@ -185,7 +185,7 @@ export class FlightRecorder {
   /** Where the next short input goes; undefined if nothing is being recorded at present. */
   #room(): FlightWriter | undefined {
     const stream = this.#current?.stream;
-    if (stream !== undefined && stream.offset + shortBytesMax <= stream.bytes.length) return stream;
+    if (stream !== undefined && stream.offset + shortBytesMax <= this.#halfBytes) return stream;
     return this.#turn();
   }
 
@@ -195,7 +195,7 @@ export class FlightRecorder {
     for (let attempt = 1; stream !== undefined; attempt++) {
       const start = stream.offset;
       write(stream, value);
-      if (stream.offset + spareBytes <= stream.bytes.length) return;
+      if (stream.offset + spareBytes <= this.#halfBytes) return;
       stream.offset = start;
       stream = attempt === 1 ? this.#turn() : this.#lose(0);
     }

@@ -28,6 +28,7 @@ export class FlightWriter {
   /** Writes a varint. Anything but a safe integer of at least 0 is written as the largest one. */
   number(value: number): void {
     if (value >= 0 && value < 0x80) this.bytes[this.offset++] = value;
+    else if ((value & 0x7fff_ffff) === value) this.word(value);
     else this.#longNumber(value);
   }
 

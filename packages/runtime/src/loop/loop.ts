@@ -10,6 +10,7 @@ import {
   type RaftError,
   type RaftNode,
   type Snapshot,
+  totalEntryBytes,
 } from "@quorate/core";
 import type { Frame } from "@quorate/wire";
 import { failureOf, machineFailureOf } from "../api/failure.ts";
@@ -166,8 +167,9 @@ export class ReplicaLoop {
     const { members, snapshots, disk, calls, digests, gate } = this.rooms;
     this.#wereCommands = !results.includes(undefined);
     if (!this.#wereCommands) members.onEntriesApplied(entries);
-    snapshots.snapshotter.onEntriesApplied(entries);
-    disk.onEntriesApplied(entries, results);
+    const bytes = totalEntryBytes(entries);
+    snapshots.snapshotter.onEntriesApplied(entries, bytes);
+    disk.onEntriesApplied(entries, bytes, results);
     if (!this.#hasWithdrawn) calls.proposals.onEntriesApplied(entries, results);
     digests.onEntriesApplied(entries);
     gate?.onApplied(at(entries, entries.length - 1).term);

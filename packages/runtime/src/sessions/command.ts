@@ -44,7 +44,8 @@ import { isUint48, readUint48, uint48Bytes, uint48Max, writeUint48 } from "./uin
  * that says so. A command of a later version is different: replicas that know the version apply it, so a
  * replica that does not must stop, or its state would silently diverge.
  */
-const magic = [0xff, 0x71, 0x73] as const;
+const magicFirst = 0xff;
+const magic = [magicFirst, 0x71, 0x73] as const;
 const version = 1;
 const kinds = { plain: 1, open: 2, close: 3, command: 4, once: 5 } as const;
 const versionHead = Uint8Array.of(...magic, version);
@@ -238,7 +239,7 @@ function field(name: string, value: number, least: number): number {
 
 /** Whether `bytes` begin with the header of this format, as few plain commands do. */
 export function hasSessionHead(bytes: Uint8Array): boolean {
-  return bytes[0] === magic[0] && bytes[1] === magic[1] && bytes[2] === magic[2];
+  return bytes[0] === magicFirst && bytes[1] === magic[1] && bytes[2] === magic[2];
 }
 
 /** The bytes of a numbered command up to the end of its number. */

@@ -79,7 +79,7 @@ export class SessionSupport {
       apply: (entries) => {
         if (this.#hasSessions) return machine.apply(entries);
         const { decodedCount } = sessionTraces;
-        const given = entries.some(opensSession)
+        const given = hasOpening(entries)
           ? inTurn(stepsOf(entries, machine))
           : machine.apply(entries);
         // No other machine can have run during this call, so this machine has caused any change.
@@ -119,6 +119,12 @@ function isOfSession(command: Uint8Array): boolean {
   if (!hasSessionHead(command)) return false;
   const { kind } = decodeHeaded(command);
   return kind !== "plain" && kind !== "malformed" && kind !== "unsupported";
+}
+
+/** Like `entries.some(opensSession)`, whose callback V8 often fails to inline. */
+function hasOpening(entries: readonly Entry[]): boolean {
+  for (const entry of entries) if (opensSession(entry)) return true;
+  return false;
 }
 
 function opensSession({ data }: Entry): boolean {

@@ -1,4 +1,10 @@
-import { confStateOf, entryOverheadBytes, newEntry, RaftNode } from "@quorate/core";
+import {
+  confStateOf,
+  entryOverheadBytes,
+  newEntry,
+  RaftNode,
+  totalEntryBytes,
+} from "@quorate/core";
 import { openWal } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
@@ -79,7 +85,7 @@ test.each([
       }),
       0,
     );
-    compactor.add(entries);
+    compactor.add(entries, totalEntryBytes(entries));
     compactor.compact();
     expect(1001 - node.firstIndex).toBe(keptMiB);
     // What exceeds the usual limit goes without another snapshot.

@@ -54,9 +54,9 @@ export class LogCompactor {
     this.#meter = new LogMeter(Math.ceil(least / portionCount), index);
   }
 
-  /** Counts the next applied entries. */
-  add(entries: readonly Entry[]): void {
-    this.#meter.addEntries(entries);
+  /** Counts the next applied entries, whose `totalEntryBytes` is `bytes`. */
+  add(entries: readonly Entry[], bytes: number): void {
+    this.#meter.addEntries(entries, bytes);
   }
 
   /** The size of the applied entries after `index`, in bytes, or slightly more. */

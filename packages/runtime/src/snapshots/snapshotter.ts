@@ -2,6 +2,7 @@ import {
   assert,
   at,
   type Entry,
+  entryBytes,
   ignoreError,
   type LogIndex,
   none,
@@ -113,7 +114,7 @@ export class Snapshotter {
     this.compactor = new LogCompactor(options, rooms, baseIndex);
     for (const entry of log) {
       if (entry.index > appliedIndex) break;
-      this.onEntriesApplied([entry]);
+      this.onEntriesApplied([entry], entryBytes(entry));
     }
     // The log may hold nothing up to the end of its snapshot, or no command there.
     const { term, index } = rooms.store.newest?.snapshot ?? origin;
@@ -125,9 +126,9 @@ export class Snapshotter {
     if (this.#secondCopy() !== undefined) this.#begin();
   }
 
-  /** Counts applied entries. */
-  onEntriesApplied(entries: readonly Entry[]): void {
-    this.compactor.add(entries);
+  /** Counts applied entries, whose `totalEntryBytes` is `bytes`. */
+  onEntriesApplied(entries: readonly Entry[], bytes: number): void {
+    this.compactor.add(entries, bytes);
     for (let offset = entries.length - 1; offset >= 0; offset--) {
       const { kind, term, index } = at(entries, offset);
       if (kind === "command") return this.#setLastCommand(term, index);

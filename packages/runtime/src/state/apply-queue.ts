@@ -350,8 +350,8 @@ export class ApplyQueue<Query, Answer> {
   }
 
   #askReady(): void {
-    if (this.#requesters.size === 0 || this.#appliedIndex < (this.#replayIndex ?? none)) return;
     if (this.#stopped || this.#readIndexLeast > this.#appliedIndex) return;
+    if (this.#requesters.size === 0 || this.#appliedIndex < (this.#replayIndex ?? none)) return;
     this.#readIndexLeast = Number.POSITIVE_INFINITY;
     const pace = this.#pace;
     pace?.begin();

@@ -1,4 +1,4 @@
-import { entryOverheadBytes, newEntry } from "@quorate/core";
+import { entryOverheadBytes, newEntry, totalEntryBytes } from "@quorate/core";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { LogMeter } from "./log-meter.ts";
@@ -60,7 +60,7 @@ test("LogMeter measures a batch as it does its entries one by one", () => {
           single.add(++index, size);
           return newEntry({ term: 1, index }, "command", new Uint8Array(size - entryOverheadBytes));
         });
-        batched.addEntries(entries);
+        batched.addEntries(entries, totalEntryBytes(entries));
       }
       const measured = (meter: LogMeter): number[] =>
         Array.from({ length: index + 1 }, (_, after) => meter.bytesAfter(after));

@@ -1,12 +1,4 @@
-import {
-  assert,
-  at,
-  type Entry,
-  entryBytes,
-  lastOf,
-  type LogIndex,
-  totalEntryBytes,
-} from "@quorate/core";
+import { assert, at, type Entry, entryBytes, lastOf, type LogIndex } from "@quorate/core";
 
 /** The total size of the log up to an entry. */
 interface Mark {
@@ -50,11 +42,10 @@ export class LogMeter {
     this.#marks.push({ index, bytes: this.#bytes });
   }
 
-  /** Counts the next entries, with the same result as one by one. */
-  addEntries(entries: readonly Entry[]): void {
+  /** Counts the next entries, whose `totalEntryBytes` is `bytes`, with the same result as one by one. */
+  addEntries(entries: readonly Entry[], bytes: number): void {
     const last = lastOf(entries);
     if (last === undefined) return;
-    const bytes = totalEntryBytes(entries);
     if (this.#bytes + bytes - this.#markedBytes < this.#markBytes) this.add(last.index, bytes);
     else for (const entry of entries) this.add(entry.index, entryBytes(entry));
   }

@@ -27,10 +27,10 @@ export class WitnessParts {
   /** Present while this replica has state, and leads a group with a witness. */
   get keeper(): WitnessKeeper | undefined {
     const { node, members } = this.#rooms;
+    if (!members.mayHaveWitness) return undefined;
     if (node.role !== "leader" || this.own !== undefined) return (this.#keeper = undefined);
     if (this.#keeper?.term === node.term) return this.#keeper;
-    const hasWitness =
-      members.mayHaveWitness && membersOf(node.confState).some((id) => members.isWitness(id));
+    const hasWitness = membersOf(node.confState).some((id) => members.isWitness(id));
     return (this.#keeper = hasWitness ? new WitnessKeeper(this.#rooms) : undefined);
   }
 
