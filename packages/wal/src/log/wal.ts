@@ -246,7 +246,7 @@ export class Wal {
       const file = next?.file ?? this.#file;
       assert(file !== undefined, "the segment with room is open");
       const end = offsetAfter(segment.header, segment.end, length);
-      const bytes = this.#encode(batch, records, segment, file, end);
+      const bytes = this.#encode(batch, append, { segment, file }, end);
       try {
         await file.writeSynced(segment.end, [bytes], segment.header.fill);
       } catch (error) {
@@ -453,14 +453,9 @@ export class Wal {
     this.#hardState = hardState;
   }
 
-  /** Returns what is written to `file` for `batch`, which is to end at `end` of `segment`. */
-  #encode(
-    batch: Batch,
-    records: Append["records"],
-    segment: Segment,
-    file: DiskFile,
-    end: number,
-  ): Uint8Array {
+  /** Returns what is written for `batch`, which is to end at `end` of the `open` segment. */
+  #encode(batch: Batch, { records }: Append, open: OpenSegment, end: number): Uint8Array {
+    const { segment, file } = open;
     const span = roundUp(end, sectorBytes) - segment.end;
     const bytes = file.memoryFor?.(segment.end, span) ?? this.#bufferOf(span);
     stamp(segment.header, segment.end, bytes, encodeBatch(batch, segment, bytes, records));
