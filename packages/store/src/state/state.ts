@@ -15,7 +15,7 @@ import { type BulkDelete, History } from "./history.ts";
 import { ImplicitLeases } from "./implicit-leases.ts";
 import { KeyTotals, overhead } from "./key-totals.ts";
 import { heapBytesOf, Values } from "./values.ts";
-import { type Change, live, type RepeatedChange, tombstone, Version } from "./version.ts";
+import { type Change, hashOf, live, type RepeatedChange, tombstone, Version } from "./version.ts";
 import { type KeyBounds, Versions } from "./versions.ts";
 import { type Checkpoint, type ReplicatedLease, pourCheckpoint, type View } from "./view.ts";
 
@@ -61,7 +61,7 @@ export class State implements View {
   readonly #keyTotals = new KeyTotals();
   /** Of the history without its tombstones, the leases and the administration. */
   readonly #otherSum = new HashSum();
-  /** Of the tombstones in the history. From format 4 on, digests leave it out: bulk deletes make none. */
+  /** Of the tombstones in the history. From format 4 on, it is not kept, since bulk deletes make none. */
   readonly #tombstoneSum = new HashSum();
   #admin = blankAdmin;
   /** The memory of granted leases and of their attachments. */
@@ -389,7 +389,8 @@ export class State implements View {
   #countChange({ before, after }: Change, sign: number): void {
     // Whether there still was a tombstone is no part of the state: snapshots leave out compacted ones.
     this.#countPast(after.key, live(before), sign);
-    (after.version === 0 ? this.#tombstoneSum : this.#otherSum).count(after, sign);
+    if (after.version > 0) this.#otherSum.count(after, sign);
+    else if (this.format < 4) this.#tombstoneSum.count(hashOf(after), sign);
   }
 
   /** Counts a change of `key` that has replaced `previous`, except for the version that it has made. */

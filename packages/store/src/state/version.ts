@@ -7,7 +7,7 @@ import { type Holder, lengthOf, type Page, peekAt, valueOf } from "./values.ts";
 
 /**
  * The state of a key after one change. Its contents never change. A delete leaves a *tombstone*, which has
- * the `version` 0 and no value.
+ * the `version` 0, no value, and 0 for its hashes.
  */
 export class Version implements KeyValue, Holder, Hashed, Change {
   readonly key: ByteString;
@@ -49,14 +49,10 @@ export class Version implements KeyValue, Holder, Hashed, Change {
     this.position = position;
     // V8 takes a field with an initializer for a constant, and discards compiled code when it first changes.
     this.endPosition = -1;
-    const hash = new Hash().bytes(key).bytes(value);
-    hash.word(key.length).word(value.length).number(index);
-    // A key of format 1 keeps its hash, so that the upgrade need not visit it.
-    if (createRevision !== index || modRevision !== index || version !== 1 || lease !== noLease) {
-      hash.number(createRevision).number(modRevision).number(version).bytes(lease);
-    }
-    this.firstHash = hash.firstHash;
-    this.secondHash = hash.secondHash;
+    // Only the digests of older formats have tombstones, and they ask `hashOf`.
+    const hash = version === 0 ? undefined : hashOf(fields);
+    this.firstHash = hash?.firstHash ?? 0;
+    this.secondHash = hash?.secondHash ?? 0;
   }
 
   /**
@@ -93,6 +89,18 @@ export class Version implements KeyValue, Holder, Hashed, Change {
   }
 }
 
+/** Returns what a version or a tombstone with `fields` adds to a digest. */
+export function hashOf(fields: KeyValue): Hashed {
+  const { key, value, createRevision, modRevision, version, lease, index } = fields;
+  const hash = new Hash().bytes(key).bytes(value);
+  hash.word(key.length).word(value.length).number(index);
+  // A key of format 1 keeps its hash, so that the upgrade need not visit it.
+  if (createRevision !== index || modRevision !== index || version !== 1 || lease !== noLease) {
+    hash.number(createRevision).number(modRevision).number(version).bytes(lease);
+  }
+  return hash;
+}
+
 /** A step in the history of a key. Either side may be a tombstone. */
 export interface Change {
   readonly before: Version | undefined;
@@ -113,7 +121,7 @@ export function previousOf(change: Change | RepeatedChange): Version | undefined
 
 /** `version`, unless it is a tombstone. */
 export function live(version: Version | undefined): Version | undefined {
-  return version?.version === 0 ? undefined : version;
+  return version === undefined || version.version === 0 ? undefined : version;
 }
 
 /** What a delete leaves of `key`. */
