@@ -2,6 +2,10 @@ import { byteAt, type Bytes } from "../model/bytes.ts";
 
 // Digests are compared between nodes of different versions, so nothing here may change within a format.
 
+const workspaceBytes = 8192;
+/** Each array is copied here, to be read in whole words. A `DataView` of its own would cost more. */
+const workspace = newWorkspace();
+
 /** Two hashes of 32 bits each, as signed integers. */
 export interface Hashed {
   readonly firstHash: number;
@@ -32,7 +36,11 @@ export class Hash implements Hashed {
   }
 
   number(number: number): this {
-    return this.word(number | 0).word(Math.floor(number / 2 ** 32));
+    const low = number | 0;
+    const high = Math.floor(number / 2 ** 32);
+    this.#first = nextFirst(nextFirst(this.#first, low), high);
+    this.#second = nextSecond(nextSecond(this.#second, low), high);
+    return this;
   }
 
   /** The last word is padded with zeros: add the length separately. */
@@ -49,14 +57,20 @@ export class Hash implements Hashed {
     for (let at = 0; at < end; at += 4) this.word(wordOfString(bytes, at));
   }
 
-  /** A loop that also sees strings would check the type of `bytes` for each word. */
   #wordsOfArray(bytes: Uint8Array, end: number): void {
+    const { copy, words } = workspace;
     let first = this.#first;
     let second = this.#second;
-    for (let at = 0; at < end; at += 4) {
-      const word = wordOfArray(bytes, at);
-      first = nextFirst(first, word);
-      second = nextSecond(second, word);
+    for (let start = 0; start < end; start += workspaceBytes) {
+      copy.set(
+        bytes.length <= workspaceBytes ? bytes : bytes.subarray(start, start + workspaceBytes),
+      );
+      const length = Math.min(end - start, workspaceBytes);
+      for (let at = 0; at < length; at += 4) {
+        const word = words.getInt32(at);
+        first = nextFirst(first, word);
+        second = nextSecond(second, word);
+      }
     }
     this.#first = first;
     this.#second = second;
@@ -93,9 +107,9 @@ function wordOfString(bytes: string, at: number): number {
   return high | (bytes.charCodeAt(at + 2) << 8) | bytes.charCodeAt(at + 3);
 }
 
-function wordOfArray(bytes: Uint8Array, at: number): number {
-  const high = ((bytes[at] ?? 0) << 24) | ((bytes[at + 1] ?? 0) << 16);
-  return high | ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0);
+function newWorkspace(): { readonly copy: Uint8Array; readonly words: DataView } {
+  const buffer = new ArrayBuffer(workspaceBytes);
+  return { copy: new Uint8Array(buffer), words: new DataView(buffer) };
 }
 
 /** Makes every bit of `hash` depend on every other. */
