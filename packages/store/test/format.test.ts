@@ -5,6 +5,8 @@ import { decodeStoreCommand, encodeStoreCommand, isUnsupported } from "../src/fo
 import { encodePlainCommand } from "../src/format/plain.ts";
 import { decodeReleasedCommand, decodeReleasedQuestion } from "../src/format/released.ts";
 import { StoreMachine } from "../src/machine/machine.ts";
+import { overlapping, series } from "../src/model/operations.ts";
+import { when } from "./driven-machine.ts";
 
 const page = readFileSync(new URL("../FORMAT.md", import.meta.url), "utf8");
 const bytesOf = (hex: string): Uint8Array =>
@@ -91,6 +93,19 @@ test.for([
   const codes = Array.from({ length: 256 }, (_, code) => code);
   const known = codes.filter((code) => !isUnsupported(Uint8Array.of(format, code)));
   expect(known).toEqual(codes.slice(0x03, lastCode + 1));
+});
+
+test("a put with a time to live is malformed before format 4, wherever it stands", () => {
+  const put = { kind: "put", key: "k", value: "", ttlMs: 1 } as const;
+  const first = { kind: "transaction", comparisons: [], success: [put], failure: [] } as const;
+  for (const operation of [put, first, when([], [], [first]), series(first), overlapping(first)]) {
+    const command = encodeStoreCommand([{ kind: "write", operation }]);
+    expect(decodeStoreCommand(command).kind).toBe("steps");
+    expect(decodeStoreCommand(command.with(0, 3))).toEqual({
+      kind: "malformed",
+      reason: "a put with a time to live needs format 4",
+    });
+  }
 });
 
 test("the decoders that 0.2.0 has published know what they knew then", () => {

@@ -75,9 +75,6 @@ export function decodeStoreCommand(bytes: Uint8Array, mode?: ValueMode): StoreCo
   try {
     const format = reader.number();
     const steps = reader.rest(() => checkStep(stepFrom(reader, format)));
-    if (format < 4 && steps.some((step) => step.kind === "write" && hasTtl(step.operation))) {
-      throw malformed("a put with a time to live needs format 4");
-    }
     return { kind: "steps", steps };
   } catch (error) {
     if (!(error instanceof RaftError)) throw error;

@@ -8,29 +8,33 @@ import { entryFrom, leaseIdFrom, malformed, type Reader, stringFrom, valueFrom }
 import type { Writer } from "./writer.ts";
 
 const kinds = ["put", "delete", "range", "transaction", "expiring-put"] as const;
+const putPlace = kinds.indexOf("put");
+const deletePlace = kinds.indexOf("delete");
+const rangePlace = kinds.indexOf("range");
+const transactionPlace = kinds.indexOf("transaction");
 const expiringPlace = kinds.indexOf("expiring-put");
 
 /** Writes an operation that has been checked. */
 export function writeOperation(writer: Writer, operation: Operation): void {
-  if (operation.kind === "put" && operation.ttlMs !== undefined) {
-    writer.number(expiringPlace).bytes(operation.key).bytes(operation.value);
-    writer.number(operation.ttlMs).flag(operation.keepValue).flag(operation.previous);
-    return;
-  }
-  writer.number(kinds.indexOf(operation.kind));
   switch (operation.kind) {
     case "put":
-      writer.bytes(operation.key).bytes(operation.value);
-      writer.lease(operation.lease ?? noLease);
-      writer.flag(operation.keepValue).flag(operation.keepLease).flag(operation.previous);
+      if (operation.ttlMs === undefined) {
+        writer.number(putPlace).bytes(operation.key).bytes(operation.value);
+        writer.lease(operation.lease ?? noLease);
+        writer.flag(operation.keepValue).flag(operation.keepLease).flag(operation.previous);
+      } else {
+        writer.number(expiringPlace).bytes(operation.key).bytes(operation.value);
+        writer.number(operation.ttlMs).flag(operation.keepValue).flag(operation.previous);
+      }
       break;
     case "delete":
-      writeRange(writer, operation).flag(operation.previous);
+      writeRange(writer.number(deletePlace), operation).flag(operation.previous);
       break;
     case "range":
-      writeRequest(writer, operation);
+      writeRequest(writer.number(rangePlace), operation);
       break;
     case "transaction":
+      writer.number(transactionPlace);
       writer.list(operation.comparisons, (comparison) => writeComparison(writer, comparison));
       writer.list(operation.success, (inner) => writeOperation(writer, inner));
       writer.list(operation.failure, (inner) => writeOperation(writer, inner));
@@ -38,8 +42,12 @@ export function writeOperation(writer: Writer, operation: Operation): void {
   }
 }
 
-/** The next operation. `room` limits its lists, and with them how deep it is nested. */
-export function operationFrom(reader: Reader, room: number = operationCountMax): Operation {
+/** The next operation in a command of `format`. `room` limits its lists, and so how deep it is nested. */
+export function operationFrom(
+  reader: Reader,
+  format: number,
+  room: number = operationCountMax,
+): Operation {
   const kind = reader.choice(kinds);
   switch (kind) {
     case "put":
@@ -53,6 +61,7 @@ export function operationFrom(reader: Reader, room: number = operationCountMax):
         previous: reader.flag(),
       };
     case "expiring-put":
+      if (format < 4) throw malformed("a put with a time to live needs format 4");
       return {
         kind: "put",
         key: stringFrom(reader),
@@ -69,41 +78,42 @@ export function operationFrom(reader: Reader, room: number = operationCountMax):
       return {
         kind,
         comparisons: reader.list(() => comparisonFrom(reader), room),
-        success: reader.list(() => operationFrom(reader, room - 1), room),
-        failure: reader.list(() => operationFrom(reader, room - 1), room),
+        success: reader.list(() => operationFrom(reader, format, room - 1), room),
+        failure: reader.list(() => operationFrom(reader, format, room - 1), room),
       };
   }
 }
 
 /** The next operation, which must be a transaction. */
-export function transactionFrom(reader: Reader): Operation & { readonly kind: "transaction" } {
-  const operation = operationFrom(reader);
+export function transactionFrom(
+  reader: Reader,
+  format: number,
+): Operation & { readonly kind: "transaction" } {
+  const operation = operationFrom(reader, format);
   if (operation.kind !== "transaction") throw malformed("this step needs a transaction");
   return operation;
 }
 
 /** Writes what an operation did. */
 export function writeOperationResult(writer: Writer, result: OperationResult): void {
-  const lease = result.kind === "put" ? result.lease : undefined;
-  if (lease === undefined) writer.number(kinds.indexOf(result.kind));
-  else writer.number(expiringPlace).number(numberOfLease(lease));
   switch (result.kind) {
     case "put":
+      if (result.lease === undefined) writer.number(putPlace);
+      else writer.number(expiringPlace).number(numberOfLease(result.lease));
       writer.flag(result.previous !== undefined);
       if (result.previous !== undefined) writer.entry(result.previous, result.previous.value);
       break;
     case "delete":
-      writer
-        .number(result.count)
-        .list(result.previous, (entry) => writer.entry(entry, entry.value));
+      writer.number(deletePlace).number(result.count);
+      writer.list(result.previous, (entry) => writer.entry(entry, entry.value));
       break;
     case "range":
-      writer.list(result.entries, (entry) => writer.entry(entry, entry.value));
+      writer.number(rangePlace).list(result.entries, (entry) => writer.entry(entry, entry.value));
       writer.flag(result.more).flag(result.count !== undefined);
       if (result.count !== undefined) writer.number(result.count);
       break;
     case "transaction":
-      writer.flag(result.succeeded);
+      writer.number(transactionPlace).flag(result.succeeded);
       writer.list(result.results, (inner) => writeOperationResult(writer, inner));
       break;
   }

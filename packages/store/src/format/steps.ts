@@ -152,7 +152,7 @@ const steps: { readonly [Kind in Action["kind"]]: Definition<Of<Kind>> } = {
     format: 2,
     check: ({ operation }) => checkOperation(operation),
     write: (writer, { operation }) => writeOperation(writer, operation),
-    read: (reader) => ({ kind: "write", operation: operationFrom(reader) }),
+    read: (reader, format) => ({ kind: "write", operation: operationFrom(reader, format) }),
     rights: {
       checkKeys: (view, caller, step, slicer) =>
         guardOperation(view, caller, step.operation, slicer),
@@ -295,13 +295,19 @@ const variants: Record<"overlapping" | "series" | "bounded", Definition<Action>>
     ...steps.write,
     code: 0x10,
     format: 3,
-    read: (reader) => ({ kind: "write", operation: overlapping(transactionFrom(reader)) }),
+    read: (reader, format) => ({
+      kind: "write",
+      operation: overlapping(transactionFrom(reader, format)),
+    }),
   },
   series: {
     ...steps.write,
     code: 0x11,
     format: 3,
-    read: (reader) => ({ kind: "write", operation: series(transactionFrom(reader)) }),
+    read: (reader, format) => ({
+      kind: "write",
+      operation: series(transactionFrom(reader, format)),
+    }),
   },
   bounded: {
     ...steps.increment,
@@ -311,22 +317,26 @@ const variants: Record<"overlapping" | "series" | "bounded", Definition<Action>>
   },
 };
 
-const byCode = new Map<number, Definition<Action>>(
-  Object.values({ ...steps, ...variants }).map((definition) => [definition.code, definition]),
+const definitions: readonly Definition<Action>[] = Object.values({ ...steps, ...variants });
+/** Every code is below 128, since `isUnsupported` takes it for one byte. */
+const byCode = Array.from({ length: 128 }, (_, code) =>
+  definitions.find((one) => one.code === code),
 );
 
 /** Returns the definition of `step`, which need not have been checked. */
 export function definitionOf(step: Action): Definition<Action> {
-  if (step.kind === "increment") return isBounded(step) ? variants.bounded : steps.increment;
-  if (step.kind !== "write") return steps[step.kind];
-  if (step.operation?.kind !== "transaction") return steps.write;
-  if (isSeries(step.operation)) return variants.series;
-  return mayOverlap(step.operation) ? variants.overlapping : steps.write;
+  const { kind } = step;
+  if (kind === "increment") return isBounded(step) ? variants.bounded : steps.increment;
+  if (kind !== "write") return steps[kind];
+  const { operation } = step;
+  if (operation?.kind !== "transaction") return steps.write;
+  if (isSeries(operation)) return variants.series;
+  return mayOverlap(operation) ? variants.overlapping : steps.write;
 }
 
 /** Returns the definition of the step that begins with `code`, if `format` has one. */
 export function definitionIn(format: number, code: number): Definition<Action> | undefined {
-  const definition = byCode.get(code);
+  const definition = byCode[code];
   return definition !== undefined && definition.format <= format ? definition : undefined;
 }
 
