@@ -35,6 +35,15 @@ interface Node<Item extends Keyed> extends Leaf<Item> {
   stamp: number;
 }
 
+/** An item that is being set, with what it does to the summaries above it. */
+interface Setting<Item> {
+  readonly item: Item;
+  /** Whether the tree has no item with its key. */
+  readonly isNew: boolean;
+  readonly growth: number;
+  readonly stamp: number;
+}
+
 const widthMax = 64;
 const counting: Measure<unknown> = { weightOf: () => 1, stampOf: () => 0 };
 
@@ -76,7 +85,7 @@ export class Tree<Item extends Keyed> {
   }
 
   get(key: string): Item | undefined {
-    if (key === this.#sought) return this.#found;
+    if (this.#sought !== undefined && key === this.#sought) return this.#found;
     let node = this.#root;
     let depth = 0;
     for (; node.children !== undefined; depth++) {
@@ -92,10 +101,12 @@ export class Tree<Item extends Keyed> {
 
   /** Adds `item`, in place of any that has its key. */
   set(item: Item): void {
-    this.#seekToChange(item.key);
+    const old = this.#seekToChange(item.key);
+    const measure = this.#measure;
+    const growth = measure.weightOf(item) - (old === undefined ? 0 : measure.weightOf(old));
     const root = this.#own(this.#root);
     this.#root = root;
-    this.#set(root, item, 0);
+    this.#set(root, { item, isNew: old === undefined, growth, stamp: measure.stampOf(item) }, 0);
     if (widthOf(root) <= widthMax) return;
     const right = this.#split(root);
     this.#root = this.#newNode(["", firstKeyOf(right)], [], [root, right]);
@@ -128,33 +139,23 @@ export class Tree<Item extends Keyed> {
     return walk.from < walk.to ? walkBelow(this.#root, walk, true, true) : [];
   }
 
-  /** Leaves the way to `key` in `#path`, for a change after which it is no longer valid. */
-  #seekToChange(key: string): void {
-    this.get(key);
+  /** Like `get`, for a change that follows `#path`, and after which that is no longer valid. */
+  #seekToChange(key: string): Item | undefined {
+    const item = this.get(key);
     this.#sought = this.#found = undefined;
+    return item;
   }
 
-  /** Returns by how much the weight grew. */
-  #set(node: Node<Item>, item: Item, depth: number): number {
+  #set(node: Node<Item>, setting: Setting<Item>, depth: number): void {
     const place = this.#path[depth] ?? 0;
-    let growth: number;
-    if (node.children === undefined) {
-      growth = this.#measure.weightOf(item);
-      const old = itemAt(node, place, item.key);
-      if (old === undefined) insertItem(node, place, item);
-      else {
-        growth -= this.#measure.weightOf(old);
-        node.items[place] = item;
-      }
-    } else {
-      const child = this.#own(at(node.children, place));
-      node.children[place] = child;
-      growth = this.#set(child, item, depth + 1);
+    if (node.children !== undefined) {
+      const child = this.#ownChild(node.children, place);
+      this.#set(child, setting, depth + 1);
       this.#narrow(node.keys, node.children, place);
-    }
-    node.weight += growth;
-    node.stamp = Math.max(node.stamp, this.#measure.stampOf(item));
-    return growth;
+    } else if (setting.isNew) insertItem(node, place, setting.item);
+    else node.items[place] = setting.item;
+    node.weight += setting.growth;
+    if (setting.stamp > node.stamp) node.stamp = setting.stamp;
   }
 
   /** Deletes those of `items` from `first` on that share a leaf. Returns how many they are. */
@@ -168,8 +169,7 @@ export class Tree<Item extends Keyed> {
       }
       return count;
     }
-    const child = this.#own(at(node.children, place));
-    node.children[place] = child;
+    const child = this.#ownChild(node.children, place);
     node.weight -= child.weight;
     const count = this.#delete(child, items, first, depth + 1);
     node.weight += child.weight;
@@ -214,6 +214,11 @@ export class Tree<Item extends Keyed> {
     node.children = children?.slice(0, half);
     node.weight -= right.weight;
     return right;
+  }
+
+  #ownChild(children: Node<Item>[], place: number): Node<Item> {
+    const child = at(children, place);
+    return child.owner === this.#owner ? child : (children[place] = this.#own(child));
   }
 
   #own(node: Node<Item>): Node<Item> {
