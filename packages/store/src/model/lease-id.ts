@@ -39,7 +39,7 @@ function idOf(first: number, second: number): LeaseId {
   return [first, second].map((half) => half.toString(16).padStart(8, "0")).join("");
 }
 
-/** The character codes of an id that is being made. */
+/** The character codes of the id that was made last. */
 const codes = Array.from("7f00000000000000", (digit) => digit.charCodeAt(0));
 
 /** The id that was made last. A put asks for its number several times, and parsing costs as much as making. */
@@ -49,11 +49,8 @@ const newest = { id: "", number: 0 };
 export function numberedLeaseId(number: number): LeaseId {
   // `toString` is slow for large numbers, and joined strings would take twice the memory.
   const high = Math.floor(number / 2 ** 28);
-  const low = number - high * 2 ** 28;
-  for (let place = 0; place < 7; place++) {
-    codes[8 - place] = codeOfDigit((high >> (4 * place)) & 0xf);
-    codes[15 - place] = codeOfDigit((low >> (4 * place)) & 0xf);
-  }
+  if (high !== Math.floor(newest.number / 2 ** 28)) setDigits(2, high);
+  setDigits(9, number - high * 2 ** 28);
   newest.number = number;
   return (newest.id = String.fromCharCode(...codes));
 }
@@ -79,6 +76,13 @@ export function firstNumberFrom(text: string): number {
     else high = middle;
   }
   return low;
+}
+
+/** Writes `half`, which has 28 bits, into the seven `codes` from `start` on. */
+function setDigits(start: number, half: number): void {
+  for (let place = 0; place < 7; place++) {
+    codes[start + 6 - place] = codeOfDigit((half >> (4 * place)) & 0xf);
+  }
 }
 
 function codeOfDigit(digit: number): number {

@@ -1,8 +1,8 @@
 import { assert, at, lastOf } from "@quorate/core";
 import type { ByteString } from "../model/bytes.ts";
-import type { LeaseId } from "../model/keys.ts";
+import { type LeaseId, noLease } from "../model/keys.ts";
 import { numberedLeaseId, numberOfLease } from "../model/lease-id.ts";
-import { counted } from "../model/numbers.ts";
+import { counted, small } from "../model/numbers.ts";
 import type { Keyed } from "../tree/leaf.ts";
 import { Hash, HashSum } from "./hash.ts";
 
@@ -77,7 +77,7 @@ export class ImplicitLeases<Item extends Keyed> {
   #chunks: Chunk<Item>[] = [];
   #ownsChunks = true;
   /** The lease that was found last, and where it is. A lease is often used right after it was found. */
-  #foundId: LeaseId | undefined;
+  #foundId: LeaseId = noLease;
   #place = 0;
   #slot = 0;
 
@@ -92,6 +92,7 @@ export class ImplicitLeases<Item extends Keyed> {
   }
 
   has(id: LeaseId): boolean {
+    if (id === noLease) return false;
     if (id === this.#foundId) return true;
     const number = this.count === 0 ? 0 : numberOfLease(id);
     if (number === 0) return false;
@@ -151,7 +152,7 @@ export class ImplicitLeases<Item extends Keyed> {
     if (!this.has(id)) return;
     const chunk = this.#own(this.#place);
     const slot = this.#slot;
-    this.#foundId = undefined;
+    this.#foundId = noLease;
     this.#vacate(chunk, slot);
     // The number of a lease that a failed transaction has begun is used again.
     const isLast = slot === chunk.items.length - 1;
@@ -172,9 +173,9 @@ export class ImplicitLeases<Item extends Keyed> {
         const item = chunk.items[slot];
         if (item === undefined || endAt(chunk, slot) !== Infinity) continue;
         const endsAt = startMs + ttlAt(chunk, slot);
-        this.#count(chunk, slot, -1);
+        this.hashes.count(hashAt(chunk, slot), -1);
         chunk.fields[fieldCount * slot + 2] = endsAt;
-        this.#count(chunk, slot, 1);
+        this.hashes.count(hashAt(chunk, slot), 1);
         this.#noteEnd(chunk, endsAt);
         if (isAttached(item)) onDated?.(item);
       }
@@ -189,7 +190,7 @@ export class ImplicitLeases<Item extends Keyed> {
   removeEnding(untilMs: number, countMax: number, onlyWindows: boolean): Item[] {
     const ended: Item[] = [];
     const sparse: number[] = [];
-    this.#foundId = undefined;
+    this.#foundId = noLease;
     for (let place = 0; place < this.#chunks.length && ended.length < countMax; place++) {
       let chunk = at(this.#chunks, place);
       if (earliestEndOf(chunk) > untilMs) continue;
@@ -284,16 +285,12 @@ export class ImplicitLeases<Item extends Keyed> {
 
   /** Adds the lease in `slot` to the totals if `sign` is 1, and removes it if it is -1. */
   #count(chunk: Chunk, slot: number, sign: number): void {
-    const endsAt = endAt(chunk, slot);
-    const hash = new Hash().number(numberAt(chunk, slot)).number(ttlAt(chunk, slot));
-    if (endsAt !== Infinity) hash.number(endsAt);
     if (isWindowAt(chunk, slot)) {
-      hash.word(1);
       this.windowCount += sign;
       this.windowKeyBytes = counted(this.windowKeyBytes, keyAt(chunk, slot).length, sign);
     }
     this.count += sign;
-    this.hashes.count(hash, sign);
+    this.hashes.count(hashAt(chunk, slot), sign);
   }
 
   /** Removes the lease in `slot`. */
@@ -367,7 +364,7 @@ function joined<Item extends Keyed>(owner: object, parts: readonly Chunk<Item>[]
       const item = part.items[slot];
       if (item === undefined) continue;
       items.push(item);
-      for (let field = 0; field < fieldCount; field++) fields.push(fieldAt(part, slot, field));
+      fields.push(fieldAt(part, slot, 0), fieldAt(part, slot, 1), fieldAt(part, slot, 2));
     }
   }
   const endsAtMin = Math.min(...parts.map(earliestEndOf));
@@ -392,8 +389,13 @@ function earliestEndOf(chunk: Chunk): number {
 
 /** The first slot whose number is not less than `number`. */
 function slotFor(chunk: Chunk, number: number): number {
-  let low = 0;
-  for (let high = chunk.items.length; low < high;) {
+  const { length } = chunk.items;
+  if (length === 0) return 0;
+  // Each number exceeds the one before it by at least 1, and often by no more. So the distances from the
+  // first and the last number leave few slots to search.
+  const clamped = (slot: number): number => small(Math.max(0, Math.min(length, slot)));
+  let low = clamped(length - 1 - (numberAt(chunk, length - 1) - number));
+  for (let high = clamped(number - numberAt(chunk, 0)); low < high;) {
     const middle = (low + high) >> 1;
     if (numberAt(chunk, middle) < number) low = middle + 1;
     else high = middle;
@@ -410,6 +412,14 @@ function leaseAt(chunk: Chunk, slot: number): ImplicitLease {
     isWindow: isWindowAt(chunk, slot),
     endsAt: endAt(chunk, slot),
   };
+}
+
+/** What the lease in `slot` adds to a digest. */
+function hashAt(chunk: Chunk, slot: number): Hash {
+  const endsAt = endAt(chunk, slot);
+  const hash = new Hash().number(numberAt(chunk, slot)).number(ttlAt(chunk, slot));
+  if (endsAt !== Infinity) hash.number(endsAt);
+  return isWindowAt(chunk, slot) ? hash.word(1) : hash;
 }
 
 /** Whether the content of a slot is the version of a key. */
