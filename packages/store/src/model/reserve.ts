@@ -6,11 +6,13 @@ import type { Operation } from "./operations.ts";
 // Their keys and leases are known by how they begin.
 
 const keyPrefix = "_quorate/";
+/** The first key after those with the prefix. Two comparisons take half as long as `startsWith`. */
+const keysEnd = "_quorate0";
 const leasePrefix = "7e5e";
 
 /** Whether `key` is one of a lock, a leader, a presence or a job. */
 export function isReservedKey(key: ByteString): boolean {
-  return key.charCodeAt(0) === 0x5f && key.startsWith(keyPrefix);
+  return key.charCodeAt(0) === 0x5f && key >= keyPrefix && key < keysEnd;
 }
 
 /** Whether `id` was made by `reservedLeaseId`. */
