@@ -24,10 +24,11 @@ export class Writer {
   /** A varint. Below 128, that is one byte. */
   number(value: number): this {
     this.#reserve(8);
-    for (; value > 0x7f; value = Math.floor(value / 0x80)) {
-      this.#bytes[this.length++] = value | 0x80;
-    }
-    this.#bytes[this.length++] = value;
+    const bytes = this.#bytes;
+    let at = this.length;
+    for (; value > 0x7f; value = Math.floor(value / 0x80)) bytes[at++] = value | 0x80;
+    bytes[at] = value;
+    this.length = at + 1;
     return this;
   }
 
@@ -83,7 +84,10 @@ export class Writer {
   }
 
   #reserve(count: number): void {
-    if (this.length + count <= this.#bytes.length) return;
+    if (this.length + count > this.#bytes.length) this.#grow(count);
+  }
+
+  #grow(count: number): void {
     const larger = new Uint8Array(2 * this.length + count + 64);
     larger.set(this.#bytes.subarray(0, this.length));
     this.#bytes = larger;

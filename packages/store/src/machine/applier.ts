@@ -297,8 +297,9 @@ export class Applier {
 
   /** Promotes the leases that the puts on any branch name, since a put attaches only to a granted one. */
   #promoteNamed(operation: Operation): void {
-    if (operation.kind === "put") this.#promote(operation.lease ?? noLease);
-    if (operation.kind !== "transaction") return;
+    const { kind } = operation;
+    if (kind === "put") this.#promote(operation.lease ?? noLease);
+    if (kind !== "transaction") return;
     for (const inner of operation.success) this.#promoteNamed(inner);
     for (const inner of operation.failure) this.#promoteNamed(inner);
   }

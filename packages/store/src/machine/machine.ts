@@ -269,7 +269,8 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     const results: Uint8Array[] = [];
     for (const entry of entries) {
       if (this.#slicer.spend(4 + (entry.data.length >> 8))) yield;
-      results.push(yield* this.#applier.apply(entry));
+      const result = yield* this.#applier.apply(entry);
+      results.push(result);
     }
     this.#appliedIndex = lastOf(entries)?.index ?? this.#appliedIndex;
     this.#settle();

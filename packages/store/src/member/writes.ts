@@ -192,7 +192,7 @@ export class Writes {
       options,
       timeoutMs,
       scope,
-      format: formatOf(step),
+      format: 2,
       demand: this.#demandOf(step),
       isOfClients: step.caller !== undefined,
       mayEndEarly: false,

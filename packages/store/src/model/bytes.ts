@@ -23,7 +23,7 @@ export function byteStringAt(bytes: Uint8Array, start: number, end: number): Byt
   if (length === 0) return "";
   if (length < scratch.length) {
     const codes = (scratch[length] ??= Array.from({ length }, () => 0));
-    for (let at = 0; at < length; at++) codes[at] = bytes[start + at] ?? 0;
+    for (let at = 0; at < codes.length; at++) codes[at] = bytes[start + at] ?? 0;
     return String.fromCharCode(...codes);
   }
   const parts: unknown[] = [];

@@ -174,8 +174,9 @@ export function mayPut(operation: Operation): boolean {
 
 /** Whether `operation` has a put with a time to live, on any of its branches. */
 export function hasTtl(operation: Operation): boolean {
-  if (operation.kind === "put") return operation.ttlMs !== undefined;
-  if (operation.kind !== "transaction") return false;
+  const { kind } = operation;
+  if (kind === "put") return operation.ttlMs !== undefined;
+  if (kind !== "transaction") return false;
   return operation.success.some(hasTtl) || operation.failure.some(hasTtl);
 }
 

@@ -101,12 +101,13 @@ export function checkRangeRequest(request: RangeRequest): void {
 
 /** Checks a range. Its ends may be one byte longer than a key, so that it can begin after any key. */
 export function checkRange(range: KeyRange): void {
-  if (range?.end === undefined) {
+  const end = range?.end;
+  if (end === undefined) {
     checkKey(range?.key);
     return;
   }
   checkString("the start of a range", range.key, keyBytesMax + 1);
-  if (range.end !== endOfKeys) checkString("the end of a range", range.end, keyBytesMax + 1);
+  if (end !== endOfKeys) checkString("the end of a range", end, keyBytesMax + 1);
 }
 
 /** Checks a key. */
@@ -242,7 +243,8 @@ type Write = KeyRange & { readonly kind: "put" | "delete" };
 
 /** How many puts and deletes can happen together in `operation`. */
 function writeCountOf(operation: Operation): number {
-  if (operation.kind !== "transaction") return operation.kind === "range" ? 0 : 1;
+  const { kind } = operation;
+  if (kind !== "transaction") return kind === "range" ? 0 : 1;
   return Math.max(operation.success.reduce(addWrites, 0), operation.failure.reduce(addWrites, 0));
 }
 

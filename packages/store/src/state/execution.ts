@@ -43,8 +43,9 @@ export class Execution {
    * Returns undefined for any other operation.
    */
   atOnce(operation: Operation): OperationResult | undefined {
-    if (operation.kind === "put") return this.put(operation);
-    if (operation.kind !== "delete" || operation.end !== undefined) return undefined;
+    const { kind } = operation;
+    if (kind === "put") return this.put(operation);
+    if (kind !== "delete" || operation.end !== undefined) return undefined;
     const old = currentOf(this.#state, operation.key);
     const previous: KeyValue[] = [];
     if (old !== undefined) this.#remove(old, operation, previous);
@@ -72,7 +73,8 @@ export class Execution {
   /** Chooses all branches before anything changes. */
   *#decide(transaction: TransactionOperation): Work {
     const holds = yield* allHold(this.#state, transaction, this.#slicer);
-    (this.#decisions ??= []).push(holds);
+    if (this.#decisions === undefined) this.#decisions = [holds];
+    else this.#decisions.push(holds);
     for (const operation of holds ? transaction.success : transaction.failure) {
       if (operation.kind === "transaction") yield* this.#decide(operation);
     }
@@ -89,7 +91,8 @@ export class Execution {
     const succeeded = this.#decisions?.[this.#begunCount++] === true;
     const results: OperationResult[] = [];
     for (const inner of succeeded ? transaction.success : transaction.failure) {
-      results.push(this.atOnce(inner) ?? (yield* this.#perform(inner)));
+      const result = this.atOnce(inner) ?? (yield* this.#perform(inner));
+      results.push(result);
       if (this.#slicer.spend(1)) yield;
     }
     return { kind: "transaction", succeeded, results };

@@ -116,7 +116,8 @@ export class Values {
 
   #pack(holder: Holder, value: Bytes): void {
     const page = this.#pageFor(value.length);
-    const slot = page.holders.push(holder) - 1;
+    const slot = page.holders.length;
+    page.holders[slot] = holder;
     const start = page.startOf(slot);
     copyBytes(value, page.bytes, start);
     page.bounds.push(start + value.length);

@@ -134,6 +134,7 @@ export class WatchHub implements WatcherDeps {
   }
 
   onSettled(): void {
+    if (this.#joining.size === 0) return;
     for (const watcher of this.#joining) this.listen(watcher);
   }
 
