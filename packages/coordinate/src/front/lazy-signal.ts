@@ -33,7 +33,8 @@ export class LazySignal implements AbortSignalLike {
   }
 
   addEventListener(_type: "abort", listener: () => void): void {
-    this.#listeners = [...this.#listeners, listener];
+    const listeners = this.#listeners;
+    this.#listeners = listeners.length === 0 ? [listener] : [...listeners, listener];
   }
 
   removeEventListener(_type: "abort", listener: () => void): void {

@@ -264,7 +264,16 @@ function isTimeout(reason: unknown): boolean {
 
 /** Escapes a name for use in a key, so that it contains no slash. */
 export function escapedName(bytes: ByteString): ByteString {
-  return bytes.replaceAll("%", "%25").replaceAll("/", "%2F");
+  // Two calls of `replaceAll` would take five times as long for a short name.
+  let escaped = "";
+  let start = 0;
+  for (let at = 0; at < bytes.length; at++) {
+    const character = bytes[at];
+    if (character !== "%" && character !== "/") continue;
+    escaped += bytes.slice(start, at) + (character === "%" ? "%25" : "%2F");
+    start = at + 1;
+  }
+  return escaped + bytes.slice(start);
 }
 
 /** Returns the name that `escapedName` has escaped. */

@@ -79,8 +79,9 @@ export class Queues {
    * wait.
    */
   take(request: QueueRequest, options: CallOptions): Promise<KeyClaim | undefined> {
+    // Unlike a template, `join` makes a flat string, which is faster to check and to copy.
     const keyFor = (lease: LeaseId): ByteString =>
-      `${request.prefix}${this.#timeText()}-${lease}-${sortable(++this.#serial)}`;
+      [request.prefix + this.#timeText(), lease, sortable(++this.#serial)].join("-");
     const establish = (claim: KeyClaim): Promise<boolean> => this.#enter(request, claim);
     const obstacle = (): Obstacle => this.#obstacle(request);
     const { subject, ttlMs, outlastsExit, activity } = request;
@@ -197,7 +198,8 @@ export class Queues {
     const line = this.#lines.get(name) ?? [];
     this.#lines.set(name, line);
     const aheadCount = line.findLastIndex(({ claim }) => claim.revision < place.claim.revision) + 1;
-    line.splice(aheadCount, 0, place);
+    if (aheadCount === line.length) line.push(place);
+    else line.splice(aheadCount, 0, place);
     let isInLine = true;
     const leave = (): void => {
       if (!isInLine) return;
