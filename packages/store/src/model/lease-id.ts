@@ -57,8 +57,8 @@ export function numberedLeaseId(number: number): LeaseId {
 
 /** The number from which `numberedLeaseId` makes `id`, or 0 if there is none. */
 export function numberOfLease(id: LeaseId): number {
+  if (id.length !== 16 || id.charCodeAt(1) !== 0x66 || id.charCodeAt(0) !== 0x37) return 0;
   if (id === newest.id) return newest.number;
-  if (id.length !== 16 || id.charCodeAt(0) !== 0x37 || id.charCodeAt(1) !== 0x66) return 0;
   let number = 0;
   for (let at = 2; at < 16; at++) {
     const code = id.charCodeAt(at);
