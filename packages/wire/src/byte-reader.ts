@@ -1,5 +1,5 @@
 import { at } from "@quorate/core";
-import { viewOf } from "./protobuf.ts";
+import { viewOf, withItem } from "./protobuf.ts";
 
 /** What a `ByteReader` needs to know about the format that it reads. */
 export interface ByteFormat {
@@ -95,16 +95,16 @@ export class ByteReader<Format extends ByteFormat = ByteFormat> {
 
   /** Reads a count, and that many items with `next`. The default limit allows for one byte per item. */
   list<Item>(next: () => Item, countMax: number = this.left): Item[] {
-    const items: Item[] = [];
-    for (let count = this.number(countMax); count > 0; count--) items.push(next());
-    return items;
+    let items: Item[] | undefined;
+    for (let count = this.number(countMax); count > 0; count--) items = withItem(items, next());
+    return items ?? [];
   }
 
   /** Reads items with `next` up to the end of the bytes. */
   rest<Item>(next: () => Item): Item[] {
-    const items: Item[] = [];
-    while (this.left > 0) items.push(next());
-    return items;
+    let items: Item[] | undefined;
+    while (this.left > 0) items = withItem(items, next());
+    return items ?? [];
   }
 
   /** Passes over `count` bytes, and returns the offset at which they begin. */

@@ -25,8 +25,8 @@ export function encodeRecord(values: readonly FieldValue[]): Uint8Array[] {
     if (value !== undefined) copiedBytes += 1 + copiedBytesOf(value);
   }
   const writer = new ChunkWriter(copiedBytes, referenceBytesMin);
-  for (const [position, value] of values.entries()) {
-    const number = position + 1;
+  for (let number = 1; number <= values.length; number++) {
+    const value = values[number - 1];
     if (typeof value === "number") {
       writer.field(tagOf(number, wireVarint), value);
     } else if (value !== undefined) {
