@@ -177,6 +177,7 @@ test("a node whose database is ahead of its log names the log that was lost", as
   await cluster.until(() => start.isSettled);
   expect(start.error.code).toBe("log_lost");
   expect(start.error.message).toContain("log");
+  expect(start.error.message).toContain("a new node or a restored backup needs an empty database");
   await cluster.close();
 });
 

@@ -295,7 +295,7 @@ function checkHolds({ base, outline, entries }: Storage, appliedIndex: LogIndex)
     "log_lost",
     `the state machine has applied entry ${appliedIndex}, but the log ends with ${lastIndex}: the log ` +
       `was lost, or belongs to another node; a node that lost its log must not come back under the ` +
-      "same id, and a restored backup needs an empty database",
+      "same id, and a new node or a restored backup needs an empty database",
   );
 }
 

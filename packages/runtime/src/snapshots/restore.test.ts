@@ -90,6 +90,9 @@ test("restoreAtStart refuses a state machine that lost the state it kept", async
       code: "snapshot_failed",
     });
   }
+  await expect(restoreAtStart({ snapshots: newDurable(0) }, store)).rejects.toThrow(
+    "replace this node by one with a new id",
+  );
 });
 
 test("restoreAtStart lets go of a snapshot that the state machine did not read to its end", async () => {

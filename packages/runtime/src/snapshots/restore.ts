@@ -105,9 +105,13 @@ export async function restoreAtStart(
     );
   }
   if (newest.external) {
-    const has = snapshots.kind === "durable" ? `has ${appliedIndex}` : "stores nothing itself";
+    const trouble =
+      snapshots.kind === "durable"
+        ? `has ${appliedIndex}: the state was lost. Check the path of its database. If the database is ` +
+          "gone, replace this node by one with a new id, an empty data directory and an empty database"
+        : "stores nothing itself: the state was lost";
     throw failed(
-      `the state machine must store the state up to entry ${index} itself, but ${has}: the state was lost`,
+      `the state machine must store the state up to entry ${index} itself, but ${trouble}`,
     );
   }
   const chunks = chunksOf(store, newest);
