@@ -90,7 +90,7 @@ export interface StartOptions<Query, Answer> extends Omit<
   /**
    * Called for connections refused by either side, once per distinct reason. Must not throw.
    *
-   * @default refusals go to `onError`
+   * @default refusals go to `onError`; with `discover`, only those at an address that discovery names
    */
   readonly onRefused?: ((refusal: RefusedConnection) => void) | undefined;
 
