@@ -101,8 +101,9 @@ longTest("the survivor of three says who is missing for a majority, and what to 
     ),
   );
   expect(lines[1]).toBe(
-    `  to do: Start any 1 of nodes ${missing.join(", ")}, or fix the connection. No data is lost as long ` +
-      `as the disks of a majority come back.`,
+    `  to do: Start any 1 of nodes ${missing.join(", ")} with the old data directory, or fix the ` +
+      "connection. No data is lost as long as the disks of a majority come back. If the disks of a " +
+      "majority are gone for good, replacing members cannot help: use quorate recover.",
   );
   // The log has the same words, once; and tells when it is over.
   await until("it is logged", () => survivor.hasLogged('"code":"no_majority"'));

@@ -83,6 +83,8 @@ test("around a member that came back empty, no remedy blames the network or a ru
     expect(remedy).toMatch(/was refused: fix the cause that the refusal names/);
     expect(remedy).not.toMatch(/Start|Fix the network/);
   }
+  // The refusal advises a replacement, which takes a majority.
+  expect(remedies[0]).toMatch(/If the disks of a majority are gone for good, .* quorate recover/);
   await cluster.close();
 });
 
@@ -101,8 +103,9 @@ test("the survivor of three says that no majority is there, who is missing, sinc
       `1 of 3 voters, and 2 are needed. Missing: node ${first}, not connected for 12 s: killed; ` +
       `node ${second}, not connected for 12 s: killed.`,
     remedy:
-      `Start any 1 of nodes ${first}, ${second}, or fix the connection. No data is lost as long as the ` +
-      `disks of a majority come back.`,
+      `Start any 1 of nodes ${first}, ${second} with the old data directory, or fix the connection. No ` +
+      "data is lost as long as the disks of a majority come back. If the disks of a majority are gone for good, " +
+      "replacing members cannot help: use quorate recover.",
     peers: all,
   };
   expect(found(leader)).toEqual([expected]);
@@ -134,8 +137,8 @@ test("without either majority of a joint configuration, some of each are to be s
     });
     return explain({ ...leader.replica.status(), confState, peers })[0]?.remedy;
   };
-  expect(remedyOf([])).toMatch(/^Start any 1 of nodes 4, 5, and any 1 of nodes 6, 7, or fix/);
-  expect(remedyOf([4])).toMatch(/^Start any 1 of nodes 6, 7, or fix/);
+  expect(remedyOf([])).toMatch(/^Start any 1 of nodes 4, 5, and any 1 of nodes 6, 7 with the/);
+  expect(remedyOf([4])).toMatch(/^Start any 1 of nodes 6, 7 with the/);
   await cluster.close();
 });
 

@@ -125,14 +125,18 @@ function majorityRemedy(
     if (down.length === 0) return [];
     return needed < down.length ? `any ${needed} of ${nodes(down)}` : nodes(down);
   });
-  if (starts.length === 0) return refusalRemedy(refused);
-  const which = [...new Set(starts)].join(", and ");
-  const start =
+  // Instances have a finding of their own for a majority that is gone for good.
+  const lastResort =
     status.forming === undefined
-      ? `Start ${which}, or fix the connection. No data is lost as long as the disks of a majority ` +
-        `come back.`
-      : `Start ${which} with the old data directory, or fix the connection. A new instance cannot ` +
-        "become a voter while there is no leader.";
+      ? " If the disks of a majority are gone for good, replacing members cannot help: use quorate recover."
+      : "";
+  if (starts.length === 0) return refusalRemedy(refused) + lastResort;
+  const which = [...new Set(starts)].join(", and ");
+  const why =
+    status.forming === undefined
+      ? "No data is lost as long as the disks of a majority come back."
+      : "A new instance cannot become a voter while there is no leader.";
+  const start = `Start ${which} with the old data directory, or fix the connection. ${why}${lastResort}`;
   return refused.length === 0 ? start : `${refusalRemedy(refused)} ${start}`;
 }
 
