@@ -207,7 +207,11 @@ longTest(
       ],
       [["recover", "--into", into], 2, "required option '--data-dir <dir>' not specified"],
       [["recover", "--data-dir", left[0], "--into", directory], 2, "is not empty: it contains"],
-      [one, 1, "that is not the name of the group; nothing was done"],
+      [
+        one,
+        1,
+        "that is not the name of the group; nothing was done. Without a terminal, give --yes",
+      ],
     ] as const) {
       // Without --yes, it reads standard input.
       const { exit, stderr } = await (options.includes("--yes") ? runHere : run)(options);

@@ -124,8 +124,9 @@ async function recover(settings: RecoverSettings): Promise<number> {
   if (!yes) {
     const answer = await ask(`\nTo continue, type the name of the group, ${plan.oldClusterId}: `);
     if (answer !== plan.oldClusterId) {
+      const hint = process.stdin.isTTY ? "" : ". Without a terminal, give --yes";
       throw new CommandError(
-        "that is not the name of the group; nothing was done",
+        `that is not the name of the group; nothing was done${hint}`,
         exitStatus.refused,
       );
     }
