@@ -123,7 +123,7 @@ function sourceOf({ log, backup }: Newest): typeof unopened {
     source: `from the log of node ${id} at ${log.address}, which ends at index ${last.index}`,
     risk:
       `Writes that only the missing voters have are lost. Node ${id} has had no leader for at least ` +
-      `${span(leaderlessMs)}.`,
+      `${span(leaderlessMs)}. If its process was suspended, it has also missed the writes of that time.`,
   };
 }
 
