@@ -174,7 +174,7 @@ export const leadershipDays: Readonly<Record<string, Day>> = {
 
 const lasting = { at: "leader", afterMs: 1000, forMs: 25_000 } as const;
 
-/** Days with a fault that 0.8.0 gets over worse than 0.7.0 does. */
+/** Days with a fault that some version has got over worse than an earlier release does. */
 export const badDays: Readonly<Record<string, Day>> = {
   "leader-with-a-bad-sector": {
     ...three,
@@ -194,6 +194,32 @@ export const badDays: Readonly<Record<string, Day>> = {
         idleMs: 0,
         loads: [{ ...steady(100, 25), timeoutMs: 200, afterMs: lasting.afterMs }],
         fault: { ...lasting, kind: "overload" },
+      },
+    ],
+  },
+  "full-disk-without-snapshots": {
+    ...alone,
+    seed: 256_522_166,
+    roundTripMs: 2,
+    diskMBPerSecond: 50,
+    callMs: 100,
+    commandMs: 2,
+    phases: [
+      {
+        idleMs: 300,
+        loads: [
+          { ...burst(1000, 2000), timeoutMs: 30_000 },
+          { ...steady(5, 5), isRead: true },
+        ],
+      },
+      {
+        idleMs: 0,
+        loads: [
+          steady(2, 38),
+          { ...steady(2, 38), isRead: true },
+          { ...steady(1, 28), bytes: 100_000, timeoutMs: 30_000, shard: 0 },
+        ],
+        fault: { ...lasting, kind: "full-disk", afterMs: 3000 },
       },
     ],
   },

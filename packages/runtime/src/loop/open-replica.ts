@@ -233,6 +233,7 @@ function walOptionsOf<Query, Answer>(
     tailBytes: options.logTailBytes,
     now: () => options.clock.now(),
     keepsVersion3: () => options.stateMachine.mayGoBack?.() === true,
+    canCompact: options.stateMachine.snapshots !== undefined,
     ...(segmentBytes === undefined ? {} : { segmentBytes }),
   };
 }

@@ -105,6 +105,13 @@ export interface WalOptions {
    */
   readonly keepsVersion3?: () => boolean;
   /**
+   * Whether the log can ever be compacted. That of a state machine without snapshots cannot.
+   *
+   * @default true
+   * @internal
+   */
+  readonly canCompact?: boolean;
+  /**
    * Gives the time in milliseconds, with which the log fits the filling of new files to the rate of the disk.
    *
    * @internal
@@ -137,6 +144,7 @@ type WalSetup = Pick<
   | "incarnation"
   | "lengths"
   | "keepsVersion3"
+  | "canCompact"
   | "now"
   | "snapshots"
   | "reserve"
@@ -165,7 +173,7 @@ export async function openWal(disk: Disk, options: WalOptions): Promise<OpenedWa
 
 async function openGuarded(disk: Disk, options: WalOptions): Promise<OpenedWal> {
   const lengths = validateOptions(options);
-  const { identity, start, now, keepsVersion3 = () => false } = options;
+  const { identity, start, now, keepsVersion3 = () => false, canCompact } = options;
   const { log, found, reset } = await find(disk, options);
 
   for (const name of found.temporaries) await disk.remove(name);
@@ -176,7 +184,7 @@ async function openGuarded(disk: Disk, options: WalOptions): Promise<OpenedWal> 
   const incarnation = log.incarnation ?? options.incarnation.slice();
   const snapshots = new DiskSnapshotStore(disk, { identity, incarnation }, found.files, reserve);
   const setup = { disk, identity, incarnation, lengths, keepsVersion3, now, snapshots, reserve };
-  const wal = await createWal(setup, log, repaired);
+  const wal = await createWal({ canCompact, ...setup }, log, repaired);
   reserve.freeOther = () => wal.dropKept();
   if (options.reserveGrows === true) {
     // A snapshot is taken to be no longer than the one before it and the entries since.

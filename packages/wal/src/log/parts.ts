@@ -18,6 +18,8 @@ export interface WalParts {
   readonly now?: (() => number) | undefined;
   /** See `WalOptions.keepsVersion3`. */
   readonly keepsVersion3: () => boolean;
+  /** See `WalOptions.canCompact`. @internal */
+  readonly canCompact?: boolean | undefined;
   /** The segments that hold batches, in order. */
   readonly segments: Segment[];
   /** The file of the last segment, or undefined if there are no segments. */

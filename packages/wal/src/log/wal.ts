@@ -75,6 +75,7 @@ export class Wal {
   readonly #kept: KeptFiles;
   readonly #lengths: SegmentLengths;
   readonly #reserve: Pick<Reserve, "isWhole" | "spareBytes">;
+  readonly #canCompact: boolean;
   #hardState: HardState;
   #nextNumber: number;
   #buffer = new Uint8Array(0);
@@ -116,6 +117,7 @@ export class Wal {
     );
     this.#lengths = lengths;
     this.#reserve = parts.reserve;
+    this.#canCompact = parts.canCompact ?? true;
     this.#shape = parts.shape;
     this.#hardState = parts.hardState;
     this.#nextNumber = parts.nextNumber;
@@ -148,10 +150,12 @@ export class Wal {
    * Whether the next append begins a short segment if it can, even an append without content. That is so if
    * the disk is full and the last segment is sparse. Each batch in that file would take more of the room that
    * the reserve has left, and no compaction could free any of it.
+   *
+   * A log that is never compacted stays: it would free nothing, and the unused ends of short files waste room.
    * @internal
    */
   get isLeavingSparse(): boolean {
-    if (this.#reserve.isWhole) return false;
+    if (this.#reserve.isWhole || !this.#canCompact) return false;
     const last = lastOf(this.#segments);
     return last?.header.isSparse === true && last.lowest !== undefined;
   }
