@@ -53,14 +53,6 @@ export interface FailingTest extends Fault {
 /** Each of these runs in the second tier, and fails it unless it fails as it is listed here. */
 export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] = [
   {
-    service: "witness",
-    seeds: [166_642_246_414],
-    failure: /commands have filled the disk of node 5, the witness/,
-    cause:
-      "A witness on a link of 0.4 Mbit/s gets its whole offer, half of its free space, in one frame, and " +
-      "its disk then counts as full. The members are sound. It is not known what takes the other half.",
-  },
-  {
     service: "overload",
     seeds: [6024],
     failure:

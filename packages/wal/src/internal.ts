@@ -16,6 +16,7 @@ export { SerialQueue } from "./files/serial-queue.ts";
 export { MissingFileFinder, type MissingFiles } from "./log/missing.ts";
 export { isRemnant } from "./log/remnants.ts";
 export { decodeBatch, decodeBatchHeader } from "./segments/batch.ts";
+export { contentShare } from "./segments/sectors.ts";
 export { decodeSegmentHeader, encodeSegmentHeader, newSegmentHeader } from "./segments/segment.ts";
 export { DiskSnapshotStore, type StoreOwner } from "./snapshots/disk-store.ts";
 export { newestSnapshotName, openSnapshotIn } from "./snapshots/open.ts";

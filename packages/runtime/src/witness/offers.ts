@@ -9,7 +9,7 @@ export const smallBytes: number = 64 * 1024;
 
 /** How much more a witness can take. The *volume* is a count that grows by what each entry takes on a disk. */
 export interface Offer {
-  /** Half of its free space, less its reserve. */
+  /** The entries that fit into half of its free space, less its reserve. */
   readonly bytes: number;
   /** The volume of the leader's log at which those bytes are used up. */
   readonly volumeMax: number;

@@ -10,6 +10,7 @@ import {
   type Term,
   type Ticks,
 } from "@quorate/core";
+import { contentShare } from "@quorate/wal";
 import type { Call } from "@quorate/wire";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { CoreOf } from "../api/core.ts";
@@ -26,7 +27,8 @@ const fruitlessTimeouts = 10;
 
 /**
  * The share of the free space that a leader may use before the next answer. The rest allows for the headers
- * of batches, and for the next segment.
+ * of batches, and for the next segment. On a copy-on-write file system, one batch can need all of the rest,
+ * since its segment is first filled and then overwritten.
  */
 const offeredShare = 1 / 2;
 
@@ -181,7 +183,9 @@ export class Witness {
     rooms.loop.resume(() => {
       // Space that is too small for a segment of a fixed length takes no entries.
       const usableBytes = Math.min(offeredShare * freeBytes, freeBytes - segmentBytes);
-      const offered = rooms.loop.isDiskFull() ? 0 : Math.floor(usableBytes - reserveBytes);
+      // The leader counts the bytes of entries, to which the log adds a stamp in each sector.
+      const entryBytes = Math.floor(contentShare * (usableBytes - reserveBytes));
+      const offered = rooms.loop.isDiskFull() ? 0 : entryBytes;
       const bytes = Math.min(Math.max(0, offered), Number.MAX_SAFE_INTEGER);
       rooms.peers.requests.answer(leader, requestId, encodeRoom(bytes));
     });

@@ -9,6 +9,9 @@ import {
   type SegmentHeader,
 } from "./segment.ts";
 
+/** The least share of a segment that is for batches, and not for stamps. */
+export const contentShare: number = (sectorBytes - alignmentBytes) / sectorBytes;
+
 /** How much of a sector is for batches: all but its stamp, which version 3 does not have. */
 export function sectorContentBytes({ version }: Pick<SegmentHeader, "version">): number {
   return version === 3 ? sectorBytes : sectorBytes - alignmentBytes;

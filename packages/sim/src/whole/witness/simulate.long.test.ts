@@ -25,6 +25,7 @@ test.for([
   ["a witness that helps four voters to commit is sent no more than it has offered", 109],
   ["the leader is lost while it replaces the witness under load", 112],
   ["a witness offers no space that is too small for a segment", 166_642_246_420],
+  ["a whole offer in one batch fits on a disk that copies on write", 166_642_246_414],
   ["the log of a witness does not grow while one of four voters is down", 397_700_893_329],
 ] as const)("%s (seed %d)", async ([, seed]) => {
   expect(await runWitnessSeed(seed)).toEqual({});
