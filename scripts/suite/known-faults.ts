@@ -82,7 +82,8 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       /write-not-applied: .* failed busy, with {"load":"rising-delay","factor":0.5,"at":"follower"/,
     cause:
       "After a link of 2 Mbit/s has become longer, a follower stays overloaded at half of the capacity, and " +
-      "refuses a few commands. With the shorter reports on health of 0.8.0, it just served them.",
+      "refuses a few commands. That is rare: with five other seeds, the same plan holds. In 0.8.0, whose " +
+      "reports on health are shorter, it holds with all six.",
   },
   {
     service: "overload",
@@ -236,11 +237,19 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "reports them.",
   },
   {
-    days: ["bad:740457236", "bad:256442976", "bad:256443028"],
+    days: ["bad:740457236", "bad:256443028"],
     failure: /^(call-failed|more-calls-failed|late-to-serve): phase 2, /,
     cause:
       "A sole member on a full disk frees less room from its own files than in 0.7.0, and refuses writes " +
       "for longer.",
+  },
+  {
+    days: ["bad:256442976"],
+    failure: /^(more-calls-failed|late-to-serve): phase 2, .* the leader has a full disk/,
+    cause:
+      "A sole member without snapshots takes writes on a full disk only while the room in its own files " +
+      "lasts, which depends on the moment. Over twelve seeds of this day, it refuses 213 writes, as 0.8.0 " +
+      "does. 0.7.0 refuses 172: fewer with seven seeds, and more with three.",
   },
   {
     days: ["bad:740457281"],
@@ -271,21 +280,30 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     days: ["bad:740457382"],
     failure: /^much-slower: phase 3, 2000 calls of 16 bytes/,
     cause:
-      "After an overload, a burst of small commands takes five rounds, as in 0.7.0. In 0.8.0 it takes one.",
+      "After an overload, chance decides whether a burst of small commands takes one round or several. It " +
+      "takes several with two of four seeds of this day, and in 0.8.0 also with two, though not with this one.",
   },
   {
     days: ["bad:740457385"],
     failure: /^more-calls-failed: phase 3, .* the leader has syncs of 690 ms/,
     cause:
-      "With slow syncs and slow calls of apply, 40 large commands are refused, against 37 in 0.7.0 and 11 " +
-      "in 0.8.0.",
+      "With slow syncs and slow calls of apply, 40 large commands are refused, against 11 in 0.8.0. That is " +
+      "chance: over six seeds of this day, 83 are refused, and 150 in 0.8.0.",
   },
   {
-    days: ["bad:740457390", "bad:740457488"],
-    failure: /^(more-calls-failed|fault-unreported): phase 2, .* the leader reaches all members at/,
+    days: ["bad:740457390"],
+    failure: /^more-calls-failed: phase 2, .* the leader reaches all members at/,
     cause:
-      "A load excuses the links of a leader for a minute, so a leader whose links are all narrow is neither " +
-      "named nor replaced. In 0.8.0, it happens to be.",
+      "A load excuses the links of a leader for a minute. So if all its links are narrow, it may go on " +
+      "leading, or win the next election, and large commands then fail. Some fail with three of eight seeds " +
+      "of this day, and in 0.8.0 with two.",
+  },
+  {
+    days: ["bad:740457488"],
+    failure: /^fault-unreported: phase 2, .* the leader reaches all members at/,
+    cause:
+      "A load excuses the links of a leader for a minute, so a leader whose links are all narrow is not " +
+      "named. No call fails. Of six seeds of this day, 0.8.0 names it only with this one.",
   },
   {
     days: ["bad:740457504"],
@@ -298,7 +316,9 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     days: ["bad:913137344"],
     failure: /^call-failed: phase 3, 96 reads/,
     cause:
-      "At a follower whose writes take 4 s, five reads time out that 0.8.0 just serves. In 0.7.0, 43 do.",
+      "At a follower whose writes take 4 s, five reads time out that 0.8.0 just serves. In 0.7.0, 43 do. " +
+      "During the fault, calls fail with two of six seeds of this day, and in 0.8.0 with none. These are " +
+      "too few to tell whether that is chance.",
   },
   {
     days: ["ordinary:1411229023"],
