@@ -317,8 +317,7 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
     failure: /^call-failed: phase 3, 96 reads/,
     cause:
       "At a follower whose writes take 4 s, five reads time out that 0.8.0 just serves. In 0.7.0, 43 do. " +
-      "During the fault, calls fail with two of six seeds of this day, and in 0.8.0 with none. These are " +
-      "too few to tell whether that is chance.",
+      "During the fault, calls fail with two of ten seeds of this day, and in 0.8.0 with one.",
   },
   {
     days: ["ordinary:1411229023"],
