@@ -3,8 +3,9 @@
 // below `packages/`.
 //
 // - The call. Make it an option of an existing method, or a function that takes a store, since the types of
-//   stores can gain no required method. Implement it in `coordinate/src/front/`. Add a case to
-//   `app/test/store-suite/`, which runs on members, threads and clients.
+//   stores can gain no required method. Implement it in `coordinate/src/front/`, and wrap it in
+//   `hooks.call`, so that it gets a span and is counted. Add a case to `app/test/store-suite/`, which runs on
+//   members, threads and clients.
 // - HTTP. Add its kind, path and methods to `client/src/api/request.ts`, where it is also one of the
 //   `laterKinds`. In `server/src/http/`, name the kind in `batch.ts`, and its handler in `store-answers.ts`.
 // - A new step in the log. Specify it in `store/FORMAT.md`, in a format that no release has, and add it to
