@@ -143,7 +143,9 @@ export function renderReports(reports: readonly NodeReport[]): string {
   }
   const statuses = reports.flatMap((report) => (report.kind === "reached" ? [report.status] : []));
   const findings = explainGroup(
-    reports.filter((report) => report.kind === "reached" || report.waitsFor === undefined),
+    reports
+      .filter((report) => report.kind === "reached" || report.waitsFor === undefined)
+      .map((report) => ({ ...report, isDirectory: isDirectory(report.endpoint) })),
   );
   const lines = [
     ...openingLines(statuses, findings),
@@ -155,6 +157,10 @@ export function renderReports(reports: readonly NodeReport[]): string {
     ...findings.flatMap((finding) => linesOf(finding, finding.saidBy)),
   ];
   return `${lines.join("\n")}\n`;
+}
+
+function isDirectory(endpoint: string): boolean {
+  return directoryOf(parseEndpoint(endpoint)) !== undefined;
 }
 
 /** What a full disk has no room for. */

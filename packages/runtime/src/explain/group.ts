@@ -38,6 +38,8 @@ export type GroupReport =
       readonly reason: string;
       /** Whether the endpoint accepted the connection, and then did not answer in time. @internal */
       readonly isSilent?: boolean | undefined;
+      /** Whether the endpoint is a data directory. @internal */
+      readonly isDirectory?: boolean | undefined;
       /**
        * The id of the unreachable node. Present if another member tried to ask it, and none of the
        * members that answer hears from it.
@@ -331,7 +333,11 @@ function endpointsRemedy(
   const start = silent.length === 0 ? "Start the nodes there, or" : "Start the other nodes, or";
   const forAbsent =
     `${isForming ? "Unless those instances are gone," : start} correct the ` +
-    "endpoints or the credentials.";
+    "endpoints or the credentials." +
+    (away.some(({ isDirectory }) => isDirectory === true)
+      ? " A replica of startReplica cannot be asked through its directory: call " +
+        "explain(replica.status()) in its program."
+      : "");
   if (silent.length === 0) return forAbsent;
   const forSilent =
     `A process accepts connections at ${silent.join(", ")}, but may be at a breakpoint, suspended ` +
