@@ -130,6 +130,19 @@ test.for<[string, Sketch, RegExp]>([
     /60 s or longer, [^.]*\. The backup target is the arbiter.* node 1 or node 2 survives/,
   ],
   [
+    "an arbiter that names a voter which is down",
+    { voters: 3, down: [2], forming: withArbiter },
+    /That is certain only if node 1 survives/,
+  ],
+  [
+    "an arbiter that names only voters which are down",
+    {
+      ...{ voters: 3, down: [2, 3], hasLeader: false },
+      forming: () => ({ ...withArbiter(), arbiter: { kind: "target", voters: [2, 3] } }),
+    },
+    /That is not certain, because the target names no voter that is up\. .*"npx quorate continue"/,
+  ],
+  [
     "no arbiter, while all is well",
     { voters: 3, forming: withoutArbiter },
     /^good: .* no arbiter .* because it has no backup target\. .*"npx quorate continue"/,

@@ -19,9 +19,11 @@ export interface VoterCounts {
   readonly all: number;
   /** How many are up, as far as the reporter can tell. */
   readonly working: number;
-  /** Whether those are a majority. If not, the others may be down, or only cut off. */
+  /** The ids of the others. */
+  readonly down: readonly NodeId[];
+  /** Whether those that are up are a majority. If not, the others may be down, or only cut off. */
   readonly hasMajority: boolean;
-  /** Those of them whose disk is full or stuck. */
+  /** Those that are up, and whose disk is full or stuck. */
   readonly withBadDisk: readonly NodeId[];
   /** How many with a working disk may fail without stopping the group; negative if too many have. */
   readonly spare: number;
@@ -74,6 +76,7 @@ export function voterCountsOf(
   return {
     all: voters.length,
     working: voters.filter(works).length,
+    down: voters.filter((id) => !works(id)),
     hasMajority: spareVoters(confState, works) >= 0,
     withBadDisk: voters.filter(works).filter(cannotWrite),
     spare: spareVoters(confState, (id) => works(id) && !cannotWrite(id) && !isUnreliable(id)),

@@ -48,7 +48,7 @@ export function nextCost(
     const text = `There is only one ${noun}, so the store is unavailable whenever it is down.`;
     return { tone: "warning", text, notes: [`With three ${noun}s, any one of them could fail.`] };
   }
-  const { clause, notes, ofArbiter = [] } = outageOf(update, condition, noun);
+  const { clause, notes, ofArbiter = [] } = outageOf(update, condition, voters, noun);
   if (!voters.hasMajority) {
     const who = reporterOf(update, condition, viewpoint);
     return {
@@ -108,7 +108,12 @@ function adviceOf(update: GroupUpdate, { all, working }: VoterCounts, noun: stri
 }
 
 /** The order is that in which an instance applies the rules. */
-function outageOf(update: GroupUpdate, condition: GroupCondition, noun: string): Outage {
+function outageOf(
+  update: GroupUpdate,
+  condition: GroupCondition,
+  voters: VoterCounts,
+  noun: string,
+): Outage {
   const { forming } = condition;
   if (forming === undefined) return { clause: untilBack, notes: [] };
   const statuses = formingStatuses(update);
@@ -145,11 +150,14 @@ function outageOf(update: GroupUpdate, condition: GroupCondition, noun: string):
   const current = [forming.speaker.forming, ...statuses].find(
     (each) => each?.arbiter !== undefined,
   );
-  return (current && outageByArbiter(current, noun)) ?? outageOfEarlierVersions(statuses, noun);
+  return (
+    (current && outageByArbiter(current, voters, noun)) ?? outageOfEarlierVersions(statuses, noun)
+  );
 }
 
 function outageByArbiter(
   { arbiter, continuesAfterMs = 0, instances }: FormingStatus,
+  { down }: VoterCounts,
   noun: string,
 ): Outage | undefined {
   const command = `run ${continueCommand} in any ${noun}`;
@@ -164,12 +172,16 @@ function outageByArbiter(
     };
   }
   if (arbiter?.kind !== "target") return undefined;
-  const who = arbiter.voters.map((id) => named([id], instances)).join(" or ");
+  const able = arbiter.voters.filter((id) => !down.includes(id));
+  const who = able.map((id) => named([id], instances)).join(" or ");
   return {
     clause: continuedAfter(`${span(continuesAfterMs)} or longer`),
     ofArbiter: ["The backup target is the arbiter, which lets the group continue by itself."],
     notes: [
-      `That is certain only if ${who} survives and reaches the target. Otherwise, ${command}.`,
+      able.length > 0
+        ? `That is certain only if ${who} survives and reaches the target. Otherwise, ${command}.`
+        : "That is not certain, because the target names no voter that is up. If a majority is gone " +
+          `for good, ${command}.`,
     ],
   };
 }
