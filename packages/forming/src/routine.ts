@@ -33,7 +33,7 @@ export function routineWaitOf<Query, Reply>(member: Member<Query, Reply>): Wait 
 function unshared(difference: string): Wait {
   const reason =
     `the instances have different backup targets: ${difference}. So the group does not continue by ` +
-    "itself after a loss, and each target may lack the newest backup. Give all the same QUORATE_BACKUP, " +
+    "itself after a loss, and each target may lack the newest backup. Give all the same backup target, " +
     "and check that a directory is mounted on every machine. In a move to another target, this passes";
   return { ...waitFor("backup differs", 2000, reason), code: "invalid_options" };
 }

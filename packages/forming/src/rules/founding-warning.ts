@@ -40,7 +40,8 @@ export function foundingWarning(event: Founded, past: Past): RaftError {
     case "unknown":
       return lost(
         `${empty}. If this is the first deploy, all is well. Otherwise all earlier instances were gone ` +
-          "at the same time, and their data is lost. Set QUORATE_BACKUP to keep the data in that case",
+          "at the same time, and their data is lost. Set QUORATE_BACKUP or the option backup to keep " +
+          "the data in that case",
       );
   }
 }

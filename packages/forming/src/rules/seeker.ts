@@ -172,7 +172,7 @@ function tooFew(count: number, expect: number, { probes }: View): Wait {
     "too-few",
     5000,
     `this instance sees only ${count} of the ${expect} instances that a new group needs, itself included, ` +
-      `so it waits (discovery lists ${others}). Start more instances, or lower QUORATE_EXPECT. If they are ` +
-      "running, check that QUORATE_DISCOVER also lists instances that are not ready yet",
+      `so it waits (discovery lists ${others}). Start more instances, or lower QUORATE_EXPECT or the ` +
+      "option expect. If they are running, check that discovery also lists instances that are not ready yet",
   );
 }

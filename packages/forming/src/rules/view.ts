@@ -345,7 +345,7 @@ export function otherBackupIn({ backup: own }: Announcement, view: View): Wait |
   if (own === undefined || other?.backup === undefined) return undefined;
   const reason =
     `this instance starts no group, because ${other.address} finds ${other.backup} in its backup target, ` +
-    `and this instance finds ${own || "no backup"}. Give all instances the same QUORATE_BACKUP, and check ` +
+    `and this instance finds ${own || "no backup"}. Give all instances the same backup target, and check ` +
     "that a directory is mounted on every machine";
   return { ...waitFor("backup elsewhere", 5000, reason), code: "invalid_options" };
 }
