@@ -1,4 +1,5 @@
 import { RaftError } from "@quorate/core";
+import { errorForHosts } from "@quorate/host";
 import { ManualClock } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -196,6 +197,20 @@ test("a replica that stops by itself says so at once, and one that is closed say
     /^state_machine_failed: Node . stopped by itself: a bug.*start node . again/,
   );
   expect(told).toMatchObject([{ code: "state_machine_failed", message, cause }]);
+});
+
+test("a member that has lost its disk is told how a program replaces it, and a host how hosts do", () => {
+  const told: RaftError[] = [];
+  const reason =
+    "node 2 has a different log from the one it had before: a node that lost its disk must not " +
+    "come back under the same id; give it a new one: quorate member replace 2 NEW";
+  const error = new RaftError("wrong_identity", reason);
+  const refusal = { direction: "incoming", peer: 2, address: "a:1", error } as const;
+  new ReplicaWarnings((warning) => told.push(warning)).onRefused(refusal);
+  expect(told.map(({ message }) => message)).toEqual(saying(/NEW\. .* members\.replace/));
+  expect(told.map((one) => errorForHosts(one).message)).toEqual(
+    saying(/takes the same address\.$/),
+  );
 });
 
 test("a reason for refusals is told once, until its peers have connected", async () => {

@@ -239,8 +239,10 @@ test("founders with empty disks begin nothing while one of them has the group's 
   await cluster.run(30_000);
   expect(isLed(cluster)).toBe(false);
   expect(kept.journal.commands).toEqual(texts);
-  const [first] = explain(cluster.node(2).replica.status());
+  const [first, ...others] = explain(cluster.node(2).replica.status());
   expect(first).toMatchObject({ code: "different_groups", peers: [1] });
+  expect(others).toEqual([]);
+  expect(first?.remedy).toContain("replacing members cannot help: use quorate recover.");
   expect(first?.message).toContain("Node 2 has no data, and node 1 already belongs to a group");
   expect(first?.remedy).toContain(
     "is its volume mounted? If it is lost, replace node 2 by one with a new id.",

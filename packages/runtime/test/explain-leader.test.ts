@@ -281,7 +281,7 @@ test("one that should have joined, and was started like the first ones, is told 
   const fourth = await cluster.start(4, new MemoryDisk(), { voters: [1, 2, 3, 4] });
   await cluster.run(10_000);
   const remedy =
-    "If node 4 should have joined a running group: empty the data directory, and start again with --join.";
+    "If node 4 should have joined a running group: empty the data directory, and start again with --join or `join: true`.";
   expect(finding(fourth, "different_groups").remedy).toContain(remedy);
   expect(explainGroup(cluster.nodes.map(reportOf))).toEqual([
     expect.objectContaining({ code: "different_groups", saidBy: [4], peers: [1, 2, 3] }),

@@ -16,6 +16,7 @@ function replacement(old: string): string {
  */
 const corrections: readonly (readonly [RegExp, string])[] = [
   [/give it a new one: quorate member replace (\d+) NEW/g, replacement("$1")],
+  [/ A program can call members\.replace on another replica instead\./g, ""],
   [
     /remove this node from the cluster and add one with a new id and an empty disk/g,
     `replace this host: ${replacement("its id")}`,
@@ -26,7 +27,7 @@ const corrections: readonly (readonly [RegExp, string])[] = [
   ],
   [/Ask for the change of members again: /g, "Nothing: the hosts ask for the change again, and "],
   [/ If it is far away on purpose, give the other voters a higher priority\./g, ""],
-  [/--join\b/g, "`join: true`"],
+  [/--join\b( or `join: true`)?/g, "`join: true`"],
 ];
 
 /** `text`, with the advice that is right for a host. */

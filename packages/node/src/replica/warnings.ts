@@ -16,6 +16,7 @@ import {
   type FindingCode,
   findingKey,
   namesWrongRecipient,
+  nodeWithOtherLog,
   type Replica,
   type ReplicaEvent,
   type ReplicaStatus,
@@ -188,7 +189,7 @@ export class ReplicaWarnings {
     if (refusals.size > refusalsMax) refusals.delete(oldest);
     if (isDuplicate) return;
     const who = peer === none ? address : `node ${peer} at ${address}`;
-    const remedy = remedies[code] ?? "";
+    const remedy = nodeWithOtherLog(reason) === undefined ? (remedies[code] ?? "") : replaceRemedy;
     const message = `The connection with ${who} was refused: ${punctuated(reason)}${remedy}`;
     this.#warn(inSection("instances-refuse-each-other", new RaftError(code, message)));
   }
@@ -255,6 +256,9 @@ export class ReplicaWarnings {
 const refusalsMax = 256;
 
 const idsRemedy = "Give each member an id of its own, and all the same list of addresses.";
+
+/** The reason names the command, which cannot reach a replica of `startReplica`. */
+const replaceRemedy = " A program can call members.replace on another replica instead.";
 
 const remedies: { readonly [Code in ErrorCode]?: string } = {
   unauthenticated: " Check the certificates and authorities of both sides.",

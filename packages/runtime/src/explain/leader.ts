@@ -1,11 +1,13 @@
 import { type NodeId, none, quorum } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { explainElection } from "./election.ts";
+import { explainOrigins } from "./origin.ts";
 import {
   contactOf,
   counted,
   isRefused,
   lost,
+  lostMajorityRemedy,
   majoritiesOf,
   nodes,
   overdueMs,
@@ -30,6 +32,9 @@ export function explainLeader(status: ReplicaStatus): readonly Finding[] {
   if (missing !== undefined) return [missing];
   // A full or stuck disk is reported separately, and explains more than the results of older elections.
   if (status.diskLacks === "entries" || status.strain.diskIsStuck) return [];
+  // A node without data waits on purpose beside a group that exists, and `different_groups` says so.
+  const isEmpty = status.forming === undefined && status.last.index === none;
+  if (isEmpty && explainOrigins(status).length > 0) return [];
   const bars = barsOf(status);
   return bars.length > 0 ? bars : [explainElection(status)];
 }
@@ -126,10 +131,7 @@ function majorityRemedy(
     return needed < down.length ? `any ${needed} of ${nodes(down)}` : nodes(down);
   });
   // Instances have a finding of their own for a majority that is gone for good.
-  const lastResort =
-    status.forming === undefined
-      ? " If the disks of a majority are gone for good, replacing members cannot help: use quorate recover."
-      : "";
+  const lastResort = status.forming === undefined ? ` ${lostMajorityRemedy}` : "";
   if (starts.length === 0) return refusalRemedy(refused) + lastResort;
   const which = [...new Set(starts)].join(", and ");
   const why =

@@ -1,6 +1,6 @@
 import { none } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
-import { joinRemedy, nodes } from "./words.ts";
+import { joinRemedy, lostMajorityRemedy, nodes } from "./words.ts";
 import type { Finding } from "../api/finding.ts";
 import type { GroupOrigin, PeerApart } from "../api/observations.ts";
 import { tellApart } from "../network/origin.ts";
@@ -35,7 +35,7 @@ function otherGroup({ id, origin, last }: ReplicaStatus, others: readonly PeerAp
         "and refuse each other.",
     remedy: isEmpty
       ? `If node ${id} had data before, find it: is its volume mounted? If it is lost, replace node ${id} ` +
-        `by one with a new id. ${joinRemedy([id])}`
+        `by one with a new id. ${lostMajorityRemedy} ${joinRemedy([id])}`
       : keepRemedy,
     peers,
   };

@@ -92,6 +92,10 @@ export function refusalRemedy(ids: readonly NodeId[]): string {
   );
 }
 
+/** What is left to fixed members that cannot get a majority back. */
+export const lostMajorityRemedy: string =
+  "If the disks of a majority are gone for good, replacing members cannot help: use quorate recover.";
+
 /** When a connected peer last sent anything. */
 export function lastHeard({ heardAgoMs }: PeerContact): string {
   if (heardAgoMs === undefined) return "connected but never heard from";
@@ -129,7 +133,7 @@ export function votersIn({ voters, votersOutgoing }: ConfState): readonly NodeId
 export function joinRemedy(ids: readonly NodeId[]): string {
   return (
     `If ${nodes(ids)} should have joined a running group: empty the data directory, and start again with ` +
-    `--join.`
+    "--join or `join: true`."
   );
 }
 
