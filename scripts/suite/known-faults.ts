@@ -320,13 +320,6 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "During the fault, calls fail with two of ten seeds of this day, and in 0.8.0 with one.",
   },
   {
-    days: ["bad:811000016"],
-    failure: /^fault-unreported: phase 3, .* the leader has a bad sector/,
-    cause:
-      "A witness that returns is up to date after 2 s, and the leader's bad sector is not reported. In " +
-      "0.8.0, the sector is reported, and holds the witness back for 27 s. The witness probably skips it now.",
-  },
-  {
     days: ["ordinary:811000009"],
     subject: "admission",
     failure: /^much-slower: phase 3, 2000 calls of 16 bytes in a burst at a follower/,

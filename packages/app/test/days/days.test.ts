@@ -19,6 +19,7 @@ const mended: readonly (readonly [string, number | string])[] = [
   ["on throttled members, a burst does not make hasty calls late", 1_713_009_204],
   ["a load of 4 MB with a timeout of four syncs is served", 247_576_325],
   ["a bad sector at the leader does not keep a follower behind", "bad:16"],
+  ["a witness that returns skips the leader's bad sector", "bad:811000016"],
   ["a member that was away catches up in a few slow calls of apply", "bad:97"],
   ["a member whose disk fills under a sparse segment soon takes writes again", "bad:71"],
   ["a steady load does not wait long behind a burst at another member", 1740],

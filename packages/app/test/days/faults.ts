@@ -11,6 +11,8 @@ export interface Ordeal extends Span {
   readonly sinceMs: number;
   /** How long the members took to apply what was committed when they had the chance again. */
   readonly catchUpMs: number;
+  /** Whether the fault was a bad sector that no read touched, so that no member could know of it. */
+  readonly isHidden?: boolean | undefined;
 }
 
 /** A member that is not up to date after this time is not waited for any longer. */
@@ -98,7 +100,7 @@ async function loseSector(
   const toMs = time.now();
   const catchUpMs = await caughtUp;
   await catchUp(stage, [id]);
-  return { fromMs, toMs, culprits: [id], sinceMs, catchUpMs };
+  return { fromMs, toMs, culprits: [id], sinceMs, catchUpMs, isHidden: !medium.hasFailedRead };
 }
 
 /** Resolves with the time that the members `ids` take to apply what is committed now. */

@@ -32,6 +32,7 @@ interface Story {
   readonly isRestless?: boolean;
   readonly sighting?: Pick<Sighting, "code" | "seconds"> & Partial<Sighting>;
   readonly hasStopped?: boolean;
+  readonly isHidden?: boolean;
 }
 
 /** Member 1 has the fault. */
@@ -52,7 +53,7 @@ function courseOf(story: Story): Course {
     incidents: [],
     stalls: [],
     elections: [],
-    ordeal: { ...span, sinceMs: 0, culprits: [1], catchUpMs },
+    ordeal: { ...span, sinceMs: 0, culprits: [1], catchUpMs, isHidden: story.isHidden },
     unrests: [{ ...span, end, hasFault: true, shares: [] }],
     stops: story.hasStopped === true ? [{ atMs: 1, member: 1, message: "" }] : [],
     sightings:
@@ -99,6 +100,13 @@ test("a fault that a release has reported for a while needs a finding about the 
   expect(await namesOf({ sighting: { code: "disk_slow", seconds: 1 } }, { sighting })).toEqual([]);
   const aboutAnother = { sighting: { ...sighting, peers: [2] } };
   expect(await namesOf(aboutAnother, { sighting })).toEqual(["fault-unreported"]);
+});
+
+test("a bad sector needs a finding only if a read has touched it", async () => {
+  const fault = { kind: "bad-sector", absent: "follower", absentMs: 0, ...lasting } as const;
+  const theirs = { sighting: { code: "task_failing", seconds: 20 } } as const;
+  expect(await namesOf({ isHidden: false }, theirs, fault)).toEqual(["fault-unreported"]);
+  expect(await namesOf({ isHidden: true }, theirs, fault)).toEqual([]);
 });
 
 test("overload is reported only once its finding has stood long enough for a warning", async () => {

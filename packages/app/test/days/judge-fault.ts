@@ -108,7 +108,7 @@ function lateToCatchUp({ loads, graceMs, ours, theirs }: Match): ReturnType<Rule
 /** A finding that a release had only for a moment may as well have been missed there. */
 function unreported({ graceMs, ours, theirs: { report } }: Match): ReturnType<Rule> {
   if (ours.report !== undefined || report === undefined) return undefined;
-  if (1000 * report.seconds <= graceMs) return undefined;
+  if (ours.isHidden === true || 1000 * report.seconds <= graceMs) return undefined;
   return ["no finding reports it", `${report.code} for ${report.seconds} s`];
 }
 

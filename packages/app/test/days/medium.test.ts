@@ -30,7 +30,9 @@ test("a bad sector fails the reads that touch it, until it is written", () => {
   const [medium, file] = mediumWithFile();
   medium.badSector = { file, offset: 100 };
   expect(medium.read(file, 0, 100)).toHaveLength(100);
+  expect(medium.hasFailedRead).toBe(false);
   expect(() => medium.read(file, 0, 101)).toThrow("storage_failed");
+  expect(medium.hasFailedRead).toBe(true);
   medium.write(file, 100, 1, byte);
   expect(medium.read(file, 0, 101)).toHaveLength(101);
 });

@@ -22,6 +22,8 @@ export class Medium {
   lastSector: Sector | undefined;
   /** This cannot be read. A write to it succeeds and mends it, since disks have spare sectors. */
   badSector: Sector | undefined;
+  /** Whether a read has failed for a bad sector. */
+  hasFailedRead = false;
   #capacityBytes: number | undefined;
 
   constructor(speed: Medium["speed"]) {
@@ -50,6 +52,7 @@ export class Medium {
   /** Throws `storage_failed`. */
   read(file: SparseFile, offset: number, length: number): Uint8Array {
     if (this.#hasBadSector(file, offset, length)) {
+      this.hasFailedRead = true;
       throw new RaftError("storage_failed", "cannot read: i/o error");
     }
     return file.read(offset, length);

@@ -9,6 +9,8 @@ export interface Recovery {
   /** Whether leadership came to rest in its place afterwards. */
   readonly hasRested: boolean;
   readonly report?: Report | undefined;
+  /** Whether no member could know of the fault. */
+  readonly isHidden?: boolean | undefined;
 }
 
 /** All that is compared of a day. It is plain data, so that a file can keep it. */
@@ -23,7 +25,8 @@ export function summaryOf(day: Day, course: Course): Summary {
   if (fault === undefined || ordeal === undefined) return { tallies };
   const hasRested = course.unrests.some(({ hasFault, end }) => hasFault && end === "rested");
   const report = reportOf(fault, ordeal, course);
-  return { tallies, recovery: { catchUpMs: ordeal.catchUpMs, hasRested, report } };
+  const { catchUpMs, isHidden } = ordeal;
+  return { tallies, recovery: { catchUpMs, hasRested, report, isHidden } };
 }
 
 /** A recovery, in words. */
