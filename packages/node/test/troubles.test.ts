@@ -89,7 +89,7 @@ test("the warnings about a witness have codes that say what is the case", async 
     saying(/^disk_full: .*refuses commands/),
   );
   expect(run({ witnessTrouble: { id: 3, refusal: "it polls" } })).toEqual(
-    saying(/^invalid_options: .*gives no entries to node 3/),
+    saying(/^unavailable: .*gives no entries to node 3/),
   );
   expect(run({ witnesses: [2, 3] })).toEqual(saying(/^invalid_options: Nodes 2, 3 are witnesses/));
 });

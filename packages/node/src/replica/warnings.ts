@@ -89,7 +89,7 @@ const rules: { readonly [Code in FindingCode]?: Rule } = {
   peer_silent: peerAway,
   peer_stalled: peerAway,
   witness_behind: { subject: "slow witness", code: "unavailable", afterCount: 10 },
-  witness_refused: { subject: "refused witness", code: "invalid_options", afterCount: 2 },
+  witness_refused: { subject: "refused witness", code: "unavailable", afterCount: 2 },
   too_many_witnesses: { subject: "witnesses", code: "invalid_options", afterCount: 1 },
   // A group passes through this state if a member is removed before its successor is added.
   state_on_one_voter: { subject: "one state", code: "invalid_options", afterCount: 10 },
