@@ -1,3 +1,4 @@
+import { none } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { explainBackground } from "./background.ts";
 import { explainCertificates } from "./certificates.ts";
@@ -45,9 +46,7 @@ export function explain(given: ReplicaStatus): readonly Finding[] {
     ...explainMemory(status),
     ...explainCertificates(status),
     ...explainLinks(status),
-    ...(forming === undefined
-      ? [...explainOrigins(status), ...explainLeader(status), ...explainPeers(status)]
-      : explainForming({ ...status, forming })),
+    ...(forming === undefined ? explainFixed(status) : explainForming({ ...status, forming })),
     ...explainSlowness(status),
     ...explainTiming(status),
     ...explainVoterKinds(status),
@@ -56,4 +55,15 @@ export function explain(given: ReplicaStatus): readonly Finding[] {
     ...explainWork(status),
   ];
   return ranked([...findings, ...explainBackground(status, findings)]);
+}
+
+/** What a fixed member knows about its group. */
+function explainFixed(status: ReplicaStatus): readonly Finding[] {
+  const origins = explainOrigins(status);
+  // A node without data avoids elections beside a group that exists, and the finding about that group says so.
+  const avoidsElections = origins.length > 0 && status.last.index === none;
+  const leader = explainLeader(status).filter(
+    ({ code }) => !avoidsElections || code !== "election_under_way",
+  );
+  return [...origins, ...leader, ...explainPeers(status)];
 }

@@ -335,8 +335,8 @@ function endpointsRemedy(
     `${isForming ? "Unless those instances are gone," : start} correct the ` +
     "endpoints or the credentials." +
     (away.some(({ isDirectory }) => isDirectory === true)
-      ? " A replica of startReplica cannot be asked through its directory: call " +
-        "explain(replica.status()) in its program."
+      ? " A replica of startReplica, or of openStore without discover, cannot be asked through its " +
+        "directory: call explain(replica.status()) in its program."
       : "");
   if (silent.length === 0) return forAbsent;
   const forSilent =

@@ -1,7 +1,6 @@
 import { type NodeId, none, quorum } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { explainElection } from "./election.ts";
-import { explainOrigins } from "./origin.ts";
 import {
   contactOf,
   counted,
@@ -32,9 +31,6 @@ export function explainLeader(status: ReplicaStatus): readonly Finding[] {
   if (missing !== undefined) return [missing];
   // A full or stuck disk is reported separately, and explains more than the results of older elections.
   if (status.diskLacks === "entries" || status.strain.diskIsStuck) return [];
-  // A node without data waits on purpose beside a group that exists, and `different_groups` says so.
-  const isEmpty = status.forming === undefined && status.last.index === none;
-  if (isEmpty && explainOrigins(status).length > 0) return [];
   const bars = barsOf(status);
   return bars.length > 0 ? bars : [explainElection(status)];
 }
