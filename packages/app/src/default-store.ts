@@ -3,10 +3,10 @@ import { beforeClose, hooksOf, type QuorateStore } from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
 import {
   captureContext,
-  checkTracer,
   type DiscoverOptions,
   guardedListener,
   hostName,
+  isTracer,
   loadSpanHook,
   networkInterfaces,
   orTemporary,
@@ -14,6 +14,7 @@ import {
   UnfakedClock,
   warnOfSetting,
   warnThrough,
+  warnUnlessTracer,
 } from "@quorate/node";
 import { Scope } from "@quorate/runtime";
 import { parseTokens } from "@quorate/server/internal";
@@ -88,7 +89,7 @@ export function defaultStore(): Promise<QuorateStore>;
 export function defaultStore(options: DefaultStoreOptions): Promise<QuorateStore>;
 export async function defaultStore(options?: DefaultStoreOptions): Promise<QuorateStore> {
   adopt(options ?? {});
-  if (options?.tracer !== undefined) shared.spanHook = await loadSpanHook(options.tracer, onError);
+  if (isTracer(options?.tracer)) shared.spanHook = await loadSpanHook(options.tracer, onError);
   const scope = new Scope(new UnfakedClock(), undefined, claimWaitMs);
   for (; ; await scope.sleep(250)) {
     try {
@@ -122,7 +123,7 @@ function adopt(options: DefaultStoreOptions): void {
   if (onForming !== undefined && typeof onForming !== "function") {
     throw misconfigured("onForming must be a function");
   }
-  checkTracer(tracer);
+  warnUnlessTracer(tracer, "defaultStore");
   const hooks = {
     ...(discover !== undefined && { discover }),
     ...(mayFound !== undefined && { mayFound }),

@@ -9,6 +9,7 @@ import {
 import {
   discovers,
   GuestClock,
+  isTracer,
   loadSpanHook,
   memberProcesses,
   storePlatform,
@@ -129,7 +130,7 @@ async function openOver(
   const ports = { platform, warn, applicationId };
   const run = wantsThread(options, isOfService) ? runOnThread : runHere;
   const exitPolicy = exitPolicyOf(isOfService || options.cluster !== undefined);
-  const spanHook = options.tracer && (await loadSpanHook(options.tracer, warn));
+  const spanHook = isTracer(options.tracer) ? await loadSpanHook(options.tracer, warn) : undefined;
   noteOpening();
   const running = await run(options, ports);
   const { member, replica, stopped, overview, ownDirectory, currentDirectory } = running;

@@ -11,6 +11,7 @@ import {
 } from "@opentelemetry/sdk-trace-base";
 import { connectStore } from "@quorate/client";
 import type { Store } from "@quorate/coordinate";
+import { processWide } from "@quorate/core";
 import type { Tracer } from "@quorate/node";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { sampled } from "../../../../scripts/suite/effort.ts";
@@ -269,6 +270,19 @@ test.for(["startSpan", "setAttribute", "setStatus", "end", "before the work", "a
   },
 );
 
+test("a span whose methods reject is a failure of the tracer, and no unhandled rejection", async () => {
+  const reject = async (): Promise<never> => bug();
+  const span = { setAttribute: reject, setStatus: reject, end() {} };
+  const warnings: string[] = [];
+  const store = await member({
+    tracer: { startSpan: () => span },
+    onError: ({ message }) => warnings.push(message),
+  });
+  await expect(store.increment("a", 0.5)).rejects.toThrow("invalid_argument");
+  expect(await store.increment("a")).toBe(1);
+  expect(warnings).toEqual(["a bug of the tracer's"]);
+});
+
 test("a span that is not OpenTelemetry's does not disturb those that are", async () => {
   const store = await member({
     tracer: { startSpan: () => ({ setAttribute() {}, setStatus() {}, end() {} }) },
@@ -278,12 +292,26 @@ test("a span that is not OpenTelemetry's does not disturb those that are", async
 });
 
 test.for([null, "shop", trace, Promise.resolve(tracer)])(
-  "the tracer %# is refused",
+  "the tracer %# is refused by a client, and ignored by a store with a warning",
   async (given) => {
     const wrong = { tracer: given as unknown as Tracer };
     const problem = /^invalid_options.*trace\.getTracer/;
-    await expect(openStore({ inMemory: true, ...wrong })).rejects.toThrow(problem);
-    await expect(connectStore({ endpoints: [await served()], ...wrong })).rejects.toThrow(problem);
-    await expect(defaultStore(wrong)).rejects.toThrow(problem);
+    const endpoint = await served();
+    await expect(connectStore({ endpoints: [endpoint], ...wrong })).rejects.toThrow(problem);
+
+    vi.stubEnv("QUORATE_ENDPOINTS", endpoint);
+    const warn = vi.spyOn(console, "error").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    processWide("unknownVariables", () => new Set()).clear();
+    for (const store of [
+      await openStore({ inMemory: true, ...wrong }),
+      await defaultStore(wrong),
+    ]) {
+      onTestFinished(() => store.close());
+      expect(await store.increment("a")).toBe(1);
+    }
+    expect(warn.mock.calls.join()).toMatch(
+      /tracer of openStore has no effect.*tracer of defaultStore/,
+    );
   },
 );

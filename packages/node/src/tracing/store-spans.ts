@@ -39,7 +39,12 @@ export function spanHook(tracer: Tracer, warn: Warn): Hook {
       if (decision !== undefined) attempt(() => span.setAttribute("quorate.decision", decision));
       return result;
     } catch (error) {
-      attempt(() => fail(span, observed, error));
+      const guarded: Span = {
+        setAttribute: (key, value) => attempt(() => span.setAttribute(key, value)),
+        setStatus: (status) => attempt(() => span.setStatus(status)),
+        end: () => attempt(() => span.end()),
+      };
+      attempt(() => fail(guarded, observed, error));
       throw error;
     } finally {
       attempt(() => span.end());
