@@ -1,6 +1,5 @@
 import { checkFields, invalid } from "@quorate/coordinate";
 import { inSection, RaftError, shown } from "@quorate/core";
-import { Alerts } from "@quorate/runtime";
 import { onError } from "../shared.ts";
 import {
   countMax,
@@ -89,12 +88,15 @@ export function nestLimitStore(
     throw invalid(`ttlUnit must be "milliseconds" or "seconds": got ${shown(ttlUnit)}`);
   }
   const windows = new VisitorWindows(store, prefix, tolerance);
-  const failures = new Alerts();
+  const hasWarned = { ofUnit: false, ofOutage: false };
   return {
     onModuleInit: () => windows.prepare(),
     async increment(key, ttl, limit, blockDuration = 0, throttlerName) {
       const mayBeSeconds = limit === undefined && ttlUnit === undefined && ttl % 1000 !== 0;
-      if (mayBeSeconds && failures.note("unit")) warnOfMiscount(unclearUnit(ttl));
+      if (mayBeSeconds && !hasWarned.ofUnit) {
+        hasWarned.ofUnit = true;
+        warnOfMiscount(unclearUnit(ttl));
+      }
       const windowMs = ttlUnit === "seconds" ? 1000 * ttl : ttl;
       const path = `${segmentOf(throttlerName)}/${segmentOf(key)}`;
       try {
@@ -105,11 +107,14 @@ export function nestLimitStore(
           Math.floor(limit ?? countMax),
           blockDuration,
         );
-        failures.clear("store");
+        hasWarned.ofOutage = false;
         return hits;
       } catch (error) {
         if (options.passOnStoreError !== true) throw error;
-        if (failures.note("store")) onError(passing(error));
+        if (!hasWarned.ofOutage) {
+          hasWarned.ofOutage = true;
+          onError(passing(error));
+        }
         return hitsOf(0, 0, false);
       }
     },

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { checkTolerance, hooksOf, invalid, type RateLimit, type Store } from "@quorate/coordinate";
 import { ignoreError, inSection, RaftError, shown } from "@quorate/core";
 import { UnfakedClock } from "@quorate/node";
-import { Alerts, allEnded } from "@quorate/runtime";
+import { allEnded } from "@quorate/runtime";
 import {
   counterIn,
   type Increment,
@@ -83,7 +83,8 @@ export class VisitorWindows {
   readonly #corrections = new Map<string, Promise<unknown>>();
   /** The lengths that `declare` was given, by folder. */
   readonly #lengths = new Map<string, number>();
-  readonly #alerts = new Alerts();
+  /** Flags are enough here, and `Alerts` would add 2 kB to the bundle of an adapter. */
+  readonly #hasWarned = { ofExactness: false, ofClash: false };
   #opening: Promise<Store> | undefined;
   #store: (Store & Partial<Pick<MemberStore, "replica">>) | undefined;
 
@@ -217,7 +218,8 @@ export class VisitorWindows {
   }
 
   #warnOfExactness(): void {
-    if (!this.#alerts.note("limit")) return;
+    if (this.#hasWarned.ofExactness) return;
+    this.#hasWarned.ofExactness = true;
     const reason =
       `the limiter ${shown(this.#prefix)} is exact in spite of its tolerance. A tolerance needs a number ` +
       "as the limit in Express, no ban or exponentialBackoff in Fastify, and throttler 6 or later in NestJS";
@@ -225,7 +227,8 @@ export class VisitorWindows {
   }
 
   #warnOfClash(windowMs: number, otherMs: string): void {
-    if (!this.#alerts.note("length")) return;
+    if (this.#hasWarned.ofClash) return;
+    this.#hasWarned.ofClash = true;
     const reason =
       `limiters with windows of ${windowMs} ms and of ${otherMs} ms share the prefix ` +
       `${shown(this.#prefix)}, so both count wrongly. Give each limiter its own adapter and prefix. ` +
