@@ -6,6 +6,8 @@ import { resolve } from "node:path";
 import { openStore } from "quorate";
 import { start } from "./witness.mjs";
 
+// A store reserves addresses for WebAssembly, which other processes have yet to do when they start a thread.
+const statusAtStart = readFileSync("/proc/self/status", "utf8");
 const runtime = process.argv.slice(2);
 const isBun = process.versions.bun !== undefined;
 const isNode = !isBun && process.versions.deno === undefined;
@@ -49,11 +51,10 @@ assert(limits[1] > 0 && isRight, `the limits are ${limits.join(" and ")}`);
 
 await check([...runtime, "two-stores.mjs", "unshared"], /SharedArrayBuffer/);
 
-// This process has reserved about as much as the other will. A thread of V8 would need 500 MiB more.
+// This process had reserved about as much as the other will. A thread of V8 would need 500 MiB more.
 // Bun reserves less when it is allowed less, and so does Deno with addresses.
 for (const [flag, name] of Object.entries({ "-d": "VmData", ...(isNode && { "-v": "VmSize" }) })) {
-  const status = readFileSync("/proc/self/status", "utf8");
-  const reserved = Number(new RegExp(`${name}:\\s*(\\d+)`).exec(status)[1]);
+  const reserved = Number(new RegExp(`${name}:\\s*(\\d+)`).exec(statusAtStart)[1]);
   const kibibytes = isBun ? 2 ** 20 : reserved;
   const within = (roomMb) => {
     const script = `ulimit ${flag} ${kibibytes + roomMb * 1024} && exec "$@" two-stores.mjs`;
