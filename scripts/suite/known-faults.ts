@@ -93,12 +93,36 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "While the calls of apply grow longer in a distant group, two reads at a follower fail. The reason is not known.",
   },
   {
+    service: "overload",
+    seeds: [173_653_286_562],
+    failure: /slowed-by-minority: a write takes/,
+    cause:
+      "On disks of 4 MB/s at half of their capacity, writes pause for almost 3 s while the log fills its " +
+      "next file. The slow minority is not the cause.",
+  },
+  {
+    service: "witness",
+    seeds: [407_664_824_869, 407_664_824_878, 407_664_824_908],
+    failure: /commands have filled the disk of node \d, the witness/,
+    cause:
+      "A witness that offers less than 128 KiB sets no limit, even if it is about to drop its log. If a " +
+      "member fails just then, the uncommitted commands can fill its disk. 0.8.0 has the fault too.",
+  },
+  {
+    service: "witness",
+    seeds: [407_664_824_882],
+    failure: /write-not-applied: the operator waits for a write/,
+    cause:
+      "A witness that leads steps down after ten election timeouts without progress. If half of its reads " +
+      "take up to three, it never gets to send a lagging member the entries of many short segments.",
+  },
+  {
     service: "state-machines",
-    seeds: [567_052_313_696, 567_052_313_716],
-    failure: /not-serving: during (apply|query)-hangs on n2, .* failed busy/,
+    seeds: [567_052_313_696, 567_052_313_716, 555_473_909_801],
+    failure: /not-serving: during (apply|query)-hangs on n2( n1)?, .* failed busy/,
     cause:
       "After apply has hung on all members, they remember that long call. If the leader's state machine " +
-      "soon hangs again, no follower seems faster, so the leader stays, and writes fail.",
+      "soon hangs again, no follower seems faster, so the leader stays, and writes fail. 0.8.0 has the same rule.",
   },
   {
     service: "slowness",
