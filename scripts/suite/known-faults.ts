@@ -358,6 +358,46 @@ export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] 
       "Reads beside a burst of costly commands take twice as long as in 0.7.0, as they do in 0.8.0.",
   },
   {
+    days: ["bad:102616219"],
+    failure: /^(call-failed|overload-warned|more-calls-failed): phase 2, /,
+    cause:
+      "On hosts whose leader has syncs of 690 ms, a quarter of the large commands are refused, as in 0.8.0. " +
+      "0.7.0 serves them. The reason is not known.",
+  },
+  {
+    days: ["bad:102616243"],
+    failure: /^much-slower: phase 1, 20 calls of 100000 bytes in a burst/,
+    cause:
+      "A new leader holds back more than 64 KiB until the witness has offered its room. So a burst right " +
+      "after the founding takes 0.2 s longer than in 0.8.0. Half a second later, it does not.",
+  },
+  {
+    days: ["bad:102616305"],
+    failure: /^harmed-by-handover: phase 2, 96 calls of 16 bytes/,
+    cause:
+      "The first slow syncs count as stalls, so a leader whose disk has become slow hands over after 16 s, " +
+      "and in 0.8.0 after 11 s. That is no chance: calls are slower with seven of eight other seeds.",
+  },
+  {
+    days: ["bad:102616359"],
+    failure: /^harmed-by-handover: phase 2, 96 calls of 16 bytes/,
+    cause:
+      "Two calls fail around a handover, one in 0.8.0, and none in 0.7.0. The reason is not known.",
+  },
+  {
+    days: ["bad:102616403"],
+    failure: /^overload-warned: phase 2, .* the bottleneck is the network/,
+    cause:
+      "A member whose links are all narrow warns of an overload, as in 0.7.0, although its calls succeed " +
+      "after up to 23 s. It warns with six of eight other seeds of this day, and in 0.8.0 with two.",
+  },
+  {
+    days: ["ordinary:102616400"],
+    subject: "admission",
+    failure: /^much-slower: phase 1, 50 calls of 100000 bytes in a burst at a follower/,
+    cause: "A first burst of 5 MB at a follower takes 0.9 s, as in 0.8.0, and 0.3 s in 0.6.0.",
+  },
+  {
     days: ["ordinary:1411229023"],
     failure: /^much-slower: phase 1, 100 reads/,
     cause:
