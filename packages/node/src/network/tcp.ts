@@ -247,10 +247,12 @@ export class TcpNetwork implements Network {
   /** Connects to the nodes that the book knows, and disconnects from all others. */
   #review(): void {
     if (this.#opened === undefined || this.#closing !== undefined) return;
-    this.#acceptor?.review();
     for (const [id, link] of this.#links) {
       if (!this.#book.knows(id)) link.retire(this.#options.limits.lingerMs);
     }
+    // These timers must fire after those of the links. A node whose connection is ended may return at once as
+    // a guest, which would keep a link that has yet to end.
+    this.#acceptor?.review();
     for (const id of [...this.#book.peers, ...this.#book.guests]) this.#connect(id);
   }
 
