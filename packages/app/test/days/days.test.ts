@@ -1,7 +1,7 @@
 // @module-tag long
 import { hash } from "node:crypto";
 import { expect, test } from "vitest";
-import { sized } from "../../../../scripts/suite/effort.ts";
+import { longTest, sized } from "../../../../scripts/suite/effort.ts";
 import { demandFault } from "../../../../scripts/suite/expected-failures.ts";
 import { knownFaults } from "../../../../scripts/suite/known-faults.ts";
 import { checkDay, dayOf, describeViolations, namedDays } from "./check.ts";
@@ -60,6 +60,11 @@ const keys = [...seeds, ...names].filter((key) => !faults.some(({ days }) => day
 test.for(keys)("day %s shows no harm", async (key) => {
   const { violations } = await checkDay(dayOf(key));
   expect(describeViolations(violations)).toEqual([]);
+});
+
+longTest("a bad sector that a follower needs does not count as hidden", async () => {
+  const { course } = await checkDay(dayOf("leader-with-a-bad-sector"));
+  expect(course.ordeal?.isHidden).toBe(false);
 });
 
 test("the seeds in lists go on drawing the same days", () => {
