@@ -88,6 +88,7 @@ export function nestLimitStore(
     throw invalid(`ttlUnit must be "milliseconds" or "seconds": got ${shown(ttlUnit)}`);
   }
   const windows = new VisitorWindows(store, prefix, tolerance);
+  // With `Alerts`, the bundle of this adapter would exceed its limit.
   const hasWarned = { ofUnit: false, ofOutage: false };
   return {
     onModuleInit: () => windows.prepare(),

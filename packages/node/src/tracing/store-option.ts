@@ -10,6 +10,7 @@ export interface TracingOptions {
    * Makes a span for each call of the store, each wait for a lock, each held lock and each run of a job.
    * Pass the result of OpenTelemetry's `trace.getTracer`. No span has a key, a value, the name of a lock or
    * the message of an error. If the tracer throws, the work goes on, and `onError` gets the error.
+   * `connectStore` refuses a value that is no tracer, and the other functions ignore it with a warning.
    *
    * @default no spans
    */

@@ -39,12 +39,12 @@ export function spanHook(tracer: Tracer, warn: Warn): Hook {
       if (decision !== undefined) attempt(() => span.setAttribute("quorate.decision", decision));
       return result;
     } catch (error) {
-      const guarded: Span = {
+      const attempted: Span = {
         setAttribute: (key, value) => attempt(() => span.setAttribute(key, value)),
         setStatus: (status) => attempt(() => span.setStatus(status)),
         end: () => attempt(() => span.end()),
       };
-      attempt(() => fail(guarded, observed, error));
+      attempt(() => fail(attempted, observed, error));
       throw error;
     } finally {
       attempt(() => span.end());
