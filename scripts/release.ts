@@ -1,7 +1,5 @@
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import { reportPath } from "./api/check.ts";
-import { keepRelease } from "./api/releases.ts";
 import { outputOf } from "./child.ts";
 import { aliasFolders, pack } from "./install/project.ts";
 import { planRelease } from "./release/edits.ts";
@@ -9,7 +7,7 @@ import { readTree, root } from "./tree.ts";
 
 /**
  * `npm run release [-- --next VERSION]`: releases the version that the tree has. It dates the changelog, runs
- * all tests, packs the tarballs, keeps the report of the interface, commits and tags. A second commit sets
+ * all tests, packs the tarballs, commits and tags. A second commit sets
  * the next version. Nothing leaves this machine: it prints the commands that publish.
  */
 async function release(args: readonly string[]): Promise<void> {
@@ -33,7 +31,6 @@ async function release(args: readonly string[]): Promise<void> {
     await git("restore", "--", changelog.path);
     throw error;
   }
-  await git("add", "--", keepRelease(version, readFileSync(join(root, reportPath), "utf8")));
   await git("commit", "--all", "--message", `house: release ${version}`);
   await git("tag", "--annotate", "--message", `Quorate ${version}`, tag);
 

@@ -23,9 +23,7 @@ export const checks: readonly Stage[] = [
   },
   {
     name: "api",
-    async run() {
-      return verdictOn(await checkApi());
-    },
+    run: () => Promise.resolve(verdictOn(checkApi())),
   },
   {
     name: "lint",

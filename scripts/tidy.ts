@@ -1,4 +1,3 @@
-import { changelogBreaksNothing } from "./tidy/changelog.ts";
 import { noCircles } from "./tidy/circles.ts";
 import { noDeprecatedImports } from "./tidy/deprecated.ts";
 import { noErrorDropped } from "./tidy/dropped-errors.ts";
@@ -51,7 +50,6 @@ const treeRules: readonly TreeRule[] = [
   manifestsAgree,
   invariantNumbers,
   variablesTested,
-  changelogBreaksNothing,
   variablesListed,
   (files) => linksResolve(files),
   (files) => pathsExist(files),

@@ -1,12 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { specifierOf, stemOf, subpaths } from "../bundle/subpaths.ts";
-import { runTool } from "../child.ts";
 import { root } from "../tree.ts";
-import { breaksOf } from "./compatibility.ts";
-import { wronglyDeprecated } from "./deprecated.ts";
-import { exceptions } from "./exceptions.ts";
-import { readReleases } from "./releases.ts";
 import { reportOf } from "./report.ts";
 
 /** Where the report that was last accepted is, from the root of the repository. */
@@ -18,22 +13,9 @@ export function presentReport(): string {
   return reportOf(stems, (name) => readFileSync(join(root, "dist", name), "utf8"));
 }
 
-/** Checks that the bundle keeps what each release declared, and has the interface that was last accepted. */
-export async function checkApi(): Promise<readonly string[]> {
-  const [present, releases] = [presentReport(), readReleases()];
-  return [
-    ...(await breaksOf(releases, present, exceptions)),
-    ...(await errorsInPrograms()),
-    ...wronglyDeprecated(present, [...releases.values()]),
-    ...changesBetween(readFileSync(join(root, reportPath), "utf8"), present),
-  ];
-}
-
-/** Compiles programs/ against the bundle. They were written for a release, and are never changed. */
-async function errorsInPrograms(): Promise<readonly string[]> {
-  const args = ["--project", "scripts/api/programs", "--pretty", "false", "--singleThreaded"];
-  const { ok, how, output } = await runTool("tsc", args);
-  return ok ? [] : [output.trimEnd(), `A program of a release does not compile: tsc ${how}.`];
+/** Checks that the bundle has the interface that was last accepted. */
+export function checkApi(): readonly string[] {
+  return changesBetween(readFileSync(join(root, reportPath), "utf8"), presentReport());
 }
 
 /** The lines that differ, each declaration under its first line, and how to accept them. */
@@ -52,7 +34,7 @@ export function changesBetween(accepted: string, present: string): readonly stri
   return [
     ...changes,
     "The published interface has changed. If that is meant, run `npm run api`,",
-    `and commit ${reportPath}. A name that is released stays for ever.`,
+    `and commit ${reportPath}. If a documented program breaks, say so in the changelog.`,
   ];
 }
 

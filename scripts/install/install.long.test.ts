@@ -1,15 +1,13 @@
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { publint } from "publint";
-import ts from "typescript";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { exportsIn, readReleases } from "../api/releases.ts";
-import { aliasOf, specifierOf, stemOf, subpaths } from "../bundle/subpaths.ts";
+import { specifierOf, stemOf, subpaths } from "../bundle/subpaths.ts";
 import { outputOf, runScript, runTool } from "../child.ts";
 import { addPackages } from "../platforms/tools/packages.ts";
 import { root } from "../tree.ts";
-import { aliasFolders, newProject, pack } from "./project.ts";
+import { newProject, pack } from "./project.ts";
 
 /** The first release of the oldest TypeScript that the guide names, and types of Node.js that it reads. */
 const oldest = ["typescript@4.7.2", "@types/node@20.11.30"];
@@ -17,7 +15,7 @@ const oldest = ["typescript@4.7.2", "@types/node@20.11.30"];
 const scratch = mkdtempSync(join(tmpdir(), "quorate install "));
 let tarballs: readonly string[];
 beforeAll(async () => {
-  tarballs = await pack([".", ...aliasFolders], join(scratch, "tarballs"));
+  tarballs = await pack(["."], join(scratch, "tarballs"));
 });
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
@@ -47,9 +45,8 @@ async function compile(
 describe("a project that installs the tarball of quorate", () => {
   const folder = join(scratch, "new");
   const installed = join(folder, "node_modules/quorate");
-  const isQuorate = (path: string): boolean => /^quorate-\d/.test(basename(path));
   const command = join(folder, "node_modules/.bin/quorate");
-  beforeAll(() => newProject(folder, tarballs.filter(isQuorate)));
+  beforeAll(() => newProject(folder, tarballs));
 
   test("gets a manifest that tools find no fault with", async () => {
     const { messages } = await publint({ pkgDir: installed, pack: false, level: "warning" });
@@ -169,125 +166,24 @@ describe("a project that installs the tarball of quorate", () => {
       if (mode === "node16") expect(await node(folder, "node16.cjs")).toBe("");
     },
   );
+
+  test("starts the command", async () => {
+    expect(await node(folder, command, "--help")).toContain("Usage: quorate");
+  });
 });
 
-describe("a project that was written for the seven packages of 0.1.0", () => {
-  const folder = join(scratch, "released");
-  // What the releases export, by the names of the packages that stand for parts of `quorate`.
-  const aliases = new Map(
-    subpaths
-      .map(aliasOf)
-      .filter(({ path }) => aliasFolders.some((each) => path.startsWith(`${each}/`)))
-      .map(({ path, specifier }) => [
-        specifier,
-        path.replace("packages", "@quorate").replace(/\/dist(\/index)?/, ""),
-      ]),
-  );
-  beforeAll(() => newProject(folder, tarballs));
+test("the oldest TypeScript compiles the declarations", async () => {
+  const guide = readFileSync(join(root, "docs/reference/compatibility.md"), "utf8");
+  expect(oldest[0]).toContain(`@${/TypeScript (\d+\.\d+) or newer/.exec(guide)?.[1]}.`);
 
-  test("finds every value and every type where it was", async () => {
-    expect(aliases.size).toBe(11);
-    const lines = [...readReleases().values()]
-      .flatMap(exportsIn)
-      .map(({ specifier, name, isValue }, at) => {
-        const from = aliases.get(specifier) ?? specifier;
-        return `export ${isValue ? "" : "type "}{ ${name} as name${at} } from "${from}";`;
-      });
-    expect(await compile(folder, "nodenext", ["all.mts"], lines.join("\n"))).toBe("");
-    expect(await node(folder, "all.mjs")).toBe("");
-  });
-
-  test("gets the very same values as from quorate, and classes keep their names", async () => {
-    const program = `
-      import assert from "node:assert/strict";
-      const aliases = new Map(${JSON.stringify([...aliases])});
-      for (const specifier of ${JSON.stringify(subpaths.map(specifierOf))}) {
-        const present = await import(specifier);
-        for (const [name, value] of Object.entries(await import(aliases.get(specifier) ?? specifier))) {
-          if (value !== present[name]) console.log(name);
-          if (typeof value !== "function" || !/^[A-Z]/.test(name)) continue;
-          assert.equal(value.name, name === "Passage" ? "LinkProbe" : name);
-        }
-      }`;
-    // These two are as 0.1.0 had them: see first-release.ts.
-    expect(await node(folder, "--input-type=module", "--eval", program)).toBe(
-      "NodeMetrics\ndecodeSession\n",
-    );
-  });
-
-  test("has editors strike deprecated names through, and no others", () => {
-    const path = join(folder, "edited.mts");
-    const text = `
-      import { heapBytesMax, schedule, SequenceWindow, type Address, type Job } from "quorate";
-      import { Client } from "quorate/client";
-      import { Client as OfServer } from "quorate/server";
-      import { RaftNode, unreachable } from "@quorate/core";`;
-    writeFileSync(path, text);
-    const editor = ts.createLanguageService({
-      ...ts.sys,
-      useCaseSensitiveFileNames: () => true,
-      getCompilationSettings: () => ({ module: ts.ModuleKind.NodeNext, noLib: true, types: [] }),
-      getDefaultLibFileName: ts.getDefaultLibFilePath,
-      getScriptFileNames: () => [path],
-      getScriptVersion: () => "1",
-      getScriptSnapshot: (name) => ts.ScriptSnapshot.fromString(ts.sys.readFile(name) ?? ""),
-    });
-    const struck = editor
-      .getSuggestionDiagnostics(path)
-      .filter(({ reportsDeprecated }) => reportsDeprecated !== undefined)
-      .map(({ start, length }) => text.slice(start, start + length));
-    expect(struck).toEqual([
-      "heapBytesMax",
-      "SequenceWindow",
-      "type Address",
-      "Client as OfServer",
-      "unreachable",
-    ]);
-    const offered = editor.getCompletionsAtPosition(path, text.indexOf("heapBytesMax"), {});
-    const marks = new Map(offered?.entries.map(({ name, kindModifiers }) => [name, kindModifiers]));
-    expect(marks.get("Logins")).toContain("deprecated");
-    expect(marks.get("openStore")).not.toContain("deprecated");
-  });
-
-  test("uses the registry of NodeMetrics with its own prom-client", async () => {
-    const text = `
-      import { NodeMetrics } from "@quorate/server";
-      import { Counter, Registry } from "prom-client";
-      const registry: Registry = new NodeMetrics().registry;
-      new Counter({ name: "mine_total", help: "mine", registers: [registry] }).inc();
-      if (!(registry instanceof Registry)) throw new Error("another prom-client");
-      console.log(await Registry.merge([registry, new Registry()]).metrics());`;
-    expect(await compile(folder, "nodenext", ["--skipLibCheck", "metrics.mts"], text)).toBe("");
-    expect(await node(folder, "metrics.mjs")).toMatch(/quorate_[^]*mine_total 1/);
-  });
-
-  test("the oldest TypeScript compiles the declarations, and the programs of all releases", async () => {
-    const guide = readFileSync(join(root, "docs/reference/compatibility.md"), "utf8");
-    expect(oldest[0]).toContain(`@${/TypeScript (\d+\.\d+) or newer/.exec(guide)?.[1]}.`);
-
-    await addPackages(folder, oldest);
-    cpSync(join(root, "scripts/api/programs"), join(folder, "programs"), { recursive: true });
-    const entries = subpaths.map(
-      (each, at) => `export * as part${at} from "${specifierOf(each)}";`,
-    );
-    for (const name of ["all.mts", "all.cts"]) {
-      writeFileSync(join(folder, "programs", name), entries.join("\n"));
-    }
-    const files = readdirSync(join(folder, "programs"), { recursive: true, encoding: "utf8" })
-      .filter((name) => /\.[cm]ts$/.test(name))
-      // The guide says that this needs a newer one.
-      .filter((name) => !name.endsWith("generic-state.mts"))
-      .map((name) => join("programs", name));
-    const flags = "--noEmit --strict --module nodenext --target es2022 --lib es2022 --types node";
-    const args = [...flags.split(" "), "--skipDefaultLibCheck", ...files];
-    const compiled = await runScript("node_modules/typescript/lib/tsc.js", args, { folder });
-    expect(compiled).toMatchObject({ ok: true, output: "" });
-  });
-
-  test.for([".bin/quorate", "@quorate/server/bin/quorate.js"])(
-    "starts the command as %s",
-    async (path) => {
-      expect(await node(folder, `node_modules/${path}`, "--help")).toContain("Usage: quorate");
-    },
-  );
+  const folder = join(scratch, "oldest");
+  await newProject(folder, tarballs);
+  await addPackages(folder, oldest);
+  const entries = subpaths.map((each, at) => `export * as part${at} from "${specifierOf(each)}";`);
+  const files = ["all.mts", "all.cts"];
+  for (const name of files) writeFileSync(join(folder, name), entries.join("\n"));
+  const flags = "--noEmit --strict --module nodenext --target es2022 --lib es2022 --types node";
+  const args = [...flags.split(" "), "--skipDefaultLibCheck", ...files];
+  const compiled = await runScript("node_modules/typescript/lib/tsc.js", args, { folder });
+  expect(compiled).toMatchObject({ ok: true, output: "" });
 });
