@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { outputOf } from "./child.ts";
-import { aliasFolders, pack } from "./install/project.ts";
+import { pack } from "./install/project.ts";
 import { planRelease } from "./release/edits.ts";
 import { readTree, root } from "./tree.ts";
 
@@ -51,7 +51,7 @@ async function testAndPack(): Promise<readonly string[]> {
   await outputOf("npm", ["run", "test:all", "--", "--no-skip"], options);
   const folder = join(root, "tarballs");
   rmSync(folder, { recursive: true, force: true });
-  return pack([".", ...aliasFolders], folder);
+  return pack(["."], folder);
 }
 
 function git(...args: string[]): Promise<string> {

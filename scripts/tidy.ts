@@ -1,5 +1,4 @@
 import { noCircles } from "./tidy/circles.ts";
-import { noDeprecatedImports } from "./tidy/deprecated.ts";
 import { noErrorDropped } from "./tidy/dropped-errors.ts";
 import { documented } from "./tidy/exports.ts";
 import { importRows, packageOrder, rowsNameFiles } from "./tidy/imports.ts";
@@ -57,7 +56,6 @@ const treeRules: readonly TreeRule[] = [
   (files) => roomsExist(files),
   noCircles,
   noneOnlyTested,
-  noDeprecatedImports,
 ];
 
 /** All violations of house rules that no linter knows, in the order of the files. */

@@ -1,5 +1,5 @@
 import { randomFillSync } from "node:crypto";
-import type { Entry, MemorySnapshots, StateMachine } from "@quorate/app";
+import type { Entry, MemorySnapshots, StateMachine } from "quorate";
 
 const nothing = new Uint8Array(0);
 const chunkBytes = 1 << 20;

@@ -1,4 +1,4 @@
-import { type Message, RaftNode, type RaftOptions } from "@quorate/core";
+import { type Message, RaftNode, type RaftOptions } from "quorate/core";
 
 /** Creates a node of a group. */
 export type NewNode = (id: number, ids: readonly number[], options: RaftOptions) => RaftNode;

@@ -1,4 +1,4 @@
-import type { RaftNode } from "@quorate/core";
+import type { RaftNode } from "quorate/core";
 import { CoreGroup } from "./core-group.ts";
 import type { Figure } from "./figure.ts";
 import { Samples } from "./samples.ts";

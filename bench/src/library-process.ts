@@ -1,5 +1,5 @@
 import { constants, PerformanceObserver } from "node:perf_hooks";
-import type * as Quorate from "@quorate/app";
+import type * as Quorate from "quorate";
 import type { Command, Reply, ReplicaConfig } from "./replica-protocol.ts";
 import { type Counted, counter, load } from "./workload.ts";
 

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { freePorts } from "@quorate/app/testing";
+import { freePorts } from "quorate/testing";
 import { Machines } from "@quorate/scripts/machines";
 import { ProcessGroup } from "@quorate/scripts/processes";
 import { clog } from "./clog.ts";

@@ -1,7 +1,7 @@
 import { performance } from "node:perf_hooks";
 import { resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { type Replica, type ReplicaEvent, startReplica } from "@quorate/app";
+import { type Replica, type ReplicaEvent, startReplica } from "quorate";
 import { BulkState } from "./bulk-state.ts";
 import { ReplicaMeters } from "./counts/replica-meters.ts";
 import type { Command, Reply, ReplicaConfig } from "./replica-protocol.ts";

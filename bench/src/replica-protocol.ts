@@ -1,5 +1,5 @@
 import type { ReplicaCounts } from "./counts/replica-meters.ts";
-import type { SnapshotOptions } from "@quorate/app";
+import type { SnapshotOptions } from "quorate";
 
 /** How to set up a measured replica. */
 export interface ReplicaConfig {

@@ -1,6 +1,6 @@
-import { assert, newEntry } from "@quorate/core";
-import { NodeClock, replicated } from "@quorate/app";
-import { encodeTypedCommand } from "@quorate/app/testing";
+import assert from "node:assert/strict";
+import { newEntry } from "quorate/core";
+import { NodeClock, replicated } from "quorate";
 import type { Figure } from "./figure.ts";
 import { Samples } from "./samples.ts";
 
@@ -27,8 +27,7 @@ export async function measureTypedState(keyCount: number): Promise<Figure[]> {
     await machine.apply([newEntry(id, "command", table.calls.fill(from, from + 1000).command)]);
   }
   const entries = Array.from({ length: commandCount }, (_, at) => {
-    const args = [`key-${(at * 7919) % keyCount}`, 1];
-    return newEntry(id, "command", encodeTypedCommand({ name: "add", args, fields: undefined }));
+    return newEntry(id, "command", table.calls.add(`key-${(at * 7919) % keyCount}`, 1).command);
   });
   const { snapshots } = machine;
   assert(snapshots?.kind === "memory", "typed state is in memory");

@@ -1,5 +1,5 @@
 import { performance } from "node:perf_hooks";
-import type { Entry, Replica, StateMachine } from "@quorate/app";
+import type { Entry, Replica, StateMachine } from "quorate";
 import type { Command, LoadResult } from "./replica-protocol.ts";
 import { Samples } from "./samples.ts";
 

@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { type Replica, startReplica } from "@quorate/app";
+import { type Replica, startReplica } from "quorate";
 import { CopyMeter } from "./copy-meter.ts";
 import { FileMeter } from "../src/counts/file-meter.ts";
 import { FrameMeter } from "../src/counts/frame-meter.ts";
-import { freePorts } from "@quorate/app/testing";
+import { freePorts } from "quorate/testing";
 
 /** What a load cost three replicas, for each of its entries. */
 export interface LocalCounts {

@@ -2,7 +2,7 @@
 // machine prolongs calls, so that more packets of timers fall into them, too. Each test therefore waits for
 // a series of calls that shows their own cost.
 import { setTimeout as delay } from "node:timers/promises";
-import { at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 import { expect, test } from "vitest";
 import { testProcesses } from "../../scripts/processes/of-test.ts";
 import { NetworkGroup } from "../src/network/group.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 import { beforeEach, expect, test, vi } from "vitest";
 import { until } from "../../packages/node/test/until.ts";
 import { admitGroup } from "../../scripts/processes/admit-group.ts";

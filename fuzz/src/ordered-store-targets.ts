@@ -2,9 +2,6 @@ import { assert, newEntry } from "@quorate/core";
 import {
   decodeNumbers,
   decodeQuestion,
-  decodeReleasedCommand,
-  decodeReleasedQuestion,
-  decodeReleasedResult,
   decodeStoreCommand,
   decodeStoreResult,
   encodeNumbers,
@@ -119,11 +116,8 @@ export async function newOrderedStoreTargets(): Promise<readonly Target[]> {
   const codes = ["malformed", "unsupported_version"];
   return [
     target(decodeStoreCommand, commands, { codes: [] }),
-    target(decodeReleasedCommand, commands, { codes: [], share: 0.1 }),
-    target(decodeReleasedQuestion, [encodeQuestion({ kind: "age", ids: [id] })], { share: 0.1 }),
     target(applyAndRestore, commands, { codes: [], share: 0.1 }),
     target(decodeStoreResult, apply(new StoreMachine(), commands)),
-    target(decodeReleasedResult, apply(new StoreMachine(), [start]), { share: 0.1 }),
     target(restoreStore, [await saved(machine)], { codes, share: 0.2 }),
     target((bytes) => summarizeSnapshot(chunksOf(bytes)), [await saved(machine)], {
       name: "summarizeSnapshot",

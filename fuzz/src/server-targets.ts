@@ -1,4 +1,9 @@
-import { decodeCommand, decodeResult, encodeCommand, encodeResult } from "@quorate/server";
+import {
+  decodePlainCommand,
+  decodePlainResult,
+  encodePlainCommand,
+  encodePlainResult,
+} from "@quorate/store";
 import * as client from "@quorate/client/internal";
 import * as etcd from "@quorate/etcd/internal";
 import * as server from "@quorate/server/internal";
@@ -41,16 +46,6 @@ export const paths: readonly string[] = [
   "/healthz",
   "/readyz",
 ];
-
-function snapshotBytes(): Uint8Array {
-  const head = Buffer.alloc(14);
-  head.writeUInt16BE(key.length);
-  head.writeUInt32BE(value.length, 2);
-  head.writeBigUInt64BE(5n, 6);
-  const end = Buffer.alloc(10);
-  end.writeBigUInt64BE(1n, 2);
-  return Buffer.concat([Buffer.of(1), head, key, value, end]);
-}
 
 const confState = { voters: [1, 2], votersOutgoing: [], learners: [3], learnersNext: [] };
 const answers = [
@@ -187,29 +182,18 @@ export const serverTargets: readonly Target[] = [
   ...Object.values(decoders),
   ...httpStoreTargets,
   target(
-    decodeCommand,
-    [encodeCommand({ kind: "put", key, value }), encodeCommand({ kind: "delete", key })],
+    decodePlainCommand,
+    [encodePlainCommand({ kind: "put", key, value }), encodePlainCommand({ kind: "delete", key })],
     {
       codes: [],
       encode: (command) =>
-        command.kind === "put" || command.kind === "delete" ? encodeCommand(command) : [],
+        command.kind === "put" || command.kind === "delete" ? encodePlainCommand(command) : [],
     },
   ),
-  target(decodeResult, [encodeResult({ kind: "applied", previousIndex: 3 })], {
+  target(decodePlainResult, [encodePlainResult({ kind: "applied", previousIndex: 3 })], {
     codes: [],
-    encode: (result) => (result === undefined ? [] : encodeResult(result)),
+    encode: (result) => (result === undefined ? [] : encodePlainResult(result)),
   }),
-  target(
-    (bytes) => {
-      const decoder = new server.SnapshotDecoder();
-      const cut = bytes.length >> 1;
-      decoder.push(bytes.subarray(0, cut));
-      decoder.push(bytes.subarray(cut));
-      decoder.finish();
-    },
-    [snapshotBytes()],
-    { name: "SnapshotDecoder", codes: ["malformed", "unsupported_version"] },
-  ),
   textTarget(readTarget, paths, { ...ofRequests, name: "target of a request" }),
   textTarget((place) => client.idempotencyOf({ "x-quorate-session": place }), ["7.3", "7.3.2"], {
     ...ofRequests,

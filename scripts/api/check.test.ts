@@ -20,7 +20,7 @@ export { Peer, Unreached, Log };`,
 import { Log, Peer as Peer$1 } from "./shared.cjs";
 type Peer = string;
 declare function open(peer: Peer$1): Peer;
-export { Log, Peer, /** @deprecated Gone. */ open };`,
+export { Log, Peer, open };`,
     "index.js": "export function open() {}",
   };
   const report = reportOf(new Map([["quorate", "index"]]), (name) => files[name] ?? "");
@@ -29,7 +29,7 @@ export { Log, Peer, /** @deprecated Gone. */ open };`,
     expect(report.split("\n\n").slice(1)).toEqual([
       'import { Server } from "node:net";',
       "// quorate (type)\ndeclare class Log<Peer> {\n  first: Peer;\n}",
-      "// quorate (deprecated)\ndeclare function open(peer: Peer_2): Peer;",
+      "// quorate\ndeclare function open(peer: Peer_2): Peer;",
       "// quorate\ntype Peer = string;",
       "interface Peer_2 {\n  readonly server: Server;\n}\n",
     ]);

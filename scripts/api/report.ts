@@ -17,9 +17,10 @@ type Binding = Declaration | { readonly name: string; readonly from: string };
 
 interface DeclarationFile {
   readonly text: string;
-  readonly comments: readonly (ESTree.Span & { readonly value: string })[];
+  readonly comments: readonly ESTree.Span[];
   readonly bindings: Map<string, Binding>;
-  readonly exports: Map<string, { readonly local: string; readonly isDeprecated: boolean }>;
+  /** The local name of each export. */
+  readonly exports: Map<string, string>;
 }
 
 const head = `// The published interface, without its comments. \`npm run api\` writes this file.
@@ -35,14 +36,13 @@ export function reportOf(stems: ReadonlyMap<string, string>, read: ReadFile): st
   for (const [specifier, stem] of stems) {
     const file = linker.file(`./${stem}.cjs`);
     const values = valuesIn(read(`${stem}.js`));
-    for (const [name, { local, isDeprecated }] of file.exports) {
+    for (const [name, local] of file.exports) {
       const binding = linker.resolve(file, local);
       if (binding === undefined) throw new Error(`${specifier} does not declare ${name}`);
       const place = [
         specifier,
         ...(name === linker.nameOf(binding) ? [] : ["as", name]),
         ...(isValue(binding) && !values.has(name) ? ["(type)"] : []),
-        ...(isDeprecated ? ["(deprecated)"] : []),
       ];
       places.set(binding, [...(places.get(binding) ?? []), place.join(" ")]);
     }
@@ -95,7 +95,7 @@ class Linker {
     if (binding === undefined || "file" in binding) return binding;
     if (binding.from.startsWith("./")) {
       const other = this.file(binding.from);
-      return this.resolve(other, other.exports.get(binding.name)?.local ?? binding.name);
+      return this.resolve(other, other.exports.get(binding.name) ?? binding.name);
     }
     const key = `${binding.from} ${binding.name}`;
     if (!this.#foreign.has(key)) this.#foreign.set(key, binding);
@@ -130,7 +130,7 @@ class Linker {
     });
     const comments = file.comments
       .filter(({ start, end }) => start > statement.start && end < statement.end)
-      .map(({ start, end, value }): Edit => ({ start, end, text: markOf(value) }));
+      .map(({ start, end }): Edit => ({ start, end, text: "" }));
     const text = edited(file.text, statement, [...renamed, ...comments]).replace(/\s+$/gm, "");
     // One line for each member of an interface or a class, and for each object in a union.
     if ("body" in statement && statement.body !== null) {
@@ -138,10 +138,6 @@ class Linker {
     }
     return text.replace(/\n */g, " ").replaceAll("} | {", "}\n  | {");
   }
-}
-
-function markOf(comment: string): string {
-  return comment.includes("@deprecated") ? "/** @deprecated */" : "";
 }
 
 function fileOf(text: string): DeclarationFile {
@@ -155,11 +151,8 @@ function fileOf(text: string): DeclarationFile {
         file.bindings.set(each.local.name, { name: imported, from: statement.source.value });
       }
     } else if (statement.type === "ExportNamedDeclaration" && statement.declaration === null) {
-      let at = statement.start;
-      for (const { local, exported, start, end } of statement.specifiers) {
-        const isDeprecated = text.slice(at, start).includes("@deprecated");
-        file.exports.set(spelled(exported), { local: spelled(local), isDeprecated });
-        at = end;
+      for (const { local, exported } of statement.specifiers) {
+        file.exports.set(spelled(exported), spelled(local));
       }
     } else if (name === undefined) {
       throw new Error(`the report has no place for: ${text.slice(statement.start, statement.end)}`);

@@ -1,6 +1,5 @@
-import { readFileSync } from "node:fs";
 import { builtinModules } from "node:module";
-import { join, relative } from "node:path";
+import { relative } from "node:path";
 import type { BuildOptions, Plugin, PreRenderedChunk } from "rolldown";
 import { esmExternalRequirePlugin } from "rolldown/plugins";
 import { licensePlugin } from "rolldown-license-plugin";
@@ -10,7 +9,6 @@ import { inAscii } from "./ascii.ts";
 import { bundle } from "./bundler.ts";
 import { commonJsChunks, moduleChunks, typeChunks } from "./chunks.ts";
 import { asCommonJs, refuseCycles } from "./commonjs.ts";
-import { deprecatedIn, withDeprecations } from "./deprecations.ts";
 import {
   builtTexts,
   embed,
@@ -19,10 +17,9 @@ import {
   sharedTexts,
   textChunks,
 } from "./embedded.ts";
-import { asInFirstRelease } from "./first-release.ts";
 import { noticesOf, withNotices } from "./notices.ts";
 import { withPureDeclarations, withStaticImports } from "./shakeable.ts";
-import { aliasOf, programs, stemOf, subpaths } from "./subpaths.ts";
+import { programs, stemOf, subpaths } from "./subpaths.ts";
 
 /** A path from the root of the repository, and what the file there contains. */
 export type BuiltFile = readonly [path: string, content: string | Uint8Array];
@@ -211,7 +208,6 @@ function declarations(): Promise<readonly BuiltFile[]> {
     plugins: [
       toSources(),
       dts({ cwd: root, tsconfig: false, oxc: { stripInternal: true }, emitDtsOnly: true }),
-      deprecations(),
     ],
     output: {
       minifyInternalExports: false,
@@ -220,21 +216,6 @@ function declarations(): Promise<readonly BuiltFile[]> {
       codeSplitting: { groups: [...typeChunks] },
     },
   });
-}
-
-/** Marks the exports that the source of an entry marks as deprecated. The bundler drops those comments. */
-function deprecations(): Plugin {
-  return {
-    name: "deprecations",
-    generateBundle(_, files) {
-      const read = (path: string): string => readFileSync(join(root, path), "utf8");
-      for (const [stem, source] of Object.entries(sources)) {
-        const file = files[`${stem}.d.cts`];
-        if (file?.type !== "chunk") continue;
-        file.code = withDeprecations(file.code, deprecatedIn(source, read));
-      }
-    },
-  };
 }
 
 /** Leads declarations from `@quorate/…` to the source. Their plugin would find the previous build. */
@@ -260,13 +241,10 @@ async function filesOf(options: BuildOptions): Promise<readonly BuiltFile[]> {
   ]);
 }
 
-/** The files that lead the compiler, a bundler's `require` and the names `@quorate/…` to the bundle. */
+/** The files that lead the compiler and a bundler's `require` to the bundle. */
 function forwardingFiles(): readonly BuiltFile[] {
   return subpaths.flatMap((subpath): readonly BuiltFile[] => {
     const stem = stemOf(subpath);
-    const { path, specifier } = aliasOf(subpath);
-    const all = `export * from "${specifier}";\n`;
-    const replaced = asInFirstRelease[specifier];
     return [
       [`dist/${stem}.d.ts`, `export * from "./${stem}.cjs";\n`],
       // Code that TypeScript has compiled to CommonJS may take the whole module as a default import.
@@ -274,8 +252,6 @@ function forwardingFiles(): readonly BuiltFile[] {
         `dist/${stem}.bundled.js`,
         `export * from "./${stem}.js";\nexport * as default from "./${stem}.js";\n`,
       ],
-      [`${path}.js`, all + (replaced?.code ?? "")],
-      [`${path}.d.ts`, all + (replaced?.types ?? "")],
     ];
   });
 }

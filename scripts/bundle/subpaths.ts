@@ -1,11 +1,10 @@
 // What packages and fuzzers need beyond the published entries goes into an `internal.ts`. In this
 // repository, that is what `@quorate/core`, `wire`, `wal`, `runtime` and `sim` mean, and
-// `@quorate/client/internal` and so on for the others. Released names that nobody should use are in a
-// `deprecated.ts`, which nothing new joins. A member of a published type that only our packages use has the
-// doc tag "internal", and the bundle's declarations leave it out.
+// `@quorate/client/internal` and so on for the others. A member of a published type that only our packages
+// use has the doc tag "internal", and the bundle's declarations leave it out.
 //
-// `quorate` always means the bundle. So does `@quorate/…` to Node.js, and in the benchmarks and the tests
-// of conformance. Elsewhere it means the source.
+// `quorate` always means the bundle, and `@quorate/…` always means the source. So the benchmarks and the tests
+// of conformance, which Node.js runs as users run their programs, import only `quorate`.
 
 /** Something that users import. */
 export interface Subpath {
@@ -13,27 +12,13 @@ export interface Subpath {
   readonly name: string;
   /** The file whose exports it has, from the root of the repository. */
   readonly source: string;
-  /** The entry file of a package that it stands for, if that is not `source`. */
-  readonly standsFor?: string;
-}
-
-/** A file of `@quorate/…`, which exports again what a subpath of `quorate` does. */
-export interface Alias {
-  /** Its path from the root of the repository, without an extension. */
-  readonly path: string;
-  /** What it exports: `quorate/core`. */
-  readonly specifier: string;
 }
 
 /** All that `exports` in the root's package.json has to list. */
 export const subpaths: readonly Subpath[] = [
   { name: "index", source: "packages/app/src/index.ts" },
   { name: "core", source: "packages/core/src/index.ts" },
-  {
-    name: "client",
-    source: "packages/client/src/index.ts",
-    standsFor: "packages/server/src/clients.ts",
-  },
+  { name: "client", source: "packages/client/src/index.ts" },
   { name: "server", source: "packages/server/src/index.ts" },
   { name: "etcd", source: "packages/etcd/src/index.ts" },
   { name: "sim", source: "packages/sim/src/index.ts" },
@@ -41,11 +26,8 @@ export const subpaths: readonly Subpath[] = [
   { name: "wire", source: "packages/wire/src/index.ts" },
   { name: "wal", source: "packages/wal/src/index.ts" },
   { name: "runtime", source: "packages/runtime/src/index.ts" },
-  { name: "clients", source: "packages/app/src/clients.ts" },
   { name: "wal/testing", source: "packages/wal/src/testing.ts" },
-  { name: "runtime/clients", source: "packages/runtime/src/clients.ts" },
   { name: "runtime/testing", source: "packages/runtime/src/testing.ts" },
-  { name: "server/testing", source: "packages/server/src/testing.ts" },
 ];
 
 /** Files that are started, not imported, by their names in the bundle. */
@@ -69,12 +51,4 @@ export function specifierOf({ name }: Subpath): string {
 /** The name of its files in the bundle, which is one flat folder: `wal-testing`. */
 export function stemOf({ name }: Subpath): string {
   return name.replaceAll("/", "-");
-}
-
-/** Where the package that has the source of a subpath offers it under its own name. */
-export function aliasOf(subpath: Subpath): Alias {
-  const path = (subpath.standsFor ?? subpath.source)
-    .replace("/src/", "/dist/")
-    .replace(/\.ts$/, "");
-  return { path, specifier: specifierOf(subpath) };
 }

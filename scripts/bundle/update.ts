@@ -2,7 +2,6 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import { dirname, join } from "node:path";
 import { root } from "../tree.ts";
 import { fingerprintOf } from "./fingerprint.ts";
-import { aliasOf, subpaths } from "./subpaths.ts";
 
 /** Says what the bundle was made from. It is written last, so a build that was interrupted has none. */
 const stamp = join(root, "dist/.fingerprint");
@@ -30,6 +29,5 @@ export async function updateBundle(say: (line: string) => void): Promise<void> {
 }
 
 function isBuilt(fingerprint: string): boolean {
-  const aliases = subpaths.map((subpath) => join(root, `${aliasOf(subpath).path}.js`));
-  return [stamp, ...aliases].every(existsSync) && readFileSync(stamp, "utf8") === fingerprint;
+  return existsSync(stamp) && readFileSync(stamp, "utf8") === fingerprint;
 }

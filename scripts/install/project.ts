@@ -3,16 +3,6 @@ import { join } from "node:path";
 import { outputOf } from "../child.ts";
 import { root } from "../tree.ts";
 
-/** The folders of the packages `@quorate/…` that are published beside `quorate`. */
-export const aliasFolders: readonly string[] = [
-  "core",
-  "wire",
-  "wal",
-  "runtime",
-  "sim",
-  "server",
-].map((name) => `packages/${name}`);
-
 /** Packs `folders` of the repository into the new folder `into`. Resolves with the tarballs. */
 export async function pack(folders: readonly string[], into: string): Promise<readonly string[]> {
   mkdirSync(into, { recursive: true });

@@ -139,11 +139,19 @@ function stage(
 
 async function addPrograms(folder: string): Promise<void> {
   cpSync(join(here, "programs"), folder, { recursive: true });
-  await build({
-    input: join(root, "packages/node/test/certificates.ts"),
-    platform: "node",
-    output: { file: join(folder, "certificates.mjs") },
-  });
+  // The package exports neither of these.
+  const sources = {
+    "certificates.mjs": "packages/node/test/certificates.ts",
+    "process-memory.mjs": "packages/node/src/system/process-memory.ts",
+  };
+  for (const [name, source] of Object.entries(sources)) {
+    await build({
+      input: join(root, source),
+      platform: "node",
+      resolve: { conditionNames: ["@quorate/source", "node", "default"] },
+      output: { file: join(folder, name) },
+    });
+  }
 }
 
 async function tryRuntime(

@@ -1,13 +1,11 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { Application, ReflectionKind, type TypeDocOptions, TSConfigReader } from "typedoc";
-import ts from "typescript";
-import { specifierOf, stemOf } from "../bundle/subpaths.ts";
+import { specifierOf, stemOf, subpaths } from "../bundle/subpaths.ts";
 import { format } from "../tidy.ts";
 import { linksResolve, pathsExist } from "../tidy/links.ts";
 import { readTree, root } from "../tree.ts";
 import { brokenLinks } from "./broken-links.ts";
-import { currentNames, subpathsIn } from "./entries.ts";
 import { type Chapter, chaptersOf, homePath, indexPaths, linkedFiles } from "./pages.ts";
 import { searchBySection } from "./search.ts";
 
@@ -95,7 +93,7 @@ function pages(input: Input): TypeDocOptions {
     }
   }
   const [first = "", ...sections] = new Set(chapters.map(({ section }) => section));
-  const links = documented().map(
+  const links = subpaths.map(
     (subpath) => `{@link ${specifierOf(subpath)}! | ${specifierOf(subpath)}}`,
   );
   const home = String(files.get(homePath)).replace(
@@ -112,19 +110,10 @@ function pages(input: Input): TypeDocOptions {
   };
 }
 
-/** A module for each subpath, which has its name and all of its exports that are not deprecated. */
+/** A module for each subpath, which has its name and its exports. */
 function entries(input: Input): TypeDocOptions {
-  const sources = documented().map(({ source }) => join(root, source));
-  const program = ts.createProgram(sources, {
-    module: ts.ModuleKind.NodeNext,
-    customConditions: ["@quorate/source"],
-    noLib: true,
-    types: [],
-  });
-  const entryPoints = documented().map((subpath) => {
-    const source = join(root, subpath.source);
-    const names = currentNames(program, source).join();
-    const code = `export { ${names} } from ${JSON.stringify(source)};`;
+  const entryPoints = subpaths.map((subpath) => {
+    const code = `export * from ${JSON.stringify(join(root, subpath.source))};`;
     return input(`${stemOf(subpath)}.ts`, `/** @module ${specifierOf(subpath)} */\n${code}`);
   });
   const config = {
@@ -142,7 +131,6 @@ async function render(options: TypeDocOptions, outDir: string): Promise<boolean>
   const project = await app.convert();
   if (project === undefined) return false;
   for (const member of project.getReflectionsByKind(ReflectionKind.All)) {
-    if (member.isDeprecated()) project.removeReflection(member);
     if (member.isDeclaration() || member.isSignature()) {
       for (const source of member.sources ?? []) delete source.url;
     }
@@ -154,10 +142,6 @@ async function render(options: TypeDocOptions, outDir: string): Promise<boolean>
 
 function listedChapters(): readonly Chapter[] {
   return indexPaths.flatMap((path) => chaptersOf(textAt(path)));
-}
-
-function documented(): ReturnType<typeof subpathsIn> {
-  return subpathsIn(textAt("docs/reference/compatibility.md"));
 }
 
 function textAt(path: string): string {

@@ -64,7 +64,6 @@ export const coreRows: readonly Row[] = [
   { name: "a state as a value", files: ["image.ts"] },
   { name: "a state to continue from", files: ["continuation.ts"] },
   { name: "node", files: ["raft-node.ts"] },
-  { name: "released names", files: ["deprecated.ts"] },
   { name: "entry point", files: ["index.ts"] },
   { name: "for our packages", files: ["internal.ts"] },
 ];

@@ -295,7 +295,6 @@ export const floorPlan: FloorPlan = {
   server: {
     "version.ts": "names the version.",
     "packed-page.ts": "holds the files of the dashboard, as one text.",
-    "store/": "holds `KvStore` and the bytes of its plain commands, over `@quorate/store`.",
     "overview/":
       "holds `GroupOverview`, which keeps each member's recent load " +
       "and events, and gathers all members' reports for viewers.",
@@ -375,8 +374,6 @@ export const floorPlan: FloorPlan = {
 /** The files directly in `src/` that other packages import. They may import from every room. */
 export const entryFiles: readonly string[] = [
   "index.ts",
-  "clients.ts",
-  "deprecated.ts",
   "internal.ts",
   "testing.ts",
   "main.ts",

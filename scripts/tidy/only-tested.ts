@@ -2,7 +2,7 @@ import { importsOf, resolveRelative } from "./imports.ts";
 import { type Finding, isTest, isTypeScript, type SourceText } from "./source.ts";
 
 /** Files that are started, or imported by the name of their package. */
-const entry = /^examples\/|\/(index|internal|testing|clients|main)\.ts$/;
+const entry = /^examples\/|\/(index|internal|testing|main)\.ts$/;
 
 /** Folders whose purpose is to serve tests. */
 const harness = /^scripts\/(machines|manual|processes|reference|suite)\//;

@@ -32,7 +32,7 @@ export const packageRules: readonly PackageRule[] = [
   ),
   impure("client", [...raft, "store", "coordinate", "node"], []),
   impure("etcd", [...raft, "store", "node"]),
-  impure("server", [...raft, "host", "store", "coordinate", "node", "client", "etcd"]),
+  impure("server", [...raft, "host", "store", "coordinate", "node", "client"]),
   impure(
     "app",
     [...raft, "typed", "host", "forming", "store", "coordinate", "node", "client", "server"],

@@ -1,7 +1,7 @@
 import fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openNodeDisk } from "@quorate/app";
+import { openNodeDisk } from "quorate";
 import { expect, onTestFinished, test } from "vitest";
 import { FileMeter } from "./file-meter.ts";
 

@@ -1,4 +1,4 @@
-import { TcpNetwork } from "@quorate/app";
+import { TcpNetwork } from "quorate";
 import { observe } from "./observe.ts";
 
 /**

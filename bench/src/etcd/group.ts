@@ -2,7 +2,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { freePorts } from "@quorate/app/testing";
+import { freePorts } from "quorate/testing";
 import { ProcessGroup, type Subprocess } from "@quorate/scripts/processes";
 import type { PeerBuild, PeerProgram } from "../peers/peer-builds.ts";
 

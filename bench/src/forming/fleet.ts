@@ -1,9 +1,10 @@
+import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { freePorts } from "@quorate/app/testing";
-import { assert, at } from "@quorate/core";
+import { freePorts } from "quorate/testing";
+import { at } from "@quorate/scripts/at";
 import type { ProcessGroup } from "@quorate/scripts/processes";
 import { TaskProcess } from "../task-process.ts";
 import type { Launch, Task } from "./instance-process.ts";

@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import type * as Library from "@quorate/app";
+import type * as Library from "quorate";
 import { type ComparedTask, comparedTasks } from "../redis/store-tasks.ts";
 import { type ThreadTask, threadTasks } from "../thread/tasks.ts";
 
@@ -23,7 +23,7 @@ const { library, listPath, ...options } = await new Promise<Launch>((resolve) =>
   process.once("message", resolve),
 );
 // oxlint-disable-next-line typescript/no-unsafe-assignment -- another build has the same interface
-const { openStore }: typeof Library = await import(library ?? "@quorate/app");
+const { openStore }: typeof Library = await import(library ?? "quorate");
 const store = await openStore({
   discover: async () => (await readFile(listPath, "utf8")).split("\n").filter(Boolean),
   onError: (error) => error.message.includes("has founded") || console.error(error.message),

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { RaftError, startHost } from "@quorate/app";
-import { at } from "@quorate/core";
+import { RaftError, startHost } from "quorate";
+import { at } from "@quorate/scripts/at";
 import type { Command, Reply } from "../replica-protocol.ts";
 import { type Counted, counter } from "../workload.ts";
 

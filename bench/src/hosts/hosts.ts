@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { freePorts } from "@quorate/app/testing";
+import { freePorts } from "quorate/testing";
 import { channelTo } from "../replica-channel.ts";
 import { type Launch, ReplicaGroup } from "../replica-group.ts";
 import type { HostConfig } from "./host-process.ts";

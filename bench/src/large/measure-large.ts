@@ -32,8 +32,8 @@ export async function measureLarge(
 ): Promise<Figure[]> {
   const last = releaseOf("last");
   const systems: readonly System[] = [
-    { name: "keepsCommands: false", library: "@quorate/app", keepsCommands: false },
-    { name: "the default", library: "@quorate/app", keepsCommands: true },
+    { name: "keepsCommands: false", library: "quorate", keepsCommands: false },
+    { name: "the default", library: "quorate", keepsCommands: true },
     {
       name: `${against?.name ?? last.version}, with the option`,
       library: against?.library ?? unpackRelease(last, dir),

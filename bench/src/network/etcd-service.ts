@@ -1,5 +1,5 @@
 import { type ClientHttp2Session, connect, constants, type IncomingHttpHeaders } from "node:http2";
-import { ProtoReader } from "@quorate/wire";
+import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { type Launch, padded, type Service } from "./service.ts";
 
 /** Quorate's calls have this timeout by default. */
@@ -93,12 +93,12 @@ function requestOf(texts: readonly string[]): Buffer {
 }
 
 /** A reader at the value of a field, if `message` has that field. */
-function fieldOf(message: Uint8Array | undefined, field: number): ProtoReader | undefined {
-  const reader = new ProtoReader(message ?? new Uint8Array(0));
-  while (reader.more) {
-    const tag = reader.tag();
-    if (tag >> 3 === field) return reader;
-    reader.skip(tag);
+function fieldOf(message: Uint8Array | undefined, field: number): BinaryReader | undefined {
+  const reader = new BinaryReader(message ?? new Uint8Array(0));
+  while (reader.pos < reader.len) {
+    const [number, type] = reader.tag();
+    if (number === field) return reader;
+    reader.skip(type);
   }
   return undefined;
 }

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 import type { Figure } from "../figure.ts";
 import type { NetworkGroup } from "./group.ts";
 import { zoneLink } from "./layouts.ts";

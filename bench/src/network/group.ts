@@ -1,7 +1,7 @@
+import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { assert } from "@quorate/core";
 import { Machines } from "@quorate/scripts/machines";
 import type { ProcessGroup, Subprocess } from "@quorate/scripts/processes";
 import { etcdFlags } from "./etcd-service.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 import type { LinkQuality } from "@quorate/scripts/machines";
 import type { Figure } from "../figure.ts";
 import { Samples } from "../samples.ts";

@@ -1,7 +1,9 @@
+import assert from "node:assert/strict";
 import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
-import type * as Library from "@quorate/app";
-import { assert, at, none } from "@quorate/core";
+import type * as Library from "quorate";
+import { at } from "@quorate/scripts/at";
+import { none } from "quorate/core";
 import { type Launch, padded, type Service } from "./service.ts";
 
 const shardCount = 5;
@@ -63,7 +65,7 @@ export async function storeService(launch: Launch): Promise<Service> {
 }
 
 function load(library: string | undefined): Promise<typeof Library> {
-  return import(library ?? "@quorate/app");
+  return import(library ?? "quorate");
 }
 
 function optionsOf(timeoutMs: number | undefined): { readonly timeoutMs: number } | undefined {

@@ -1,5 +1,5 @@
+import assert from "node:assert/strict";
 import { randomInt } from "node:crypto";
-import { assert } from "@quorate/core";
 import { callAtRate, callInLoops } from "../calling.ts";
 import { Samples } from "../samples.ts";
 import type { Service, Standing } from "./service.ts";

@@ -1,4 +1,4 @@
-import { at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 import { callAtRate } from "../calling.ts";
 import { Samples } from "../samples.ts";
 import type { NetworkGroup } from "./group.ts";

@@ -1,4 +1,4 @@
-import { at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 import type { Figure } from "../figure.ts";
 import { type Report, sourceOf } from "../report.ts";
 import { ratioCell, valueCell } from "./cells.ts";

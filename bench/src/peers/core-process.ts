@@ -1,6 +1,6 @@
 import { performance } from "node:perf_hooks";
 import { parseArgs } from "node:util";
-import type { RaftNode } from "@quorate/core";
+import type { RaftNode } from "quorate/core";
 import { CoreGroup } from "../core-group.ts";
 import type { CoreSample, CoreSetting } from "./core-sample.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 import { Audience } from "./audience.ts";
 
 const populationVisitCount = 20_000;

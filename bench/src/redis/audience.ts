@@ -1,4 +1,5 @@
-import { at, SeededRandom } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
+import { SeededRandom } from "quorate/core";
 
 const regularCount = 50_000;
 

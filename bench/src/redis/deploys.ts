@@ -1,5 +1,5 @@
+import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
-import { assert } from "@quorate/core";
 import { callAtRate, type Pacing } from "../calling.ts";
 import { type Fleet, rolesIn } from "../forming/fleet.ts";
 import { log } from "../progress.ts";

@@ -1,4 +1,4 @@
-import { at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 import { ProcessGroup } from "@quorate/scripts/processes";
 import type { Figure } from "../figure.ts";
 import { type Fleet, rolesIn } from "../forming/fleet.ts";

@@ -1,6 +1,6 @@
 // An instance of an application that uses Redis, in the way that is usual with ioredis.
+import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
-import { assert } from "@quorate/core";
 import { Redis } from "ioredis";
 import type { Answer } from "../task-process.ts";
 import { type LoadTask, loadTasks } from "./loads.ts";

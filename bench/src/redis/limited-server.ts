@@ -1,6 +1,7 @@
+import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { RequestListener, ServerResponse } from "node:http";
-import { assert, at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 import { reasonOf } from "../peers/peer-figures.ts";
 import type { Task } from "../task-process.ts";
 

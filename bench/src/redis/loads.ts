@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 import { blockRepeatedly, callAtRate, callInLoops } from "../calling.ts";
 import { reasonOf } from "../peers/peer-figures.ts";
 import { Samples } from "../samples.ts";

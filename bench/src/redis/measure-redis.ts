@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 import { ProcessGroup } from "@quorate/scripts/processes";
 import type { Figure } from "../figure.ts";
 import { type MissingPeer, type PeerFigures, reasonOf } from "../peers/peer-figures.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 import { carriedLoad } from "@quorate/scripts/carried-load";
 import { callAtRate, callInLoops } from "../calling.ts";
 import { processorSecondsOf } from "../processor-time.ts";

@@ -1,4 +1,4 @@
-import { at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 import { ProcessGroup } from "@quorate/scripts/processes";
 import type { Figure, PeerValue } from "../figure.ts";
 import { inSteps } from "../progress.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import type { MemberStore } from "@quorate/app";
+import type { MemberStore } from "quorate";
 import { callAtRate } from "../calling.ts";
 import type { Task } from "../task-process.ts";
 import { tolerance } from "./limited-server.ts";

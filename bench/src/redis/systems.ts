@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { freePorts } from "@quorate/app/testing";
-import { at } from "@quorate/core";
+import { freePorts } from "quorate/testing";
+import { at } from "@quorate/scripts/at";
 import { ProcessGroup } from "@quorate/scripts/processes";
 import { Fleet, rolesIn } from "../forming/fleet.ts";
 import { TaskProcess } from "../task-process.ts";

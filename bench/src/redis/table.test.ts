@@ -1,5 +1,5 @@
+import assert from "node:assert/strict";
 import { expect, test } from "vitest";
-import { assert } from "@quorate/core";
 import { rows } from "./rows.ts";
 import { figureOfRow, formatExpiry, formatRedis, formatRequests, type Turns } from "./table.ts";
 

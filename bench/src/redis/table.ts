@@ -1,4 +1,4 @@
-import { at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 import {
   type Figure,
   formatTable,

@@ -1,5 +1,5 @@
 import { connect, type Socket } from "node:net";
-import { at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 
 /** What a server has answered. */
 export interface Visit {

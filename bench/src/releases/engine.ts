@@ -76,7 +76,7 @@ async function measureRound(
   }
 }
 
-function start({ library = "@quorate/app" }: Build, dir: string): Promise<ReplicaGroup> {
+function start({ library = "quorate" }: Build, dir: string): Promise<ReplicaGroup> {
   // 0.3.0 does not know `keepsCommands: false`.
   const common = { library, tickMs, keepsCommands: true, liveBytes: 0 };
   const launch: Launch = (processes, id, cluster, dataDir) => {

@@ -1,4 +1,4 @@
-import { at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 import { type Figure, formatTable, type PeerValue, rangeOf, short } from "../figure.ts";
 import { figureBeside, type Sampled } from "../peers/peer-figures.ts";
 import { Samples } from "../samples.ts";

@@ -1,5 +1,6 @@
+import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
-import { assert, at } from "@quorate/core";
+import { at } from "@quorate/scripts/at";
 import { ProcessGroup } from "@quorate/scripts/processes";
 import type { Figure } from "../figure.ts";
 import { NetworkGroup } from "../network/group.ts";

@@ -1,4 +1,4 @@
-import type { Store } from "@quorate/app";
+import type { Store } from "quorate";
 
 /** A call that users make. */
 export interface Call {

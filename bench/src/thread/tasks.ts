@@ -1,5 +1,5 @@
-import type { MemberStore } from "@quorate/app";
-import { at } from "@quorate/core";
+import type { MemberStore } from "quorate";
+import { at } from "@quorate/scripts/at";
 import { callAtRate, callInLoops } from "../calling.ts";
 import { Samples } from "../samples.ts";
 import type { Task } from "../task-process.ts";

@@ -1,4 +1,4 @@
-import { SeededRandom } from "@quorate/core";
+import { SeededRandom } from "quorate/core";
 
 /** Something to draw, and how often relative to the others. */
 export type Choice<T> = readonly [weight: number, draw: () => T];

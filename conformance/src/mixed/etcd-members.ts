@@ -4,7 +4,7 @@ import {
   describeConfState,
   type MemberChange,
   type NodeId,
-} from "@quorate/core";
+} from "quorate/core";
 import { ProcessGroup, type Subprocess } from "@quorate/scripts/processes";
 import type { Applied, InitialState, Member, MemberStatus, Outcome, Request } from "./member.ts";
 import { nameOf } from "./quorate-member.ts";

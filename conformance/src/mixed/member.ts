@@ -1,4 +1,4 @@
-import type { ConfChange, LogIndex, NodeId, Term } from "@quorate/core";
+import type { ConfChange, LogIndex, NodeId, Term } from "quorate/core";
 
 /** What a member of a mixed group can be asked to do. */
 export type Request =

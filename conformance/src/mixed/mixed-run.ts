@@ -1,5 +1,5 @@
+import { at } from "@quorate/scripts/at";
 import {
-  at,
   type ConfChange,
   describeMessage,
   leaveJoint,
@@ -8,8 +8,8 @@ import {
   type NodeId,
   SeededRandom,
   type Transition,
-} from "@quorate/core";
-import { decodeMessage } from "@quorate/wire";
+} from "quorate/core";
+import { decodeMessage } from "quorate/wire";
 import type { EtcdProcess } from "./etcd-members.ts";
 import type { Applied, FinishedRead, InitialState, Member, Outcome, Request } from "./member.ts";
 import { nameOf, QuorateMember } from "./quorate-member.ts";

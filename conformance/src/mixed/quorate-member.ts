@@ -12,8 +12,8 @@ import {
   type Ready,
   snapshotAtStart,
   type Storage,
-} from "@quorate/core";
-import { decodeMessage, encodeMessage } from "@quorate/wire";
+} from "quorate/core";
+import { decodeMessage, encodeMessage } from "quorate/wire";
 import type {
   Applied,
   FinishedRead,

@@ -113,6 +113,7 @@ export type { FormingEvent, FormingStatus } from "@quorate/runtime";
 
 // Keys, transactions, watches and leases.
 export type {
+  KeyName,
   KeySelection,
   Lease,
   LeaseOptions,
@@ -355,6 +356,3 @@ export type {
   TlsSource,
 } from "@quorate/node";
 export type { Crc32c } from "@quorate/wire";
-
-// Names of earlier releases that a new program does not need. Editors strike them through.
-export * from "./deprecated.ts";

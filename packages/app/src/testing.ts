@@ -28,33 +28,3 @@ export {
   type UnsyncedPart,
 } from "@quorate/wal/testing";
 export { freePorts, freeRange } from "@quorate/node";
-export { StoreMachine } from "@quorate/store";
-
-// Released names, for the programs that use them. Nothing new joins them.
-/** @deprecated Internal to Quorate, which tests it itself. */
-export {
-  checkWelcome,
-  readRefusal,
-  parseLineage,
-  parseLoginToken,
-  urisOf,
-  parsePeerAddress,
-} from "@quorate/node";
-/** @deprecated Internal to Quorate, which tests it itself. */
-export {
-  decodeTypedCommand,
-  decodeTypedResult,
-  encodeTypedCommand,
-  readImage,
-} from "@quorate/typed";
-/** @deprecated Internal to Quorate, which tests it itself. */
-export {
-  decodeNumbers,
-  decodeReleasedCommand as decodeStoreCommand,
-  decodeReleasedQuestion as decodeQuestion,
-  decodeReleasedResult as decodeStoreResult,
-  encodeNumbers,
-  encodeQuestion,
-  encodeStoreCommand,
-  summarizeSnapshot,
-} from "@quorate/store";

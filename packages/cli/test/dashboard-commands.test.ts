@@ -2,7 +2,7 @@
 import { chmod, readdir, readFile } from "node:fs/promises";
 import { freeRange, startReplica } from "@quorate/node";
 import { FlightReplay } from "@quorate/runtime";
-import { KvStore } from "@quorate/server";
+import { StoreMachine } from "@quorate/store";
 import { expect, test } from "vitest";
 import type { Subprocess } from "../../../scripts/processes/group.ts";
 import { longTest, sampled } from "../../../scripts/suite/effort.ts";
@@ -81,7 +81,7 @@ longTest("replay --open leads to the record, at a step that it has", async () =>
     id: 1,
     cluster: { 1: `127.0.0.1:${await freeRange(1)}` },
     dataDir: files.path("1"),
-    stateMachine: new KvStore(),
+    stateMachine: new StoreMachine(),
     segmentBytes: 65_536,
   });
   await replica.propose(new Uint8Array(20));

@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freeRange, startReplica } from "@quorate/node";
 import { FlightReplay } from "@quorate/runtime";
-import { createHttpServer, KvStore } from "@quorate/server";
+import { createHttpServer } from "@quorate/server";
+import { StoreMachine } from "@quorate/store";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { MemoryReplica } from "../../server/test/memory-replica.ts";
@@ -22,7 +23,7 @@ beforeAll(async () => {
     id: 1,
     cluster: { 1: `127.0.0.1:${await freeRange(1)}` },
     dataDir: join(directory, "1"),
-    stateMachine: new KvStore(),
+    stateMachine: new StoreMachine(),
     tickMs: 5,
     segmentBytes: 65_536,
   });

@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { assembleMember } from "@quorate/coordinate";
 import { type DiscoverOptions, startReplica, storePlatform } from "@quorate/node";
-import { createHttpServer, GroupOverview, type KvReplica } from "@quorate/server";
+import { createHttpServer, type KvReplica } from "@quorate/server";
+import { GroupOverview } from "@quorate/server/internal";
 import { onTestFinished } from "vitest";
 
 /** An instance in this process, which serves the page. */

@@ -24,7 +24,6 @@ export {
   listPaths,
 } from "./api/coordination.ts";
 export { apiErrorOf, errorJson } from "./api/error.ts";
-export { givenBytes } from "./api/given-bytes.ts";
 export { idempotencyOf, sealHeader } from "./api/idempotency.ts";
 export { JsonFields } from "./api/json-fields.ts";
 export { decodeKey, encodeKey } from "./api/key-path.ts";
@@ -42,7 +41,6 @@ export {
   readOptionsOf,
   refuseQuery,
   type Resource,
-  releasedResourceOf,
   resourceOf,
   splitTarget,
   statusIndexOf,

@@ -10,7 +10,7 @@ export {
   type StoreProgram,
 } from "./assembly/store.ts";
 export type { QuorateStore, Store } from "./facade/store.ts";
-export { type Oversight, oversightOn } from "./facade/oversight.ts";
+export { oversightOn } from "./facade/oversight.ts";
 export { storeStatusOf } from "./facade/status.ts";
 export { storeOn } from "./facade/view.ts";
 export { checkFields, checkTolerance, invalid } from "./front/checks.ts";
@@ -28,7 +28,7 @@ export {
 } from "./front/hooks.ts";
 export { type AdapterCounters, countersKey } from "./limits/tolerance.ts";
 export type { RateLimit } from "./limits/rate-limit.ts";
-export type { StoreEntry, Untyped } from "./front/entries.ts";
+export type { KeyName, StoreEntry, Untyped } from "./front/entries.ts";
 export { keyOf, type KeySelection, type StoreKey } from "./front/keys.ts";
 export type { Lease, LeaseOptions } from "./front/lease.ts";
 export type { Listing, StoreGetOptions, StoreListOptions } from "./front/listing.ts";
@@ -86,7 +86,6 @@ export type {
   LockPlace,
   LockStatus,
   PresenceStatus,
-  PresentMember,
   StatusPage,
   StatusPageOptions,
 } from "./locks/status.ts";

@@ -1,12 +1,4 @@
-export {
-  none,
-  termMax,
-  type LogIndex,
-  type NodeId,
-  type ReadId,
-  type Term,
-  type Ticks,
-} from "./ids.ts";
+export { none, type LogIndex, type NodeId, type ReadId, type Term, type Ticks } from "./ids.ts";
 export { AssertionError } from "./assert.ts";
 export {
   isErrorCode,
@@ -15,29 +7,18 @@ export {
   type Outcome,
   type RaftErrorOptions,
 } from "./errors.ts";
+export { newEntry, origin, type Entry, type EntryId, type EntryKind } from "./entry.ts";
 export {
-  entryBytes,
-  entryOverheadBytes,
-  newEntry,
-  origin,
-  type Entry,
-  type EntryId,
-  type EntryKind,
-} from "./entry.ts";
-export {
-  confStateFlaw,
   confStateOf,
   emptyConfState,
   isJoint,
   isMember,
   membersOf,
-  sameConfState,
   votersOf,
   type ConfState,
 } from "./conf-state.ts";
 export {
   applyConfChange,
-  followConfChange,
   leaveJoint,
   newConfChange,
   type ConfChange,
@@ -45,37 +26,31 @@ export {
   type Transition,
 } from "./conf-change.ts";
 export {
-  confStateAfter,
   decodeConfChange,
   decodeConfState,
   encodeConfChange,
   encodeConfState,
   type DecodedConfChange,
 } from "./conf-codec.ts";
-export { joiningSnapshot, snapshotAtStart, snapshotFlaw, type Snapshot } from "./snapshot.ts";
-export { initialHardState, mustSync, sameHardState, type HardState } from "./hard-state.ts";
+export { joiningSnapshot, snapshotAtStart, type Snapshot } from "./snapshot.ts";
+export { initialHardState, mustSync, type HardState } from "./hard-state.ts";
 export { emptyStorage, foundingStorage, type Storage } from "./storage.ts";
 export type { RaftOptions } from "./options.ts";
 export { RaftNode } from "./raft-node.ts";
 export {
   describeConfState,
-  describeData,
-  describeEntries,
   describeEntry,
-  describeHardState,
   describeMessage,
   describeReady,
-  describeSnapshot,
   describeStatus,
 } from "./describe.ts";
-export { fingerprintMessage, type FingerprintOptions } from "./fingerprint.ts";
-export { checkStep } from "./invariants.ts";
+export type { FingerprintOptions } from "./fingerprint.ts";
 export type { NodeImage } from "./image.ts";
 export type { LogImage } from "./log.ts";
 export type { OutboxImage } from "./outbox.ts";
 export type { HandoverImage } from "./ready-tracker.ts";
 export type { CompleteOptions } from "./complete-options.ts";
-export { Inflights } from "./inflights.ts";
+export type { Inflights } from "./inflights.ts";
 export type { Progress } from "./progress.ts";
 export type { Leader, Peer, Role, StepDownReason } from "./state.ts";
 export { SeededRandom } from "./random.ts";
@@ -101,5 +76,3 @@ export type {
 } from "./message.ts";
 export type { ReadState, Ready } from "./ready.ts";
 export type { PeerStatus, RoleKind, Status } from "./status.ts";
-
-export * from "./deprecated.ts";

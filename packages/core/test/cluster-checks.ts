@@ -14,7 +14,7 @@ import {
   type Status,
   type Storage,
   type Term,
-} from "../src/index.ts";
+} from "../src/internal.ts";
 
 /** What the checks look at in a running node. */
 export interface View {

@@ -14,7 +14,7 @@ import {
   RaftError,
   type RaftOptions,
   type Storage,
-} from "../src/index.ts";
+} from "../src/internal.ts";
 import { ClusterChecks } from "./cluster-checks.ts";
 import { describeDisk, describeWork, entryNames } from "./describe-host.ts";
 import { Host, type World } from "./host.ts";

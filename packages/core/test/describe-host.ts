@@ -6,7 +6,7 @@ import {
   type EntryId,
   type NodeId,
   type Storage,
-} from "../src/index.ts";
+} from "../src/internal.ts";
 import { isSnapshot, type Work } from "./host.ts";
 
 /** What a state machine took in: `restored 1/20 applied [1/21 "x"]`. */

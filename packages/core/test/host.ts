@@ -13,7 +13,7 @@ import {
   type Snapshot,
   type Status,
   type Storage,
-} from "../src/index.ts";
+} from "../src/internal.ts";
 import { isUpToDate } from "../src/entry.ts";
 
 /** What a host needs from the world around it. */

@@ -10,7 +10,7 @@ import {
   RaftNode,
   type Ready,
   SeededRandom,
-} from "../src/index.ts";
+} from "../src/internal.ts";
 
 /** One random call on a node; `inbox` holds what the other nodes sent to it. */
 function act(node: RaftNode, random: SeededRandom, inbox: Message[]): void {

@@ -1,6 +1,5 @@
 // What the command and the tools of this repository need besides index.ts. It is no part of `quorate/etcd`.
 export { durationMsOf } from "./api/duration.ts";
-export { EtcdError } from "./api/errors.ts";
 export { parseTokenKind } from "./auth/options.ts";
 export { readDatabase, snapshotOfDatabase } from "./backup/database.ts";
 export { readMissedIndex } from "./backup/etcd-log.ts";

@@ -20,6 +20,5 @@ export {
   encodeMessage as encodeInstanceMessage,
   messageBytesMax as instanceMessageBytesMax,
 } from "./messages.ts";
-export type { InstanceOptions } from "./options.ts";
 export type { Endpoint, FolderPool } from "./ports.ts";
 export { instanceCountMax, times as formingTimes } from "./rules/limits.ts";

@@ -2,17 +2,15 @@
 
 export type {
   GroupLimits,
-  GroupMachine,
   GroupOptions,
   Host,
-  HostMembers,
   NewGroupMachine,
   Shards,
   ShardsOptions,
 } from "./api/host.ts";
 export { type GroupId, hostOf, nodeIdOf } from "./api/ids.ts";
 export { catalogName } from "./copies/directories.ts";
-export type { CopyOptions, HostSettings, OpenHostOptions } from "./api/options.ts";
+export type { HostSettings, OpenHostOptions } from "./api/options.ts";
 export type {
   CopyReport,
   GroupSummary,

@@ -19,7 +19,6 @@ export { type FlightRecordResult, writeFlightRecord } from "./disk/flight-files.
 export { connectInDirectory, listenInDirectory } from "./disk/member-sockets.ts";
 export { orTemporary, temporaryFor } from "./disk/temporary-directory.ts";
 export { askInDirectory, type ControlReport, decodeControlAnswer } from "./forming/control.ts";
-export type { Discover } from "./forming/discovery.ts";
 export {
   type DiscoverOptions,
   type InstanceStartOptions,
@@ -50,7 +49,7 @@ export { Logins } from "./logins/logins.ts";
 export { parseLoginToken } from "./logins/tokens.ts";
 export { checkWelcome, readRefusal, type RefusedConnection } from "./network/handshake.ts";
 export { incarnationAt } from "./network/inquiry.ts";
-export { awaitInvitation, type Invitation, type InvitationOptions } from "./network/invitation.ts";
+export { awaitInvitation } from "./network/invitation.ts";
 export { parsePeerAddress, type TcpLimits, type TcpNetworkOptions } from "./network/options.ts";
 export { TcpNetwork } from "./network/tcp.ts";
 export { jobPlatform } from "./platform/jobs.ts";
@@ -116,14 +115,13 @@ export {
   restoreVariables,
 } from "./system/variables.ts";
 export { guardedListener, printWarning, type Warn, warnThrough } from "./system/warnings.ts";
-export { reloadFiles, WatchedFiles, type WatchedFilesOptions } from "./system/watched-files.ts";
+export { reloadFiles, WatchedFiles } from "./system/watched-files.ts";
 export { certificateProblem, lacksTls } from "./tls/certificate-problem.ts";
 export { commonNameOf } from "./tls/common-name.ts";
 export {
   type PemSource,
   type TlsChange,
   TlsCredentials,
-  type TlsCredentialsOptions,
   type TlsSource,
 } from "./tls/credentials.ts";
 export { der, newCertificate } from "./tls/new-certificate.ts";

@@ -2,7 +2,7 @@
 // of its own, which knows only the frames of 0.6.0, and decodes some. Its argument has its options as JSON. It
 // answers each message, which names one of `calls`.
 import { NodeClock, NodeRandom, openNodeDisk, openReplica, TcpNetwork } from "quorate";
-import { decodeBatch, decodeCall, decodeFrame } from "quorate/wire";
+import { decodeBatch, decodeFrame } from "quorate/wire";
 
 const { id, addresses, dataDir } = JSON.parse(process.argv[2]);
 const all = new Map(addresses.map((address, place) => [place + 1, address]));
@@ -17,7 +17,6 @@ let count = 0;
 function isKnown(frame) {
   if (frame[3] > lastKnownType) return false;
   const { type, payload } = decodeFrame(frame);
-  if (type === "call") return decodeCall(payload).method > 0;
   return type !== "raft" || decodeBatch(payload).length > 0;
 }
 

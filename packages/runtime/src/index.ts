@@ -93,12 +93,6 @@ export type { ReplicaOptions } from "./options/replica.ts";
 export type { DigestOptions } from "./options/digests.ts";
 export type { SnapshotOptions } from "./options/snapshots.ts";
 export { openReplica } from "./loop/open-replica.ts";
-export {
-  type FlightGlance,
-  FlightReplay,
-  type FlightStep,
-  type FlightVerdict,
-} from "./flight/replay.ts";
 export { exactlyOnce } from "./sessions/exactly-once.ts";
 export {
   openSession,
@@ -115,7 +109,6 @@ export {
   type DecodedSessionCommand,
   type SessionCommand,
 } from "./sessions/command.ts";
-export { onceKeyBytesMax } from "./sessions/limits.ts";
 export { decodeSessionResult, encodeSessionResult, type SessionResult } from "./sessions/result.ts";
 export { readSessions, type ReadSessions } from "./sessions/snapshot.ts";
 export {
@@ -126,5 +119,3 @@ export {
   type SessionsView,
   type SessionView,
 } from "./sessions/table.ts";
-
-export * from "./deprecated.ts";

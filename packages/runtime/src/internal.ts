@@ -101,11 +101,9 @@ export { readDemandOf } from "./options/read.ts";
 export {
   validateReplicaOptions,
   validateWithoutNetwork,
-  type CompleteReplicaOptions,
   commandBytesDefault,
 } from "./options/replica.ts";
 export { type ArgumentSchema, issuesText } from "./options/schema.ts";
-export type { CompleteSnapshotOptions } from "./options/snapshots.ts";
 export {
   checkStateMachine,
   isMaker,
@@ -171,7 +169,7 @@ export {
 } from "./versions/registry.ts";
 export { voterRefusal } from "./versions/words.ts";
 export type { ContinuationPlan } from "./api/forming.ts";
-export type { Background, BackgroundTask, TaskName } from "./api/background.ts";
+export type { BackgroundTask, TaskName } from "./api/background.ts";
 export { OverwritingBuffers } from "./testing/overwriting-buffers.ts";
 export { bottlenecks } from "./api/observations.ts";
 export { Overtaking } from "./network/overtaking.ts";
@@ -179,3 +177,5 @@ export { PieceReader } from "./network/piece-reader.ts";
 export { type OutgoingFrame, PieceQueue } from "./network/piece-queue.ts";
 export { SendWindow } from "./network/window.ts";
 export { decodeDroppable, decodeRoom, encodeDroppable, encodeRoom } from "./witness/messages.ts";
+export { type FlightGlance, FlightReplay, type FlightStep } from "./flight/replay.ts";
+export { onceKeyBytesMax } from "./sessions/limits.ts";

@@ -17,7 +17,6 @@ export { clientAddressOf } from "./http/admission/client-address.ts";
 export { decodeHostReport } from "./hosts/report.ts";
 export { conditionsOf } from "./http/conditions.ts";
 export { partOf } from "./http/range.ts";
-export { SnapshotDecoder } from "./store/snapshot.ts";
 export { parseLogin } from "./http/admission/login.ts";
 export { askedWatchOf } from "./http/watches.ts";
 export {

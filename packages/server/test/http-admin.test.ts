@@ -5,10 +5,10 @@ import { Client } from "@quorate/client";
 import { type ErrorCode, RaftError } from "@quorate/core";
 import { freePorts, openSnapshotArchive, startReplica } from "@quorate/node";
 import { exactlyOnce } from "@quorate/runtime";
+import { StoreMachine } from "@quorate/store";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { steady } from "../../node/test/elections.ts";
 import { createHttpServer } from "../src/http/server.ts";
-import { KvStore } from "../src/store/kv-store.ts";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
 import { confStateOf } from "./memory-replica.ts";
 
@@ -275,7 +275,7 @@ test("a client changes members, hands over, and copies a snapshot of a real node
     id: 1,
     cluster: { 1: `127.0.0.1:${port}` },
     dataDir,
-    stateMachine: exactlyOnce(new KvStore()),
+    stateMachine: exactlyOnce(new StoreMachine()),
     ...steady,
     leadsAlone: true,
   });

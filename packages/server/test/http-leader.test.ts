@@ -5,10 +5,10 @@ import { Client } from "@quorate/client";
 import { RaftError } from "@quorate/core";
 import { freePorts, startReplica } from "@quorate/node";
 import { exactlyOnce } from "@quorate/runtime";
+import { StoreMachine } from "@quorate/store";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { steady } from "../../node/test/elections.ts";
 import { createHttpServer } from "../src/http/server.ts";
-import { KvStore } from "../src/store/kv-store.ts";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
 
 let http: HttpFixture;
@@ -88,7 +88,7 @@ test("a real node that leads has nobody to forget, and leads on", async () => {
     id: 1,
     cluster: { 1: `127.0.0.1:${port}` },
     dataDir: join(directory, "1"),
-    stateMachine: exactlyOnce(new KvStore()),
+    stateMachine: exactlyOnce(new StoreMachine()),
     ...steady,
     leadsAlone: true,
   });

@@ -15,9 +15,8 @@ import {
   type ReplicaStatus,
   type SnapshotTaken,
 } from "@quorate/runtime";
-import type { KvAnswer, KvQuery } from "@quorate/store";
+import { type KvAnswer, type KvQuery, StoreMachine } from "@quorate/store";
 import type { KvReplica } from "../src/http/kv-calls.ts";
-import { KvStore } from "../src/store/kv-store.ts";
 
 /** What a replica counts and measures that has done nothing yet. */
 const figures: ReplicaFigures = {
@@ -46,7 +45,7 @@ export function confStateOf(voters: readonly number[]): ConfState {
  */
 export class MemoryReplica implements KvReplica {
   readonly id = 1;
-  readonly store = new KvStore();
+  readonly store = new StoreMachine();
   readonly #machine = exactlyOnce(this.store);
   /** What `status()` says instead of the defaults. */
   state: Partial<ReplicaStatus> = {};

@@ -1,35 +1,25 @@
 export { simulate, SimFailure, type SimOptions, type SimReport } from "./world/simulate.ts";
 export { LivenessFailure, type Stall } from "./world/liveness.ts";
-export { Coverage, coverageKinds, type CoverageKind } from "./plan/coverage.ts";
-export { cluster, Cluster, type ClusterOptions, type Selector } from "./world/cluster.ts";
-export { World, type WorldOptions } from "./world/world.ts";
+export type { CoverageKind } from "./plan/coverage.ts";
+export type { WorldOptions } from "./world/world.ts";
 export type { Host } from "./stage/host.ts";
-export { SimNode } from "./stage/node.ts";
+export type { SimNode } from "./stage/node.ts";
 export type { Answer } from "./stage/answer.ts";
-export {
-  calmPlan,
-  drawPlan,
-  type ClientPlan,
-  type Door,
-  type FaultPlan,
-  type HostPlan,
-  type MachineKind,
-  type NetworkPlan,
-  type Plan,
+export type {
+  ClientPlan,
+  Door,
+  FaultPlan,
+  HostPlan,
+  MachineKind,
+  NetworkPlan,
+  Plan,
 } from "./plan/plan.ts";
-export { type Delivery, type Line, printScenario, type Scenario } from "./scenarios/scenario.ts";
-export { parseScenario } from "./scenarios/parse.ts";
-export { ScenarioError } from "./engine/line-parser.ts";
-export { play, type Played, type ScriptAudience } from "./scenarios/script.ts";
-export { shrink, type ShrinkOptions, type Shrunk } from "./scenarios/shrink.ts";
 export type { Cast } from "./stage/cast.ts";
-export { type Audience, Stage } from "./stage/stage.ts";
+export type { Audience, Stage } from "./stage/stage.ts";
 export type { Step } from "./stage/step.ts";
-export { JsonTrace } from "./traces/json.ts";
 export { TlaTrace, type TlaTraceOptions } from "./tla/trace.ts";
 export type { FaultKind } from "./plan/fault-kind.ts";
 export type { Flaw } from "./plan/flaw.ts";
-export type { Verdict } from "./world/network.ts";
 export {
   Violation,
   type Disks,
@@ -56,16 +46,13 @@ export {
 } from "./history/counter.ts";
 export { listModel, listVocabulary, type ListInput, type ListOutput } from "./history/list.ts";
 export {
-  playWhole,
-  shrinkWhole,
   simulateWhole,
   type WholeService,
   type SimulateWholeOptions,
   type WholeReport,
 } from "./whole/simulate-whole.ts";
 export type { WholeObserver, WholeSight } from "./whole/world/observer-feed.ts";
-export { parseWholeScenario } from "./whole/decisions/scenario.ts";
-export { wholeCoverageKinds, type WholeCoverageKind } from "./whole/plan/coverage.ts";
+export type { WholeCoverageKind } from "./whole/plan/coverage.ts";
 export {
   checkHistoryText,
   type CheckTextOptions,
@@ -95,5 +82,3 @@ export { Counterexample } from "./explore/counterexample.ts";
 export { explore, type ExploreOptions, type ExploreReport } from "./explore/explore.ts";
 export type { CreateNode, ModelNode } from "./explore/model-node.ts";
 export type { HostFlaw } from "./explore/host-step.ts";
-
-export * from "./deprecated.ts";

@@ -1,7 +1,7 @@
 // `@quorate/sim` within this repository: what users get, and what only our own packages may use.
 export * from "./index.ts";
 
-export { minimize, type MinimizeOptions } from "./engine/minimize.ts";
+export { minimize } from "./engine/minimize.ts";
 export { modelOptions } from "./explore/explore.ts";
 export {
   exploreStandard,
@@ -9,7 +9,6 @@ export {
   type StandardExploration,
 } from "./explore/standard.ts";
 export { historyTextMax } from "./history/event.ts";
-export { unitsPerTick } from "./plan/plan.ts";
 export { isWholeScenario } from "./scenarios/parse.ts";
 export { nameFailure } from "./scenarios/shrink.ts";
 export { describeStep } from "./stage/step.ts";
@@ -18,6 +17,19 @@ export { simulationOf } from "./whole/scripted-simulations.ts";
 export { nameWholeFailure } from "./whole/checks/failure.ts";
 export { storeCoverageKinds } from "./whole/plan/coverage.ts";
 export { wholeServiceOf } from "./whole/simulate-whole.ts";
-export { demandLiveness, drawHealing } from "./world/liveness.ts";
 export { liveThrough } from "./world/simulate.ts";
 export type { RunReport } from "./whole/scripted/world.ts";
+export { Coverage, coverageKinds } from "./plan/coverage.ts";
+export { cluster, Cluster, type ClusterOptions } from "./world/cluster.ts";
+export { World } from "./world/world.ts";
+export { drawPlan } from "./plan/plan.ts";
+export { type Line, type Scenario } from "./scenarios/scenario.ts";
+export { parseScenario } from "./scenarios/parse.ts";
+export { ScenarioError } from "./engine/line-parser.ts";
+export { play, type Played } from "./scenarios/script.ts";
+export { shrink } from "./scenarios/shrink.ts";
+export { Stage } from "./stage/stage.ts";
+export { JsonTrace } from "./traces/json.ts";
+export { playWhole, shrinkWhole } from "./whole/simulate-whole.ts";
+export { parseWholeScenario } from "./whole/decisions/scenario.ts";
+export { wholeCoverageKinds } from "./whole/plan/coverage.ts";

@@ -13,7 +13,7 @@ import {
   modelOptions,
   type StandardExploration,
   standardExplorations,
-} from "../src/index.ts";
+} from "../src/internal.ts";
 
 // The classic mistakes, made in a copy of the core, and found.
 

@@ -2,7 +2,7 @@
 import type { Message } from "@quorate/core";
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
-import { coverageKinds, simulate } from "../src/index.ts";
+import { coverageKinds, simulate } from "../src/internal.ts";
 import { seedsFor } from "./seeds.ts";
 
 // One seed draws everything. Every step is checked; then the healed cluster must converge.

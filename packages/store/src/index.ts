@@ -17,14 +17,8 @@ export {
   encodePlainResult,
   type NoCommand,
   type PlainCommand,
-  type PlainResult,
 } from "./format/plain.ts";
 export { decodeNumbers, decodeQuestion, encodeNumbers, encodeQuestion } from "./format/question.ts";
-export {
-  decodeReleasedCommand,
-  decodeReleasedQuestion,
-  decodeReleasedResult,
-} from "./format/released.ts";
 export { decodeStoreResult, refusalOfPlain } from "./format/result.ts";
 export { viewOfChunks, viewOfSnapshot } from "./format/restorer.ts";
 export { encodeStoreSnapshot } from "./format/snapshot.ts";

@@ -3,7 +3,6 @@ import { at, newEntry } from "@quorate/core";
 import { expect, test } from "vitest";
 import { decodeStoreCommand, encodeStoreCommand, isUnsupported } from "../src/format/command.ts";
 import { encodePlainCommand } from "../src/format/plain.ts";
-import { decodeReleasedCommand, decodeReleasedQuestion } from "../src/format/released.ts";
 import { StoreMachine } from "../src/machine/machine.ts";
 import { overlapping, series } from "../src/model/operations.ts";
 import { when } from "./driven-machine.ts";
@@ -108,19 +107,11 @@ test("a put with a time to live is malformed before format 4, wherever it stands
   }
 });
 
-test("the decoders that 0.2.0 has published know what they knew then", () => {
+test("a command of format 2 cannot have a step of a later format", () => {
   const lease = `10 ${"31".repeat(16)}`;
-  expect(decodeReleasedCommand(bytesOf(`02 08 ${lease}`))).toEqual({
+  expect(decodeStoreCommand(bytesOf(`02 08 ${lease}`))).toEqual({
     kind: "steps",
     steps: [{ kind: "revoke", id: "1".repeat(16) }],
   });
-  expect(decodeReleasedCommand(bytesOf(`03 0d ${lease}`))).toEqual({
-    kind: "unsupported",
-    version: 3,
-  });
-  expect(decodeReleasedCommand(bytesOf(`02 08 ${lease} 0d ${lease}`)).kind).toBe("malformed");
-  expect(decodeReleasedQuestion(bytesOf("04 00"))).toEqual({ kind: "age", ids: [] });
-  expect(() => decodeReleasedQuestion(bytesOf("05 00"))).toThrow(
-    expect.objectContaining({ code: "malformed" }),
-  );
+  expect(decodeStoreCommand(bytesOf(`02 08 ${lease} 0d ${lease}`)).kind).toBe("malformed");
 });

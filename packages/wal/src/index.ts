@@ -1,5 +1,3 @@
-export type { Damage, MissingEntries } from "./repair/damage-kinds.ts";
-export { findDamage, type DamagedLog } from "./repair/damage-finder.ts";
 export type { Batch } from "./segments/batch.ts";
 export type { Disk, DiskFile, ReadableDisk } from "./files/disk.ts";
 export {
@@ -11,7 +9,6 @@ export {
 } from "./log/inspect.ts";
 export type { FoundBatch, LogWatcher, TornPlace } from "./log/recovery.ts";
 export type { SegmentHeader } from "./segments/segment.ts";
-export { openSnapshot, type OpenedSnapshot } from "./snapshots/open.ts";
 export { openWal, type OpenedWal, type WalOptions, type WalStart } from "./log/open.ts";
 export type { Append, AppendOptions } from "./log/append.ts";
 export type { Wal } from "./log/wal.ts";
@@ -24,5 +21,3 @@ export type {
   SnapshotWriter,
   StoredSnapshot,
 } from "./snapshots/store.ts";
-
-export * from "./deprecated.ts";

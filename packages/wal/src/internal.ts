@@ -20,3 +20,6 @@ export { contentShare } from "./segments/sectors.ts";
 export { decodeSegmentHeader, encodeSegmentHeader, newSegmentHeader } from "./segments/segment.ts";
 export { DiskSnapshotStore, type StoreOwner } from "./snapshots/disk-store.ts";
 export { newestSnapshotName, openSnapshotIn } from "./snapshots/open.ts";
+export type { Damage, MissingEntries } from "./repair/damage-kinds.ts";
+export { findDamage, type DamagedLog } from "./repair/damage-finder.ts";
+export { openSnapshot, type OpenedSnapshot } from "./snapshots/open.ts";

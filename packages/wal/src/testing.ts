@@ -7,13 +7,3 @@ export {
   type MemoryDiskOptions,
   type UnsyncedPart,
 } from "./testing/memory-disk.ts";
-
-// Released names, for the programs that use them. Nothing new joins them.
-/** @deprecated Use `inspectLog` of `quorate/wal`. */
-export { decodeBatch, decodeBatchHeader } from "./segments/batch.ts";
-/** @deprecated Use `inspectLog` of `quorate/wal`. */
-export { parseFileName } from "./files/name.ts";
-/** @deprecated Use `inspectLog` of `quorate/wal`. */
-export { decodeSegmentHeader } from "./segments/segment.ts";
-/** @deprecated Internal to Quorate: do not use it. */
-export { encodeSegmentHeader, newSegmentHeader } from "./segments/segment.ts";

@@ -2,7 +2,7 @@
 import { RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
 import { longTest, sized } from "../../../scripts/suite/effort.ts";
-import { type FoundBatch, inspectLog, markDiverged, openWal } from "../src/index.ts";
+import { type FoundBatch, inspectLog, markDiverged, openWal } from "../src/internal.ts";
 import { MemoryDisk } from "../src/testing.ts";
 import { coin, Harness, newRandom, walOptions, workload } from "./harness.ts";
 

@@ -1,6 +1,6 @@
 import { newEntry } from "@quorate/core";
 import { expect, test } from "vitest";
-import { findDamage, openWal } from "../src/index.ts";
+import { findDamage, openWal } from "../src/internal.ts";
 import { MemoryDisk } from "../src/testing.ts";
 import { namesWithoutMark } from "./harness.ts";
 

@@ -2,7 +2,7 @@
 import { type Entry, newEntry } from "@quorate/core";
 import { expect, test } from "vitest";
 import { longTest, sampled, sized } from "../../../scripts/suite/effort.ts";
-import { findDamage, openWal } from "../src/index.ts";
+import { findDamage, openWal } from "../src/internal.ts";
 import { fileSeed } from "../src/files/header.ts";
 import { batchBytes, decodeBatchHeader } from "../src/segments/batch.ts";
 import { parseFileName } from "../src/files/name.ts";

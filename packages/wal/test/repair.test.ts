@@ -2,7 +2,7 @@
 import { type Entry, newEntry, RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
-import { findDamage } from "../src/index.ts";
+import { findDamage } from "../src/internal.ts";
 import { MemoryDisk } from "../src/testing.ts";
 import {
   coin,

@@ -1,6 +1,6 @@
 import { type Entry, RaftError } from "@quorate/core";
 import { expect } from "vitest";
-import { findDamage, type MissingEntries } from "../src/index.ts";
+import { findDamage, type MissingEntries } from "../src/internal.ts";
 import { entryAt, type Harness, walOptions } from "./harness.ts";
 
 /** The entries that another log of the group would give, if it holds the same as `harness` should. */

@@ -91,7 +91,7 @@ export interface Refusal {
 
 /**
  * The payload of a `hello` frame, as chunks. Throws `invalid_argument` if the cluster id is empty or too
- * long, an id is `none`, the incarnation is not `incarnationBytes` long, or address or origin are invalid.
+ * long, an id is `none`, the incarnation is not 16 bytes long, or address or origin are invalid.
  */
 export function encodeHello(hello: Hello): Uint8Array[] {
   const problem = problemOf(hello);

@@ -8,7 +8,7 @@ export { referenceBytesMin } from "./chunk-writer.ts";
 export { encodedEntryBytes, readCommandRecord, readEntry, writeEntry } from "./entry.ts";
 export { clusterIdFlaw, hostProtocolVersion } from "./handshake.ts";
 export { prefixedBytes, ProtoReader } from "./protobuf.ts";
-export { decodeRecord, encodeRecord, type FieldValue, readText } from "./record.ts";
+export { decodeRecord, encodeRecord, readText } from "./record.ts";
 export { decodeUtf8, encodeUtf8, nameProblem } from "./utf8.ts";
 export { crc32cBetween, crc32cDifferenceAfter } from "./crc32c.ts";
 export { bytesOf, payloadChecksumOf, sealFrame } from "./frame.ts";
@@ -60,3 +60,71 @@ export {
   word,
 } from "./shape.ts";
 export { wholeTimeout } from "./forward.ts";
+export { frameHeaderBytes, isOfHandshake } from "./frame.ts";
+export {
+  clusterIdBytesMax,
+  decodeProbe,
+  decodeRefusal,
+  decodeWelcome,
+  encodeProbe,
+  encodeRefusal,
+  encodeWelcome,
+  errorCodeBytesMax,
+  errorMessageBytesMax,
+  incarnationBytes,
+  paddingBytesMax,
+  type Probe,
+  type Refusal,
+  type Welcome,
+} from "./handshake.ts";
+export { founderCountMax, originIdBytes } from "./origin.ts";
+export {
+  decodeForward,
+  decodeForwardResult,
+  encodeForward,
+  encodeForwardResult,
+  forwardTimeoutMsMax,
+  type Forward,
+  type ForwardResult,
+} from "./forward.ts";
+export {
+  callMethodMax,
+  decodeCall,
+  decodeCallResult,
+  encodeCall,
+  encodeCallResult,
+  type Call,
+  type CallResult,
+} from "./call.ts";
+export type { RequestFailed } from "./answer.ts";
+export {
+  decodeSnapshotChunk,
+  decodeSnapshotOffer,
+  decodeSnapshotReceipt,
+  encodeSnapshotChunk,
+  encodeSnapshotOffer,
+  encodeSnapshotReceipt,
+  snapshotIdBytes,
+  type SnapshotChunk,
+  type SnapshotOffer,
+  type SnapshotProgress,
+  type SnapshotReceipt,
+} from "./snapshot-frames.ts";
+export {
+  decodeMembers,
+  decodeMembersDelta,
+  encodeMembers,
+  encodeMembersDelta,
+  priorityMax,
+  type Member,
+  type MembersDelta,
+  type MemberTable,
+} from "./members.ts";
+export {
+  decodeDigests,
+  digestBytesMax,
+  digestCountMax,
+  encodeDigests,
+  type StateDigest,
+} from "./state-digest.ts";
+export { addressBytesMax } from "./utf8.ts";

@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { get } from "node:https";
 import { connect } from "node:tls";
-import { startReplica } from "quorate";
-import { createHttpServer, KvStore } from "quorate/server";
+import { openStore } from "quorate";
+import { createHttpServer } from "quorate/server";
 import { freePorts } from "quorate/testing";
 import { Authority } from "./certificates.mjs";
 
@@ -22,7 +22,8 @@ async function certify(name) {
 await certify("old");
 const cluster = { 1: `127.0.0.1:${(await freePorts(1))[0]}` };
 const options = { id: 1, cluster, dataDir, segmentBytes: 65_536 };
-const replica = await startReplica({ ...options, stateMachine: new KvStore() });
+const store = await openStore(options);
+const { replica } = store;
 let onChange;
 const reloaded = new Promise((resolve) => {
   onChange = ({ kind }) => kind === "reloaded" && resolve();
@@ -54,4 +55,5 @@ const slow = connect({ host, port: hastyPort, ca, ...client }).on("error", () =>
 slow.resume().write("GET /");
 await new Promise((resolve) => void slow.on("close", resolve));
 console.log(`${answers.join(", ")}, cut off`);
-await Promise.all([patient.close(), hasty.close(), replica.close()]);
+await Promise.all([patient.close(), hasty.close()]);
+await store.close();

@@ -1,9 +1,8 @@
 // Idle replicas take little processor time, however many objects their program has. Nor do those objects
 // change how much memory there is thought to be.
-// oxlint-disable typescript/no-deprecated -- nothing else shows that limit
 import { setTimeout as sleep } from "node:timers/promises";
-import { heapBytesMax } from "quorate";
 import { closeGroup, startGroup } from "./group.mjs";
+import { heapBytesMax } from "./process-memory.mjs";
 
 /** The part of one core that is used during the next second. */
 async function load() {

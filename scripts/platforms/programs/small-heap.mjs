@@ -1,10 +1,10 @@
 // With an old generation of 48 MiB, a state machine and a store on either thread fill up, answer `busy`, and go on.
-// oxlint-disable typescript/no-deprecated -- nothing else shows the size of the heap
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdtempSync } from "node:fs";
-import { heapBytesMax, openStore, startReplica } from "quorate";
+import { openStore, startReplica } from "quorate";
 import { freePorts } from "quorate/testing";
+import { heapBytesMax } from "./process-memory.mjs";
 
 const mebi = 2 ** 20;
 const options = () => ({ dataDir: mkdtempSync("data-"), callTimeoutMs: 150_000 });
@@ -63,7 +63,8 @@ function printed(code, flags, inherited = "") {
 
 assert.equal(heapBytesMax(), 48 * mebi);
 if (process.versions.deno === undefined) {
-  const own = `import("quorate").then((quorate) => console.log(quorate.heapBytesMax()))`;
+  const url = JSON.stringify(new URL("process-memory.mjs", import.meta.url));
+  const own = `import(${url}).then((memory) => console.log(memory.heapBytesMax()))`;
   const limits = "{ eval: true, resourceLimits: { maxOldGenerationSizeMb: 64 } }";
   assert.equal(
     printed(`new worker_threads.Worker(${JSON.stringify(own)}, ${limits})`, []),

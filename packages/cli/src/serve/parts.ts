@@ -15,13 +15,9 @@ import {
   withTracing,
 } from "@quorate/node";
 import type { Companion } from "@quorate/runtime";
+import { type HttpServerOptions, type KvReplica, NodeMetrics } from "@quorate/server";
 import {
   GroupOverview,
-  type HttpServerOptions,
-  type KvReplica,
-  NodeMetrics,
-} from "@quorate/server";
-import {
   createInstanceHttpServer,
   type InstanceHttpServer,
   version,

@@ -1,6 +1,5 @@
 import type { Entry } from "@quorate/core";
-import { encodeCommand } from "@quorate/server";
-import { type AdminChange, encodeStoreCommand } from "@quorate/store";
+import { type AdminChange, encodePlainCommand, encodeStoreCommand } from "@quorate/store";
 import { expect, test } from "vitest";
 import { entryJson, renderEntry } from "./log-text.ts";
 
@@ -9,7 +8,11 @@ function command(data: Uint8Array): Entry {
 }
 
 test("renderEntry shows a command of the store, and the bytes of any other", () => {
-  const put = encodeCommand({ kind: "put", key: Buffer.from("k"), value: Buffer.alloc(42, "v") });
+  const put = encodePlainCommand({
+    kind: "put",
+    key: Buffer.from("k"),
+    value: Buffer.alloc(42, "v"),
+  });
   expect(renderEntry(command(put))).toBe(
     `    2/7 command, 47 bytes: put "k" = "${"v".repeat(40)}" and 2 bytes`,
   );

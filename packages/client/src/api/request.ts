@@ -104,23 +104,6 @@ export function splitTarget(target: string): { readonly path: string; readonly q
     : { path: origin.slice(0, mark), query: origin.slice(mark + 1) };
 }
 
-/**
- * Returns the resource that `path` names, as version 0.2.0 published this function. Its result is a
- * closed union, so it returns undefined for resources that were added later.
- */
-export function releasedResourceOf(path: string): ReleasedResource | undefined {
-  const resource = resourceOf(path);
-  return resource !== undefined && isReleased(resource) ? resource : undefined;
-}
-
-const laterKinds = ["increment", "expire", "list", "job-action"] as const;
-
-type ReleasedResource = Exclude<Resource, { kind: (typeof laterKinds)[number] }>;
-
-function isReleased(resource: Resource): resource is ReleasedResource {
-  return laterKinds.every((kind) => kind !== resource.kind);
-}
-
 const fixedPaths = new Map<string, Resource>([
   ["/v1/kv", { kind: "keys" }],
   ["/v1/transaction", { kind: "transaction" }],

@@ -343,7 +343,7 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
   status(): ReplicaStatus;
 
   /**
-   * The recent inputs of this replica's core, as a file that `FlightReplay` and `quorate replay` can replay;
+   * The recent inputs of this replica's core, as a file that `quorate replay` can replay;
    * undefined if `flightRecorderBytes` is 0. It contains the lengths of commands, but not their contents.
    * Also works on a replica that has failed. Blocks the event loop for some milliseconds per MiB.
    */

@@ -34,15 +34,3 @@ export function partOf(answer: WholeAnswer, headers: IncomingHttpHeaders): Whole
     body: body.subarray(first, last + 1),
   };
 }
-
-/**
- * Returns the part of `answer` that the request's headers ask for. This is `partOf` as it is
- * published, with a body that is always bytes.
- */
-export function releasedPartOf(
-  answer: WholeAnswer,
-  headers: IncomingHttpHeaders,
-): WholeAnswer & { readonly body: Uint8Array } {
-  const part = partOf(answer, headers);
-  return { ...part, body: bytesOf(part) };
-}

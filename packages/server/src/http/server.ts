@@ -53,7 +53,7 @@ export interface HttpServer {
  * Creates the HTTP interface of `replica`. It does not listen yet. Throws `invalid_options` for unusable
  * certificates or tokens.
  *
- * `replica` is `store.replica`, or any replica of `exactlyOnce(new KvStore())`. Without the option `store`,
+ * `replica` is `store.replica`, and the option `store` is `store.raw`. Without that option,
  * the server can only put, get and delete single keys. Close the server before the store.
  */
 export function createHttpServer(replica: KvReplica, options: HttpServerOptions = {}): HttpServer {

@@ -34,19 +34,8 @@ export function encodeQuestion({ kind, ids }: Question): Uint8Array {
 
 /** Decodes a question. Throws `malformed`. */
 export function decodeQuestion(bytes: Uint8Array): Question {
-  return questionFrom(bytes, kinds);
-}
-
-/**
- * Decodes a question as a version does that has only the kinds in `known`, which are the first
- * ones. Throws `malformed`.
- */
-export function questionFrom<Kind extends Question["kind"]>(
-  bytes: Uint8Array,
-  known: readonly Kind[],
-): Question & { readonly kind: Kind } {
   const reader = readerOf(bytes);
-  const kind = reader.choice(known);
+  const kind = reader.choice(kinds);
   return { kind, ids: reader.list(() => leaseIdFrom(reader), questionLeaseCountMax) };
 }
 

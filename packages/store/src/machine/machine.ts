@@ -224,7 +224,7 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
 
   commandFlaw(command: Uint8Array): string | undefined {
     if (!isUnsupported(command)) return undefined;
-    return `it is not a command of version ${storeFormat} of the key-value store: use encodeCommand`;
+    return `it is not a command of version ${storeFormat} of the key-value store: call the methods of the store`;
   }
 
   /**

@@ -75,7 +75,7 @@ export class VoterCheck {
     await Promise.resolve();
     const answer = await this.#group.ask(id, { kind: "format", ids: [] }, waitMs).catch(expected);
     if (!(answer instanceof RaftError)) return answer[1] ?? formatUnsaid;
-    // A `KvStore` does not understand the question, but can read every format of its version.
+    // A bare state machine of an older release does not understand the question, but can read every format of its version.
     return answer.code === "unknown_message" ? Number.POSITIVE_INFINITY : undefined;
   }
 }

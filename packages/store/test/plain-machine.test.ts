@@ -1,9 +1,8 @@
 import { type Entry, RaftError } from "@quorate/core";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { decodeResult } from "./command-result.ts";
-import { encodeCommand } from "./command.ts";
-import { KvStore } from "./kv-store.ts";
+import { decodePlainResult, encodePlainCommand } from "../src/format/plain.ts";
+import { StoreMachine } from "../src/machine/machine.ts";
 
 const key = (text: string): Uint8Array => Buffer.from(text);
 const entry = (index: number, data: Uint8Array): Entry => ({
@@ -13,17 +12,17 @@ const entry = (index: number, data: Uint8Array): Entry => ({
   data,
 });
 const put = (index: number, name: string, value: string): Entry =>
-  entry(index, encodeCommand({ kind: "put", key: key(name), value: Buffer.from(value) }));
+  entry(index, encodePlainCommand({ kind: "put", key: key(name), value: Buffer.from(value) }));
 const remove = (index: number, name: string): Entry =>
-  entry(index, encodeCommand({ kind: "delete", key: key(name) }));
-const text = (store: KvStore, name: string): string | undefined => {
+  entry(index, encodePlainCommand({ kind: "delete", key: key(name) }));
+const text = (store: StoreMachine, name: string): string | undefined => {
   const answer = store.query({ key: key(name) });
   return answer === undefined ? undefined : Buffer.from(answer.value).toString();
 };
 
-test("KvStore tells for each command where the key was put before", () => {
-  const store = new KvStore();
-  const results = store.apply([
+test("a store of format 1 tells for each command where the key was put before", () => {
+  const store = new StoreMachine();
+  const results = store.applyNow([
     put(3, "a", "1"),
     put(5, "a", "2"),
     put(6, "b", ""),
@@ -32,21 +31,21 @@ test("KvStore tells for each command where the key was put before", () => {
     put(11, "a", "3"),
   ]);
   const previous = (previousIndex: number): object => ({ kind: "applied", previousIndex });
-  expect(results.map(decodeResult)).toEqual([0, 3, 0, 5, 0, 0].map(previous));
+  expect(results.map(decodePlainResult)).toEqual([0, 3, 0, 5, 0, 0].map(previous));
   expect(store.query({ key: key("a") })?.modifiedIndex).toBe(11);
   expect(text(store, "b")).toBe("");
   expect(text(store, "c")).toBeUndefined();
 });
 
-test("KvStore has the digests of release 0.1.0", () => {
-  const store = new KvStore();
+test("a store of format 1 has the digests of release 0.1.0", () => {
+  const store = new StoreMachine();
   expect(Buffer.from(store.digest()).toString("hex")).toBe("00000000000000000000000000000000");
-  store.apply([put(7, "greeting", "hi")]);
+  store.applyNow([put(7, "greeting", "hi")]);
   expect(Buffer.from(store.digest()).toString("hex")).toBe("0000000000000001bf03dfb9b949733b");
 });
 
-test("KvStore tells its size, and what makes it smaller", async () => {
-  const store = new KvStore();
+test("a store of format 1 tells its size, and what makes it smaller", async () => {
+  const store = new StoreMachine();
   const sizes = [
     put(1, "a", "12"),
     put(2, "a", "1234"),
@@ -54,13 +53,13 @@ test("KvStore tells its size, and what makes it smaller", async () => {
     remove(4, "a"),
     remove(5, "a"),
   ].map((one) => {
-    store.apply([one]);
+    store.applyNow([one]);
     return store.memoryBytes();
   });
   const steps = sizes.map((size, at) => Math.sign(size - (sizes[at - 1] ?? 0)));
   expect(steps).toEqual([1, 1, 1, -1, 0]);
-  const copy = new KvStore();
-  copy.apply([put(1, "z", "gone")]);
+  const copy = new StoreMachine();
+  copy.applyNow([put(1, "z", "gone")]);
   await copy.snapshots.restore(
     (async function* chunks() {
       yield* store.snapshots.save();
@@ -74,12 +73,12 @@ test("KvStore tells its size, and what makes it smaller", async () => {
   expect(store.frees(Uint8Array.of(1, 7))).toBe(false);
 });
 
-test("KvStore keeps keys apart that differ in bytes that are no text", () => {
-  const store = new KvStore();
+test("a store of format 1 keeps keys apart that differ in bytes that are no text", () => {
+  const store = new StoreMachine();
   const keys = [[0xff], [0xfe], [0xc3, 0xbf], [0], [0, 0]].map((bytes) => new Uint8Array(bytes));
-  store.apply(
+  store.applyNow(
     keys.map((bytes, at) =>
-      entry(at + 1, encodeCommand({ kind: "put", key: bytes, value: bytes })),
+      entry(at + 1, encodePlainCommand({ kind: "put", key: bytes, value: bytes })),
     ),
   );
   expect(store.keyCount).toBe(keys.length);
@@ -88,40 +87,43 @@ test("KvStore keeps keys apart that differ in bytes that are no text", () => {
   }
 });
 
-test("KvStore answers a malformed command with a result and changes nothing", () => {
-  const store = new KvStore();
-  store.apply([put(1, "a", "1")]);
-  const results = store.apply([entry(2, new Uint8Array([1, 7])), put(3, "b", "2")]);
-  expect(results.map((result) => decodeResult(result)?.kind)).toEqual(["malformed", "applied"]);
+test("a store of format 1 answers a malformed command with a result and changes nothing", () => {
+  const store = new StoreMachine();
+  store.applyNow([put(1, "a", "1")]);
+  const results = store.applyNow([entry(2, new Uint8Array([1, 7])), put(3, "b", "2")]);
+  expect(results.map((result) => decodePlainResult(result)?.kind)).toEqual([
+    "malformed",
+    "applied",
+  ]);
   expect(text(store, "a")).toBe("1");
   expect(text(store, "b")).toBe("2");
 });
 
-test("KvStore stops at a command of a later version, which others may carry out", () => {
-  expect(() => new KvStore().apply([entry(4, new Uint8Array([3, 1]))])).toThrow(
+test("a store of format 1 stops at a command of a later version, which others may carry out", () => {
+  expect(() => new StoreMachine().applyNow([entry(4, new Uint8Array([3, 1]))])).toThrow(
     "unsupported_version",
   );
 });
 
-test("KvStore hands out a value that no later command changes, a long one without copying it", () => {
-  const store = new KvStore();
+test("a store of format 1 hands out a value that no later command changes, a long one without copying it", () => {
+  const store = new StoreMachine();
   const old = "old".repeat(10_000);
-  store.apply([put(1, "a", old)]);
+  store.applyNow([put(1, "a", old)]);
   const before = store.query({ key: key("a") });
   expect(store.query({ key: key("a") })?.value).toBe(before?.value);
-  store.apply([put(2, "a", "new"), remove(3, "a")]);
+  store.applyNow([put(2, "a", "new"), remove(3, "a")]);
   expect(Buffer.from(before?.value ?? []).toString()).toBe(old);
 });
 
-test("KvStore does not hold on to the bytes that the command arrived in", () => {
-  const store = new KvStore();
+test("a store of format 1 does not hold on to the bytes that the command arrived in", () => {
+  const store = new StoreMachine();
   const arrived = put(1, "a", "kept");
-  store.apply([arrived]);
+  store.applyNow([arrived]);
   arrived.data.fill(0);
   expect(text(store, "a")).toBe("kept");
 });
 
-test("KvStore agrees with a plain map, whatever the commands", () => {
+test("a store of format 1 agrees with a plain map, whatever the commands", () => {
   const name = fc.constantFrom("a", "b", "c", "ab");
   const step = fc.oneof(
     fc.record({ kind: fc.constant("put" as const), name, value: fc.string({ maxLength: 5 }) }),
@@ -129,13 +131,13 @@ test("KvStore agrees with a plain map, whatever the commands", () => {
   );
   fc.assert(
     fc.property(fc.array(step, { maxLength: 50 }), (steps) => {
-      const store = new KvStore();
+      const store = new StoreMachine();
       const model = new Map<string, string>();
       steps.forEach((s, at) => {
-        const [result] = store.apply([
+        const [result] = store.applyNow([
           s.kind === "put" ? put(at + 1, s.name, s.value) : remove(at + 1, s.name),
         ]);
-        const decoded = decodeResult(result ?? new Uint8Array(0));
+        const decoded = decodePlainResult(result ?? new Uint8Array(0));
         expect(decoded?.kind === "applied" && decoded.previousIndex > 0).toBe(model.has(s.name));
         if (s.kind === "put") model.set(s.name, s.value);
         else model.delete(s.name);
@@ -156,14 +158,14 @@ async function saved(chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): 
   return Buffer.concat(all);
 }
 
-test("KvStore saves the state of the moment, and restores it elsewhere, whatever comes after", async () => {
-  const store = new KvStore();
-  store.apply([put(1, "a", "1"), put(2, "b", "2"), put(3, "c", "3")]);
+test("a store of format 1 saves the state of the moment, and restores it elsewhere, whatever comes after", async () => {
+  const store = new StoreMachine();
+  store.applyNow([put(1, "a", "1"), put(2, "b", "2"), put(3, "c", "3")]);
   const chunks = store.snapshots.save();
-  store.apply([put(4, "a", "later"), remove(5, "b"), put(6, "d", "4")]);
+  store.applyNow([put(4, "a", "later"), remove(5, "b"), put(6, "d", "4")]);
 
-  const other = new KvStore();
-  other.apply([put(1, "z", "gone")]);
+  const other = new StoreMachine();
+  other.applyNow([put(1, "z", "gone")]);
   await other.snapshots.restore(chunksOf(await saved(chunks), 3));
   expect(other.keyCount).toBe(3);
   expect(["a", "b", "c", "d", "z"].map((name) => text(other, name))).toEqual([
@@ -174,25 +176,28 @@ test("KvStore saves the state of the moment, and restores it elsewhere, whatever
     undefined,
   ]);
   expect(other.query({ key: key("c") })?.modifiedIndex).toBe(3);
-  const [result] = other.apply([put(7, "b", "new")]);
-  expect(decodeResult(result ?? new Uint8Array(0))).toEqual({ kind: "applied", previousIndex: 2 });
+  const [result] = other.applyNow([put(7, "b", "new")]);
+  expect(decodePlainResult(result ?? new Uint8Array(0))).toEqual({
+    kind: "applied",
+    previousIndex: 2,
+  });
   expect(text(store, "a")).toBe("later");
 });
 
-test("KvStore goes on saving the old state while a new one takes its place", async () => {
-  const store = new KvStore();
-  store.apply([put(1, "a", "old")]);
+test("a store of format 1 goes on saving the old state while a new one takes its place", async () => {
+  const store = new StoreMachine();
+  store.applyNow([put(1, "a", "old")]);
   const chunks = store.snapshots.save();
-  await store.snapshots.restore(chunksOf(await saved(new KvStore().snapshots.save()), 100));
-  store.apply([put(2, "a", "new")]);
-  const other = new KvStore();
+  await store.snapshots.restore(chunksOf(await saved(new StoreMachine().snapshots.save()), 100));
+  store.applyNow([put(2, "a", "new")]);
+  const other = new StoreMachine();
   await other.snapshots.restore(chunksOf(await saved(chunks), 100));
   expect(text(other, "a")).toBe("old");
 });
 
-test("KvStore refuses a snapshot with a key twice, or one that is damaged", async () => {
-  const store = new KvStore();
-  store.apply([put(1, "a", "1")]);
+test("a store of format 1 refuses a snapshot with a key twice, or one that is damaged", async () => {
+  const store = new StoreMachine();
+  store.applyNow([put(1, "a", "1")]);
   const bytes = await saved(store.snapshots.save());
   const record = bytes.subarray(1, -10);
   const twice = Buffer.concat([bytes.subarray(0, 1), record, record, bytes.subarray(-10)]);
@@ -203,7 +208,7 @@ test("KvStore refuses a snapshot with a key twice, or one that is damaged", asyn
   }
 });
 
-test("KvStore restores what any commands led to", async () => {
+test("a store of format 1 restores what any commands led to", async () => {
   const name = fc.constantFrom("a", "b", "c", "ab", "\u00ff");
   const step = fc.record({ name, value: fc.option(fc.string({ maxLength: 5 })) });
   await fc.assert(
@@ -211,13 +216,13 @@ test("KvStore restores what any commands led to", async () => {
       fc.array(step, { maxLength: 30 }),
       fc.integer({ min: 1, max: 50 }),
       async (steps, cut) => {
-        const store = new KvStore();
-        store.apply(
+        const store = new StoreMachine();
+        store.applyNow(
           steps.map((s, at) =>
             s.value === null ? remove(at + 1, s.name) : put(at + 1, s.name, s.value),
           ),
         );
-        const other = new KvStore();
+        const other = new StoreMachine();
         await other.snapshots.restore(chunksOf(await saved(store.snapshots.save()), cut));
         expect(other.keyCount).toBe(store.keyCount);
         for (const n of ["a", "b", "c", "ab", "\u00ff"]) {
@@ -228,34 +233,42 @@ test("KvStore restores what any commands led to", async () => {
   );
 });
 
-test("KvStore has one digest for one state, by commands or by a restore", async () => {
-  const [store, other, restored] = [new KvStore(), new KvStore(), new KvStore()];
-  store.apply([put(1, "a", "1"), put(2, "b", "2"), put(3, "a", "3"), remove(4, "c")]);
-  other.apply([put(2, "b", "2"), put(3, "a", "3"), put(4, "c", "4"), remove(5, "c")]);
+test("a store of format 1 has one digest for one state, by commands or by a restore", async () => {
+  const [store, other, restored] = [new StoreMachine(), new StoreMachine(), new StoreMachine()];
+  store.applyNow([put(1, "a", "1"), put(2, "b", "2"), put(3, "a", "3"), remove(4, "c")]);
+  other.applyNow([put(2, "b", "2"), put(3, "a", "3"), put(4, "c", "4"), remove(5, "c")]);
   expect(store.digest()).toEqual(other.digest());
   const chunks = [...(store.snapshots.save() as Iterable<Uint8Array>)];
-  restored.apply([put(1, "z", "26")]);
+  restored.applyNow([put(1, "z", "26")]);
   await restored.snapshots.restore(
     (async function* () {
       yield* chunks;
     })(),
   );
   expect(restored.digest()).toEqual(store.digest());
-  for (const each of [store, restored]) each.apply([remove(6, "a"), put(7, "d", "4")]);
+  for (const each of [store, restored]) each.applyNow([remove(6, "a"), put(7, "d", "4")]);
   expect(restored.digest()).toEqual(store.digest());
-  other.apply([remove(6, "a"), put(7, "d", "5")]);
+  other.applyNow([remove(6, "a"), put(7, "d", "5")]);
   expect(other.digest()).not.toEqual(store.digest());
 });
 
-test("KvStore keeps out of the log what it could only throw at", () => {
-  const store = new KvStore();
-  expect(store.commandFlaw(encodeCommand({ kind: "delete", key: key("a") }))).toBeUndefined();
+test("a store of format 1 keeps out of the log what it could only throw at", () => {
+  const store = new StoreMachine();
+  expect(store.commandFlaw(encodePlainCommand({ kind: "delete", key: key("a") }))).toBeUndefined();
   expect(store.commandFlaw(Uint8Array.of())).toBeUndefined();
-  expect(store.apply([entry(1, Uint8Array.of())]).map(decodeResult)).toEqual([
+  expect(store.applyNow([entry(1, Uint8Array.of())]).map(decodePlainResult)).toEqual([
     { kind: "malformed" },
   ]);
 
   const text = key("put a 1");
-  expect(store.commandFlaw(text)).toContain("use encodeCommand");
-  expect(() => store.apply([entry(2, text)])).toThrow("unsupported_version");
+  expect(store.commandFlaw(text)).toContain("call the methods of the store");
+  expect(() => store.applyNow([entry(2, text)])).toThrow("unsupported_version");
+});
+
+test("a store of format 1 saves the bytes that the format shows", async () => {
+  const store = new StoreMachine();
+  store.applyNow([put(7, "a", "hi")]);
+  const example = "01 0001 00000002 0000000000000007 61 6869 0000 0000000000000001";
+  const bytes = Buffer.from(await saved(store.snapshots.save()));
+  expect(bytes.toString("hex")).toBe(example.replaceAll(" ", ""));
 });
