@@ -118,10 +118,6 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
     setLife(this, this.life);
   }
 
-  get id(): NodeId {
-    return this.#current.replica.id;
-  }
-
   override propose(command: Uint8Array | string, options: ProposalOptions = {}): Promise<Applied> {
     const refusal =
       options?.ifTerm === undefined ? undefined : this.#checkTerm(options, options.ifTerm);

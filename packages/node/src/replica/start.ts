@@ -1,4 +1,4 @@
-import { type NodeId, RaftError, shown } from "@quorate/core";
+import { RaftError, shown } from "@quorate/core";
 import {
   checkWanted,
   type CompleteMemoryOptions,
@@ -185,22 +185,16 @@ export async function openInDirectory<Query, Answer>(
 
 /** A replica that releases its data directory when it is closed, and writes its flight record if it fails. */
 class LockedReplica<Query, Answer> extends ForwardingReplica<Query, Answer> {
-  readonly id: NodeId;
-  readonly #members: ReplicaMembers;
+  readonly members: ReplicaMembers;
   readonly #lock: DirectoryLock;
   readonly #recorded: () => Promise<void>;
   #closing: Promise<void> | undefined;
 
   constructor(replica: Replica<Query, Answer>, lock: DirectoryLock, recorded: () => Promise<void>) {
     super(replica);
-    this.id = replica.id;
-    this.#members = replica.members;
+    this.members = replica.members;
     this.#lock = lock;
     this.#recorded = recorded;
-  }
-
-  get members(): ReplicaMembers {
-    return this.#members;
   }
 
   override close(): Promise<void> {

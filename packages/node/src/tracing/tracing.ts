@@ -60,11 +60,6 @@ class TracedReplica<Query, Answer> extends ForwardingReplica<Query, Answer> {
     replica.subscribe(passive((event) => this.#onEvent(event)));
   }
 
-  /** An instance that joins anew gets another. */
-  get id(): NodeId {
-    return this.#replica.id;
-  }
-
   override propose(command: Uint8Array | string, options?: CallOptions): Promise<Applied> {
     return this.#span("propose", { bytes: command.length }, async (span) => {
       const applied = await this.#replica.propose(command, options);

@@ -16,28 +16,15 @@ import type { ReplicaStatus } from "../api/status.ts";
 import { backUpTo } from "../disk/backups.ts";
 
 /**
- * Gives `prototype` the members of `base` that it does not override. Programs bind the methods of a replica
- * by listing its direct prototype, where they have always been.
- */
-export function copyInherited(prototype: object, base: object): void {
-  for (const [name, member] of Object.entries(Object.getOwnPropertyDescriptors(base))) {
-    if (!Object.hasOwn(prototype, name)) Object.defineProperty(prototype, name, member);
-  }
-}
-
-/**
  * A replica that passes everything on to another one. A wrapper extends it, and overrides what it does
  * differently. The compiler demands the optional members of `Replica` here too, so no wrapper can lose one.
  */
 export abstract class ForwardingReplica<Query, Answer> implements Required<Replica<Query, Answer>> {
-  /** Each wrapper declares these two, since programs may rely on which of them are its own properties. */
-  abstract readonly id: NodeId;
   abstract readonly members: ReplicaMembers;
   #replica!: Replica<Query, Answer>;
 
   /** A wrapper whose replica changes passes none, and calls `forwardTo` before it is used. */
   constructor(replica?: Replica<Query, Answer>) {
-    copyInherited(new.target.prototype, ForwardingReplica.prototype);
     if (replica === undefined) return;
     this.#replica = replica;
     // Functions such as `lifeOf` find what they need under registered symbols.
@@ -49,6 +36,10 @@ export abstract class ForwardingReplica<Query, Answer> implements Required<Repli
 
   forwardTo(replica: Replica<Query, Answer>): void {
     this.#replica = replica;
+  }
+
+  get id(): NodeId {
+    return this.#replica.id;
   }
 
   get background(): Background | undefined {

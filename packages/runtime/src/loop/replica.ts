@@ -20,7 +20,6 @@ import { setCallTimeout } from "../options/call-timeout.ts";
 import type { ProposalOptions } from "../options/call.ts";
 import { Scope } from "../time/scope.ts";
 import { lacksState } from "../witness/options.ts";
-import { copyInherited } from "./forwarding-replica.ts";
 import type { ReplicaLoop } from "./loop.ts";
 import type { Rooms } from "./rooms.ts";
 import { isOver, refusalIn } from "./state.ts";
@@ -133,11 +132,6 @@ export class RunningReplica implements Replica<unknown, unknown> {
 
 /** The replica of a witness. It changes members and transfers leadership like any other. */
 export class WitnessReplica extends RunningReplica {
-  constructor(loop: ReplicaLoop) {
-    super(loop);
-    copyInherited(WitnessReplica.prototype, RunningReplica.prototype);
-  }
-
   override propose(): Promise<never> {
     return Promise.reject(lacksState());
   }
