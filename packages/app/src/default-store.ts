@@ -1,5 +1,5 @@
 import { connectStore, type ConnectStoreOptions } from "@quorate/client";
-import { beforeClose, hooksOf, type QuorateStore } from "@quorate/coordinate";
+import { beforeClose, hooksOf, type Store } from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
 import {
   captureContext,
@@ -28,7 +28,7 @@ import {
 } from "./environment.ts";
 import { openMember } from "./member.ts";
 import { absentStore, isBuilding } from "./next.ts";
-import { type OpenedStore, openMemberStore, type OpenStoreOptions } from "./open-store.ts";
+import { type MemberStore, openMemberStore, type OpenStoreOptions } from "./open-store.ts";
 import { visit, type Visitor } from "./scripts/visitor.ts";
 import { openServed } from "./served-member.ts";
 import { onError, shared } from "./shared.ts";
@@ -77,7 +77,7 @@ export type DefaultStoreOptions = Pick<OpenStoreOptions, "onError" | "tracer"> &
  * variables is set, and with `locked` if other processes still use the data directory after 30
  * seconds.
  */
-export function defaultStore(): Promise<QuorateStore>;
+export function defaultStore(): Promise<Store>;
 /**
  * Opens the store that the environment variables describe, as `defaultStore()` does, with options
  * that variables cannot express.
@@ -86,8 +86,8 @@ export function defaultStore(): Promise<QuorateStore>;
  * events of a group that forms itself. These two and `tracer` take effect in whichever call they are given,
  * even if the store is already open, and its jobs are scheduled.
  */
-export function defaultStore(options: DefaultStoreOptions): Promise<QuorateStore>;
-export async function defaultStore(options?: DefaultStoreOptions): Promise<QuorateStore> {
+export function defaultStore(options: DefaultStoreOptions): Promise<Store>;
+export async function defaultStore(options?: DefaultStoreOptions): Promise<Store> {
   adopt(options ?? {});
   if (isTracer(options?.tracer)) shared.spanHook = await loadSpanHook(options.tracer, onError);
   const scope = new Scope(new UnfakedClock(), undefined, claimWaitMs);
@@ -100,7 +100,7 @@ export async function defaultStore(options?: DefaultStoreOptions): Promise<Quora
   }
 }
 
-function traced(store: QuorateStore): QuorateStore {
+function traced(store: Store): Store {
   if (shared.spanHook !== undefined) hooksOf(store).set("spans", shared.spanHook);
   return store;
 }
@@ -145,7 +145,7 @@ function adopt(options: DefaultStoreOptions): void {
  * Opens the default store as `defaultStore` does, but without waiting for a locked directory. If
  * the environment variables are wrong, it throws instead of rejecting.
  */
-export function tryDefaultStore(): Promise<QuorateStore> {
+export function tryDefaultStore(): Promise<Store> {
   if (shared.standIn !== undefined) return Promise.resolve(shared.standIn);
   if (shared.opening !== undefined) return shared.opening;
   prepareVariables();
@@ -180,7 +180,7 @@ function forget(): void {
   for (const job of shared.jobs.values()) void job.stop();
 }
 
-async function open(here: ProcessEnvironment, plan: StorePlan): Promise<QuorateStore> {
+async function open(here: ProcessEnvironment, plan: StorePlan): Promise<Store> {
   const { tokenFile } = plan;
   warnOfUnplanned(plan, shared.hooks);
   if ("client" in plan) {
@@ -220,7 +220,7 @@ async function openFirstFree(
   configs: readonly (InstanceConfig | MemberConfig)[],
   tokenFile: string | undefined,
   added: Pick<OpenStoreOptions, "signal" | "isStandIn">,
-): Promise<OpenedStore> {
+): Promise<MemberStore> {
   const onForming: DiscoverOptions["onForming"] = (event) => shared.onForming?.(event);
   for (const config of configs) {
     if ("isAnyDirectoryRight" in config) {

@@ -1,11 +1,4 @@
-import {
-  disposable,
-  hooksKey,
-  invalid,
-  type QuorateStore,
-  type Store,
-  type Untyped,
-} from "@quorate/coordinate";
+import { disposable, hooksKey, invalid, type Store, type Untyped } from "@quorate/coordinate";
 import { shown } from "@quorate/core";
 
 /**
@@ -16,16 +9,13 @@ type Plain<Member> = Member extends (...args: infer Args) => infer Result
   ? (...args: Args) => Result
   : Member;
 
-/** A fake of `as` may return any `Store`. */
-type Fakeable<Value> = Store<Value> & Omit<QuorateStore<Value>, keyof Store>;
-
 /** The methods and properties of a store that a test wants to replace. */
 type FakeMethods<Value> = {
-  readonly [Name in keyof Fakeable<Value>]?: Plain<Fakeable<Value>[Name]>;
+  readonly [Name in keyof Store<Value>]?: Plain<Store<Value>[Name]>;
 };
 
 /** The compiler demands that this names every method of a store. */
-const everyMethod: Record<Exclude<keyof QuorateStore, "raw" | symbol>, true> = {
+const everyMethod: Record<Exclude<keyof Store, "raw" | symbol>, true> = {
   ...{ get: true, put: true, delete: true, update: true, increment: true, rateLimit: true },
   ...{ list: true, count: true, transaction: true, watch: true, mirror: true, lease: true },
   ...{ expire: true, compact: true, limitHistory: true, as: true, close: true },
@@ -62,7 +52,7 @@ const everyMethod: Record<Exclude<keyof QuorateStore, "raw" | symbol>, true> = {
 export function fakeStore<Value = Untyped>(
   methods: FakeMethods<Value> = {},
   rest?: Store<Value>,
-): QuorateStore<Value> {
+): Store<Value> {
   checkArguments(methods, rest);
   const fake = {
     get raw() {
@@ -114,7 +104,7 @@ function missing(name: string): never {
   );
 }
 
-function asStore<Value>(store: unknown): QuorateStore<Value> {
+function asStore<Value>(store: unknown): Store<Value> {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- it has all methods of a store
-  return store as QuorateStore<Value>;
+  return store as Store<Value>;
 }

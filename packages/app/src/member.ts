@@ -4,7 +4,7 @@ import { findHolder, type Warn } from "@quorate/node";
 import { loggedMembers } from "./start/alone.ts";
 import { emptyStartWarning } from "./empty-start.ts";
 import type { MemberConfig } from "./environment.ts";
-import { type OpenedStore, openMemberStore } from "./open-store.ts";
+import { type MemberStore, openMemberStore } from "./open-store.ts";
 import { SoleMember } from "./sole-member.ts";
 import { misconfigured, type ProcessEnvironment } from "./variables.ts";
 
@@ -16,7 +16,7 @@ export async function openMember(
   here: ProcessEnvironment,
   config: MemberConfig,
   warn: Warn,
-): Promise<OpenedStore> {
+): Promise<MemberStore> {
   const { options, isFounderAmongOthers } = config;
   const sole = SoleMember.of(here, config);
   // Whoever has the directory is no other group, but the process that this one may replace.
@@ -48,7 +48,7 @@ function explained(error: unknown): unknown {
 }
 
 /** A group of one would go on alone, beside a new group of the others. */
-async function checkAmongOthers({ replica }: OpenedStore, dataDir: string): Promise<void> {
+async function checkAmongOthers({ replica }: MemberStore, dataDir: string): Promise<void> {
   if (replica.members.list().members.length !== 1) return;
   if ((await loggedMembers(replica)).length !== 1) return;
   throw misconfigured(
@@ -59,7 +59,7 @@ async function checkAmongOthers({ replica }: OpenedStore, dataDir: string): Prom
 }
 
 /** Of two instances that start together, only the one that listens later is sure to find the other. */
-async function keepSole(store: OpenedStore, sole: SoleMember, warn: Warn): Promise<void> {
+async function keepSole(store: MemberStore, sole: SoleMember, warn: Warn): Promise<void> {
   const problem = await sole.problem(true);
   if (problem !== undefined) throw problem;
   const closing = new AbortController();

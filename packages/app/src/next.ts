@@ -1,5 +1,5 @@
 // What the default store and `schedule` do differently under Next.js.
-import { CloseHooks, type HookedRawStore, type QuorateStore } from "@quorate/coordinate";
+import { CloseHooks, type HookedRawStore, type Store } from "@quorate/coordinate";
 import { environmentVariable, guestStore } from "@quorate/node";
 import { onError } from "./shared.ts";
 import { misconfigured } from "./variables.ts";
@@ -20,7 +20,7 @@ export function isBuilding(): boolean {
 }
 
 /** A store that a module can keep, but whose calls reject: an empty one would put wrong data into pages. */
-export function absentStore(): QuorateStore {
+export function absentStore(): Store {
   const closeHooks = new CloseHooks(() => {});
   const raw: HookedRawStore = {
     range: refuse,

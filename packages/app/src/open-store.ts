@@ -1,7 +1,6 @@
 import {
   beforeClose,
   hooksOf,
-  type QuorateStore,
   type Store,
   storeOverMember,
   storeStatusOf,
@@ -48,9 +47,6 @@ export interface MemberStore extends Store {
   status(): StoreStatus;
 }
 
-/** What `openStore` returns. */
-export type OpenedStore = QuorateStore & MemberStore;
-
 /**
  * Identifies this process by the microsecond at which it began. The `pid` alone is not enough, since
  * it is often the same in every container.
@@ -83,15 +79,9 @@ const applicationId = Math.floor(performance.timeOrigin * 1000) + process.pid;
  * await store.close();
  * ```
  */
-export function openStore(
+export async function openStore(
   options: OpenStoreOptions | InstanceStoreOptions,
-): Promise<QuorateStore & MemberStore>;
-/**
- * Opens a store in this process, as a member of a group with fixed members. Types that are derived
- * from `openStore`, such as `Parameters<typeof openStore>`, refer to this overload.
- */
-export function openStore(options: OpenStoreOptions): Promise<QuorateStore & MemberStore>;
-export async function openStore(options: AnyStoreOptions): Promise<OpenedStore> {
+): Promise<MemberStore> {
   checkStoreOptions(options);
   warnOfUnusedSettings(options);
   if (!discovers(options)) return openMemberStore(options, false);
@@ -105,7 +95,7 @@ export async function openStore(options: AnyStoreOptions): Promise<OpenedStore> 
 export async function openMemberStore(
   options: AnyStoreOptions,
   isOfService: boolean,
-): Promise<OpenedStore> {
+): Promise<MemberStore> {
   if (!isOfService) return (await openOver(options, false)).store;
   const listener = new MemberListener(options);
   try {
@@ -122,7 +112,7 @@ export async function openMemberStore(
 async function openOver(
   options: AnyStoreOptions,
   isOfService: boolean,
-): Promise<{ store: OpenedStore; running: ApplicationMember }> {
+): Promise<{ store: MemberStore; running: ApplicationMember }> {
   const warn = warnThrough(options.onError);
   const clock =
     "inMemory" in options && options.inMemory === true ? new UnfakedClock() : new GuestClock();

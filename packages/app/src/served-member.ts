@@ -5,7 +5,7 @@ import { Alerts, Scope } from "@quorate/runtime";
 import type { NodeMetrics } from "@quorate/server";
 import type { InstanceConfig, MemberConfig } from "./environment.ts";
 import { memberOf } from "./measured-member.ts";
-import type { OpenedStore } from "./open-store.ts";
+import type { MemberStore } from "./open-store.ts";
 import { onError } from "./shared.ts";
 import { servingOptionsOf } from "./shown-member.ts";
 import { misconfigured } from "./variables.ts";
@@ -23,8 +23,8 @@ const failureCountMax = 60;
 export async function openServed<Config extends MemberConfig | InstanceConfig>(
   config: Config,
   tokenFile: string | undefined,
-  open: (config: Config) => Promise<OpenedStore>,
-): Promise<OpenedStore> {
+  open: (config: Config) => Promise<MemberStore>,
+): Promise<MemberStore> {
   const { http } = config;
   if (http === undefined) return open(config);
   // Made when they are first asked for: they sample the event loop from then until the process ends.
@@ -71,7 +71,7 @@ export async function openServed<Config extends MemberConfig | InstanceConfig>(
  * members. `check` returns true for a failure that is in order, and otherwise the warning.
  */
 async function listenLater(
-  { raw }: OpenedStore,
+  { raw }: MemberStore,
   listen: () => Promise<unknown>,
   check: (error: unknown) => true | RaftError,
 ): Promise<void> {

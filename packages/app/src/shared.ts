@@ -1,4 +1,4 @@
-import type { Hook, JobTrouble, QuorateStore } from "@quorate/coordinate";
+import type { Hook, JobTrouble, Store } from "@quorate/coordinate";
 import { processWide } from "@quorate/core";
 import { printWarning, type Warn } from "@quorate/node";
 import type { Context, FormingEvent } from "@quorate/runtime";
@@ -19,9 +19,9 @@ export interface ScheduledJob {
 /** What all copies of the library in this process have in common. */
 export const shared: {
   /** The default store, from when it begins to open until it closes. */
-  opening?: Promise<QuorateStore> | undefined;
+  opening?: Promise<Store> | undefined;
   /** The store of a test group that takes its place. */
-  standIn?: QuorateStore | undefined;
+  standIn?: Store | undefined;
   /** What `defaultStore` was last given as `onError`. */
   warn?: Warn | undefined;
   /** Makes the spans of the `tracer` that it was last given. */

@@ -2,22 +2,19 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { Members } from "../../store/test/members.ts";
-import type { QuorateStore } from "../src/facade/store.ts";
+import type { Store } from "../src/facade/store.ts";
 import { storeOfMember } from "./member-store.ts";
 
 async function group(options?: Parameters<typeof Members.ready>[0]) {
   const members = await Members.ready(options);
   const [a, b, c] = members.all.map((member) => storeOfMember(members, member)) as [
-    QuorateStore,
-    QuorateStore,
-    QuorateStore,
+    Store,
+    Store,
+    Store,
   ];
   await members.done(Promise.all([a, b, c].map((store) => store.put("opens its session", 1))));
   const index = (): number => members.leader.replica.status().commitIndex;
-  const times = <T>(
-    count: number,
-    call: (store: QuorateStore, at: number) => Promise<T>,
-  ): Promise<T[]> =>
+  const times = <T>(count: number, call: (store: Store, at: number) => Promise<T>): Promise<T[]> =>
     members.done(Promise.all(upTo(count).map((at) => call([a, b, c][at % 3] ?? a, at))));
   return { members, a, b, c, index, times };
 }

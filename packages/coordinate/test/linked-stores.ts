@@ -8,7 +8,7 @@ import {
   type StoreProgram,
   storeOverMember,
 } from "../src/assembly/store.ts";
-import type { QuorateStore } from "../src/facade/store.ts";
+import type { Store } from "../src/facade/store.ts";
 import type { StorePlatform } from "../src/front/platform.ts";
 import { MemberConnection } from "../src/remote/connection.ts";
 import { MemberServer, type MemberStart } from "../src/remote/server.ts";
@@ -16,7 +16,7 @@ import { LinkPair } from "./link-pair.ts";
 
 /** A store whose member is behind a link. `far` is that member as its own thread sees it. */
 export interface LinkedStore extends RunningMember {
-  readonly store: QuorateStore;
+  readonly store: Store;
   readonly far: RunningMember;
   readonly pair: LinkPair;
   readonly connection: MemberConnection<undefined>;

@@ -2,7 +2,7 @@ import type { RaftError } from "@quorate/core";
 import { SeededRandom } from "@quorate/runtime/testing";
 import type { RawStore } from "@quorate/store";
 import type { Members } from "../../store/test/members.ts";
-import type { QuorateStore } from "../src/facade/store.ts";
+import type { Store } from "../src/facade/store.ts";
 import { storeOn } from "../src/facade/view.ts";
 import type { StorePlatform } from "../src/front/platform.ts";
 
@@ -12,7 +12,7 @@ export function storeOfMember(
   { id, store }: { id: number; store: RawStore },
   warn?: (error: RaftError) => void,
   counterTable?: StorePlatform["counterTable"],
-): QuorateStore {
+): Store {
   const random = new SeededRandom(id + clock.now());
   const newAbortController = (): AbortController => new AbortController();
   return storeOn(

@@ -4,7 +4,7 @@ import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { Members } from "../../store/test/members.ts";
 import { ann, rulesFor } from "../../store/test/users.ts";
-import type { QuorateStore } from "../src/facade/store.ts";
+import type { Store } from "../src/facade/store.ts";
 import { storeOfMember } from "./member-store.ts";
 
 const next = (n = 0): number => n + 1;
@@ -190,7 +190,7 @@ test("an update that loses its turn's write to a put tries again without another
 test("nested updates that wait for each other's turns both end", async () => {
   const { members, a, b, occupy, changeMeanwhile, msOf } = await group();
   for (const key of ["m", "n"]) await occupy(100, key);
-  const nest = (store: QuorateStore, outer: string, inner: string) => {
+  const nest = (store: Store, outer: string, inner: string) => {
     let runCount = 0;
     return store.update<number>(outer, async (n) => {
       if (++runCount === 2) await store.update(inner, next);

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectStore, type ConnectStoreOptions } from "@quorate/client";
-import { assembleMember, type QuorateStore } from "@quorate/coordinate";
+import { assembleMember, type Store } from "@quorate/coordinate";
 import { freePorts, startReplica, storePlatform } from "@quorate/node";
 import { storeFormat, type StoreMember } from "@quorate/store";
 import { onTestFinished } from "vitest";
@@ -116,7 +116,7 @@ export async function shown(
 export async function connected(
   endpoints: readonly string[],
   options: Partial<ConnectStoreOptions> = {},
-): Promise<QuorateStore> {
+): Promise<Store> {
   const store = await connectStore({ endpoints, timeoutMs: 30_000, ...options });
   onTestFinished(() => store.close());
   return store;

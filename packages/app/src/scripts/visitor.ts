@@ -9,7 +9,7 @@
 // other clients, see stand-in.ts.
 import { connectStore, type ConnectStoreOptions } from "@quorate/client";
 import { endpointIn, relayOf } from "@quorate/client/internal";
-import type { HookedRawStore, QuorateStore } from "@quorate/coordinate";
+import type { HookedRawStore, Store } from "@quorate/coordinate";
 import {
   assert,
   hasCode,
@@ -47,11 +47,7 @@ export interface Visitor {
   /** As whom it logs in, as a client. Throws `invalid_options`. */
   readonly user: () => ConnectStoreOptions["user"];
   /** Tries again to be the member in `directory`. That of a stand-in lets the process end. */
-  readonly openOwn: (
-    directory: string,
-    signal: AbortSignal,
-    isStandIn: boolean,
-  ) => Promise<QuorateStore>;
+  readonly openOwn: (directory: string, signal: AbortSignal, isStandIn: boolean) => Promise<Store>;
   readonly hasJobs: () => boolean;
   readonly warn: Warn;
   /** How long a process waits for a directory before it says so, in milliseconds. */
@@ -62,7 +58,7 @@ export interface Visitor {
  * Opens a client of the first member for which this process is a script. Rejects with `locked`, and the
  * reason, if there is none for now.
  */
-export async function visit(visitor: Visitor): Promise<QuorateStore> {
+export async function visit(visitor: Visitor): Promise<Store> {
   let reason = "";
   for (const place of visitor.places) {
     try {
@@ -79,7 +75,7 @@ export async function visit(visitor: Visitor): Promise<QuorateStore> {
   throw new RaftError("locked", message, { cause: refusal });
 }
 
-async function clientOf(place: Visitor["places"][number], visitor: Visitor): Promise<QuorateStore> {
+async function clientOf(place: Visitor["places"][number], visitor: Visitor): Promise<Store> {
   const { user, warn } = visitor;
   const original = await dismissStandIn(place.dataDir, labelOf(place));
   const { socket, label } = await connectInDirectory(place.dataDir);
@@ -109,7 +105,7 @@ async function clientOf(place: Visitor["places"][number], visitor: Visitor): Pro
 }
 
 /** An instance that leaves is not ready, and one that exits does not answer. */
-async function checkReady({ raw }: QuorateStore): Promise<void> {
+async function checkReady({ raw }: Store): Promise<void> {
   const relay = relayOf(raw);
   assert(relay !== undefined, "a client has a relay");
   const { signal } = new AbortController();
@@ -123,7 +119,7 @@ async function checkReady({ raw }: QuorateStore): Promise<void> {
  * process takes its place, as it would have if it had waited for the directory. `label` is the instance's.
  */
 async function follow(
-  store: QuorateStore,
+  store: Store,
   directory: string,
   label: string,
   visitor: Visitor,

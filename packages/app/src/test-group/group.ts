@@ -1,10 +1,4 @@
-import {
-  disposable,
-  type Disposes,
-  invalid,
-  type QuorateStore,
-  type Store,
-} from "@quorate/coordinate";
+import { disposable, type Disposes, invalid, type Store } from "@quorate/coordinate";
 import { ignoreError, RaftError, shownForNumber } from "@quorate/core";
 import type { Warn } from "@quorate/node";
 import { shared } from "../shared.ts";
@@ -114,7 +108,7 @@ const formingMs = 60_000;
  * await group.close();
  * ```
  */
-export async function testGroup(options: TestGroupOptions = {}): Promise<TestGroup<QuorateStore>> {
+export async function testGroup(options: TestGroupOptions = {}): Promise<TestGroup<Store>> {
   const group = new Group(settingsOf(options));
   await group.open();
   return group.facade();
@@ -126,7 +120,7 @@ class Group {
   readonly #instances: Instances;
   readonly #driver: Driver;
   readonly #callers: Callers;
-  readonly #stores: QuorateStore[] = [];
+  readonly #stores: Store[] = [];
   #default: { readonly instance: number; readonly undo: () => void } | undefined;
   /** Changes of instances happen one after the other. */
   #changed: Promise<unknown> = Promise.resolve();
@@ -158,14 +152,14 @@ class Group {
    * Returns the `TestGroup` that a test is given. Its methods work without `this`, so they can be
    * destructured.
    */
-  facade(): TestGroup<QuorateStore> {
+  facade(): TestGroup<Store> {
     const [instances, timeline] = [this.#instances, this.#timeline];
     const change = (act: (instance: number) => unknown) => (instance: number) =>
       this.#change(instance, act);
     const close = (): Promise<void> => (this.#closing ??= this.#close());
     const group = {
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- so that stores[0] needs no check
-      stores: Object.freeze([...this.#stores]) as TestGroup<QuorateStore>["stores"],
+      stores: Object.freeze([...this.#stores]) as TestGroup<Store>["stores"],
       get now() {
         return timeline.wall;
       },
@@ -231,7 +225,7 @@ class Group {
   }
 
   /** Throws `invalid_argument` or `closed`. */
-  #storeOf(instance: number): QuorateStore {
+  #storeOf(instance: number): Store {
     const store = typeof instance === "number" ? this.#stores[instance] : undefined;
     if (store === undefined) {
       const last = this.#stores.length - 1;
@@ -255,7 +249,7 @@ class Group {
 }
 
 /** Makes `store` the default store, until the returned function is called. Throws `invalid_options`. */
-function standIn(store: QuorateStore): () => void {
+function standIn(store: Store): () => void {
   if (shared.standIn !== undefined || shared.opening !== undefined) {
     const remedy =
       shared.standIn === undefined

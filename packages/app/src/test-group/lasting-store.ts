@@ -1,4 +1,4 @@
-import { hooksKey, hooksOf, type QuorateStore } from "@quorate/coordinate";
+import { hooksKey, hooksOf, type Store } from "@quorate/coordinate";
 import { type Callers, callOn } from "./callers.ts";
 import type { TestProcess } from "./process.ts";
 
@@ -9,7 +9,7 @@ export function lastingStore(
   callers: Callers,
   current: () => TestProcess,
   format: readonly unknown[] = ["json"],
-): QuorateStore {
+): Store {
   const views = new WeakMap<TestProcess, unknown>();
   const viewOf = (process: TestProcess): unknown => {
     if (!views.has(process)) views.set(process, callOn(process.store, "as", format));
@@ -34,5 +34,5 @@ export function lastingStore(
     Reflect.set(lasting, name, call);
   }
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- it has all methods of a real one
-  return lasting as QuorateStore;
+  return lasting as Store;
 }

@@ -3,7 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { Client, connectStore } from "@quorate/client";
-import type { QuorateStore } from "@quorate/coordinate";
+import type { Store } from "@quorate/coordinate";
 import { newSecret, type Tracer } from "@quorate/node";
 import { createDashboard, createHttpServer, type HttpServerOptions } from "@quorate/server";
 import { vi } from "vitest";
@@ -14,7 +14,7 @@ import { temporaryDirectory } from "../../../node/test/processes.ts";
 import { until } from "../../../node/test/until.ts";
 import { defaultStore } from "../../src/default-store.ts";
 import { expressLimitStore } from "../../src/limiters/express.ts";
-import { type OpenedStore, openStore } from "../../src/open-store.ts";
+import { type MemberStore, openStore } from "../../src/open-store.ts";
 import { schedule } from "../../src/schedule.ts";
 import { freeAddress, limits, observerOf } from "./replicas.ts";
 import type { Scene, Stage, Trial } from "./trial.ts";
@@ -31,7 +31,7 @@ function tracerOf(trial: Trial): Tracer | undefined {
     : undefined;
 }
 
-async function openMember(trial: Trial, thread = false): Promise<OpenedStore> {
+async function openMember(trial: Trial, thread = false): Promise<MemberStore> {
   const options = {
     ...limits,
     thread,
@@ -52,7 +52,7 @@ function fail(): never {
   throw new Error("another error");
 }
 
-function jobScene(store: QuorateStore): Scene {
+function jobScene(store: Store): Scene {
   const act = async (): Promise<unknown> => {
     await until("the job is known", async () => (await store.job("job")) !== undefined);
     return store.runJob("job");
@@ -69,7 +69,7 @@ function scheduleBoth(trial: Trial, add: typeof schedule): void {
   trial.as("registration", () => add(never, "job", work, options));
 }
 
-async function sceneOf(trial: Trial, store: QuorateStore): Promise<Scene> {
+async function sceneOf(trial: Trial, store: Store): Promise<Scene> {
   if (["schedule", "options.onError"].includes(trial.name)) {
     scheduleBoth(trial, store.schedule.bind(store));
     return jobScene(store);
@@ -95,7 +95,7 @@ async function sceneOf(trial: Trial, store: QuorateStore): Promise<Scene> {
   return { act: acts[trial.name] ?? write, serve: () => store.withLock("other", () => {}) };
 }
 
-async function memberScene(trial: Trial, store: OpenedStore): Promise<Scene> {
+async function memberScene(trial: Trial, store: MemberStore): Promise<Scene> {
   const scene = await sceneOf(trial, store);
   if (trial.name !== "subscribe") return scene;
   trial.as("registration", () => store.replica.subscribe(trial.listener("subscribe")));

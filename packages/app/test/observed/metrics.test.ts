@@ -188,7 +188,7 @@ longTest("a limiter counts the hits that it refuses at once during an outage", a
   expect(await seriesOf(store)).toMatchObject({ 'call_seconds_count{method="rateLimit"}': 6 });
 });
 
-test("a limiter works on a proxy of a store, and on a mock that has every property", async () => {
+test("a limiter works on a proxy of a store", async () => {
   const store = await member();
   metricsOf(store);
   const proxy = new Proxy(store, {
@@ -197,12 +197,7 @@ test("a limiter works on a proxy of a store, and on a mock that has every proper
       return typeof value === "function" ? (value.bind(target) as unknown) : value;
     },
   });
-  const answer = async () => ({ count: 7, resetMs: 1 });
-  const mock = new Proxy(store, {
-    get: (_, name) => (name === "rateLimit" ? answer : name !== "then" && (() => {})),
-  });
   expect((await expressLimitStore(proxy, "hits/").increment("ann")).totalHits).toBe(1);
-  expect((await expressLimitStore(mock, "hits/").increment("ann")).totalHits).toBe(7);
   expect(await seriesOf(proxy)).toMatchObject({ 'call_seconds_count{method="rateLimit"}': 1 });
 });
 

@@ -1,5 +1,5 @@
 // Neither the thread nor the socket may change what a store does, whatever its options are.
-import type { QuorateStore } from "@quorate/coordinate";
+import type { Store } from "@quorate/coordinate";
 import { afterAll, expect, onTestFailed, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
@@ -50,7 +50,7 @@ test.concurrent.for(combinations)(
 );
 
 const closers: (() => Promise<void>)[] = [];
-let unused = new Map<number, QuorateStore>();
+let unused = new Map<number, Store>();
 
 async function closeAll(): Promise<void> {
   for (const close of closers.splice(0).toReversed()) await close();
@@ -59,7 +59,7 @@ async function closeAll(): Promise<void> {
 afterAll(closeAll);
 
 /** Founding a group is mostly waiting, so the stores of all combinations are opened together. */
-async function emptyStore(rowNumber: number): Promise<QuorateStore> {
+async function emptyStore(rowNumber: number): Promise<Store> {
   const store = unused.get(rowNumber);
   unused.delete(rowNumber);
   if (store !== undefined) return store;

@@ -1,10 +1,10 @@
 import { buffer } from "node:stream/consumers";
 import { connectStore } from "@quorate/client";
-import type { QuorateStore } from "@quorate/coordinate";
+import type { Store } from "@quorate/coordinate";
 import type { BackupTarget } from "@quorate/forming";
 import { freePorts, newSecret } from "@quorate/node";
 import { ProcessGroup } from "../../../../scripts/processes/group.ts";
-import { type InstanceStoreOptions, type OpenedStore, openStore } from "../../src/open-store.ts";
+import { type InstanceStoreOptions, type MemberStore, openStore } from "../../src/open-store.ts";
 
 /** Any two values of different columns are together in some row. */
 export const combinations = [
@@ -48,7 +48,7 @@ function newTarget(): BackupTarget {
 /** Opens an instance in an empty directory, and the store through which it is to be called. */
 type Opener = (
   more?: Partial<InstanceStoreOptions>,
-) => Promise<{ member: OpenedStore; store: QuorateStore }>;
+) => Promise<{ member: MemberStore; store: Store }>;
 
 /** Returns an opener whose instances share their backup target, and are closed through `atEnd`. */
 export function openerOf(

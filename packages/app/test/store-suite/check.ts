@@ -1,18 +1,15 @@
-import type { QuorateStore, Watch } from "@quorate/coordinate";
+import type { Store, Watch } from "@quorate/coordinate";
 import type { RawStore } from "@quorate/store";
 import { expect } from "vitest";
 
 /** A public call of a store. */
-export type Call =
-  | Exclude<keyof QuorateStore, symbol | "raw">
-  | "asyncDispose"
-  | `raw.${keyof RawStore}`;
+export type Call = Exclude<keyof Store, symbol | "raw"> | "asyncDispose" | `raw.${keyof RawStore}`;
 
 /** Registers a case for `calls`, which it must make. It gets an empty store, which is closed afterwards. */
 export type Check = (
   name: string,
   calls: readonly Call[],
-  run: (store: QuorateStore) => Promise<void>,
+  run: (store: Store) => Promise<void>,
 ) => void;
 
 /** The next `count` events of a watch, which stays open. */

@@ -1,4 +1,4 @@
-import { hooksKey, type QuorateStore } from "@quorate/coordinate";
+import { hooksKey, type Store } from "@quorate/coordinate";
 import type { RawStore } from "@quorate/store";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { Check } from "./check.ts";
@@ -55,11 +55,8 @@ const rawCalls: Record<Exclude<keyof RawStore, "takesTtl">, true> = {
 };
 
 /** Registers what every `Store` must do, whether it is a member or a client. */
-export function storeSuite(
-  name: string,
-  openEmpty: (caseNumber: number) => Promise<QuorateStore>,
-): void {
-  const open = async (caseNumber: number): Promise<QuorateStore> => {
+export function storeSuite(name: string, openEmpty: (caseNumber: number) => Promise<Store>): void {
+  const open = async (caseNumber: number): Promise<Store> => {
     const store = await openEmpty(caseNumber);
     onTestFinished(() => store.close());
     return store;

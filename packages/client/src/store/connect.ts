@@ -1,4 +1,4 @@
-import type { QuorateStore } from "@quorate/coordinate";
+import type { Store } from "@quorate/coordinate";
 import type { ConnectStoreOptions } from "./options.ts";
 
 /**
@@ -10,7 +10,7 @@ import type { ConnectStoreOptions } from "./options.ts";
  * A client sends its writes over several connections, and retries each one by itself. So its writes
  * have no order, unless each is awaited.
  */
-export async function connectStore(options: ConnectStoreOptions): Promise<QuorateStore> {
+export async function connectStore(options: ConnectStoreOptions): Promise<Store> {
   // Members need not load HTTP, nor users of `Client` the store.
   const { httpStore } = await import("./raw.ts");
   return httpStore(options);

@@ -1,4 +1,4 @@
-import { CloseHooks, type HookedRawStore, hooksOf, type QuorateStore } from "@quorate/coordinate";
+import { CloseHooks, type HookedRawStore, hooksOf, type Store } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import { guestStore, loadSpanHook, untraced, warnThrough } from "@quorate/node";
 import { type CallOptions, checkCallOptions, type Context } from "@quorate/runtime";
@@ -59,7 +59,7 @@ import { ClientWatches } from "./watches.ts";
 const usual = { replyBytesMax: resultBytesMax, isBatchable: true };
 
 /** The store of the group at some endpoints. Rejects with `invalid_options`. Makes no connection yet. */
-export async function httpStore(options: ConnectStoreOptions): Promise<QuorateStore> {
+export async function httpStore(options: ConnectStoreOptions): Promise<Store> {
   checkConnectOptions(options);
   try {
     const warn = warnThrough(options.onError);

@@ -8,7 +8,7 @@ import {
   type KvQuery,
   type StoreMember,
 } from "@quorate/store";
-import type { QuorateStore } from "../facade/store.ts";
+import type { Store } from "../facade/store.ts";
 import { storeOn } from "../facade/view.ts";
 import type { PlatformSignal, Processes, StorePlatform } from "../front/platform.ts";
 import {
@@ -29,7 +29,7 @@ export interface StorePorts extends MemberPorts {
    *
    * @default storeOn
    */
-  readonly front?: ((platform: StorePlatform, member: StoreMember) => QuorateStore) | undefined;
+  readonly front?: ((platform: StorePlatform, member: StoreMember) => Store) | undefined;
 }
 
 /** The options that make a replica, or an instance, run the store of an application. */
@@ -73,7 +73,7 @@ interface FrontPorts extends Pick<StorePorts, "platform" | "front"> {
 /** An open store with all its parts. */
 export interface StoreAssembly extends Omit<MemberAssembly, "program" | "attach"> {
   readonly replica: Replica<KvQuery, KvAnswer>;
-  readonly store: QuorateStore;
+  readonly store: Store;
 }
 
 /**
@@ -141,7 +141,7 @@ export async function runMember(
 export async function storeOverMember(
   ports: FrontPorts,
   { member, replica, hold, stopped, onExit, writeAfter }: RunningMember,
-): Promise<QuorateStore> {
+): Promise<Store> {
   const { front = storeOn, processes } = ports;
   try {
     const platform = {

@@ -70,6 +70,15 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
   delete(keys: StoreKey | KeySelection, options?: StoreDeleteOptions): Promise<StoreDeleted<Value>>;
 
   /**
+   * Lets a key expire `ttlMs` milliseconds from now, and resolves with whether the key existed. This
+   * counts as a put of the value that the key has: it gets a new revision, and leaves its former lease.
+   *
+   * The change is atomic, and watchers see a put. The other keys of the former lease are not
+   * affected.
+   */
+  expire(key: StoreKey, ttlMs: number, options?: StoreWriteOptions): Promise<boolean>;
+
+  /**
    * Reads a key, passes its value to `change`, and writes the result. If another writer has changed
    * the key in between, the update starts over, by default for up to 30 seconds.
    *
@@ -242,30 +251,5 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
   close(): Promise<void>;
 }
 
-/**
- * A store as Quorate creates it, which is a `Store` with the method `expire`. To fake it, use `fakeStore`.
- */
-export interface QuorateStore<Value = Untyped> extends Store<Value> {
-  /**
-   * Lets a key expire `ttlMs` milliseconds from now, and resolves with whether the key existed. This
-   * counts as a put of the value that the key has: it gets a new revision, and leaves its former lease.
-   *
-   * The change is atomic, and watchers see a put. The other keys of the former lease are not
-   * affected.
-   */
-  expire(key: StoreKey, ttlMs: number, options?: StoreWriteOptions): Promise<boolean>;
-
-  /** Returns a view of the same keys whose values are strings, stored as UTF-8. */
-  as(format: "text"): QuorateStore<string>;
-  /** Returns a view of the same keys whose values are bytes. */
-  as(format: "bytes"): QuorateStore<Uint8Array>;
-  /**
-   * Returns a view of the same keys whose JSON values a Standard Schema validates.
-   *
-   * The schema must be synchronous, and must accept the JSON form of its own output. The store
-   * saves the value that you pass, and readers get the schema's output.
-   */
-  as<T>(schema: ArgumentSchema<T>): QuorateStore<T>;
-  /** Returns a view of the same keys whose values are JSON, or are encoded by a codec of your own. */
-  as<T = Untyped>(format: "json" | ValueCodec<T>): QuorateStore<T>;
-}
+/** Another name for `Store`. */
+export type QuorateStore<Value = Untyped> = Store<Value>;

@@ -41,7 +41,7 @@ import type { Mirror } from "../mirror/mirror.ts";
 import { type MirrorOptions, openMirror } from "../mirror/open.ts";
 import { MirrorChecker } from "../mirror/checker.ts";
 import { oversightOn } from "./oversight.ts";
-import type { QuorateStore } from "./store.ts";
+import type { Store } from "./store.ts";
 
 /** What all views of one store share, whatever their format of values. */
 interface SharedParts {
@@ -55,7 +55,7 @@ interface SharedParts {
 }
 
 /** The `Store` over `raw`, for `platform`. Closing it closes `raw`. */
-export function storeOn(platform: StorePlatform, raw: RawStore): QuorateStore {
+export function storeOn(platform: StorePlatform, raw: RawStore): Store {
   const connection = new Connection(raw, platform);
   const parts: SharedParts = {
     connection,
@@ -69,7 +69,7 @@ export function storeOn(platform: StorePlatform, raw: RawStore): QuorateStore {
   return viewOf(parts, "json");
 }
 
-function viewOf(parts: SharedParts, format: ValueFormat): QuorateStore {
+function viewOf(parts: SharedParts, format: ValueFormat): Store {
   const { connection, coordination } = parts;
   const view = Object.assign(new StoreView(parts, format), coordination, oversightOn(connection));
   setHooks(view, connection.hooks);
@@ -230,7 +230,7 @@ class StoreView {
     });
   }
 
-  as(format: ValueFormat): QuorateStore {
+  as(format: ValueFormat): Store {
     return viewOf(this.#parts, format);
   }
 

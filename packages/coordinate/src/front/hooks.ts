@@ -71,13 +71,9 @@ export function setHooks(store: object, hooks: Hooks): void {
   Object.defineProperty(store, hooksKey, { value: hooks, configurable: true });
 }
 
-/**
- * Returns the hooks of `store`. A fake has none, or a function as it has for every property. It gets new
- * hooks, which observe nothing.
- */
+/** Returns the hooks of `store`. A fake has none, and gets new hooks, which observe nothing. */
 export function hooksOf(store: object & { readonly [hooksKey]?: Hooks | undefined }): Hooks {
-  const hooks = store[hooksKey];
-  return typeof hooks === "object" && typeof hooks?.around === "function" ? hooks : new Hooks();
+  return store[hooksKey] ?? new Hooks();
 }
 
 /** Returns the code of an error of Quorate. The application may throw anything, even a code of its own. */

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import {
   type Flow,
   type HookedRawStore,
-  type QuorateStore,
+  type Store,
   storeOn,
   type StorePlatform,
 } from "@quorate/coordinate";
@@ -16,7 +16,7 @@ import { nodeProcesses } from "./processes.ts";
 import { captureContext } from "../system/context.ts";
 
 /** Wraps `raw` as a `Store`. Closing the store closes `raw`. */
-export function storeOver(raw: RawStore): QuorateStore {
+export function storeOver(raw: RawStore): Store {
   return storeOn(storePlatform(), raw);
 }
 
@@ -39,7 +39,7 @@ export function storePlatform(parts: Partial<StorePlatform> & { warn?: Warn } = 
 }
 
 /** Wraps the raw store of a client, which keeps the process alive only while work is in progress. */
-export function guestStore(raw: HookedRawStore, parts: { warn?: Warn }): QuorateStore {
+export function guestStore(raw: HookedRawStore, parts: { warn?: Warn }): Store {
   const clock = new GuestClock();
   const activities = new Activities(clock);
   raw.closeHooks.append(() => activities.end());

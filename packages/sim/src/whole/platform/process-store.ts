@@ -3,9 +3,9 @@ import {
   MemberConnection,
   MemberServer,
   runMember,
-  storeOverMember,
-  type QuorateStore,
+  type Store,
   storeOn,
+  storeOverMember,
   type StorePlatform,
   type StoreProgram,
 } from "@quorate/coordinate";
@@ -49,7 +49,7 @@ interface StoreOwner extends Omit<Boot, "diskDeps" | "timing">, MemberOwner {
 
 /** A store that is open. A client has no member, and only a member on the same thread has a `replica`. */
 export interface OpenStore {
-  readonly store: QuorateStore;
+  readonly store: Store;
   readonly member?: StoreMember;
   readonly replica?: Replica<KvQuery, KvAnswer>;
 }
@@ -118,7 +118,7 @@ export class ProcessStore {
     const running = await this.connection.open(undefined);
     const { member } = running;
     const own = this.checked?.over({ loop: loops.application, member });
-    const front = (assembled: StorePlatform): QuorateStore => this.#front(assembled, own);
+    const front = (assembled: StorePlatform): Store => this.#front(assembled, own);
     return { store: await storeOverMember({ platform, front }, running), member };
   }
 
@@ -199,7 +199,7 @@ export class ProcessStore {
   }
 
   /** Makes the `Store` of the application, whose calls may be slow and whose activities are counted. */
-  #front(platform: StorePlatform, own: Server | undefined): QuorateStore {
+  #front(platform: StorePlatform, own: Server | undefined): Store {
     const hold: StorePlatform["hold"] = (activity) => {
       const held = { end: platform.hold?.(activity) };
       this.activities.add(held);
