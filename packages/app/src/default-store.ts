@@ -76,17 +76,11 @@ export type DefaultStoreOptions = Pick<OpenStoreOptions, "onError" | "tracer"> &
  * library more than once. Rejects as `openStore` does: with `invalid_options` if none of the
  * variables is set, and with `locked` if other processes still use the data directory after 30
  * seconds.
- */
-export function defaultStore(): Promise<Store>;
-/**
- * Opens the store that the environment variables describe, as `defaultStore()` does, with options
- * that variables cannot express.
  *
- * `onError` receives the warnings of this store and of `schedule`, and `onForming` receives the
- * events of a group that forms itself. These two and `tracer` take effect in whichever call they are given,
- * even if the store is already open, and its jobs are scheduled.
+ * `options` are for what variables cannot express. `onError` receives the warnings of this store and of
+ * `schedule`, and `onForming` receives the events of a group that forms itself. These two and `tracer` take
+ * effect in whichever call they are given, even if the store is already open, and its jobs are scheduled.
  */
-export function defaultStore(options: DefaultStoreOptions): Promise<Store>;
 export async function defaultStore(options?: DefaultStoreOptions): Promise<Store> {
   adopt(options ?? {});
   if (isTracer(options?.tracer)) shared.spanHook = await loadSpanHook(options.tracer, onError);

@@ -50,20 +50,6 @@ import { warnOfUnreadVariables } from "./unused-variables.ts";
  * await replica.close();
  * ```
  */
-export function startReplica<Query, Answer>(
-  options:
-    | AnyStartOptions<Query, Answer>
-    | InstanceStartOptions<Query, Answer>
-    | WitnessStartOptions,
-): Promise<Replica<Query, Answer>>;
-/**
- * Starts one replica of `options.stateMachine` in this process, as a member of a group with fixed
- * members. Types that are derived from `startReplica`, such as `Parameters<typeof startReplica>`,
- * refer to this overload.
- */
-export function startReplica<Query, Answer>(
-  options: AnyStartOptions<Query, Answer>,
-): Promise<Replica<Query, Answer>>;
 export async function startReplica<Query, Answer>(
   options:
     | AnyStartOptions<Query, Answer>

@@ -67,15 +67,6 @@ export interface Restored {
  * name is that of the old group), `snapshot_failed` for a snapshot without a state of its own, `corrupt`,
  * `malformed`, `unsupported_version`, `disk_full` or `storage_failed`.
  */
-export function restoreSnapshot(
-  options: RestoreOptions | InstanceRestoreOptions,
-): Promise<Restored>;
-/**
- * Creates a data directory from a snapshot, for a new group with fixed members. Types that are
- * derived from `restoreSnapshot`, such as `Parameters<typeof restoreSnapshot>`, refer to this
- * overload.
- */
-export function restoreSnapshot(options: RestoreOptions): Promise<Restored>;
 export async function restoreSnapshot(
   options: RestoreOptions | InstanceRestoreOptions,
 ): Promise<Restored> {

@@ -296,14 +296,6 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
   waitsForLeader?(): boolean | undefined;
 
   /**
-   * Do not call this overload. It exists so that an implementation of `Replica` that was written
-   * for bytes alone still compiles, because its untyped `command` is then `any`. In a new
-   * implementation, write `command: Uint8Array | string`.
-   */
-  // oxlint-disable-next-line typescript/no-explicit-any -- no other type fits programs of both kinds
-  propose(command: any, options: never): Promise<Applied>;
-
-  /**
    * Replicates `command` and resolves with the state machine's result, once it is committed and the leader
    * has applied it. Works on every replica: a follower forwards it to the leader, and calls that fail
    * because there is no leader are retried until the deadline. The bytes are copied; a string stands for its

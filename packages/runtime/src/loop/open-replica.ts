@@ -93,10 +93,6 @@ type OpenReplicaOptions<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, "st
 export function openReplica<Query, Answer>(
   options: OpenReplicaOptions<Query, Answer> | (WitnessOptions & DiskLockOptions),
 ): Promise<Replica<Query, Answer>>;
-/** Starts a replica of a state machine. Types that are derived from `openReplica` refer to this overload. */
-export function openReplica<Query, Answer>(
-  options: ReplicaOptions<Query, Answer>,
-): Promise<Replica<Query, Answer>>;
 export async function openReplica<Query, Answer>(
   options: OpenReplicaOptions<Query, Answer> | (WitnessOptions & DiskLockOptions),
 ): Promise<Replica<Query, Answer> | Replica<never, never>> {

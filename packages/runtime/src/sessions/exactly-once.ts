@@ -40,12 +40,6 @@ export function exactlyOnce<Query, Answer>(
 export function exactlyOnce<Query, Answer>(
   inner: StateMachine<Query, Answer>,
 ): StateMachine<Query, Answer>;
-/**
- * The compiler uses this signature for `machines.map(exactlyOnce)`, where it cannot infer the types of an
- * overloaded function. To have them checked, write `machines.map((machine) => exactlyOnce(machine))`.
- */
-// oxlint-disable-next-line typescript/no-explicit-any -- with unknown, programs of 0.5.0 do not compile
-export function exactlyOnce(inner: StateMachine<any, any>): StateMachine<any, any>;
 export function exactlyOnce<Query, Answer>(
   inner: StateMachine<Query, Answer> | DurableStateMachine<Query, Answer>,
 ): StateMachine<Query, Answer> {

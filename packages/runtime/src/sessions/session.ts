@@ -68,14 +68,6 @@ export interface AppliedOnce extends Applied {
 /** Proposes commands, each of which is applied at most once, however often it has to be repeated. */
 export interface Session {
   /**
-   * Do not call this overload. It exists so that an implementation of `Session` that was written
-   * for bytes alone still compiles, because its untyped `command` is then `any`. In a new
-   * implementation, write `command: Uint8Array | string`.
-   */
-  // oxlint-disable-next-line typescript/no-explicit-any -- no other type fits programs of both kinds
-  propose(command: any, options: never): Promise<AppliedOnce>;
-
-  /**
    * Like `propose` of a replica, but it tries again, until the deadline, when the outcome of an attempt is
    * unknown, when another leader's entry has taken its place, or when no answer has come in half of the
    * remaining time. Many calls may be in progress at once. If an attempt is lost while later commands
