@@ -41,7 +41,7 @@ export const restartMutants: readonly Mutant[] = [
     patches: [
       {
         file: newState,
-        find: "= options.appliedIndex ?? appliedWithin(options, snapshotIndex, log.lastIndex);",
+        find: "= appliedIndexOf(options) ?? snapshotIndex;",
         replace:
           "= Math.max(options.appliedIndex ?? snapshotIndex, storage.hardState.commitIndex);",
       },

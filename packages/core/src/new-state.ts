@@ -26,7 +26,7 @@ export function newState(id: NodeId, peers: readonly NodeId[], options: RaftOpti
   validateStorage(storage);
   const log = Log.withOutline(storage.base, storage.outline, storage.entries);
   const snapshotIndex = storage.snapshot?.index ?? 0;
-  const appliedIndex = options.appliedIndex ?? appliedWithin(options, snapshotIndex, log.lastIndex);
+  const appliedIndex = appliedIndexOf(options) ?? snapshotIndex;
   if (!isSafe(appliedIndex) || appliedIndex < snapshotIndex || appliedIndex > log.lastIndex) {
     throw invalid(
       `appliedIndex must be from ${snapshotIndex}, where the snapshot ends, to ${log.lastIndex}, ` +
@@ -93,9 +93,10 @@ function checkedIds(id: NodeId, peers: readonly NodeId[]): readonly NodeId[] {
   return ids;
 }
 
-/** The option `applied` if it lies from `least` to `most`, or else `least`: releases accepted any value. */
-function appliedWithin({ applied }: RaftOptions, least: LogIndex, most: LogIndex): LogIndex {
-  return isSafe(applied) && applied >= least && applied <= most ? applied : least;
+function appliedIndexOf({ applied = none, appliedIndex }: RaftOptions): LogIndex | undefined {
+  if (applied === none) return appliedIndex;
+  if (appliedIndex === undefined || appliedIndex === applied) return applied;
+  throw invalid("applied is another name for appliedIndex, but the two differ: give only one");
 }
 
 /**

@@ -171,7 +171,7 @@ export interface RaftOptions {
 
   /**
    * The name of `appliedIndex` in etcd/raft and raft-rs. As there, 0 means that the option is not set.
-   * `quorate` refuses a value that is out of range or differs from `appliedIndex`; `quorate/core` ignores it.
+   * A value that is out of range, or differs from `appliedIndex`, is refused.
    *
    * @default 0
    */

@@ -1,6 +1,5 @@
 import { RaftError } from "./errors.ts";
 import { checkOptionsObject, shownForBytes, shownWithType } from "./given.ts";
-import { none } from "./ids.ts";
 import type { RaftOptions } from "./options.ts";
 import { shown } from "./shown.ts";
 
@@ -30,7 +29,7 @@ const otherNames: Readonly<Record<keyof RaftOptions, readonly string[]>> = {
 
 /**
  * The options of a `RaftNode` of the main entry, which holds messages by default. Throws `invalid_options`
- * for the mistakes that `quorate/core` lets pass, because released programs may make them.
+ * for an unknown option, which `quorate/core` ignores, and for stored entries that have lost their bytes.
  */
 export function strictOptions(options: RaftOptions): RaftOptions {
   checkOptionsObject(options);
@@ -42,7 +41,6 @@ export function strictOptions(options: RaftOptions): RaftOptions {
   const strict: Record<string, unknown> = {};
   for (const name of Object.keys(otherNames)) strict[name] = Reflect.get(options, name);
   strict["holdMessages"] ??= true;
-  strict["appliedIndex"] = appliedIndexOf(options);
   return strict;
 }
 
@@ -53,12 +51,6 @@ function unknownOption(name: string): RaftError {
   );
   const remedy = meant ? `use ${meant[0]}` : `there are ${Object.keys(otherNames).join(", ")}`;
   return invalid(`unknown option ${shown(name)}: ${remedy}`);
-}
-
-function appliedIndexOf({ applied = none, appliedIndex }: RaftOptions): number | undefined {
-  if (applied === none) return appliedIndex;
-  if (appliedIndex === undefined || appliedIndex === applied) return applied;
-  throw invalid("applied is another name for appliedIndex, but the two differ: give only one");
 }
 
 function checkStoredBytes({ storage }: RaftOptions): void {

@@ -106,10 +106,10 @@ test("peers from an iterator do not make a group of one", () => {
   expect(new RaftNode(1, [2, 3].values() as never).confState.voters).toEqual([1, 2, 3]);
 });
 
-test("the option applied is obeyed, but fails no start that 0.5.0 allowed", () => {
+test("the option applied is obeyed, and checked as appliedIndex is", () => {
   expect(new RaftNode(1, [], { storage, applied: 1 }).ready().committed).toEqual([entries[1]]);
-  expect(new RaftNode(1, [], { storage, applied: 3 }).appliedIndex).toBe(0);
-  expect(new RaftNode(1, [], { storage, applied: 1, appliedIndex: 2 }).appliedIndex).toBe(2);
+  expect(() => new RaftNode(1, [], { storage, applied: 3 })).toThrow("the end of the log: got 3");
+  expect(() => new RaftNode(1, [], { storage, applied: 1, appliedIndex: 2 })).toThrow("differ");
 });
 
 test.each([
