@@ -17,24 +17,13 @@ import { paddedMax } from "./writer.ts";
 
 /** One input of a core. */
 export type FlightInput =
-  | {
-      readonly kind: "tick" | "read-index" | "step-down" | "forget-leader" | "campaign" | "ready";
-      /** Present if a read was started with `readIndexInTerm`. @internal */
-      readonly namesTerm?: true;
-    }
-  | { readonly kind: "announce-commit" }
+  | { readonly kind: "tick" | "step-down" | "forget-leader" | "campaign" | "ready" }
+  | { readonly kind: "read-index" | "read-index-in-term" | "announce-commit" | "abandon-transfer" }
   | { readonly kind: "step"; readonly message: Message }
   /** `times` commands were proposed one after the other, each as long as `command`, which contains zeros. */
   | { readonly kind: "propose"; readonly command: Uint8Array; readonly times: number }
   | { readonly kind: "propose-change"; readonly change: ConfChange }
-  | {
-      readonly kind: "transfer-leadership" | "report-unreachable";
-      readonly node: NodeId;
-      /**
-       * Present if the input ends a transfer. The kinds are released, so it has none of its own. @internal
-       */
-      readonly abandons?: true;
-    }
+  | { readonly kind: "transfer-leadership" | "report-unreachable"; readonly node: NodeId }
   | { readonly kind: "report-snapshot"; readonly node: NodeId; readonly ok: boolean }
   | { readonly kind: "compact"; readonly snapshot: Snapshot; readonly index: LogIndex }
   /** `digest` identifies the accepted Ready. */
@@ -64,11 +53,11 @@ export function readInput(
     case codes.readIndex:
       return { kind: "read-index" };
     case codes.readIndexInTerm:
-      return { kind: "read-index", namesTerm: true };
+      return { kind: "read-index-in-term" };
     case codes.transferLeadership:
       return { kind: "transfer-leadership", node: stream.number() };
     case codes.abandonTransfer:
-      return { kind: "transfer-leadership", node: 0, abandons: true };
+      return { kind: "abandon-transfer" };
     case codes.stepDown:
       return { kind: "step-down" };
     case codes.forgetLeader:
@@ -108,7 +97,6 @@ function readPropose(stream: FlightReader): FlightInput {
 
 /** Describes an input in one line. */
 export function describeInput(input: FlightInput): string {
-  if ("abandons" in input) return "abandon-transfer";
   switch (input.kind) {
     case "step":
       return describeMessage(input.message);

@@ -59,9 +59,13 @@ function tell(node: RaftNode, input: Told): unknown {
     case "propose-change":
       return node.proposeChange(input.change);
     case "read-index":
-      return input.namesTerm === true ? node.readIndexInTerm() : node.readIndex();
+      return node.readIndex();
+    case "read-index-in-term":
+      return node.readIndexInTerm();
     case "transfer-leadership":
-      return input.abandons === true ? node.abandonTransfer() : node.transferLeadership(input.node);
+      return node.transferLeadership(input.node);
+    case "abandon-transfer":
+      return node.abandonTransfer();
     case "step-down":
       return node.stepDown();
     case "forget-leader":
