@@ -81,7 +81,7 @@ export class TestProcess {
       },
     };
     return new Proxy(store, {
-      get: (_, name: Exclude<keyof RawStore, "takesTtl">) =>
+      get: (_, name: keyof RawStore) =>
         special[name] ??
         ((...given: unknown[]) =>
           call(name, () => Reflect.apply(Reflect.get(store, name), store, given))),

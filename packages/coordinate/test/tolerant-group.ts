@@ -23,7 +23,6 @@ export async function group(options?: Parameters<Members["start"]>[1]) {
       table.read = (key) => frozen.read(key);
     };
     const raw = {
-      takesTtl: () => {},
       range: vi.fn<RawStore["range"]>((...args) => member.range(...args)),
       write: vi.fn<RawStore["write"]>((...args) => member.write(...args)),
       increment: vi.fn<RawStore["increment"]>((...args) => member.increment(...args)),

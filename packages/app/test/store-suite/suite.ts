@@ -38,7 +38,7 @@ const subjects = [
 ];
 
 /** A member's raw store has more methods than these. A `Record`, so that a new call does not compile here. */
-const rawCalls: Record<Exclude<keyof RawStore, "takesTtl">, true> = {
+const rawCalls: Record<keyof RawStore, true> = {
   range: true,
   scan: true,
   write: true,

@@ -117,8 +117,6 @@ class HttpRawStore implements HookedRawStore {
     yield* this.#pages.read({ key, end, revision, limit, descending, keysOnly }, step);
   }
 
-  takesTtl(): void {}
-
   write(operation: Operation, options: RawWriteOptions = {}): ReturnType<RawStore["write"]> {
     return this.#call(options, async () => {
       checkOperation(operation);

@@ -13,22 +13,19 @@ const probeEveryMs = 5000;
  * cannot know that no attempt was applied, so a refusal would fail that call.
  */
 export class ImplicitLeaseSupport {
-  /** Whether the raw store passes `ttlMs` on at all. */
-  readonly isPossible: boolean;
   readonly #raw: RawStore;
   readonly #clock: Clock;
   /** When the group last refused, or was last probed. Undefined unless it is known to be too old. */
   #askedAt: number | undefined;
 
   constructor(raw: RawStore, clock: Clock) {
-    this.isPossible = "takesTtl" in raw;
     this.#raw = raw;
     this.#clock = clock;
   }
 
   /** Whether such a put of `key` is worth trying. If it is not, the group may be probed for later ones. */
   isLikely(key: ByteString): boolean {
-    if (this.#askedAt === undefined) return this.isPossible;
+    if (this.#askedAt === undefined) return true;
     if (this.#clock.now() - this.#askedAt >= probeEveryMs) this.#probe(key);
     return false;
   }

@@ -214,9 +214,7 @@ export class KeyWriter {
     const withGrant = (): Promise<Done> => this.#putWithGrant(ttlMs, put, expected, options, scope);
     // A repeated write must have the bytes of its first attempt, which may have had either form.
     const isNamed = options.idempotencyKey !== undefined;
-    if (!(isNamed ? implicitLeases.isPossible : implicitLeases.isLikely(put.key))) {
-      return withGrant();
-    }
+    if (!isNamed && !implicitLeases.isLikely(put.key)) return withGrant();
     return this.#write(put, expected, options).catch((error: unknown) => {
       const mayDiffer = isNamed && hasCode(error, "idempotency_conflict");
       if (!mayDiffer && !implicitLeases.wasRefused(error, isNamed)) throw error;

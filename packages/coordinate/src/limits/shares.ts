@@ -1,4 +1,3 @@
-import { RaftError } from "@quorate/core";
 import {
   type ByteString,
   type Comparison,
@@ -82,11 +81,8 @@ export class Shares {
 
   /** Renews all records in one write, and moves each share towards an even one. Rejects as a write does. */
   async renew(usedParts: () => UsedParts): Promise<Renewal> {
-    const { raw, platform, implicitLeases } = this.#connection;
+    const { raw, platform } = this.#connection;
     this.isRenewalDue = false;
-    if (!implicitLeases.isPossible) {
-      throw new RaftError("unsupported_version", "this raw store has no puts with a time to live");
-    }
     const all = prefixRange(recordPrefix);
     const { entries, revision } = await raw.range(all);
     const sent = momentOf(platform.clock);

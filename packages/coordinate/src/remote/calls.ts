@@ -12,7 +12,7 @@ import {
 } from "@quorate/store";
 
 /** The methods of a store that the table must have. */
-export type PlainCalls = Required<Omit<GuardedStore, "scan" | "watch" | "close" | "takesTtl">>;
+export type PlainCalls = Required<Omit<GuardedStore, "scan" | "watch" | "close">>;
 
 /** The arguments of a method that come before its options. */
 export type Operands<Name extends keyof PlainCalls> =

@@ -107,7 +107,6 @@ export function remoteCalls(
   }
 
   return {
-    takesTtl() {},
     ...plain,
     range(request, options = noOptions) {
       const read = (): Promise<RawPage> => plain.range(request, options);

@@ -179,9 +179,6 @@ export class StoreCalls implements GuardedStore {
     }
   }
 
-  /** @internal */
-  takesTtl(): void {}
-
   write(operation: Operation, options: RawWriteOptions = {}): Promise<Written> {
     const step = { kind: "write", operation, caller: this.#caller } as const;
     const { parts } = this.#context;

@@ -179,13 +179,6 @@ export interface LeaseState {
  */
 export interface RawStore {
   /**
-   * Is present if `write` knows puts with `ttlMs`. A store of the user's own would ignore that field, and
-   * its keys would never expire. It is a method, since programs wrap every member of a store as one.
-   *
-   * @internal
-   */
-  takesTtl?(): void;
-  /**
    * Reads a range of keys. Rejects with a `CompactedError` if the requested revision is no longer
    * kept, and with `future_revision` if the store has not reached it.
    */

@@ -79,8 +79,6 @@ export class Relay implements RawStore {
     this.#caller = caller;
   }
 
-  takesTtl(): void {}
-
   readonly range: Method<"range"> = (request, options) =>
     this.#call(options, (raw, left) => raw.range(request, left));
   readonly lease: Method<"lease"> = (id, options) =>

@@ -114,8 +114,6 @@ export class CheckedStore<Path extends CallPath = Connection> implements RawStor
     }
   }
 
-  takesTtl(): void {}
-
   write(operation: Operation, options: RawWriteOptions = {}): ReturnType<RawStore["write"]> {
     return this.#write({ kind: "write", operation }, options, () =>
       this.#calls.write(operation, options),
