@@ -195,7 +195,7 @@ export class Applier {
   ): void {
     const request = turnRequestIn(transaction);
     if (request === undefined || result.kind !== "transaction") return;
-    this.#observer.onTurnRequest?.(request, result.results[0]?.kind === "put", entry.index);
+    this.#observer.onTurnRequest(request, result.results[0]?.kind === "put", entry.index);
   }
 
   #checkFormat(step: Step): void {
@@ -280,14 +280,14 @@ export class Applier {
       if (step.term !== term || step.epoch !== epochOf(state.admin)) return;
       state.clock = step.checkpoint;
       this.#timeMs = step.checkpoint.ageMs;
-      this.#observer.onClock?.(step.checkpoint);
+      this.#observer.onClock(step.checkpoint);
       return;
     }
     if (this.#timeMs === Infinity) return;
     if (step.kind === "date") {
-      const onDated = (version: Version): void => this.#observer.onEndSet?.(version);
+      const onDated = (version: Version): void => this.#observer.onEndSet(version);
       this.#slicer.add(state.implicit.date(step.first, step.last, step.startMs, onDated) / 8);
-      this.#observer.onDated?.(step.last);
+      this.#observer.onDated(step.last);
       return;
     }
     yield* endKeys(state, step, index, { slicer: this.#slicer, observer: this.#observer });
@@ -332,7 +332,7 @@ export class Applier {
     const checkpoint = "checkpoint" in fields ? fields.checkpoint : lease.checkpoint;
     const amended = newLease(lease, fields.isUnheld ?? lease.isUnheld, checkpoint);
     this.state.replaceLease(lease, amended);
-    this.#observer.onAmended?.(amended);
+    this.#observer.onAmended(amended);
   }
 
   /** Existing keys have their indexes as revisions, so the store continues above all of them. */
@@ -351,7 +351,7 @@ export class Applier {
     const { revision: keptRevision, grantCount } = state;
     const revision = bumpedRevision(keptRevision, wallMs);
     const restore = { index, keptRevision, revision, grantCount };
-    this.#observer.onBumping?.();
+    this.#observer.onBumping();
     state.revision = revision;
     // A founded store can be read and watched from its beginning, like any new one.
     if (!isFounding(restore)) yield* state.compact(revision, this.#slicer);
@@ -456,6 +456,6 @@ export class Applier {
     if (had === after.lease) return;
     implicit.remove(had);
     const begun = this.#timeMs === Infinity ? implicit.get(after.lease) : undefined;
-    if (begun !== undefined) this.#observer.onUndated?.(begun.number, begun.ttlMs);
+    if (begun !== undefined) this.#observer.onUndated(begun.number, begun.ttlMs);
   }
 }

@@ -34,8 +34,8 @@ export function* endKeys(
     const versions = ended.slice(from, from + bulkCountMax);
     let position = state.history.end;
     const { first, last } = state.expireInBulk(versions, index, isDrop ? -Infinity : step.untilMs);
-    if (observer.isInterestedIn?.(first, last) === false) {
-      observer.onExpired?.(versions);
+    if (!observer.isInterestedIn(first, last)) {
+      observer.onExpired(versions);
       state.revision += versions.length;
       observer.onRevision(state.revision);
       if (slicer.spend(versions.length / 8)) yield;
@@ -54,8 +54,8 @@ function report(
   version: Version,
   observer: MachineObserver,
 ): number {
-  const isWanted = observer.isInterestedIn?.(version.key, version.key) !== false;
-  if (!isWanted) observer.onExpired?.([version]);
+  const isWanted = observer.isInterestedIn(version.key, version.key);
+  if (!isWanted) observer.onExpired([version]);
   const effort = isWanted ? 1 + observer.onChange(state.history.at(position)) : 0;
   observer.onRevision(++state.revision);
   return effort;

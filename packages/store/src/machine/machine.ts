@@ -291,11 +291,11 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     }
     for (const some of state.implicit.from(0)) {
       for (const { number, ttlMs, endsAt } of some) {
-        if (endsAt === Infinity) this.#observer.onUndated?.(number, ttlMs);
+        if (endsAt === Infinity) this.#observer.onUndated(number, ttlMs);
       }
       if (this.#slicer.spend(some.length / 8)) await this.#slicer.rest();
     }
-    if (state.clock !== undefined) this.#observer.onClock?.(state.clock);
+    if (state.clock !== undefined) this.#observer.onClock(state.clock);
     this.#lastAdmin = undefined;
     this.#observer.onRevision(state.revision);
     this.#settle();

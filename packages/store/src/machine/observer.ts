@@ -20,27 +20,27 @@ export interface MachineObserver {
    *
    * @internal
    */
-  isInterestedIn?(first: ByteString, last: ByteString): boolean;
+  isInterestedIn(first: ByteString, last: ByteString): boolean;
   /** Called with the last versions of the keys for which `onChange` is left out. @internal */
-  onExpired?(versions: readonly Version[]): void;
+  onExpired(versions: readonly Version[]): void;
   /** Called when all changes up to `revision` have been reported. */
   onRevision(revision: Revision): void;
   /** Called after a transaction that asks for a turn, with whether it has put its key. @internal */
-  onTurnRequest?(request: TurnRequest, hasWritten: boolean, index: number): void;
+  onTurnRequest(request: TurnRequest, hasWritten: boolean, index: number): void;
   onGranted(lease: ReplicatedLease): void;
   /**
    * Called when a lease's checkpoint was replaced or removed, or the lease was marked as unheld.
    */
-  onAmended?(lease: ReplicatedLease): void;
+  onAmended(lease: ReplicatedLease): void;
   onEnded(lease: ReplicatedLease): void;
   /** Called for each implicit lease that has no end yet, in the order of their numbers. @internal */
-  onUndated?(number: number, ttlMs: number): void;
+  onUndated(number: number, ttlMs: number): void;
   /** Called for each key whose implicit lease gets its end later than it has begun. @internal */
-  onEndSet?(version: Version): void;
+  onEndSet(version: Version): void;
   /** Called when the implicit leases up to the number `last` have got their ends. @internal */
-  onDated?(last: number): void;
+  onDated(last: number): void;
   /** Called with each reading of the group's clock that counts. @internal */
-  onClock?(checkpoint: Checkpoint): void;
+  onClock(checkpoint: Checkpoint): void;
   /**
    * Called when a snapshot begins to replace the state. The leases and the revision of the snapshot
    * will be reported, but not its changes to keys.
@@ -50,7 +50,7 @@ export interface MachineObserver {
    * Called after a restore or a recovery, just before the revision jumps ahead and the history is
    * discarded.
    */
-  onBumping?(): void;
+  onBumping(): void;
   /** Called when an apply or a restore has finished, so that the machine has a `view` again. */
   onSettled(): void;
 }
@@ -59,9 +59,17 @@ export interface MachineObserver {
 export const nobody: MachineObserver = {
   onChange: () => 0,
   isInterestedIn: () => false,
+  onExpired() {},
   onRevision() {},
+  onTurnRequest() {},
   onGranted() {},
+  onAmended() {},
   onEnded() {},
+  onUndated() {},
+  onEndSet() {},
+  onDated() {},
+  onClock() {},
   onRestoring() {},
+  onBumping() {},
   onSettled() {},
 };
