@@ -8,7 +8,7 @@ import { freePorts } from "../src/addresses/free-ports.ts";
 import { spareFrame, welcomeFrame } from "../src/network/handshake.ts";
 import { TcpListener } from "../src/network/listener.ts";
 import { validateTcpOptions } from "../src/network/options.ts";
-import { newSharedNetwork } from "../src/network/tcp.ts";
+import { TcpNetwork } from "../src/network/tcp.ts";
 import { withStoppedClock } from "./stopped-clock.ts";
 import { connectStranger, deafReceiver, helloBytes, textFrame } from "./tcp-nodes.ts";
 import { until } from "./until.ts";
@@ -96,7 +96,7 @@ async function openInstanceNetwork(peers: ReadonlyMap<NodeId, string>, isSpare?:
   const { limits } = validateTcpOptions(options);
   const tls = undefined;
   const listener = new TcpListener({ limits, tls, onRefused: () => {}, frameBytesMax: 1024 });
-  const network = newSharedNetwork(options, { listener, tls, isSpare });
+  const network = new TcpNetwork(options, { listener, tls, isSpare });
   let frameCount = 0;
   let isConnected = false;
   await network.open({

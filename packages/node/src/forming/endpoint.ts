@@ -7,7 +7,7 @@ import { newLookup } from "../addresses/name-lookup.ts";
 import type { RefusedConnection } from "../network/handshake.ts";
 import { type Listener, type OnCaller, TcpListener } from "../network/listener.ts";
 import { type TcpLimits, validateTcpOptions } from "../network/options.ts";
-import { newSharedNetwork } from "../network/tcp.ts";
+import { TcpNetwork } from "../network/tcp.ts";
 import { systemCode } from "../system/system-code.ts";
 import { UnfakedClock } from "../system/unfaked-clock.ts";
 import { PeerTls, type PeerTlsOptions } from "../tls/peers.ts";
@@ -161,7 +161,7 @@ export class TcpEndpoint implements Endpoint {
       silence,
       close: async () => silence(),
     };
-    return newSharedNetwork(
+    return new TcpNetwork(
       {
         ...connections,
         id,

@@ -54,18 +54,6 @@ interface Shared {
   readonly address?: () => string;
 }
 
-const sharedOf = new WeakMap<TcpNetworkOptions, Shared>();
-
-/** A network that takes its connections from a listener that is open already. Throws `invalid_options`. */
-export function newSharedNetwork(
-  options: Omit<TcpNetworkOptions, "tls">,
-  shared: Shared,
-): TcpNetwork {
-  // The constructor is published.
-  sharedOf.set(options, shared);
-  return new TcpNetwork(options);
-}
-
 /**
  * Connects the nodes of a group over TCP. Between two nodes there are two connections, each made by the side
  * whose frames it carries, so neither side waits for the other's frames, and no tie-break is needed. A peer
@@ -93,10 +81,13 @@ export class TcpNetwork implements Network {
   #closing: Promise<void> | undefined;
 
   /** Throws `invalid_options` if an option is wrong. The network does nothing else until `open`. */
-  constructor(options: TcpNetworkOptions) {
+  constructor(options: TcpNetworkOptions);
+  /** A network that takes its connections from a listener that is open already. @internal */
+  constructor(options: Omit<TcpNetworkOptions, "tls">, shared: Shared);
+  constructor(options: TcpNetworkOptions, shared?: Shared) {
     this.#options = validateTcpOptions(options);
     const { tls } = options;
-    this.#shared = sharedOf.get(options);
+    this.#shared = shared;
     this.#tls = tls === undefined ? this.#shared?.tls : new PeerTls(tls, this.#options);
     // The voters among instances have many connections, and most are idle.
     const calmMs = this.#shared === undefined ? 0 : this.#options.limits.deadConnectionMs / 3;
