@@ -20,8 +20,8 @@ type Upkeep = "needsPruning" | "prune" | "prunesAtOnce" | "rewind" | "verify";
 type InnerState = "hasGranted" | "implicit" | "isChanging" | "revision" | "windowBytes";
 
 /**
- * The state machine of a member on another thread. It can be read, but only its replica changes it. Released
- * types ask for a `StoreMachine`, so it is an instance of that class, but has none of its state.
+ * The state machine of a member on another thread. It can be read, but only its replica changes it. A member's
+ * `machine` is a `StoreMachine`, so it is an instance of that class, but has none of its state.
  *
  * Each view copies the whole state. Of our own code, only the snapshots and hashes of etcd's API take one.
  * Once the store is closed, only the figures are left.

@@ -37,7 +37,7 @@ export interface RemoteMemberDeps {
 type OwnMembers = Required<Omit<StoreMember, keyof ReturnType<typeof remoteCalls>>>;
 
 /**
- * A member of the store on another thread, as its application sees it. Released functions ask for a
+ * A member of the store on another thread, as its application sees it. `store.raw` is a
  * `StoreMember`, so it is an instance of that class, but the compiler lets it inherit nothing.
  */
 export class RemoteMember implements OwnMembers {
@@ -58,7 +58,7 @@ export class RemoteMember implements OwnMembers {
     const { remote } = deps;
     this.#deps = deps;
     const machine: object = new RemoteMachine(remote, deps.facts, deps.admin);
-    assert(machine instanceof StoreMachine, "the machine has the released class");
+    assert(machine instanceof StoreMachine, "a remote machine passes for a machine");
     this.machine = machine;
     this.stateMachine = exactlyOnce(this.machine);
     this.elsewhere = {

@@ -1,5 +1,5 @@
-// Options that have no effect are named in a warning. They cannot be refused, since programs that give them
-// have always run. The compiler keeps each table of names complete.
+// Options that have no effect are named in a warning. They are not refused, since a program may pass its whole
+// configuration. The compiler keeps each table of names complete.
 import { shown } from "@quorate/core";
 import type { StartOptions } from "../replica/options.ts";
 import { nearestTo, warnOfSetting } from "../system/variables.ts";

@@ -3,7 +3,7 @@
 /** The symbol is registered, since another copy of the library may have started the replica. */
 const key = Symbol.for("quorate.callTimeoutMs");
 
-/** Released programs may give a replica a short timeout, and count on these calls to outlast an election. */
+/** These calls are to outlast an election, even if the replica has a short timeout for single attempts. */
 const retryingMsMin = 5000;
 
 /** Notes the option `callTimeoutMs` on a replica that users get. */
