@@ -15,7 +15,7 @@
 // - To log everybody out, as after a restore, call `store.delete({ prefix: "sessions/" })`.
 import { callbackify } from "node:util";
 import session, { type SessionData } from "express-session";
-import type { QuorateStore } from "quorate";
+import type { Store } from "quorate";
 
 const DAY_MS = 24 * 3_600_000; // for a cookie that lasts until the browser is closed
 const keyOf = (id: string) => `sessions/${id}`;
@@ -30,9 +30,9 @@ const logFailure: Done = (error) => {
 };
 
 export class SessionStore extends session.Store {
-  readonly #store: QuorateStore;
+  readonly #store: Store;
 
-  constructor(store: QuorateStore) {
+  constructor(store: Store) {
     super();
     this.#store = store;
   }

@@ -153,9 +153,7 @@ export function openOnDisk<Query, Answer>(
   disk: Disk,
   options: OptionsInProcess<Query, Answer>,
 ): Promise<Replica<Query, Answer>> {
-  const complete = { ...withinProcess(options), disk, random: new NodeRandom() };
-  // The two calls are to different overloads.
-  return isForWitness(complete) ? openReplica(complete) : openReplica(complete);
+  return openReplica({ ...withinProcess(options), disk, random: new NodeRandom() });
 }
 
 /**
