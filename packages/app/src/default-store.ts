@@ -3,10 +3,10 @@ import { beforeClose, hooksOf, type Store } from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
 import {
   captureContext,
+  checkTracer,
   type DiscoverOptions,
   guardedListener,
   hostName,
-  isTracer,
   loadSpanHook,
   networkInterfaces,
   orTemporary,
@@ -14,7 +14,6 @@ import {
   UnfakedClock,
   warnOfSetting,
   warnThrough,
-  warnUnlessTracer,
 } from "@quorate/node";
 import { Scope } from "@quorate/runtime";
 import { parseTokens } from "@quorate/server/internal";
@@ -83,7 +82,7 @@ export type DefaultStoreOptions = Pick<OpenStoreOptions, "onError" | "tracer"> &
  */
 export async function defaultStore(options?: DefaultStoreOptions): Promise<Store> {
   adopt(options ?? {});
-  if (isTracer(options?.tracer)) shared.spanHook = await loadSpanHook(options.tracer, onError);
+  if (options?.tracer !== undefined) shared.spanHook = await loadSpanHook(options.tracer, onError);
   const scope = new Scope(new UnfakedClock(), undefined, claimWaitMs);
   for (; ; await scope.sleep(250)) {
     try {
@@ -117,7 +116,7 @@ function adopt(options: DefaultStoreOptions): void {
   if (onForming !== undefined && typeof onForming !== "function") {
     throw misconfigured("onForming must be a function");
   }
-  warnUnlessTracer(tracer, "defaultStore");
+  checkTracer(tracer);
   const hooks = {
     ...(discover !== undefined && { discover }),
     ...(mayFound !== undefined && { mayFound }),

@@ -8,7 +8,6 @@ import {
 import {
   discovers,
   GuestClock,
-  isTracer,
   loadSpanHook,
   memberProcesses,
   storePlatform,
@@ -120,7 +119,7 @@ async function openOver(
   const ports = { platform, warn, applicationId };
   const run = wantsThread(options, isOfService) ? runOnThread : runHere;
   const exitPolicy = exitPolicyOf(isOfService || options.cluster !== undefined);
-  const spanHook = isTracer(options.tracer) ? await loadSpanHook(options.tracer, warn) : undefined;
+  const spanHook = options.tracer && (await loadSpanHook(options.tracer, warn));
   noteOpening();
   const running = await run(options, ports);
   const { member, replica, stopped, overview, ownDirectory, currentDirectory } = running;

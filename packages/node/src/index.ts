@@ -138,12 +138,6 @@ export {
   untraced,
 } from "./tracing/registered-tracer.ts";
 export type { Span, Tracer } from "./tracing/spans.ts";
-export {
-  checkTracer,
-  isTracer,
-  loadSpanHook,
-  type TracingOptions,
-  warnUnlessTracer,
-} from "./tracing/store-option.ts";
+export { checkTracer, loadSpanHook, type TracingOptions } from "./tracing/store-option.ts";
 export { withTracing } from "./tracing/tracing.ts";
 export { structured } from "./platform/structured.ts";

@@ -36,16 +36,12 @@ test("a witness that waits to be added says how, and its option is known", async
   expect(warn).not.toHaveBeenCalled();
 });
 
-test("a member starts with a stray option witness, and warns of it", async () => {
-  const warn = vi.spyOn(console, "error").mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
+test("an option witness that is no boolean is refused", async () => {
   const [address = ""] = await freeAddresses(1);
   const place = { id: 1, cluster: { 1: address }, dataDir: await temporaryDirectory() };
-  const stray: object = { witness: "10.0.0.3:7001" };
-  const member = await untilTestEnds(startReplica({ ...place, ...stray, stateMachine: tally }));
-  expect(member.status().isWitness).toBeUndefined();
-  expect(warn.mock.calls.join()).toContain(
-    "witness of startReplica has no effect unless it is true",
+  const wrong: object = { witness: "true" };
+  await expect(startReplica({ ...place, ...wrong, stateMachine: tally })).rejects.toThrow(
+    /^invalid_options: witness/,
   );
 });
 

@@ -1,6 +1,7 @@
 import type { JobTrouble } from "@quorate/coordinate";
 import { checkFlag, type NodeId, RaftError, shown } from "@quorate/core";
 import {
+  checkTracer,
   type DiscoverOptions,
   discovers,
   type OptionNames,
@@ -10,7 +11,6 @@ import {
   type TracingOptions,
   warnOfUnreadVariables,
   warnOfUnusedOptions,
-  warnUnlessTracer,
 } from "@quorate/node";
 import type { HistoryLimits, KvAnswer, KvQuery } from "@quorate/store";
 
@@ -109,6 +109,7 @@ export function checkStoreOptions(options: AnyStoreOptions): void {
   if (problem !== undefined) throw new RaftError("invalid_options", problem);
   refuseWitness(options, "the leases of a store need a majority of members that run the store");
   checkFlag("thread", options.thread ?? false);
+  checkTracer(options.tracer);
 }
 
 /** Warns of the options and variables that `openStore` ignores. */
@@ -123,7 +124,6 @@ export function warnOfUnusedSettings(options: AnyStoreOptions): void {
     isStandIn: true,
   };
   warnOfUnusedOptions("openStore", options, own);
-  warnUnlessTracer(options.tracer, "openStore");
   // The variables of a deployment are not meant for the store of a test.
   if (options.dataDir === undefined) restoreVariables();
   else warnOfUnreadVariables("openStore", options);

@@ -11,7 +11,6 @@ import {
 } from "@opentelemetry/sdk-trace-base";
 import { connectStore } from "@quorate/client";
 import type { Store } from "@quorate/coordinate";
-import { processWide } from "@quorate/core";
 import type { Tracer } from "@quorate/node";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { sampled } from "../../../../scripts/suite/effort.ts";
@@ -292,26 +291,12 @@ test("a span that is not OpenTelemetry's does not disturb those that are", async
 });
 
 test.for([null, "shop", trace, Promise.resolve(tracer)])(
-  "the tracer %# is refused by a client, and ignored by a store with a warning",
+  "the tracer %# is refused",
   async (given) => {
     const wrong = { tracer: given as unknown as Tracer };
     const problem = /^invalid_options.*trace\.getTracer/;
-    const endpoint = await served();
-    await expect(connectStore({ endpoints: [endpoint], ...wrong })).rejects.toThrow(problem);
-
-    vi.stubEnv("QUORATE_ENDPOINTS", endpoint);
-    const warn = vi.spyOn(console, "error").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    processWide("unknownVariables", () => new Set()).clear();
-    for (const store of [
-      await openStore({ inMemory: true, ...wrong }),
-      await defaultStore(wrong),
-    ]) {
-      onTestFinished(() => store.close());
-      expect(await store.increment("a")).toBe(1);
-    }
-    expect(warn.mock.calls.join()).toMatch(
-      /tracer of openStore has no effect.*tracer of defaultStore/,
-    );
+    await expect(openStore({ inMemory: true, ...wrong })).rejects.toThrow(problem);
+    await expect(connectStore({ endpoints: [await served()], ...wrong })).rejects.toThrow(problem);
+    await expect(defaultStore(wrong)).rejects.toThrow(problem);
   },
 );

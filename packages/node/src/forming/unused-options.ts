@@ -146,9 +146,6 @@ export function warnOfUnusedOptions(caller: string, options: object, own: object
       warnOfSetting(`the option ${name} of ${caller} has no effect without ${what}`);
     }
   };
-  if ("witness" in own && given.has("witness") && typeof given.get("witness") !== "boolean") {
-    warnOfSetting(`the option witness of ${caller} has no effect unless it is true`);
-  }
   if (!given.has("discover")) {
     for (const name of Object.keys(instanceOptionNames)) needs(name, "the option discover");
   } else if (!given.has("backup")) needs("backupIntervalMs", "the option backup");

@@ -1,5 +1,6 @@
 import {
   assert,
+  checkFlag,
   confStateOf,
   joiningSnapshot,
   type LogIndex,
@@ -118,9 +119,11 @@ export async function openReplica<Query, Answer>(
   return openLocked(complete, options);
 }
 
-/** Whether `options`, which may come from JavaScript, ask for a witness. Only `true` does. */
+/** Whether `options`, which may come from JavaScript, ask for a witness. Throws `invalid_options`. */
 export function isForWitness(options: object): options is { readonly witness: boolean } {
-  return Reflect.get(options, "witness") === true;
+  const witness: unknown = Reflect.get(options, "witness");
+  if (witness !== undefined) checkFlag("witness", witness);
+  return witness === true;
 }
 
 function openLocked<Query, Answer>(
