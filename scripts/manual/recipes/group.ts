@@ -1,9 +1,8 @@
-import type { Store } from "quorate";
 import { testGroup, type TestGroup } from "quorate/testing";
 import { onTestFinished, vi } from "vitest";
 
 /** Three instances for the running test. Recipes log the failures that tests cause, so that is silenced. */
-export async function recipeGroup(): Promise<TestGroup<Store>> {
+export async function recipeGroup(): Promise<TestGroup> {
   const group = await testGroup({ onError: () => {} });
   const log = vi.spyOn(console, "error").mockImplementation(() => {});
   onTestFinished(async () => {

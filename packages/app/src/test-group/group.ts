@@ -108,7 +108,7 @@ const formingMs = 60_000;
  * await group.close();
  * ```
  */
-export async function testGroup(options: TestGroupOptions = {}): Promise<TestGroup<Store>> {
+export async function testGroup(options: TestGroupOptions = {}): Promise<TestGroup> {
   const group = new Group(settingsOf(options));
   await group.open();
   return group.facade();
@@ -152,14 +152,14 @@ class Group {
    * Returns the `TestGroup` that a test is given. Its methods work without `this`, so they can be
    * destructured.
    */
-  facade(): TestGroup<Store> {
+  facade(): TestGroup {
     const [instances, timeline] = [this.#instances, this.#timeline];
     const change = (act: (instance: number) => unknown) => (instance: number) =>
       this.#change(instance, act);
     const close = (): Promise<void> => (this.#closing ??= this.#close());
     const group = {
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- so that stores[0] needs no check
-      stores: Object.freeze([...this.#stores]) as TestGroup<Store>["stores"],
+      stores: Object.freeze([...this.#stores]) as TestGroup["stores"],
       get now() {
         return timeline.wall;
       },
