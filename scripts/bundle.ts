@@ -26,9 +26,10 @@ import { v8Flags } from "./suite/v8-flags.ts";
 //   { name } = await import(…)`. install/sizes.ts limits what small programs may weigh in a bundle.
 // - A bundled library goes into the `devDependencies` of the package that imports it. The build collects
 //   its licence.
-// - The package has no script `prepare`, since npm 11 and 12 warn of a tarball that has one. The bundle is
-//   built by `postprepare`, which npm runs at `npm ci` and for a git URL, and by `prepack`. `allowScripts`
-//   lists the dependencies whose install scripts npm is to skip.
+// - The script `prepare` builds the bundle. It is the only script that npm runs in all of these cases: at
+//   `npm ci`, at `npm pack`, for a git URL, and for a dependency on the folder. npm 11 and 12 warn of a
+//   tarball that has it, so install/project.ts packs without it. `allowScripts` lists the dependencies whose
+//   install scripts npm is to skip.
 
 // `npm run bundle`. It talks on standard error, since scripts read the output of `npm pack`, which runs it.
 if (v8Flags.every((flag) => process.execArgv.includes(flag))) {

@@ -10,8 +10,9 @@ import { chosenStages, summary } from "./stage.ts";
 // - The examples for Next.js and NestJS run in the real tools, and esbuild, webpack and Rollup bundle
 //   programs. A check visits an application with `fetchFresh`, since a busy server resets idle connections.
 // - `clone` and `git` build the last commit with npm 12, and install it with the manual's commands.
-//   `npm-10`, `npm-11` and `npm-12` try upgrades and later installs. They need no build, since their git URL
-//   is that of a small repository with the package's scripts.
+//   `npm-10`, `npm-11` and `npm-12` try upgrades, later installs and dependencies on a folder. They need no
+//   build, since they install a small repository with the package's scripts. `pnpm` and `yarn-1` try the git
+//   URL of the last commit, and a tarball.
 // - `windows` and `macos-branches` imitate those systems on Linux. The first needs Wine (`apt-get install
 //   wine wine64`), and takes Node.js for Windows from conda-forge or from `WINDOWS_NODE_BIN`.
 //

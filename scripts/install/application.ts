@@ -11,6 +11,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { outputOf } from "../child.ts";
 import { root } from "../tree.ts";
+import { gitIgnores } from "./git-ignores.ts";
 import { pack } from "./project.ts";
 
 /** The name has no version, so that an upgrade replaces the file and leaves no old one behind. */
@@ -38,7 +39,13 @@ export async function installInto(folder: string): Promise<void> {
     else writeFileSync(tarball, previous);
     throw error;
   }
-  console.log(`Quorate is installed in ${folder}. Keep ${tarballName} with the application.`);
+  console.log(`Quorate is installed in ${folder}. Commit ${tarballName} with the application.`);
+  if (await gitIgnores(folder, tarballName)) {
+    console.error(
+      `Warning: git ignores ${tarballName}, and other checkouts of the application cannot be installed ` +
+        `without it. Run this in the application's folder: git add --force ${tarballName}`,
+    );
+  }
 }
 
 async function packed(): Promise<Uint8Array> {

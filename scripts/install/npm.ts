@@ -24,9 +24,14 @@ export const npms: readonly Npm[] = [
 
 /**
  * Runs `commands` in `folder`, in the shell of a user who has this npm. Resolves with their output. Rejects
- * if one of them fails, or if npm warns of anything but the settings of this machine.
+ * if one of them fails, or if npm gives a warning that is neither `allowed` nor about this machine's settings.
  */
-export async function typeCommands(npm: Npm, folder: string, commands: string): Promise<string> {
+export async function typeCommands(
+  npm: Npm,
+  folder: string,
+  commands: string,
+  allowed?: RegExp,
+): Promise<string> {
   // `npm run` has put this repository's tools on the path, and a user has none of them.
   const others = (process.env["PATH"] ?? "").split(delimiter).filter((at) => !at.startsWith(root));
   const PATH = [await programsOf(npm), ...others].join(delimiter);
@@ -34,18 +39,31 @@ export async function typeCommands(npm: Npm, folder: string, commands: string): 
   const output = await outputOf("sh", ["-ec", commands], { folder, env });
   // npm gives the last of these warnings for every git URL in a lock file.
   const unrelated = /Unknown (user|global|env) config|skipping integrity check for git/;
-  const warnings = output.match(/^npm warn .*/gm)?.filter((line) => !unrelated.test(line)) ?? [];
+  const warnings = (output.match(/^npm warn .*/gm) ?? []).filter(
+    (line) => !unrelated.test(line) && allowed?.test(line) !== true,
+  );
   if (warnings.length > 0) throw new Error(`${commands}\n${warnings.join("\n")}`);
   return output;
+}
+
+/** Resolves with a command that puts another package manager, such as `yarn@1.22.22`, on a shell's path. */
+export async function commandToGet(manager: string): Promise<string> {
+  const modules = await installed(manager, (folder) => modulesWith(manager, folder));
+  return `export PATH="${join(modules, ".bin")}:$PATH"`;
 }
 
 /** Resolves with a folder that has `node`, `npm` and `npx`. */
 async function programsOf({ version, runtime }: Npm): Promise<string> {
   const modules = await installed(`npm-${version}`, async (folder) => {
-    const flags = ["--prefer-offline", "--ignore-scripts", "--no-audit", "--no-fund"];
-    await outputOf("npm", ["install", "--prefix", folder, ...flags, `npm@${version}`]);
-    symlinkSync(await runtime.program(), join(folder, "node_modules/.bin/node"));
-    return join(folder, "node_modules");
+    const kept = await modulesWith(`npm@${version}`, folder);
+    symlinkSync(await runtime.program(), join(kept, ".bin/node"));
+    return kept;
   });
   return join(modules, ".bin");
+}
+
+async function modulesWith(specifier: string, folder: string): Promise<string> {
+  const flags = ["--prefer-offline", "--ignore-scripts", "--no-audit", "--no-fund"];
+  await outputOf("npm", ["install", "--prefix", folder, ...flags, specifier]);
+  return join(folder, "node_modules");
 }

@@ -1,5 +1,6 @@
-import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
 import { outputOf } from "../child.ts";
 import { root } from "../tree.ts";
 
@@ -12,7 +13,27 @@ export async function pack(folders: readonly string[], into: string): Promise<re
     into,
     ...folders.map((folder) => join(root, folder)),
   ]);
-  return readdirSync(into).map((name) => join(into, name));
+  const tarballs = readdirSync(into).map((name) => join(into, name));
+  for (const tarball of tarballs) await removePrepare(tarball);
+  return tarballs;
+}
+
+/**
+ * Packs `tarball` again without the script `prepare`. npm never runs that script for a tarball, but npm 11
+ * and 12 warn of it. The clone's own manifest is not touched, so an interruption cannot leave it changed.
+ */
+async function removePrepare(tarball: string): Promise<void> {
+  const scratch = mkdtempSync(join(tmpdir(), "quorate-repack-"));
+  try {
+    // GNU tar would take the drive of a Windows path for a host, so it gets a relative path.
+    copyFileSync(tarball, join(scratch, "packed.tgz"));
+    await outputOf("tar", ["-xzf", "packed.tgz"], { folder: scratch });
+    const folder = join(scratch, "package");
+    await outputOf("npm", ["pkg", "delete", "scripts.prepare"], { folder });
+    await outputOf("npm", ["pack", "--pack-destination", dirname(tarball)], { folder });
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
 }
 
 /** Makes a project in `folder` as a user would, and installs `packages` there. */

@@ -9,14 +9,16 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { bundle } from "../bundle/bundler.ts";
 import { outputOf, runScript } from "../child.ts";
 import { at, parseJson, textsOf } from "../json.ts";
 import { manualPages } from "../manual/blocks.ts";
 import { testProcesses } from "../processes/of-test.ts";
+import { needs } from "../suite/needs.ts";
 import { shippedLinksResolve } from "../tidy/links.ts";
 import { root } from "../tree.ts";
+import { gitIgnores } from "./git-ignores.ts";
 import { newProject, pack } from "./project.ts";
 import { programOf, sizeLimits } from "./sizes.ts";
 
@@ -58,6 +60,26 @@ describe("the command that installs from a clone", () => {
     const { how, output } = await runScript(installer, args, { folder: scratch });
     expect(output).toContain(message);
     expect(how).toBe("exited with status 2");
+  });
+
+  test.for([
+    { setUp: "true", ignored: false },
+    { setUp: "git init", ignored: false },
+    { setUp: "echo '*.tgz' > app/.gitignore", ignored: true },
+    { setUp: "git init; echo '*.tgz' > .gitignore", ignored: true },
+    {
+      setUp: "git init; echo '*.tgz' > .gitignore; echo '!*.tgz' > app/.gitignore",
+      ignored: false,
+    },
+    { setUp: "git init; echo '*.tgz' > .gitignore; git add -f app/quorate.tgz", ignored: false },
+  ])("knows whether git ignores the tarball after: $setUp", async ({ setUp, ignored }) => {
+    needs("a POSIX shell");
+    const folder = mkdtempSync(join(scratch, "git "));
+    // The developer's own rules must not count.
+    vi.stubEnv("GIT_CONFIG_GLOBAL", "/dev/null").stubEnv("XDG_CONFIG_HOME", folder);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    await outputOf("sh", ["-ec", `mkdir app; touch app/quorate.tgz; ${setUp}`], { folder });
+    expect(await gitIgnores(join(folder, "app"), "quorate.tgz")).toBe(ignored);
   });
 });
 

@@ -6,7 +6,7 @@ import { run } from "../child.ts";
 import { npms } from "../install/npm.ts";
 import { newProject, pack } from "../install/project.ts";
 import { sizeLimits } from "../install/sizes.ts";
-import { installByGitUrl, tryNpm, tryUnbuiltClone } from "../install/ways.ts";
+import { installByGitUrl, tryNpm, tryPnpm, tryUnbuiltClone, tryYarn1 } from "../install/ways.ts";
 import { Progress } from "../progress.ts";
 import {
   counted,
@@ -53,6 +53,8 @@ export const platforms: readonly Stage[] = [
   stage("git", installByGitUrl, (folder) => tryRuntime({ ...ownRuntime, name: "git" }, folder)),
   installation("clone", tryUnbuiltClone),
   ...npms.map((npm) => installation(`npm-${npm.major}`, (folder) => tryNpm(npm, folder))),
+  installation("pnpm", tryPnpm),
+  installation("yarn-1", tryYarn1),
   ...olderRuntimes.map(inRuntime),
   tool("next-15-dev", (folder) => tryNextDev(folder, { version: next15 })),
   tool("next-15-build", (folder) => tryNextBuild(folder, { version: next15 })),

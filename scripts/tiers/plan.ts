@@ -141,7 +141,10 @@ function platformStages(): readonly TierStage[] {
     stage("next", "waits", 30, onPlatforms(/^next-/)),
     stage("frameworks", "waits", 30, onPlatforms(tools)),
     stage("systems", "waits", 20, onPlatforms(/^(windows|macos-branches)$/), ["wine"]),
-    { ...stage("git", "waits", 20, onPlatforms(/^(git|clone|npm-\d+)$/)), usesLastCommit: true },
+    {
+      ...stage("git", "waits", 20, onPlatforms(/^(git|clone|npm-\d+|pnpm|yarn-1)$/)),
+      usesLastCommit: true,
+    },
   ];
 }
 

@@ -1,0 +1,21 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { run } from "../child.ts";
+
+/**
+ * Whether `git add .` in `folder` would leave out the file `name`. For a folder that is in no repository, the
+ * answer is the one that would hold after `git init`. It is false if git is not installed.
+ */
+export async function gitIgnores(folder: string, name: string): Promise<boolean> {
+  const succeeds = async (...words: string[]): Promise<boolean> =>
+    (await run("git", words, { folder })).ok;
+  if (await succeeds("rev-parse")) return succeeds("check-ignore", name);
+  const empty = mkdtempSync(join(tmpdir(), "quorate-git-"));
+  try {
+    await succeeds("init", "--bare", empty);
+    return await succeeds("--git-dir", empty, "--work-tree", ".", "check-ignore", name);
+  } finally {
+    rmSync(empty, { recursive: true, force: true });
+  }
+}
