@@ -20,7 +20,8 @@ export interface Example {
 export async function checkExamples(files: readonly SourceText[]): Promise<readonly string[]> {
   const examples = files.flatMap(examplesIn);
   const code = examples.filter(isProgram);
-  return [...examples.flatMap(misnamed), ...(code.length === 0 ? [] : await compile(code))];
+  const folders = code.map((each) => folderOf(each, filesBeside(each, code)));
+  return [...examples.flatMap(misnamed), ...(await compileFolders(folders))];
 }
 
 /** Whether the block is TypeScript, or JavaScript that its page saves as a module. */
@@ -106,14 +107,23 @@ const config = {
   include: ["*/**/*"],
 };
 
-async function compile(examples: readonly Example[]): Promise<readonly string[]> {
+/** The files of one program, by the names under which they are compiled. */
+export type Folder = ReadonlyMap<string, Example>;
+
+/** Compiles programs, each in a folder of its own. Resolves with the errors, at the lines of their pages. */
+export async function compileFolders(folders: readonly Folder[]): Promise<readonly string[]> {
+  if (folders.length === 0) return [];
   // Inside the repository, so that packages can be resolved, and among the builds, so that git ignores it.
   const builds = join(root, "scripts/dist");
   mkdirSync(builds, { recursive: true });
   const folder = mkdtempSync(join(builds, "examples-"));
   try {
     writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
-    const saved = new Map(examples.flatMap((each, number) => folderOf(each, number, examples)));
+    const saved = new Map(
+      folders.flatMap((files, number) =>
+        [...files].map(([name, file]) => [`${number}/${name}`, file] as const),
+      ),
+    );
     for (const [name, { line, code }] of saved) {
       mkdirSync(dirname(join(folder, name)), { recursive: true });
       // Padded, so that the line numbers of an example are those of its page.
@@ -129,14 +139,16 @@ async function compile(examples: readonly Example[]): Promise<readonly string[]>
   }
 }
 
-/** Each example has a folder of its own, with the files of its page. */
-function folderOf(example: Example, number: number, all: readonly Example[]): [string, Example][] {
-  const files = filesBeside(example, all);
+/** The folder of `example`. If the example has a name, it must be among the files `beside` it. */
+export function folderOf(example: Example, beside: ReadonlyMap<string, Example>): Folder {
+  const files = new Map(beside);
   if (example.markers?.["file"] === undefined) files.set("example-of-the-page.ts", example);
-  return [...files].map(([name, file]) => [
-    `${number}/${file.language === "ts" ? name.replace(/\.(m?)js$/, ".$1ts") : name}`,
-    file,
-  ]);
+  return new Map(
+    [...files].map(([name, file]) => [
+      file.language === "ts" ? name.replace(/\.(m?)js$/, ".$1ts") : name,
+      file,
+    ]),
+  );
 }
 
 /**

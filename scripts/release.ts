@@ -2,13 +2,15 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { outputOf } from "./child.ts";
 import { pack } from "./install/project.ts";
+import { docsIn, keepAsReleased } from "./promise/docs.ts";
 import { planRelease } from "./release/edits.ts";
 import { readTree, root } from "./tree.ts";
 
 /**
  * `npm run release [-- --next VERSION]`: releases the version that the tree has. It dates the changelog, runs
  * all tests, packs the tarballs, commits and tags. A second commit sets
- * the next version. Nothing leaves this machine: it prints the commands that publish.
+ * the next version, keeps the released docs for promise/check.ts, and empties its list of breaks. Nothing
+ * leaves this machine: it prints the commands that publish.
  */
 async function release(args: readonly string[]): Promise<void> {
   if (args.length > 0 && (args.length !== 2 || args[0] !== "--next")) {
@@ -34,6 +36,7 @@ async function release(args: readonly string[]): Promise<void> {
   await git("commit", "--all", "--message", `house: release ${version}`);
   await git("tag", "--annotate", "--message", `Quorate ${version}`, tag);
 
+  keepAsReleased(docsIn(root));
   for (const { path, text } of afterwards) writeFileSync(join(root, path), text);
   await outputOf("npm", ["install", "--package-lock-only", "--ignore-scripts", "--no-audit"]);
   await git("commit", "--all", "--message", `house: begin ${next}`);

@@ -3,6 +3,7 @@ import { updateBundle } from "./bundle/update.ts";
 import { runTool } from "./child.ts";
 import { checkDeadCode } from "./dead-code.ts";
 import { checkExamples } from "./examples.ts";
+import { checkPromise } from "./promise/check.ts";
 import { type Stage, type Verdict, verdictOf, verdictOn } from "./stage.ts";
 import { format, tidy } from "./tidy.ts";
 import { readTree, root } from "./tree.ts";
@@ -52,6 +53,12 @@ export const checks: readonly Stage[] = [
     name: "examples",
     async run() {
       return verdictOn(await checkExamples(readTree()));
+    },
+  },
+  {
+    name: "promise",
+    async run() {
+      return verdictOn(await checkPromise());
     },
   },
   {

@@ -40,9 +40,9 @@ const markerValues: Readonly<Record<string, RegExp>> = {
   until: /^stopped$/,
 };
 
-/** The paths of the pages for users. */
-export function manualPages(): readonly string[] {
-  const below = readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" })
+/** The paths of the pages for users, in the checkout in `folder`. */
+export function manualPages(folder: string = root): readonly string[] {
+  const below = readdirSync(join(folder, "docs"), { recursive: true, encoding: "utf8" })
     .map((path) => path.replaceAll("\\", "/"))
     .filter(
       (path) =>

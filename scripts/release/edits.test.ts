@@ -1,4 +1,7 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
+import { root } from "../tree.ts";
 import { planRelease } from "./edits.ts";
 
 function treeOf(version: string, changelog: string): { path: string; text: string }[] {
@@ -30,6 +33,14 @@ test("planRelease releases the present version, and then gives all packages the 
   const plan = planRelease([...tree, { path: "README.md", text: "0.9.0" }], "2027-01-02");
   expect(plan).toEqual({ version: "0.9.0", changelog, next: "0.10.0", afterwards });
   expect(planRelease(tree, "", "1.0.0").afterwards).toEqual(treeOf("1.0.0", "").slice(1));
+});
+
+test("planRelease empties the list of breaks", () => {
+  const path = "scripts/promise/breaks.ts";
+  const [head] = readFileSync(join(root, path), "utf8").split(" = [");
+  const text = `${head} = [\n  { edit: ["a = [1];", "b"] },\n];\n`;
+  const { afterwards } = planRelease([...tree, { path, text }], "");
+  expect(afterwards).toContainEqual({ path, text: `${head} = [];\n` });
 });
 
 test.for(["", "v1.0.0", "1.0", "1.00.0", "minor"])(

@@ -9,7 +9,7 @@ export interface ReleasePlan {
   readonly changelog: SourceText;
   /** The version of the tree afterwards. */
   readonly next: string;
-  /** The files that name the version, with the next one in its place. */
+  /** The files that name the version, with the next one in its place, and the emptied list of breaks. */
   readonly afterwards: readonly SourceText[];
 }
 
@@ -28,7 +28,7 @@ export function planRelease(tree: readonly SourceText[], day: string, next?: str
     throw new RangeError(`${next} is not later than the present version, ${version}`);
   }
   const text = withHeading(textOf("CHANGELOG.md"), `## ${version} (${day})`);
-  const afterwards = tree.flatMap((file) => withVersion(file, next));
+  const afterwards = tree.flatMap((file) => [...withVersion(file, next), ...withoutBreaks(file)]);
   return { version, changelog: { path: "CHANGELOG.md", text }, next, afterwards };
 }
 
@@ -37,6 +37,11 @@ function withVersion({ path, text }: SourceText, version: string): readonly Sour
   if (!isManifest && path !== "packages/server/src/version.ts") return [];
   const place = /(?<=(?:"(?:version|quorate|@quorate\/[\w-]+)":|version =) ")[\d.]+(?=")/g;
   return [{ path, text: text.replace(place, version) }];
+}
+
+function withoutBreaks({ path, text }: SourceText): readonly SourceText[] {
+  if (path !== "scripts/promise/breaks.ts") return [];
+  return [{ path, text: text.replace(/(?<=^export const breaks\b.*? = )\[[^]*/m, "[];\n") }];
 }
 
 function withHeading(changelog: string, heading: string): string {

@@ -79,7 +79,7 @@ export function tiersOf(paths: readonly string[]): Tiers {
 
 function firstTier(files: readonly string[]): readonly TierStage[] {
   // The stages before `npm test` leave time for the types, which that command then finds checked.
-  const checks = ["types", "api", "format", "dead-code", "tidy", "examples", "tiers"];
+  const checks = ["types", "api", "format", "dead-code", "tidy", "examples", "promise", "tiers"];
   const onLts = onProduct(onNewestLtsOf(tests("quick", matching(files, onNewestLts))));
   return [
     {
