@@ -1,11 +1,14 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { publint } from "publint";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { specifierOf, stemOf, subpaths } from "../bundle/subpaths.ts";
 import { outputOf, runScript, runTool } from "../child.ts";
+import { type Example, folderOf } from "../examples.ts";
 import { addPackages } from "../platforms/tools/packages.ts";
+import { docsIn } from "../promise/docs.ts";
+import { partsOf, programsOf } from "../promise/programs.ts";
 import { root } from "../tree.ts";
 import { newProject, pack } from "./project.ts";
 
@@ -172,7 +175,16 @@ describe("a project that installs the tarball of quorate", () => {
   });
 });
 
-test("the oldest TypeScript compiles the declarations", async () => {
+/** Whether a block is TypeScript in a page, and needs neither newer syntax nor another package. */
+function suitsOldest({ path, language, code }: Example): boolean {
+  return (
+    path.endsWith(".md") &&
+    language === "ts" &&
+    !/\busing \w+ =|\bsatisfies\b|from "(?!quorate|node:|\.)/.test(code)
+  );
+}
+
+test("the oldest TypeScript compiles the declarations, and the programs of the manual", async () => {
   const guide = readFileSync(join(root, "docs/reference/compatibility.md"), "utf8");
   expect(oldest[0]).toContain(`@${/TypeScript (\d+\.\d+) or newer/.exec(guide)?.[1]}.`);
 
@@ -182,6 +194,18 @@ test("the oldest TypeScript compiles the declarations", async () => {
   const entries = subpaths.map((each, at) => `export * as part${at} from "${specifierOf(each)}";`);
   const files = ["all.mts", "all.cts"];
   for (const name of files) writeFileSync(join(folder, name), entries.join("\n"));
+  const programs = programsOf(docsIn(root)).filter((each) => partsOf(each).every(suitsOldest));
+  expect(programs.length).toBeGreaterThan(30);
+  for (const [number, { main, files: beside }] of programs.entries()) {
+    for (const [name, { code }] of folderOf(main, beside)) {
+      const path = join(`programs/${number}`, name);
+      mkdirSync(dirname(join(folder, path)), { recursive: true });
+      // Only TypeScript 5.7 imports a file by the ending `.ts`.
+      writeFileSync(join(folder, path), code.replaceAll(/(?<="\.\/[\w-]+)\.ts"/g, '.js"'));
+      files.push(path);
+    }
+  }
+  writeFileSync(join(folder, "programs/package.json"), '{ "type": "module" }');
   const flags = "--noEmit --strict --module nodenext --target es2022 --lib es2022 --types node";
   const args = [...flags.split(" "), "--skipDefaultLibCheck", ...files];
   const compiled = await runScript("node_modules/typescript/lib/tsc.js", args, { folder });
