@@ -17,12 +17,13 @@ const founding = /this instance has founded the group \w+ with an empty store\. 
 
 /**
  * Runs `block` of `page` in a process, waits for its promised output and its last line, and stops it. Rejects
- * if it fails, warns, or ends too early.
+ * if it fails, warns, ends too early, or lets a wait for its output take more than `waitMs`.
  */
 export async function runBlock(
   block: Example,
   page: readonly Example[],
   processes: ProcessGroup,
+  waitMs: number = hangMs,
 ): Promise<void> {
   const folder = emptyProject(processes);
   const port = block.markers?.["with"] === undefined ? undefined : await startServer(processes);
@@ -42,10 +43,10 @@ export async function runBlock(
 
   const promised = promisedOutput(edit(block.code)).map(patternOf);
   for (let count = 1; count <= promised.length; count++) {
-    await program.printed(new RegExp(promised.slice(0, count).join("[^]*?")), hangMs);
+    await program.printed(new RegExp(promised.slice(0, count).join("[^]*?")), waitMs);
   }
   if (block.markers?.["until"] === undefined) {
-    await program.printed(new RegExp(patternOf(lastLine)), hangMs);
+    await program.printed(new RegExp(patternOf(lastLine)), waitMs);
   }
   await stopCleanly(program, promised);
 }

@@ -2,12 +2,12 @@
 // breaks.ts lists. docs.ts keeps those docs in an archive, so this needs neither git nor a network.
 //
 // `npm run check` compiles every program. programs.test.ts runs them as manual/blocks.ts describes, with the
-// help of drivers.ts where a program needs a caller. It leaves out a program that today's docs have unchanged,
-// since today's tests run that one. With `THOROUGH=1`, it runs those too.
+// help of manual/drivers.ts where a program needs a caller. It leaves out a program that today's docs have
+// unchanged, since today's tests run that one. With `THOROUGH=1`, it runs those too.
 //
 // Only compiled are the files of examples that import nothing of Quorate and only start processes, such as
-// `start.ts`. Of JavaScript, the compiler checks only the syntax. Blocks and files in other languages, such as
-// shell commands, SQL and the files for deployment, are not checked at all.
+// `start.ts`. Of JavaScript, the compiler checks only the syntax, so only a run finds a missing export there.
+// Other languages, such as shell commands, SQL and the files for deployment, are not checked at all.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { compileFolders, folderOf } from "../examples.ts";

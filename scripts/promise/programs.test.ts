@@ -2,6 +2,7 @@
 // Runs the programs of the last release. check.ts describes the whole check.
 import { expect, test } from "vitest";
 import { manualPages } from "../manual/blocks.ts";
+import { driven } from "../manual/drivers.ts";
 import { runBlock } from "../manual/run.ts";
 import { testProcesses } from "../processes/of-test.ts";
 import { longTest, sampled, sized } from "../suite/effort.ts";
@@ -9,7 +10,6 @@ import { root } from "../tree.ts";
 import { breaks } from "./breaks.ts";
 import { compileErrors } from "./check.ts";
 import { docsIn, releasedDocs } from "./docs.ts";
-import { driven } from "./drivers.ts";
 import { blocksIn, isAbout, partsOf, type Program, programsOf } from "./programs.ts";
 
 const released = releasedDocs();
@@ -19,9 +19,9 @@ function canRun({ main }: Program): boolean {
   return driven(main) !== undefined;
 }
 
-function run({ main, files }: Program): Promise<void> {
+function run({ main, files }: Program, waitMs?: number): Promise<void> {
   const beside = [...files.values()].map((file) => ({ ...file, path: main.path }));
-  return runBlock(driven(main) ?? main, beside, testProcesses());
+  return runBlock(driven(main) ?? main, beside, testProcesses(), waitMs);
 }
 
 function textOf(program: Program): string {
@@ -33,7 +33,7 @@ test.for([released, today])("every program of $version that uses Quorate can be 
   const programs = programsOf(docs);
   const reached = new Set(programs.filter(canRun).flatMap(partsOf));
   const others = programs.filter(({ main }) => !reached.has(main) && /"quorate\b/.test(main.code));
-  expect(others.map(({ name }) => `${name} needs an entry in drivers.ts`)).toEqual([]);
+  expect(others.map(({ name }) => `${name} needs an entry in manual/drivers.ts`)).toEqual([]);
 });
 
 /** No other test runs the programs in the READMEs of packages and examples. */
@@ -62,7 +62,8 @@ for (const entry of breaks) {
     );
     const tryAll = async (): Promise<void> => {
       expect(await compileErrors(programs)).toEqual([]);
-      for (const program of programs.filter(canRun)) await run(program);
+      // A program that prints something else fails only at the deadline, so this one is short.
+      for (const program of programs.filter(canRun)) await run(program, 30_000);
     };
     await expect(tryAll(), "remove the entry from breaks.ts").rejects.toBeInstanceOf(Error);
   });

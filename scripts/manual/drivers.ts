@@ -1,5 +1,6 @@
+// promise/programs.test.ts runs the last release's programs with these, since their own tests follow today's docs.
 import type { Example } from "../examples.ts";
-import { isRunnable } from "../manual/blocks.ts";
+import { isRunnable } from "./blocks.ts";
 
 /** Makes a program that `runBlock` can run and judge, from a block that needs a caller or promises nothing. */
 interface Driver {
