@@ -1,6 +1,6 @@
 # Instances of an application on one machine. Put this file beside app.mjs and its node_modules, and run:
 #
-#   echo "QUORATE_SECRET=$(npx quorate secret)" >> .env     # once; keep this file out of git
+#   echo "QUORATE_SECRET=$(npx --no-install quorate secret)" >> .env     # once; keep this file out of git
 #   docker compose up --scale app=3
 #
 # An update interrupts the service, but keeps the data: Compose replaces all containers at once, and gives
@@ -19,7 +19,7 @@ services:
     volumes: [".:/app:ro", "/data", "backups:/backups"]
     environment:
       QUORATE_DISCOVER: app:7001
-      QUORATE_SECRET: ${QUORATE_SECRET:?run npx quorate secret}
+      QUORATE_SECRET: ${QUORATE_SECRET:?run npx --no-install quorate secret}
       QUORATE_DATA_DIR: /data
       # Containers return with their volumes, in any order, so the group should wait for them, and not
       # continue from older data. If containers were killed and their volumes are gone, run:

@@ -1,6 +1,6 @@
 # Three instances of an application in Docker Swarm. The image needs the package @aws-sdk/client-s3.
 #
-#   npx quorate secret | docker secret create quorate -     # once
+#   npx --no-install quorate secret | docker secret create quorate -     # once
 #   docker secret create aws ./aws-credentials              # once; an AWS credentials file for the bucket
 #   docker stack deploy --compose-file swarm.yaml shop
 

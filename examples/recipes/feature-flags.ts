@@ -1,5 +1,5 @@
 // Feature flags, each a key whose value is a percentage of the users. Call `openFlags` once, when
-// the instance starts. `npx quorate put flags/new-checkout 25` then turns a feature on for about a
+// the instance starts. `npx --no-install quorate put flags/new-checkout 25` then turns a feature on for about a
 // quarter of the users, and the value 0 turns it off.
 //
 // - Instances that have seen the same value give a user the same answer. When you raise the

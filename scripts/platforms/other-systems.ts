@@ -183,7 +183,7 @@ async function tryLocal(terminal: Terminal): Promise<void> {
   const endpoints = await local.printed(/--endpoints "?([^"\s]+)/);
   await terminal.quorate(endpoints, "put", "greeting", "hello");
   await exitOf(terminal.start(kill.split(" ")));
-  const quote = await local.printed(/npx quorate serve .* --data-dir (.)/, timeoutMs);
+  const quote = await local.printed(/npx --no-install quorate serve .* --data-dir (.)/, timeoutMs);
   assert.equal(quote, terminal.system.quote);
   assert.match(await terminal.quorate(endpoints, "get", "greeting"), /hello/);
   local.signal("SIGINT");

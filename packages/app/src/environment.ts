@@ -71,7 +71,7 @@ export function planOf(here: ProcessEnvironment, hooks: FormingHooks = {}): Stor
     throw misconfigured(
       "no variable tells this process how to find its group. For development, or on one machine, set " +
         "QUORATE_DISCOVER=local. On several machines, set QUORATE_DISCOVER=NAME:7001, where NAME is a " +
-        'DNS name for all instances, and set QUORATE_SECRET to the output of "npx quorate secret". You ' +
+        'DNS name for all instances, and set QUORATE_SECRET to the output of "npx --no-install quorate secret". You ' +
         "can instead list fixed members in QUORATE_CLUSTER, or the URLs of separate servers in " +
         "QUORATE_ENDPOINTS",
     );

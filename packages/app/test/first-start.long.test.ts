@@ -25,7 +25,7 @@ function warningsOf(apps: readonly App[]): string[] {
 /** Runs the command at the end of `line` in a shell, as a user would, and returns its output. */
 async function follow(context: TestContext, line: string, cwd: string): Promise<string> {
   needs("a POSIX shell");
-  const [, words] = line.split("run: npx quorate ");
+  const [, words] = line.split("run: npx --no-install quorate ");
   const shell = testProcesses(context).start(
     "sh",
     ["-c", `"$0" "$1" ${words}`, process.execPath, command],
@@ -78,7 +78,7 @@ describe.concurrent("a first start", { timeout: 120_000 }, () => {
         .toMatch(
           new RegExp(
             `^quorate: ${founded} with an empty store\\. Its data is in \\S+quorate-data\\. To look at ` +
-              "the group, run: npx quorate status$",
+              "the group, run: npx --no-install quorate status$",
           ),
         );
       context.expect(await follow(context, line, directory)).toMatch(/leader/);

@@ -127,7 +127,7 @@ function cutOff(id: NodeId): RaftError {
     new RaftError(
       "unavailable",
       `node ${id} shuts down without having handed over its vote, because it reaches no leader. The group ` +
-        'may then lack a majority. Run "npx quorate status" in another instance before you stop the next one',
+        'may then lack a majority. Run "npx --no-install quorate status" in another instance before you stop the next one',
     ),
   );
 }

@@ -58,7 +58,7 @@ describe("the lease", () => {
       ]);
       expect([lifeOf(replicaOf(second))?.isHeldBack, kindsOf(third).length]).toEqual([true, 2]);
       expect(second.instance.status().waitsFor).toMatch(
-        /cannot renew its claim.*npx quorate continue/,
+        /cannot renew its claim.*npx --no-install quorate continue/,
       );
       await world.until(() => kindsOf(third).length === 4, 100);
       for (const one of [leader, second]) wayOf(one).repair();
@@ -209,7 +209,7 @@ describe("a person's order", () => {
     world.kill(second.pid);
     const newcomer = add();
     await world.run(2 * lossWaitMs);
-    expect(reasonsOf(newcomer).at(-1)).toContain('"npx quorate continue"');
+    expect(reasonsOf(newcomer).at(-1)).toContain('"npx --no-install quorate continue"');
     expect(newcomer.instance.planContinuation()).toMatchObject({
       action: "continue",
       missing: [{}, {}],

@@ -130,7 +130,7 @@ longTest("a zone, then a voter, then the majority is what the next loss costs", 
   await world.finds("error instance_stranded");
   expect(world.summary).toEqual(["error no_majority", "error instance_stranded"]);
   expect(world.findings[1]?.remedy).toMatch(
-    /^It does not continue by itself, because it has no backup target\..*npx quorate continue/,
+    /^It does not continue by itself, because it has no backup target\..*npx --no-install quorate continue/,
   );
   expect(JSON.stringify(world.findings)).not.toMatch(/--join|quorate member|replace/);
 });

@@ -110,7 +110,7 @@ longTest(
     const waiting = world.add(3);
     await world.run(70_000);
     expect(waiting.flatMap(kindsOf)).toEqual([]);
-    expect(waiting[0]?.warnings[0]?.reason).toContain("npx quorate continue");
+    expect(waiting[0]?.warnings[0]?.reason).toContain("npx --no-install quorate continue");
     const [told] = await world.joined(1, { onLoss: "continue" });
     expect(kindsOf(survivor)).toEqual(["founded", "joined", "continued", "joined"]);
     await world.write(survivor, "b");

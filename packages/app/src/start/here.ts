@@ -129,6 +129,6 @@ async function start(
 /** The command that shows the group of the instance in `dataDir`, in the directory where it was started. */
 function statusCommand(dataDir: string): string {
   const path = resolve(dataDir);
-  if (path === resolve(defaultDataDir)) return "npx quorate status";
-  return `npx quorate status --endpoints ${shellWord(endpointIn(path))}`;
+  if (path === resolve(defaultDataDir)) return "npx --no-install quorate status";
+  return `npx --no-install quorate status --endpoints ${shellWord(endpointIn(path))}`;
 }

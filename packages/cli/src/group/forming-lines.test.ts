@@ -77,6 +77,6 @@ test("says what the arbiter is, also without a leader, or with one that does not
   const leaderless = { ...forming, arbiter, phase: "stranded" } as const;
   expect(formingLines([{ ...learner, forming: leaderless }]).join()).toMatch(/^arbiter: none/);
   expect(formingLines([leader, { ...learner, forming: { ...forming, arbiter } }]).at(-1)).toMatch(
-    /^arbiter: none, because it has no backup target\. .*"npx quorate continue"/,
+    /^arbiter: none, because it has no backup target\. .*"npx --no-install quorate continue"/,
   );
 });

@@ -80,7 +80,7 @@ export class LocalNode {
 
 /** The command line that restarts this node. */
 export function restartCommand(options: LocalNodeOptions): string {
-  return ["npx quorate", ...serveArguments(options).map(shellWord)].join(" ");
+  return ["npx --no-install quorate", ...serveArguments(options).map(shellWord)].join(" ");
 }
 
 /** The file of the command. The package finds itself by its name, wherever this module is in it. */

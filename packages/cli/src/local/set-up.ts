@@ -89,7 +89,9 @@ export async function etcdAddresses(
 /** How to choose ports, in the way in which this process was started: npm keeps options before `--`. */
 export function otherPortsHint(options = "--http-port PORT --peer-port PORT"): string {
   const command =
-    process.env["npm_lifecycle_event"] === "start" ? "npm start --" : "npx quorate local";
+    process.env["npm_lifecycle_event"] === "start"
+      ? "npm start --"
+      : "npx --no-install quorate local";
   return `For other ports: ${command} ${options}`;
 }
 

@@ -142,7 +142,7 @@ export const continueHelp = `
 Examples:
   $ quorate continue
   $ quorate continue --data-dir /var/lib/quorate --dry-run
-  $ kubectl exec -it POD -- npx quorate continue
+  $ kubectl exec -it POD -- npx --no-install quorate continue
 
 Use this if a group that forms itself waits for voters that are gone for good. Run it once, inside any
 running instance, as the user who owns the data directory. The instance need not be ready. The command shows

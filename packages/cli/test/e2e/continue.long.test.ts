@@ -5,7 +5,7 @@ import { type Ended, run } from "../command-process.ts";
 import { Instances } from "../instances.ts";
 
 const timeoutMs = 240_000;
-const advice = /run \\?"npx quorate continue\\?"/;
+const advice = /run \\?"npx --no-install quorate continue\\?"/;
 
 function programAt(name: string): string {
   return fileURLToPath(new URL(name, import.meta.url));

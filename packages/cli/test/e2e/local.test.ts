@@ -80,9 +80,9 @@ function isAlive(pid: number): boolean {
   }
 }
 
-/** The command lines in what was printed, as `npx quorate ...` or as a call to kill. */
+/** The command lines in what was printed, as `npx --no-install quorate ...` or as a call to kill. */
 function suggestions(local: Subprocess): string[][] {
-  const lines = [...local.stdout.matchAll(/^ {2}((?:npx quorate|kill) .*)$/gm)];
+  const lines = [...local.stdout.matchAll(/^ {2}((?:npx --no-install quorate|kill) .*)$/gm)];
   return lines.map(([, line]) => (line ?? "").split(" "));
 }
 
@@ -91,7 +91,9 @@ longTest("local prints where its nodes are and commands that work", async () => 
   expect(pidsOf(first)).toHaveLength(nodeCount);
   const [, link = ""] = /in your browser: .*?(http:[^ ]+\/)/.exec(first.stdout) ?? [];
   expect(await (await fetch(link)).text()).toContain('name="quorate-group" content="here"');
-  expect(first.stdout).toContain("For other ports: npx quorate local --http-port PORT");
+  expect(first.stdout).toContain(
+    "For other ports: npx --no-install quorate local --http-port PORT",
+  );
   expect(first.stdout).toMatch(/^Node \d leads, in term \d+\.$/m);
   for (let at = 0; at < nodeCount; at++) {
     const [http, peers] = [`http://127.0.0.1:${httpPort + at}`, `127.0.0.1:${peerPort + at}`];
@@ -100,9 +102,9 @@ longTest("local prints where its nodes are and commands that work", async () => 
   }
 
   const [put = [], get = [], status = [], kill = []] = suggestions(first);
-  expect((await run(put.slice(2))).exit.status).toBe(0);
-  expect((await runHere(get.slice(2))).stdout).toBe("hello");
-  expect((await runHere(status.slice(2))).stdout).toContain("leader");
+  expect((await run(put.slice(3))).exit.status).toBe(0);
+  expect((await runHere(get.slice(3))).stdout).toBe("hello");
+  expect((await runHere(status.slice(3))).stdout).toContain("leader");
   expect(kill.slice(0, 2)).toEqual(["kill", "-9"]);
   expect(pidsOf(first)).toContain(Number(kill[2]));
 
@@ -124,12 +126,12 @@ longTest("local goes on without etcd's port and a killed leader, and says so", a
   process.kill(pid, "SIGKILL");
   await printed(local, `(pid ${pid}) was killed by SIGKILL.`);
   await printed(local, /Node \d leads, in term \d+\.\n[^]*Node \d leads, in term \d+\./);
-  expect((await runHere(put.slice(2))).exit.status).toBe(0);
-  expect((await runHere(get.slice(2))).stdout).toBe("hello");
+  expect((await runHere(put.slice(3))).exit.status).toBe(0);
+  expect((await runHere(get.slice(3))).stdout).toBe("hello");
 
   const [restart = []] = suggestions(local).slice(4);
-  expect(restart.slice(0, 3)).toEqual(["npx", "quorate", "serve"]);
-  const restarted = start(restart.slice(2));
+  expect(restart.slice(0, 4)).toEqual(["npx", "--no-install", "quorate", "serve"]);
+  const restarted = start(restart.slice(3));
   await printed(local, /Node \d is back/);
 
   local.signal("SIGINT");
@@ -167,7 +169,9 @@ test("local starts nothing if a port is busy, and names it", async () => {
   expect((await local.exited).status).toBe(2);
   await new Promise((resolve) => blocker.close(resolve));
   expect(local.stderr).toContain(`port ${peerPort + 1}, where peers reach node 2, is in use`);
-  expect(local.stderr).toContain("For other ports: npx quorate local --http-port PORT");
+  expect(local.stderr).toContain(
+    "For other ports: npx --no-install quorate local --http-port PORT",
+  );
   expect(local.stdout).toBe("");
   expect(existsSync(join(directory, "data"))).toBe(false);
 });

@@ -140,12 +140,12 @@ test.for<[string, Sketch, RegExp]>([
       ...{ voters: 3, down: [2, 3], hasLeader: false },
       forming: () => ({ ...withArbiter(), arbiter: { kind: "target", voters: [2, 3] } }),
     },
-    /That is not certain, because the target names no voter that is up\. .*"npx quorate continue"/,
+    /That is not certain, because the target names no voter that is up\. .*"npx --no-install quorate continue"/,
   ],
   [
     "no arbiter, while all is well",
     { voters: 3, forming: withoutArbiter },
-    /^good: .* no arbiter .* because it has no backup target\. .*"npx quorate continue"/,
+    /^good: .* no arbiter .* because it has no backup target\. .*"npx --no-install quorate continue"/,
   ],
   [
     "no arbiter, beside a leader of 0.4.0",
@@ -216,7 +216,7 @@ test.for<[string, Omit<Sketch, "voters">, RegExp]>([
   [
     "a backup of a group that is to stop",
     { forming: () => ({ backup: saved, recovery: { ...recovery, onLoss: "stop" } }) },
-    /the group can restart from .* run "npx quorate continue" in a new instance\.$/,
+    /the group can restart from .* run "npx --no-install quorate continue" in a new instance\.$/,
   ],
   [
     "a backup",

@@ -78,7 +78,7 @@ export const forbidden: Wait = waitFor(
 export function withCommand(wait: Wait): Wait {
   if (wait.cause === "refusing") return wait;
   const command =
-    'If the other instances are gone for good, run "npx quorate continue" in any instance, which shows ' +
+    'If the other instances are gone for good, run "npx --no-install quorate continue" in any instance, which shows ' +
     "what may be lost";
   return { ...wait, reason: `${punctuated(wait.reason)} ${command}` };
 }
@@ -199,7 +199,8 @@ function stepWithoutLogs(
   const others = announcementsIn(view);
   const difference = otherBackupIn(own, view);
   if (difference !== undefined && own.isOrdered !== true) {
-    const choice = 'Or run "npx quorate continue" in the instance whose backup is to be restored';
+    const choice =
+      'Or run "npx --no-install quorate continue" in the instance whose backup is to be restored';
     return { ...difference, reason: `${difference.reason}. ${choice}` };
   }
   const right = claim && rightTo(claim, { own, policy, isOrdered }, view);

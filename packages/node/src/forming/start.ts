@@ -430,7 +430,7 @@ function tlsOf({
   if (tls !== undefined || insecure || discover === "local") return tls;
   throw refusal(
     "the instances need a shared secret, or anyone who can reach one could read and change the data. " +
-      'Run "npx quorate secret" once, and set QUORATE_SECRET (or the option secret) to its output on ' +
+      'Run "npx --no-install quorate secret" once, and set QUORATE_SECRET (or the option secret) to its output on ' +
       "every instance",
   );
 }

@@ -87,6 +87,6 @@ const troubles: Readonly<Record<string, string>> = {
 function refusal(problem: string): RaftError {
   return new RaftError(
     "invalid_options",
-    `${problem}. To generate a secret, run "npx quorate secret"`,
+    `${problem}. To generate a secret, run "npx --no-install quorate secret"`,
   );
 }

@@ -16,7 +16,7 @@ function statusWith(given: Given): FormingStatus {
 }
 
 test.for<[Given, RegExp]>([
-  [{}, /^none, because it is so\. .* waits .* "npx quorate continue"/],
+  [{}, /^none, because it is so\. .* waits .* "npx --no-install quorate continue"/],
   [{ onLoss: "continue" }, /^none, .* continues after about 30 s, even if/],
   [{ arbiter: { kind: "folders" } }, /^the locks .* continues by itself/],
   [

@@ -4,7 +4,7 @@ import type { FormingStatus } from "../api/forming.ts";
 import { named, span } from "./words.ts";
 
 /** The command that continues a group, as messages quote it. */
-export const continueCommand = '"npx quorate continue"';
+export const continueCommand = '"npx --no-install quorate continue"';
 
 /**
  * Says what the arbiter of the group is, and what follows from that. The words go after "arbiter:". Undefined

@@ -117,7 +117,7 @@ test.each([
   [
     "two without an arbiter",
     group([{}, {}], [], { arbiter: { kind: "none", reason: "" } }),
-    /or until you run "npx quorate continue"\.$/,
+    /or until you run "npx --no-install quorate continue"\.$/,
   ],
   ["one that has no others", group([{}], [], { onLoss: "continue" }), /back with its data\.$/],
 ])("nextLoss says for how long the group would stop: %s", (_, status, sentence) => {
