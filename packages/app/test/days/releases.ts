@@ -8,8 +8,11 @@ import { type Day, faultOf } from "./day.ts";
 /** What a day needs of a version of Quorate. */
 export type Build = typeof present;
 
-/** The last release before admission, the first with it, and the last of all. */
-export const yardsticks: readonly string[] = ["0.6.0", "0.7.0", releaseOf("last").version];
+/**
+ * The last release before admission, the first with it, the first with witnesses, and the last of all. The
+ * first three stay, or harm would no longer show once a release does it too.
+ */
+export const yardsticks: readonly string[] = ["0.6.0", "0.7.0", "0.8.0", releaseOf("last").version];
 
 /** The releases with which `day` is compared. No release before 0.8.0 has witnesses. */
 export function yardsticksOf(day: Day): readonly string[] {

@@ -3,7 +3,14 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { freePorts, newSecret } from "@quorate/node";
-import { type MemberStore, openStore, replicated, startHost, startReplica } from "quorate";
+import {
+  type MemberStore,
+  openStore,
+  replicated,
+  restoreSnapshot,
+  startHost,
+  startReplica,
+} from "quorate";
 import { expect, onTestFinished, test } from "vitest";
 import { longTest, sampled } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
@@ -226,5 +233,18 @@ test.for(releasesWith("witness"))(
     await tally.on(behind, budget).add("new");
     const other = tally.on(await startMember(1), budget);
     expect(await other.all()).toEqual({ first: 1, second: 1, missed: 1, new: 1 });
+  },
+);
+
+test.for(releasesWith("rescued"))(
+  "the state that a member of %s has saved after the deletion of its directory restores",
+  async (release) => {
+    const directory = await copyOfReleased(release, "rescued");
+    const [[name = ""], [address = ""]] = [await readdir(directory), await freeAddresses(1)];
+    const place = { id: 1, cluster: { 1: address }, dataDir: join(directory, "restored") };
+    const { clusterId } = await restoreSnapshot({ ...place, snapshot: join(directory, name) });
+    const replica = await startReplica({ ...quiet, ...place, clusterId, stateMachine: tally });
+    onTestFinished(() => replica.close());
+    expect(await tally.on(replica, budget).all()).toEqual({ before: 1, after: 1 });
   },
 );
