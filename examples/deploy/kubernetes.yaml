@@ -64,6 +64,10 @@ spec:
             # volume instead, if every pod mounts it without caches: see docs/guides/backups.md.
             - { name: QUORATE_BACKUP, value: "s3://my-bucket/app" }
             - { name: AWS_REGION, value: us-east-1 }
+            # If most instances are killed at once, the others go on after a minute, and may lose the last
+            # writes. If all are killed, new ones lose the writes since the last backup. Without this line,
+            # they wait for "quorate continue".
+            - { name: QUORATE_ON_LOSS, value: auto }
           # Credentials for the bucket. Remove this line if the pod's service account has access.
           envFrom: [{ secretRef: { name: app-s3 } }]
           resources: { limits: { memory: 1Gi } }

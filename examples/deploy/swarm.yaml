@@ -19,6 +19,10 @@ services:
       QUORATE_BACKUP: s3://my-bucket/shop
       AWS_REGION: us-east-1
       AWS_SHARED_CREDENTIALS_FILE: /run/secrets/aws
+      # If most instances are killed at once, the others go on after a minute, and may lose the last
+      # writes. If all are killed, new ones lose the writes since the last backup. Without this line,
+      # they wait for "quorate continue".
+      QUORATE_ON_LOSS: auto
     # The name tasks.app lists a task only after its health check has passed. If the check always waited
     # for the store, the first three tasks would never find one another. Without any check, a rolling
     # deploy would stop old tasks before the new ones had the data. So this check passes if the

@@ -148,7 +148,7 @@ function writtenDefaults(): Record<string, unknown> {
     expect: numberIn(options, "expect"),
     mayFound: wordIn(options, "mayFound"),
     dataDirLasts: wordIn(options, "dataDirLasts"),
-    onLoss: wordIn(options, "onLoss"),
+    onLoss: wordIn(options, "onLossDefault"),
     lossWaitMs: numberIn(options, "lossWaitMs"),
     backupIntervalMs: numberIn("packages/forming/src/rules/limits.ts", "backup"),
     leaveWaitMs: numberIn("packages/forming/src/rules/limits.ts", "leave"),

@@ -49,7 +49,7 @@ test("variables take precedence over what a program says of its instance", () =>
 
 test.for([
   ["IGNORE=127.0.0.2:1,127.0.0.3:1", { ignore: "127.0.0.2:1,127.0.0.3:1" }],
-  ["ON_LOSS=auto", { onLoss: undefined }],
+  ["ON_LOSS=auto", { onLoss: "auto" }],
   ["ON_LOSS=stop", { onLoss: "stop" }],
   ["CLUSTER_ID=default", { clusterId: "default" }],
 ] as const)("an instance with %s has the options %j", ([line, options]) => {
@@ -82,7 +82,7 @@ test.for([
   ["DISCOVER=a:1 DATA_DIR=/data/{id}", /QUORATE_DATA_DIR has {id}/],
   ["DISCOVER=a:1 EXPECT=three", /QUORATE_EXPECT must be a number/],
   ["DISCOVER=a:1 MAY_FOUND=no", /QUORATE_MAY_FOUND must be 1, 0, true or false/],
-  ["DISCOVER=a:1 ON_LOSS=toString", /QUORATE_ON_LOSS must be auto, stop or continue/],
+  ["DISCOVER=a:1 ON_LOSS=toString", /QUORATE_ON_LOSS must be stop, auto or continue/],
   ["CLUSTER=3", /must be HOST:PORT/],
   ["CLUSTER=a:1,1=b:1", /twice/],
   ["CLUSTER=a:1,b:1", /cannot tell/],

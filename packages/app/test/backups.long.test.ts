@@ -69,7 +69,11 @@ function untilFirstBackup(app: App | undefined): Promise<void> {
 describe.for(["a directory", "MinIO"] as const)("with %s", { timeout: 360_000 }, (kind) => {
   test.concurrent("instances that are all killed come back with what was saved", async (context) => {
     const { launch } = await newService(context, kind);
-    const often = { QUORATE_BACKUP_INTERVAL_MS: "1000", QUORATE_LOSS_WAIT_MS: "5000" };
+    const often = {
+      QUORATE_BACKUP_INTERVAL_MS: "1000",
+      QUORATE_ON_LOSS: "auto",
+      QUORATE_LOSS_WAIT_MS: "5000",
+    };
     const old = await allReady(await launch(3, often));
     await old[0]?.ask("put a");
     await old[0]?.ask("putLarge b");
@@ -122,6 +126,7 @@ describe.concurrent("an application", { timeout: 360_000 }, () => {
     const often = {
       ...alone,
       QUORATE_BACKUP_INTERVAL_MS: "1000",
+      QUORATE_ON_LOSS: "auto",
       QUORATE_LOSS_WAIT_MS: `${waitMs}`,
     };
     const [lost] = await allReady(await launch(1, often));

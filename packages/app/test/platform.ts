@@ -129,6 +129,7 @@ export class Platform {
         QUORATE_DATA_DIR: dataDir,
         ...(this.#hasTarget && {
           QUORATE_BACKUP: this.#mounts.get(host) ?? this.#mount(host, this.target),
+          QUORATE_ON_LOSS: "auto",
         }),
         ...this.#variables,
         ...variables,

@@ -12,7 +12,7 @@ import type { Tenure } from "../src/locks/coordination.ts";
 import { platformOf } from "./linked-stores.ts";
 
 /** A claim then holds for 6 s. */
-const quick = { backupIntervalMs: 2000, lossWaitMs: 5000 };
+const quick = { backupIntervalMs: 2000, onLoss: "auto", lossWaitMs: 5000 } as const;
 const lasting = { ttlMs: 3_600_000 };
 
 function appOf(world: Stores, { pid, replica, store }: Stored): Store {

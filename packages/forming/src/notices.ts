@@ -104,6 +104,7 @@ const leaderlessCauses = [
   "suspended",
   "paused",
   "claim",
+  "operator",
 ];
 
 function sectionOfWait({ cause, code }: Wait): Section {

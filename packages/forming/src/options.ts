@@ -47,6 +47,9 @@ export interface InstanceOptions<Query, Answer>
   readonly onEnded?: (() => Promise<void>) | undefined;
 }
 
+/** The missing voters may return with writes that nobody else has, so only the user may give those up. */
+const onLossDefault = "stop";
+
 /** `FormingOptions` with the defaults filled in. */
 export interface FormingSettings {
   readonly policy: Policy;
@@ -88,8 +91,9 @@ export function validateInstanceOptions<Query, Answer>(
   options: InstanceOptions<Query, Answer>,
 ): FormingSettings {
   const { expect = 3, mayFound = true, zone = "", host = "", dataDirLasts = false } = options;
-  const { onLoss = "auto", lossWaitMs = 60_000, onForming = () => {} } = options;
-  const { leaveWaitMs = times.leave } = options;
+  const { lossWaitMs = 60_000, leaveWaitMs = times.leave, onForming = () => {} } = options;
+  // Processes that share their folders have no instance elsewhere that could return with later writes.
+  const { onLoss = options.pool === undefined ? onLossDefault : "auto" } = options;
   if (!isSafe(expect) || expect < 1 || expect > instanceCountMax / 2) {
     refuse(`expect must be an integer from 1 to ${instanceCountMax / 2}: got ${shown(expect)}`);
   }
@@ -104,7 +108,7 @@ export function validateInstanceOptions<Query, Answer>(
     refuse(`dataDirLasts must be true or false: got ${shown(dataDirLasts)}`);
   }
   if (onLoss !== "auto" && onLoss !== "stop" && onLoss !== "continue") {
-    refuse(`onLoss must be "stop" or "continue", or be left out: got ${shown(onLoss)}`);
+    refuse(`onLoss must be "stop", "auto" or "continue": got ${shown(onLoss)}`);
   }
   if (typeof onForming !== "function") {
     refuse(`onForming must be a function: got ${shown(onForming)}`);

@@ -16,7 +16,14 @@ export async function group(chosen: Options = {}) {
   const add = (more: Options = {}): Process => {
     const backupTarget = new MemoryTarget(target.files);
     const one = at(
-      world.add(1, { backupTarget, lossWaitMs, backupIntervalMs: 2000, ...chosen, ...more }),
+      world.add(1, {
+        backupTarget,
+        onLoss: "auto",
+        lossWaitMs,
+        backupIntervalMs: 2000,
+        ...chosen,
+        ...more,
+      }),
       0,
     );
     ways.set(one, backupTarget);

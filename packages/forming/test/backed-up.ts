@@ -9,7 +9,7 @@ export function backedUp() {
   return {
     world: new World(),
     target: backupTarget,
-    options: { backupTarget, backupIntervalMs, lossWaitMs: 9000 },
+    options: { backupTarget, backupIntervalMs, onLoss: "auto", lossWaitMs: 9000 } as const,
   };
 }
 

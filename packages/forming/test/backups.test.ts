@@ -184,7 +184,8 @@ describe("leaving", () => {
     "instances that wait for a replacement go on saving, since they may be killed",
     async () => {
       const { world, target } = backedUp();
-      const all = await world.joined(3, { backupTarget: target, expectsReplacements: true });
+      const options = { backupTarget: target, onLoss: "auto" } as const;
+      const all = await world.joined(3, { ...options, expectsReplacements: true });
       for (const { instance } of all) {
         instance.evict();
         void instance.leave();
@@ -193,7 +194,7 @@ describe("leaving", () => {
       await world.write(all[0], "a");
       await world.run(2000);
       for (const { pid } of all) world.kill(pid);
-      expect(await world.read((await world.joined(3, { backupTarget: target }))[0])).toBe("a");
+      expect(await world.read((await world.joined(3, options))[0])).toBe("a");
     },
   );
 

@@ -16,7 +16,9 @@ async function tried(target: MemoryTarget, pattern: RegExp): Promise<MemoryTarge
     new Map([...target.files].filter(([name]) => pattern.test(name))),
   );
   const elsewhere = new World();
-  await elsewhere.leave(await elsewhere.joined(1, { backupTarget, lossWaitMs, expect: 1 }));
+  await elsewhere.leave(
+    await elsewhere.joined(1, { backupTarget, onLoss: "auto", lossWaitMs, expect: 1 }),
+  );
   return backupTarget;
 }
 
@@ -79,7 +81,7 @@ test("a group and one that was seeded from its backup meet, and both keep their 
 longTest("a target for each voter is no arbiter, whoever has led", async () => {
   const world = new World();
   const all = [1, 2, 3].flatMap(() =>
-    world.add(1, { backupTarget: new MemoryTarget(), lossWaitMs }),
+    world.add(1, { backupTarget: new MemoryTarget(), onLoss: "auto", lossWaitMs }),
   );
   await world.until(() => all.every((one) => one.replica), 100);
   for (const replica of all.map(replicaOf)) {

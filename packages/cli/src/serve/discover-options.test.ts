@@ -96,7 +96,7 @@ test("an instance is told what to ignore, and what to do at a loss, by variables
     forming: { ignore: "127.0.0.2:7001", onLoss: "stop" },
   });
   expect(settled("--ignore 127.0.0.3:7001 --on-loss auto", variables)).toMatchObject({
-    forming: { ignore: "127.0.0.3:7001", onLoss: undefined },
+    forming: { ignore: "127.0.0.3:7001", onLoss: "auto" },
   });
 });
 
@@ -119,7 +119,7 @@ test.each([
   [`${fixed} --no-may-found`, {}, "--no-may-found needs --discover"],
   ["--discover local --learner", {}, "--learner is for fixed members"],
   ["--discover local", { HTTP: "8001" }, "QUORATE_HTTP is invalid"],
-  ["--discover local", { ON_LOSS: "go" }, "QUORATE_ON_LOSS must be auto, stop or continue"],
+  ["--discover local", { ON_LOSS: "go" }, "QUORATE_ON_LOSS must be stop, auto or continue"],
   ["--discover local", { SECRET: "a", SECRET_FILE: "b" }, "not both"],
 ])("serve refuses %j with %j", (line, variables, message) => {
   expect(() => settled(line, variables)).toThrow(message);

@@ -61,9 +61,9 @@ function discoverFlags(): Option[] {
     ),
     option(
       "--on-loss <choice>",
-      "when a majority is gone: stop, continue and accept a loss of writes, or continue only if " +
-        "the backup target shows that it has stopped (default: auto)",
-    ).choices(["auto", "stop", "continue"]),
+      "when a majority is gone: stop until it is back, or accept a loss of writes and continue, with auto " +
+        "only if the backup target shows that it has stopped (default: stop)",
+    ).choices(["stop", "auto", "continue"]),
     option(
       "--loss-wait-ms <ms>",
       "how long to wait for a lost majority before continuing: longer than any lease (default: 60000)",

@@ -114,6 +114,7 @@ async function startWithTarget(
     discover,
     secret,
     backup: join(directory, target),
+    onLoss: "auto" as const,
     lossWaitMs: 5000,
     backupIntervalMs: 1000,
   };

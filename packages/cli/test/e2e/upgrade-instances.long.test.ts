@@ -31,10 +31,12 @@ async function namesOf(group: Instances, context: TestContext) {
 
 const withBackups = new Map(earlierPrograms("QUORATE_BACKUP"));
 
-// The first two settings have both ways to meet, and a group with and without a target. The third only
-// combines those anew, so one release is enough for it.
+// Two settings have both ways to meet, and a group with and without a target. One release is enough for the
+// others. Up to 0.9.0, the default of `onLoss` was `auto`, so without that setting the instances differ in it.
 const cases = Object.entries({
   "a name, with a target,": earlierPrograms("QUORATE_DISCOVER"),
+  "a name, with a target and the default of onLoss,":
+    programsOfSecondTier("QUORATE_DISCOVER").slice(-1),
   "a list": programsOfSecondTier("QUORATE_DISCOVER"),
   "a name": programsOfSecondTier("QUORATE_DISCOVER").slice(-1),
 }).flatMap(([setting, programs]) =>
@@ -47,6 +49,9 @@ async function targetOf({ directory }: Instances): Promise<Record<string, string
   await mkdir(QUORATE_BACKUP);
   return { QUORATE_BACKUP, QUORATE_BACKUP_INTERVAL_MS: "2000", QUORATE_LOSS_WAIT_MS: "10000" };
 }
+
+/** The step that keeps the arbiter through an upgrade. 0.3.0, which has no backups, refuses this value. */
+const withArbiter = { QUORATE_ON_LOSS: "auto" };
 
 function namesThree({ forming }: NodeStatus): boolean {
   return forming?.arbiter?.kind === "target" && forming.arbiter.voters.length === 3;
@@ -123,7 +128,9 @@ test.for(cases)(
     const group = await Instances.prepare(context);
     const { discoverBy, list } = await namesOf(group, context);
     const hasTarget = setting.includes("target");
+    const hasArbiter = hasTarget && !setting.includes("default") && withBackups.has(commit);
     const env = {
+      ...(hasArbiter && withArbiter),
       ...(setting !== "a list" && discoverBy("peers.test")),
       ...(hasTarget && (await targetOf(group))),
     };
@@ -147,7 +154,8 @@ test.for(cases)(
     await lead(2);
     await replace(3, 4, present);
     await replace(1, 3, present);
-    if (hasTarget) await group.status(2, namesThree).then(saved);
+    if (hasArbiter) await group.status(2, namesThree);
+    if (hasTarget) await saved();
 
     // The whole group goes back, with new and with old directories, and is then upgraded again.
     for (const version of withBackups.has(commit) ? [earlier, present] : []) {
@@ -160,7 +168,7 @@ test.for(cases)(
       await replace(1, 4, version);
       if (hasTarget) await saved();
     }
-    if (hasTarget) await group.status(2, namesThree);
+    if (hasArbiter) await group.status(2, namesThree);
 
     await Promise.all([load.stop(), kept.stop()]);
     const last = [...running.keys()];
@@ -184,7 +192,7 @@ test.for([...withBackups])(
   async ([, packed], context) => {
     const [earlier, present] = [{ program: await unpack(packed) }, {}];
     const group = await Instances.prepare(context);
-    const env = { ...(await targetOf(group)), QUORATE_EXPECT: "1" };
+    const env = { ...(await targetOf(group)), ...withArbiter, QUORATE_EXPECT: "1" };
     const lives = [
       [earlier, "SIGKILL"],
       [present, "SIGKILL"],

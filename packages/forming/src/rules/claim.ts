@@ -92,13 +92,8 @@ export function rightTo(claim: WatchedClaim, contender: Contender, view: View): 
     return { kind: "right", isProven: false };
   }
   if (isOrdered) return held(claim, claim.holdMs - claim.forMs);
-  if (policy.waits || claim.lease?.waits === true) {
-    return claimWait(
-      `the group ${shortOrigin(claim.origin)} has not released the backup target, and ` +
-        "QUORATE_ON_LOSS=stop or QUORATE_DATA_DIR_LASTS forbids replacing it, or its instances had " +
-        "different targets. Start its voters again with their data directories",
-    );
-  }
+  const waits = policy.waits || claim.lease?.waits === true;
+  if (waits && !hasStandingOrder(contender.own, view)) return reservedForOperator(claim);
   const leftMs = lapsesInMs(claim, policy);
   if (leftMs > 0) return held(claim, leftMs);
   if (claim.promisedMs === undefined) {
@@ -106,6 +101,30 @@ export function rightTo(claim: WatchedClaim, contender: Contender, view: View): 
   }
   const confirmedMs = driftFactor * times.confirmation - claim.promisedMs;
   return confirmedMs > 0 ? held(claim, confirmedMs) : { kind: "right", isProven: true };
+}
+
+/** Whether this instance, or one in sight, was started with `onLoss: "continue"` or has been given the order. */
+export function hasStandingOrder(own: Announcement, view: View): boolean {
+  return [own, ...announcementsIn(view)].some(({ continues }) => continues);
+}
+
+/** The wait for a claim that only an order can take. The claim records that, so `auto` would come too late. */
+function reservedForOperator({ origin, holdMs, forMs }: WatchedClaim): Wait {
+  const group = `the group ${shortOrigin(origin)}`;
+  if (forMs < holdMs) {
+    return claimWait(
+      `${group} has lately used the backup target. If it is still running, let the instances reach one ` +
+        "another's port. Otherwise start its voters again with their data directories",
+      "held",
+    );
+  }
+  return claimWait(
+    `${group} has not released the backup target, and its voters may have writes that nobody else has. ` +
+      "Only a person may give those up, because QUORATE_ON_LOSS is or was stop, which is the default, " +
+      "QUORATE_DATA_DIR_LASTS is or was set, or its instances had different targets. To lose nothing, " +
+      "start its voters again with their data directories",
+    "operator",
+  );
 }
 
 /** Returns why the group of a lapsed claim may still be running, although no voter has promised anything. */

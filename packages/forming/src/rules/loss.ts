@@ -3,6 +3,7 @@
 import { none, punctuated } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
 import {
+  hasStandingOrder,
   lapsesInMs,
   names,
   type NewestBackup,
@@ -80,7 +81,11 @@ export function withCommand(wait: Wait): Wait {
   const command =
     'If the other instances are gone for good, run "npx --no-install quorate continue" in any instance, which shows ' +
     "what may be lost";
-  return { ...wait, reason: `${punctuated(wait.reason)} ${command}` };
+  const setting =
+    wait.cause === "operator"
+      ? ". If you cannot run a command there, start one more instance with QUORATE_ON_LOSS=continue"
+      : "";
+  return { ...wait, reason: `${punctuated(wait.reason)} ${command}${setting}` };
 }
 
 /** Whether a person has given the command to this instance, or to one in sight. */
@@ -238,7 +243,7 @@ function lookingMs(others: readonly Announcement[], { expect, holdMs }: Policy):
 /** Returns for how long the best log must have been without a leader until an order takes effect. */
 function orderDueMs(own: Announcement, { lossWaitMs }: Policy, view: View): number {
   if (isOrderedIn(own, view)) return times.step;
-  return [own, ...announcementsIn(view)].some(({ continues }) => continues) ? lossWaitMs : Infinity;
+  return hasStandingOrder(own, view) ? lossWaitMs : Infinity;
 }
 
 /** Returns the round for which this instance should make its promise now, if any. */
@@ -310,7 +315,8 @@ function explained(wait: Wait, own: Announcement, log: MemberAnnouncement, view:
   const usual = own.member === undefined ? "leaderless" : "no-majority";
   // A wait that outlasts the claim is news, and gets a warning of its own.
   const isUsual = wait.cause === "held" || wait.cause === "no-majority";
-  return withCommand(waitFor(isUsual ? usual : "claim", 5000, reason));
+  const lasting = wait.cause === "operator" ? wait.cause : "claim";
+  return withCommand(waitFor(isUsual ? usual : lasting, 5000, reason));
 }
 
 function deferralTo({ address }: Announcement): Wait {

@@ -59,8 +59,10 @@ function arbiterOf(options: PolicyOptions): Pick<Policy, "kind" | "noArbiter"> {
   const { hasPool, hasTarget, onLoss, dataDirLasts } = options;
   if (hasPool) return { kind: "folders", noArbiter: undefined };
   if (onLoss === "continue") return { kind: "order", noArbiter: "QUORATE_ON_LOSS is continue" };
-  if (onLoss === "stop") return { kind: "nothing", noArbiter: "QUORATE_ON_LOSS is stop" };
   if (dataDirLasts) return { kind: "nothing", noArbiter: "QUORATE_DATA_DIR_LASTS is set" };
   if (!hasTarget) return { kind: "nothing", noArbiter: "it has no backup target" };
+  if (onLoss === "stop") {
+    return { kind: "nothing", noArbiter: "QUORATE_ON_LOSS is stop, which is the default" };
+  }
   return { kind: "target", noArbiter: undefined };
 }

@@ -261,7 +261,7 @@ test.each<[string, MemberAnnouncement, Loss, View]>([
   ["wait: claim", ahead, lapsed(), missing([a, b])],
   ["continue", ahead, lapsed(), viewOf([a, b])],
   ["wait: no-majority", ahead, lapsed({ lease: { ...lease, isTested: false } }), viewOf([a, b])],
-  ["wait: claim", survivor, lapsed({}, {}, { onLoss: "stop" }), viewOf([a, b])],
+  ["wait: operator", survivor, lapsed({}, {}, { onLoss: "stop" }), viewOf([a, b])],
   ["continue with proof", survivor, lapsed(released), missing()],
   ["wait: unfinished", member("m", { leaderlessMs: 9000 }), lapsed(released), missing()],
   // The successor has died, before or after its first backup.
@@ -322,8 +322,9 @@ test.each<[string, Loss, View]>([
   ["wait: silent", lapsed(), missing([b, c])],
   ["restore with proof", lapsed(promised), missing()],
   ["wait: better", lapsed(promised), missing([survivor])],
-  ["wait: claim", lapsed({}, {}, { dataDirLasts: true }), viewOf([b, c])],
-  ["wait: claim", lapsed({ lease: { ...lease, waits: true } }), viewOf([b, c])],
+  ["wait: operator", lapsed({}, {}, { dataDirLasts: true }), viewOf([b, c])],
+  ["wait: operator", lapsed({ lease: { ...lease, waits: true } }), viewOf([b, c])],
+  ["restore", lapsed({ lease: { ...lease, waits: true } }), viewOf([b, { ...c, continues: true }])],
   ["wait: forbidden", lapsed({}, {}, { mayFound: false }), viewOf([b, c])],
   [
     "restore",

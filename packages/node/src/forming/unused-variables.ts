@@ -95,7 +95,7 @@ export function warnOfUnreadVariables(caller: string, options: object): void {
   const remedy = "Pass such settings as options, or use defaultStore, which reads the variables";
   warnOfUnusedVariables(caller, remedy, (name, text) => {
     const value = given.get(optionFor(name));
-    if (value === undefined) return name === "ON_LOSS" && text === "auto";
+    if (value === undefined) return name === "ON_LOSS" && text === "stop";
     if (name === "SECRET_FILE" || name === "JOIN") return true;
     if (typeof value === "boolean") return value === booleanOf(text);
     if (typeof value === "number") return value === Number(text);

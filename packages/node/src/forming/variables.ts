@@ -52,7 +52,7 @@ export function discoverOptionsIn(
     zone: valueOf("ZONE"),
     host: valueOf("HOST"),
     dataDirLasts: flag("DATA_DIR_LASTS"),
-    onLoss: choice("ON_LOSS", { auto: undefined, stop: "stop", continue: "continue" } as const),
+    onLoss: choice("ON_LOSS", { stop: "stop", auto: "auto", continue: "continue" } as const),
     lossWaitMs: number("LOSS_WAIT_MS"),
     leaveWaitMs: number("LEAVE_WAIT_MS"),
     backup: valueOf("BACKUP"),

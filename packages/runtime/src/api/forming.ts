@@ -46,14 +46,21 @@ export interface FormingOptions {
   readonly dataDirLasts?: boolean | undefined;
 
   /**
-   * What to do when a majority of the voters is gone: `stop` until it is back, or `continue` after
-   * `lossWaitMs` as a new group, from the best log that is left. Continuing can lose acknowledged
-   * writes.
+   * What to do when a majority of the voters is gone, or all instances were killed and their directories are
+   * lost:
    *
-   * @default the group continues only if its `backup` target shows that the majority has stopped, and no
-   * directory is said to last. Without a target, it waits for the majority or for `quorate continue`
+   * - `stop` waits until the voters are back with their directories, or until a person runs
+   *   `quorate continue`. No acknowledged write is given up without that command.
+   * - `auto` goes on as a new group, from the newest log or backup that is left, once the `backup` target shows
+   *   that the majority has stopped. Without a target, or with `dataDirLasts`, it acts as `stop`.
+   * - `continue` goes on after `lossWaitMs` even without a target, so that two groups may run at once.
+   *
+   * `auto` and `continue` can lose acknowledged writes. Choose `auto` before a loss, since the target records
+   * the choice.
+   *
+   * @default "stop". Processes with `discover: "local"` always continue from their shared directory
    */
-  readonly onLoss?: "stop" | "continue" | undefined;
+  readonly onLoss?: "stop" | "auto" | "continue" | undefined;
 
   /**
    * How long an instance must be without a leader before it continues as a new group, in

@@ -23,7 +23,7 @@ import { settle } from "../../src/whole/platform/episodes/steps.ts";
 import type { Platform } from "../../src/whole/platform/platform.ts";
 import { followersOf, formed, poll, warningsOf, writesWithin } from "../platforms.ts";
 
-const target = { backupIntervalMs: 10_000 } as const;
+const target = { backupIntervalMs: 10_000, onLoss: "auto" } as const;
 const stopping = { ...target, onLoss: "stop" } as const;
 const withAndWithout = [
   ["with a target", target],
@@ -93,7 +93,7 @@ for (const [what, options] of withAndWithout) {
 }
 
 for (const [what, options] of [
-  ["by default", target],
+  ["with auto", target],
   ["with stop", stopping],
 ] as const) {
   longTest(
@@ -113,7 +113,7 @@ longTest("40: with stop, a group that is cut off from everything is not replaced
 });
 
 longTest(
-  "40: by default it is replaced, gives way, and leaves its state in the target",
+  "40: with auto it is replaced, gives way, and leaves its state in the target",
   async () => {
     const platform = await service(target);
     const old = platform.running;

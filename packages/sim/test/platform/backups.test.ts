@@ -17,7 +17,7 @@ async function backedUp(
 ): Promise<Platform> {
   const platform = await formed(3, {
     ...plan,
-    options: { backupIntervalMs, lossWaitMs: 20_000, ...plan.options },
+    options: { backupIntervalMs, onLoss: "auto", lossWaitMs: 20_000, ...plan.options },
   });
   await platform.pass(6000);
   return platform;

@@ -59,7 +59,7 @@ longTest("31: a majority that is dropped, and whose name server fails, serves on
 longTest(
   "31: a learner does not take over from a group that has only lost its target",
   async () => {
-    const platform = await formed(4, { options: { backupIntervalMs: 10_000 } });
+    const platform = await formed(4, { options: { backupIntervalMs: 10_000, onLoss: "auto" } });
     const apart = platform.voters;
     await partition(platform, { ...calm, apart, target: ["refusing", apart], startCount: 2 });
     await platform.heal();

@@ -27,7 +27,7 @@ import { followersOf, formed } from "../platforms.ts";
 
 type Episode = (platform: Platform) => Promise<void>;
 
-const plan = { options: { backupIntervalMs: 10_000 }, taskBlockMs: 0 } as const;
+const plan = { options: { backupIntervalMs: 10_000, onLoss: "auto" }, taskBlockMs: 0 } as const;
 
 /** The group outlasts `mistake` with all its writes. Its target then lets a single survivor take over. */
 async function expectHarmless(mistake: Episode): Promise<void> {
@@ -76,7 +76,7 @@ longTest("47: with a target for each machine, only the majority serves in a part
 );
 
 test("47: an emptied target gets a backup long before the next is due", async () => {
-  const platform = await formed(3, { options: { backupIntervalMs: 3_600_000 } });
+  const platform = await formed(3, { options: { backupIntervalMs: 3_600_000, onLoss: "auto" } });
   await emptyTarget(platform);
   expect(platform.backupTarget.backupNames).toHaveLength(1);
 });

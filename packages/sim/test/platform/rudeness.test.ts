@@ -14,7 +14,7 @@ import {
 import type { Platform } from "../../src/whole/platform/platform.ts";
 import { followersOf, formed, warningsOf } from "../platforms.ts";
 
-const options = { backupIntervalMs: 60_000 };
+const options = { backupIntervalMs: 60_000, onLoss: "auto" } as const;
 
 /** Runs `episode`, and returns whether the group has had its majority throughout. */
 async function servesThrough(

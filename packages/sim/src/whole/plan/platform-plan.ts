@@ -131,7 +131,7 @@ export function hasTarget({ options }: PlatformPlan): boolean {
 
 /** Whether the backup target decides who carries on after the loss of a majority. */
 export function hasArbiter(plan: PlatformPlan): boolean {
-  return hasTarget(plan) && !keepsVotes(plan) && plan.options.onLoss === undefined;
+  return hasTarget(plan) && !keepsVotes(plan) && plan.options.onLoss === "auto";
 }
 
 /** A platform that does nothing wrong, for three members whose application does nothing. */
@@ -198,7 +198,7 @@ export function platformPlanShape(membership: Membership): Shape<PlatformPlan> {
     options: objectWith<FormingOptions>({
       expect: optional(positive),
       dataDirLasts: optional(flag),
-      onLoss: optional(oneOf("stop", "continue")),
+      onLoss: optional(oneOf("stop", "auto", "continue")),
       lossWaitMs: optional(whole),
       backupIntervalMs: optional(integerFrom(1000)),
     }),
@@ -276,7 +276,9 @@ export function drawPlatformPlan(seed: number, membership: Membership): Platform
   };
   if (isFixed) return { ...plan, ...platformDefaultsFor(plan) };
   const misled = withMisleading(new Draw(seed, 60), withBackups(new Draw(seed, 58), plan));
-  const mistaken = withMistake(new Draw(seed, 61), { ...misled, ...platformDefaultsFor(misled) });
+  // Most groups may continue by themselves, which is the harder case for safety.
+  const chosen: PlatformPlan = { ...misled, options: { onLoss: "auto", ...misled.options } };
+  const mistaken = withMistake(new Draw(seed, 61), { ...chosen, ...platformDefaultsFor(chosen) });
   return withTroubledDeploy(new Draw(seed, 71), mistaken);
 }
 

@@ -28,7 +28,8 @@ export async function surgeByKills(platform: Platform): Promise<void> {
   const { draw, plan, running: old } = platform;
   await platform.ready(platform.start(old.length));
   platform.kill(old, draw.pick(["kill", "power"]));
-  if (keepsVotes(plan) || plan.options.onLoss === "stop") await restartInTurn(platform, old);
+  const { onLoss = "stop" } = plan.options;
+  if (keepsVotes(plan) || onLoss === "stop") await restartInTurn(platform, old);
   else await recover(platform);
 }
 
