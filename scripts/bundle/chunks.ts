@@ -20,7 +20,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   // Those of them that `quorate put` does without.
   limits: /\/(model\/limits|api\/(duration|version))\./,
   "runtime-clients":
-    /\/runtime\/src\/(api\/state-machine|options\/schema|time\/(alerts|guarded|wait-queue))\./,
+    /\/runtime\/src\/(api\/(finding|state-machine)|options\/schema|time\/(alerts|guarded|wait-queue))\./,
   runtime: /packages\/(runtime|forming)\/src\/index\./,
   // Apart from all that needs Node.js, since the simulator runs the store in browsers too.
   "store-front":

@@ -199,7 +199,7 @@ describe("a project that installs the tarball of quorate", () => {
     const chunk = readdirSync(dist).find((name) => /^store-client-.*\.cjs$/.test(name)) ?? "";
     const hasReplica = (name: string): boolean =>
       loadedWith(dist, name).some((text) => text.includes("ReplicaLoop"));
-    expect([chunk, "clients.cjs", "index.cjs"].filter(hasReplica)).toEqual(["index.cjs"]);
+    expect([chunk, "client.cjs", "index.cjs"].filter(hasReplica)).toEqual(["index.cjs"]);
   });
 
   test("loads etcd's API only when asked", () => {

@@ -85,7 +85,7 @@ async function checkSizes(parent: string, limits: readonly SizeLimit[]): Promise
     const files = scriptsIn(folder);
     assert.deepEqual(files, ["esbuild.mjs", "rollup.mjs", "webpack.cjs"]);
     for (const file of files) {
-      assert.match(await node(folder, file), /^(function|number|string)\n$/);
+      assert.match(await node(folder, file), /^(function|number|string|symbol)\n$/);
       const { size } = statSync(join(folder, file));
       if (size >= bytesMax) tooLarge.push(`${name} of ${specifier} has ${size} bytes in ${file}`);
     }
