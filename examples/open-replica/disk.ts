@@ -16,7 +16,7 @@ export function folderDisk(folder: string): Disk {
   return {
     opensTwice: true,
     list: () => fs.readdir(folder).catch(failed),
-    create: (name) => fs.open(join(folder, name), "wx+").then(fileOf, fullOrFailed),
+    create: (name) => fs.open(join(folder, name), "wx+", 0o600).then(fileOf, fullOrFailed),
     open: (name) => fs.open(join(folder, name), "r+").then(fileOf, failed),
     rename: (from, to) => fs.rename(join(folder, from), join(folder, to)).catch(fullOrFailed),
     remove: (name) => fs.unlink(join(folder, name)).catch(failed),

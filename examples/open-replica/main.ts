@@ -12,7 +12,7 @@ const addresses = new Map([
 
 async function open(id: number) {
   const folder = `data/${id}`;
-  await mkdir(folder, { recursive: true });
+  await mkdir(folder, { recursive: true, mode: 0o700 });
   let count = 0;
   return openReplica({
     id,

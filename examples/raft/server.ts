@@ -28,6 +28,7 @@ if (![...addresses.values()].every((each) => /^.+:\d+$/.test(each))) {
 if (address === undefined) throw new Error(`--cluster has no address for --id ${id}`);
 if (!(snapshotEvery >= 1)) throw new Error("--snapshot-every must be at least 1");
 
+process.umask(0o077); // Other users of the machine must not read the files that SQLite creates.
 mkdirSync(values.data, { recursive: true });
 const texts = new Texts();
 const driver = new Driver({

@@ -110,7 +110,7 @@ export class DatabaseFiles {
   }
 
   #open(): Database.Database {
-    mkdirSync(this.#folder, { recursive: true });
+    mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
     const names = readdirSync(this.#folder).filter((name) => /^\d+\.db$/.test(name));
     this.#number = Math.max(0, ...names.map((name) => Number.parseInt(name, 10)));
     const database = new Database(this.#path());

@@ -235,7 +235,7 @@ export const floorPlan: FloorPlan = {
       "holds the `Network` port over TCP, which dials, accepts, shakes hands and queues frames.",
     "disk/":
       "holds the `Disk` port over files, and decides which thread makes its calls. " +
-      "It also has the lock of a data directory, and the sockets of members in it.",
+      "It also has the lock of a data directory, the modes and owners of its files, and the sockets of members in it.",
     "tracing/": "makes spans for OpenTelemetry.",
     "replica/":
       "joins the runtime with these adapters, in a member with a " +

@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { createServer, request as requestOnward } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -239,6 +239,7 @@ longTest(
     expect([saved.exit.status, saved.stderr]).toEqual([0, ""]);
     const index = Number(/: index (\d+), 1 keys, verified/.exec(saved.stdout)?.[1]);
     expect(index).toBeGreaterThan(1);
+    expect((await stat(file)).mode & 0o777).toBe(process.platform === "win32" ? 0o666 : 0o600);
     const twice = await runHere(["snapshot", "save", file, ...client]);
     expect([twice.exit.status, twice.stdout]).toEqual([2, ""]);
     expect(twice.stderr).toContain(`${file} already exists`);

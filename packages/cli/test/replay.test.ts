@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freeRange, startReplica } from "@quorate/node";
@@ -133,6 +133,8 @@ longTest(
     expect([some.exit.status, some.stderr]).toEqual([0, ""]);
     expect(replica.flight).toHaveLength(5 * 1024 * 1024);
     expect(Buffer.compare(await readFile(join(directory, "some.qfr")), replica.flight)).toBe(0);
+    const { mode } = await stat(join(directory, "some.qfr"));
+    expect(mode & 0o777).toBe(process.platform === "win32" ? 0o666 : 0o600);
     const again = await ask("some.qfr");
     expect([again.exit.status, again.stderr]).toEqual([2, expect.stringContaining("EEXIST")]);
     await server.close();

@@ -14,9 +14,10 @@ export {
   findHolder,
   lockDirectory,
 } from "./disk/directory-lock.ts";
-export { NodeDisk, openNodeDisk } from "./disk/disk.ts";
+export { NodeDisk, openDirectory, openNodeDisk } from "./disk/disk.ts";
 export { type FlightRecordResult, writeFlightRecord } from "./disk/flight-files.ts";
 export { connectInDirectory, listenInDirectory } from "./disk/member-sockets.ts";
+export { privateFileMode, writePrivateFile } from "./disk/private-files.ts";
 export { orTemporary, temporaryFor } from "./disk/temporary-directory.ts";
 export { askInDirectory, type ControlReport, decodeControlAnswer } from "./forming/control.ts";
 export {

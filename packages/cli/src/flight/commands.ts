@@ -1,4 +1,5 @@
 import { open, rm } from "node:fs/promises";
+import { privateFileMode } from "@quorate/node";
 import { type Command, Option } from "commander";
 import { withClient } from "../shell/client.ts";
 import { dataDirError } from "../shell/data-dir-error.ts";
@@ -46,7 +47,7 @@ export function addFlight(program: Command, done: Done): void {
 
 /** Copies the recent inputs of one node's core to the new file `path`. */
 async function flightRecordCommand(path: string, given: ClientOfOneSettings): Promise<number> {
-  const file = await open(path, "wx").catch((error: unknown) => {
+  const file = await open(path, "wx", privateFileMode).catch((error: unknown) => {
     throw error instanceof Error ? new CommandError(error.message) : error;
   });
   try {

@@ -1,8 +1,8 @@
-import { readFile, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import type { NodeId } from "@quorate/core";
-import { type Address, openNodeDisk } from "@quorate/node";
+import { type Address, openDirectory, writePrivateFile } from "@quorate/node";
 import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError } from "../shell/exit-status.ts";
 
@@ -116,12 +116,12 @@ export async function claimDataDir(dataDir: string, nodeCount: number): Promise<
   const path = join(dataDir, "cluster.json");
   const wanted = `${JSON.stringify({ nodes: nodeCount })}\n`;
   try {
-    await openNodeDisk(dataDir);
+    await openDirectory(dataDir);
   } catch (error) {
     throw dataDirError(error, ["storage_failed"]);
   }
   try {
-    await writeFile(path, wanted, { flag: "wx" });
+    await writePrivateFile(path, wanted, { flag: "wx" });
   } catch (error) {
     if (!isSystemError(error)) throw error;
     if (error.code !== "EEXIST") throw new CommandError(`cannot use ${dataDir}: ${error.message}`);

@@ -5,8 +5,9 @@ import { type NodeId, RaftError } from "@quorate/core";
 import {
   type Address,
   formatAddress,
-  openNodeDisk,
+  openDirectory,
   openSnapshotArchive,
+  privateFileMode,
   restoreSnapshot,
   type SnapshotArchive,
 } from "@quorate/node";
@@ -52,7 +53,7 @@ export async function snapshotSaveCommand(
       await archive.close();
       await rename(part, path);
       // Makes the name durable.
-      await (await openNodeDisk(dirname(path))).syncDirectory();
+      await (await openDirectory(dirname(path))).syncDirectory();
       const { index, term, contentBytes: bytes } = archive.info;
       tell({ index, term, bytes });
       print(`saved to ${path}: index ${index}, ${store?.keyCount ?? "unknown"} keys, verified`);
@@ -232,7 +233,7 @@ async function writeFile(
   path: string,
   fill: (take: (chunk: Uint8Array) => Promise<void>) => Promise<unknown>,
 ): Promise<void> {
-  const file = await open(path, "wx");
+  const file = await open(path, "wx", privateFileMode);
   try {
     await fill(async (chunk) => {
       for (let rest = chunk; rest.length > 0;) {

@@ -1,9 +1,10 @@
 import { resolve } from "node:path";
 import type { AbortSignalLike } from "@quorate/runtime";
 import { lockDirectory } from "./directory-lock.ts";
-import { openNodeDisk } from "./disk.ts";
+import { openDirectory } from "./disk.ts";
 import { hideFromGit } from "./git-ignore.ts";
 import { checkNotOfHost } from "./host-directory.ts";
+import { restrictData } from "./private-files.ts";
 
 /** A directory that exists, and that only this process uses until `release`. */
 export interface ClaimedDirectory {
@@ -14,16 +15,17 @@ export interface ClaimedDirectory {
 }
 
 /**
- * Creates the directory of a replica if it is missing, and locks it. Rejects with `invalid_options` if it
- * belongs to a host, and otherwise as `lockDirectory` does.
+ * Creates the directory of a replica if it is missing, locks it, and makes its data private. Rejects with
+ * `wrong_identity` if it belongs to a host, and otherwise as `lockDirectory` does.
  */
 export async function claimDirectory(
   path: string,
   signal: AbortSignalLike | undefined,
 ): Promise<ClaimedDirectory> {
   await checkNotOfHost(path);
-  await openNodeDisk(path);
+  await openDirectory(path);
   await hideFromGit(path);
   const lock = await lockDirectory(path, signal);
+  await restrictData(path);
   return { path: resolve(path), release: () => lock.release() };
 }

@@ -1,6 +1,7 @@
 import { lstat, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { systemCode } from "../system/system-code.ts";
+import { numberedName } from "./data-names.ts";
 
 /** The data directory unless another is named, relative to the working directory. */
 export const defaultDataDir = "quorate-data";
@@ -14,7 +15,7 @@ export async function numberedFoldersIn(root: string): Promise<string[] | undefi
   const names = await readdir(root).catch(() => undefined);
   if (names === undefined) return undefined;
   const paths = names
-    .filter((name) => /^[1-9]\d*$/.test(name))
+    .filter((name) => numberedName.test(name))
     .toSorted((a, b) => Number(a) - Number(b))
     .map((name) => join(root, name));
   // A folder that cannot be examined may still have a log, so only what is certainly none is left out.

@@ -19,6 +19,8 @@ import {
   poolWatch,
 } from "./file-calls.ts";
 import { listDirectory } from "./listing.ts";
+import { giveTo, giveToDirectoryOwner, otherOwnerOf, type Owner } from "./owner.ts";
+import { makePrivateFolder, privateFileMode, restrictData } from "./private-files.ts";
 import { SegmentFile } from "./segment-file.ts";
 import { newRescueName, savedFileAt, writeSnapshotFile } from "./snapshot-file.ts";
 
@@ -26,10 +28,20 @@ import { newRescueName, savedFileAt, writeSnapshotFile } from "./snapshot-file.t
  * Opens `directory` as a disk, and creates it durably if it is missing. Regular files whose names start with
  * a letter or digit belong to the disk; anything else in the directory is left alone.
  *
+ * Only this user can read the files that the disk creates, and the directory if it is new. The files of a log
+ * that is already there become private too.
+ *
  * Fails with `disk_full` or `storage_failed`. Does not lock the directory: give `openReplica` the option
  * `lockDisk: () => lockDirectory(directory)`.
  */
 export async function openNodeDisk(directory: string): Promise<NodeDisk> {
+  const disk = await openDirectory(directory);
+  await restrictData(directory);
+  return disk;
+}
+
+/** Like `openNodeDisk`, but changes no file that is already in `directory`. */
+export async function openDirectory(directory: string): Promise<NodeDisk> {
   const path = resolve(directory);
   const firstCreated = await mkdir(path).catch((error: unknown) => {
     throw storageError(`create the directory ${path}`, error);
@@ -57,6 +69,7 @@ export class NodeDisk implements Disk {
   readonly opensTwice: boolean = true;
   readonly #directory: string;
   #takesDirectWrites: Promise<boolean> | undefined;
+  #otherOwner: Promise<Owner | undefined> | undefined;
 
   /** Use `openNodeDisk`, which also creates the directory. */
   constructor(directory: string) {
@@ -71,9 +84,11 @@ export class NodeDisk implements Disk {
   }
 
   async create(name: string): Promise<DiskFile> {
-    return this.#open(name, "wx+", "create").catch((error: unknown) => {
+    const file = await this.#open(name, "wx+", "create").catch((error: unknown) => {
       throw fatalIfGone(error);
     });
+    await this.giveToOwner(name);
+    return file;
   }
 
   async open(name: string): Promise<DiskFile> {
@@ -124,6 +139,11 @@ export class NodeDisk implements Disk {
     return saveRescued(resolve(this.#directory), write);
   }
 
+  /** Gives the new file `name` to the directory's owner, if root has made it. Never rejects. @internal */
+  protected async giveToOwner(name: string): Promise<void> {
+    await giveTo(await (this.#otherOwner ??= otherOwnerOf(this.#directory)), this.#path(name));
+  }
+
   async #open(name: string, flags: string, verb: string): Promise<DiskFile> {
     const path = this.#path(name);
     const file = await this.#openOn(callsOfFile(name), path, flags, verb);
@@ -166,7 +186,7 @@ export class NodeDisk implements Disk {
 /**
  * Does what `Disk.saveOutside` describes, for a log in `dataDir`, or for the `log` of a host. The file goes
  * beside that directory, unless the directory still exists: it may then be the root of the only volume that
- * outlasts the process. Only the owner may read the file, since the directory may have protected the data.
+ * outlasts the process.
  */
 export async function saveRescued(
   dataDir: string,
@@ -175,7 +195,8 @@ export async function saveRescued(
 ): Promise<SavedFile> {
   const place = (await isDirectory(dataDir)) ? dataDir : dirname(dataDir);
   const path = join(place, newRescueName(dataDir, log));
-  await writeSnapshotFile(path, { openDisk: openNodeDisk, write, mode: 0o600 });
+  await writeSnapshotFile(path, { openDisk: openDirectory, write });
+  await giveToDirectoryOwner(path);
   return savedFileAt(path);
 }
 
@@ -402,7 +423,7 @@ function openDescriptor(
   flags: string | number,
   verb: string,
 ): Promise<number> {
-  return called(calls, "open", [path, flags, 0o644], (error) =>
+  return called(calls, "open", [path, flags, privateFileMode], (error) =>
     storageError(`${verb} ${path}`, error),
   );
 }
@@ -415,7 +436,7 @@ async function mkdir(path: string): Promise<string | undefined> {
   const parent = dirname(path);
   const above = parent === path || (await isDirectory(parent)) ? undefined : await mkdir(parent);
   try {
-    await fs.promises.mkdir(path);
+    await makePrivateFolder(path);
     return above ?? path;
   } catch (error) {
     if (await isDirectory(path)) return above;

@@ -15,6 +15,9 @@ interface FileStats {
   readonly nlink: number;
   readonly dev: number;
   readonly ino: number;
+  readonly mode: number;
+  readonly uid: number;
+  readonly gid: number;
   isFile(): boolean;
 }
 
@@ -36,6 +39,8 @@ interface FileFunctions {
     path: string,
     options: { withFileTypes: boolean },
   ): (string | { name: string; isFile(): boolean })[];
+  access(path: string, mode: number): void;
+  lchown(path: string, uid: number, gid: number): void;
   link(from: string, to: string): void;
   rename(from: string, to: string): void;
   unlink(path: string): void;

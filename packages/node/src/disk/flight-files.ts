@@ -4,11 +4,11 @@ import { asError, type ErrorCode, RaftError } from "@quorate/core";
 import type { Replica } from "@quorate/runtime";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
+import { flightName } from "./data-names.ts";
+import { writePrivateFile } from "./private-files.ts";
 
 /** How many flight records a data directory keeps; the oldest are removed. */
 export const flightFileCountMax = 8;
-
-const fileName = /^flight-([1-9]\d{0,8})\.qfr$/;
 
 /** The outcome of writing the flight record of a replica that failed. */
 export type FlightRecordResult =
@@ -42,7 +42,7 @@ export async function writeFlightRecord(directory: string, record: Uint8Array): 
 async function flightNumbers(directory: string): Promise<number[]> {
   const names = await fs.readdir(directory);
   const numbers = names.flatMap((name) => {
-    const [, digits] = fileName.exec(name) ?? [];
+    const [, digits] = flightName.exec(name) ?? [];
     return digits === undefined ? [] : [Number(digits)];
   });
   return numbers.sort((a, b) => a - b);
@@ -53,7 +53,7 @@ async function writeNext(directory: string, number: number, record: Uint8Array):
   for (let next = number; ; next++) {
     const path = join(directory, nameOf(next));
     try {
-      await fs.writeFile(path, record, { flag: "wx" });
+      await writePrivateFile(path, record, { flag: "wx" });
       return path;
     } catch (error) {
       if (systemCode(error) === "EEXIST") continue;

@@ -1,6 +1,7 @@
-import { readdir, writeFile } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { ignoreError } from "@quorate/core";
+import { writePrivateFile } from "./private-files.ts";
 
 /** The name of the file by which git passes over a directory. */
 export const gitIgnoreName = ".gitignore";
@@ -16,7 +17,7 @@ export async function hideFromGit(directory: string): Promise<void> {
   try {
     if (resolve(directory) === process.cwd()) return;
     if ((await readdir(directory)).some((name) => name !== "lost+found")) return;
-    await writeFile(join(directory, gitIgnoreName), text, { flag: "wx" });
+    await writePrivateFile(join(directory, gitIgnoreName), text, { flag: "wx" });
   } catch (error) {
     // Another process was first, or whatever uses the directory next reports what is wrong with it.
     ignoreError(error);

@@ -1,6 +1,7 @@
 import { join } from "node:path";
+import { orElse } from "@quorate/core";
 import { systemCode } from "../system/system-code.ts";
-import { called, type FileCalls } from "./file-calls.ts";
+import { called, dataCalls, type FileCalls } from "./file-calls.ts";
 
 /** A name in a directory. */
 export interface Listed {
@@ -13,6 +14,11 @@ export interface Listed {
 export async function namesIn(calls: FileCalls, directory: string): Promise<string[]> {
   const found = await called(calls, "readdir", [directory, { withFileTypes: false }]);
   return found.filter((name) => typeof name === "string");
+}
+
+/** The names in the data directory `directory`, or none if it cannot be read. */
+export function namesOrNone(directory: string): Promise<string[]> {
+  return namesIn(dataCalls(), directory).catch(orElse([]));
 }
 
 /**

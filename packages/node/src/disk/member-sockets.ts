@@ -15,6 +15,7 @@ import { messageOf, RaftError } from "@quorate/core";
 import { userId } from "../system/machine.ts";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
+import { giveTo, otherOwnerOf, type Owner } from "./owner.ts";
 import { listenAtPath, openShortPath, type ShortPath } from "./socket-paths.ts";
 
 /** The name of that folder. */
@@ -51,7 +52,8 @@ export async function listenInDirectory(
   const time = Date.now().toString(36).padStart(9, "0");
   const name = `${time}-${process.pid}-${label}-${randomBytes(4).toString("hex")}`;
   const server = net.createServer({ allowHalfOpen: true }, onConnection);
-  await makePrivate(folder);
+  const owner = await otherOwnerOf(directory);
+  await makePrivate(folder, owner);
   const nearby = await addressesIn(folder);
   try {
     for (const other of await namesIn(folder)) {
@@ -60,6 +62,7 @@ export async function listenInDirectory(
     }
     await listenAtPath(server, nearby.of(name));
     if (isWindows()) await fs.writeFile(join(folder, name), "");
+    await giveTo(owner, join(folder, name));
   } catch (error) {
     server.close();
     throw error;
@@ -119,13 +122,14 @@ async function isPrivate(folder: string): Promise<boolean> {
   );
 }
 
-async function makePrivate(folder: string): Promise<void> {
+async function makePrivate(folder: string, owner: Owner | undefined): Promise<void> {
   await fs.mkdir(folder, { mode: 0o700 }).catch((error: unknown) => {
     if (systemCode(error) !== "EEXIST") throw error;
   });
   if (isWindows()) return;
+  await giveTo(owner, folder);
   let found = await fs.lstat(folder);
-  const isOwn = found.isDirectory() && found.uid === userId();
+  const isOwn = found.isDirectory() && [userId(), owner?.uid].includes(found.uid);
   // Kubernetes opens all files of a volume to a group, and a copy may have any mode.
   if (isOwn && (found.mode & 0o077) !== 0) {
     await fs.chmod(folder, 0o700);

@@ -4,7 +4,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { ignoreError, RaftError } from "@quorate/core";
 import { watchFileName } from "@quorate/forming";
 import { despiteReaders } from "./busy-files.ts";
-import { openNodeDisk } from "./disk.ts";
+import { openDirectory } from "./disk.ts";
 import { gitIgnoreName } from "./git-ignore.ts";
 import { socketsFolderName } from "./member-sockets.ts";
 import { storageError } from "../system/storage-error.ts";
@@ -60,7 +60,7 @@ export async function makeInPlace(
     throw error instanceof RaftError ? error : storageError(`make ${path}`, error);
   }
   // Makes the names durable.
-  const directory = await openNodeDisk(path);
+  const directory = await openDirectory(path);
   await directory.syncDirectory();
 }
 
@@ -75,7 +75,7 @@ async function moveFiles(from: string, to: string): Promise<void> {
   const names = (await readdir(from)).sort();
   const logs = names.filter((name) => name.endsWith(".wal")).reverse();
   const [first] = logs.slice(-1);
-  const disk = await openNodeDisk(to);
+  const disk = await openDirectory(to);
   for (const name of [...names.filter((other) => !logs.includes(other)), ...logs]) {
     if (name === first) await disk.syncDirectory();
     await despiteReaders(() => rename(join(from, name), join(to, name)));

@@ -1,9 +1,9 @@
 // A member without a log begins as a new one. If it has had a log before, something is often left of that.
-import { readdir } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { inSection, RaftError } from "@quorate/core";
 import { isRemnant, parseFileName } from "@quorate/wal";
 import { numberedFoldersIn } from "./data-directory.ts";
+import { namesOrNone } from "./listing.ts";
 import { isRescueName, isRescueNameOfFolder } from "./snapshot-file.ts";
 
 /** How many files a warning names. */
@@ -57,14 +57,6 @@ async function rescuedStatesOf(dataDir: string, kind: "fixed" | "instance"): Pro
 /** The part of a rescued state's path that says when it was saved. */
 function timeIn(path: string): string {
   return basename(path).split("-").at(-2) ?? "";
-}
-
-async function namesOrNone(directory: string): Promise<string[]> {
-  try {
-    return await readdir(directory);
-  } catch {
-    return [];
-  }
 }
 
 function listed(names: readonly string[]): string {

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
-import { chmod, mkdtemp, rename, rm, stat } from "node:fs/promises";
+import { mkdtemp, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { assert, ignoreError } from "@quorate/core";
+import { assert } from "@quorate/core";
 import type { Disk } from "@quorate/runtime";
 import { newestSnapshotName, type SavedFile } from "@quorate/wal";
 import { storageError } from "../system/storage-error.ts";
@@ -14,8 +14,6 @@ interface SnapshotFileDeps<Result> {
   readonly openDisk: (directory: string) => Promise<Disk>;
   /** Stores one snapshot on an empty disk. */
   readonly write: (disk: Disk) => Promise<Result>;
-  /** The permissions of the file, if they are not the usual ones. */
-  readonly mode?: number;
 }
 
 /**
@@ -24,7 +22,7 @@ interface SnapshotFileDeps<Result> {
  */
 export async function writeSnapshotFile<Result>(
   path: string,
-  { openDisk, write, mode }: SnapshotFileDeps<Result>,
+  { openDisk, write }: SnapshotFileDeps<Result>,
 ): Promise<Result> {
   const fail = (error: unknown): never => {
     throw storageError(`write the backup ${path}`, error);
@@ -36,8 +34,6 @@ export async function writeSnapshotFile<Result>(
     const result = await write(disk);
     const name = await newestSnapshotName(disk);
     assert(name !== undefined, "the backup was just written");
-    // Some file systems have no permissions.
-    if (mode !== undefined) await chmod(join(folder, name), mode).catch(ignoreError);
     await despiteReaders(() => rename(join(folder, name), path)).catch(fail);
     await parent.syncDirectory();
     return result;

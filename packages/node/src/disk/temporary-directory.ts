@@ -4,6 +4,7 @@ import { access, constants, lstat, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { orElse } from "@quorate/core";
 import { temporaryDirectory, userId } from "../system/machine.ts";
+import { makePrivateFolder } from "./private-files.ts";
 
 /**
  * `path`, unless it cannot be made, as in the read-only working directory of a container: then a temporary
@@ -13,7 +14,8 @@ export async function orTemporary(
   path: string,
   parent: string | undefined = temporaryDirectory(),
 ): Promise<string> {
-  if ((await succeeds(access(path, constants.F_OK))) || (await succeeds(mkdir(path)))) return path;
+  if (await succeeds(access(path, constants.F_OK))) return path;
+  if (await succeeds(makePrivateFolder(path))) return path;
   // Another process may have made it meanwhile.
   if (await succeeds(access(path, constants.F_OK))) return path;
   const temporary = standInFor(path, parent);

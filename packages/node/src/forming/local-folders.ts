@@ -15,13 +15,11 @@ import {
 import { type FolderPool, InstanceFolder } from "@quorate/forming";
 import { parseFileName } from "@quorate/wal";
 import { numberedFoldersIn } from "../disk/data-directory.ts";
+import { addressName } from "../disk/data-names.ts";
 import { type DirectoryHolder, findHolder, lockDirectory } from "../disk/directory-lock.ts";
 import { NodeDisk } from "../disk/disk.ts";
 import { ReadOnlyDisk } from "../disk/read-only.ts";
 import { inspectDataDir } from "../recovery/inspect-data-dir.ts";
-
-/** The file in which the holder of a folder writes its process id, a space, and the address it listens at. */
-export const addressName = "address";
 
 /** The state of a folder at the moment when it was read. */
 export interface FoundFolder {

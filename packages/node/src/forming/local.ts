@@ -1,23 +1,24 @@
 // With `discover: "local"`, the processes of one machine share a data directory. Each takes a numbered
-// folder in it, and writes its address there. Any process that may read the directory knows the secret.
+// folder in it, and writes its address there. The secret is in a file that only their user can read.
 //
 // A folder is taken only under the lock of the directory itself. So a process that holds this lock, and
 // finds no log in use, has all logs that are left of the group to itself.
-import { appendFile, readFile, rename, writeFile } from "node:fs/promises";
+import { appendFile, readFile, rename } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { hasCode, RaftError } from "@quorate/core";
 import { type FolderPool, instanceCountMax, InstanceFolder } from "@quorate/forming";
 import { type AbortSignalLike, checkWanted, type Disk, Scope } from "@quorate/runtime";
+import { addressName, secretName } from "../disk/data-names.ts";
 import { type DirectoryLock, lockDirectory } from "../disk/directory-lock.ts";
-import { NodeDisk, openNodeDisk } from "../disk/disk.ts";
+import { NodeDisk, openDirectory } from "../disk/disk.ts";
 import { hideFromGit } from "../disk/git-ignore.ts";
+import { restrictLocalData, writePrivateFile } from "../disk/private-files.ts";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
 import { UnfakedClock } from "../system/unfaked-clock.ts";
 import { newSecret } from "../tls/secret.ts";
 import {
   addressesIn,
-  addressName,
   addressOf,
   type FoundFolder,
   foldersIn,
@@ -57,13 +58,13 @@ export class LocalPool implements FolderPool {
 
   private constructor(root: string) {
     this.#root = root;
-    this.secretFile = join(root, "secret");
+    this.secretFile = join(root, secretName);
   }
 
   /** Takes a folder. Rejects with `locked`, `invalid_options`, `aborted`, `corrupt` or `storage_failed`. */
   static async enter(directory: string, signal?: AbortSignalLike): Promise<LocalPool> {
     const root = resolve(directory);
-    if ((await InstanceFolder.peek(await openNodeDisk(root))).hasLog) {
+    if ((await InstanceFolder.peek(await openDirectory(root))).hasLog) {
       throw new RaftError(
         "invalid_options",
         `${root} has the log of a single process, but local processes have a folder each: stop that ` +
@@ -73,6 +74,7 @@ export class LocalPool implements FolderPool {
     await hideFromGit(root);
     const pool = new LocalPool(root);
     await pool.#locked(signal, async () => {
+      await restrictLocalData(root);
       await pool.#makeSecret();
       await pool.#take(await foldersIn(root));
     });
@@ -161,10 +163,10 @@ export class LocalPool implements FolderPool {
     }
     let path = folders.find(({ holder }) => !holder)?.path ?? join(this.#root, "1");
     for (let number = 2; taken.has(path); number++) path = join(this.#root, `${number}`);
-    this.#disk = await openNodeDisk(path);
+    this.#disk = await openDirectory(path);
     this.#path = path;
     // The file is written before the folder is locked, so that nobody reads an earlier holder's address.
-    await writeFile(join(path, addressName), `${process.pid} ${this.#address}`).catch(
+    await writePrivateFile(join(path, addressName), `${process.pid} ${this.#address}`).catch(
       (error: unknown) => {
         throw storageError(`write to ${path}`, error);
       },
@@ -177,7 +179,7 @@ export class LocalPool implements FolderPool {
     try {
       await readFile(this.secretFile).catch(async (error: unknown) => {
         if (systemCode(error) !== "ENOENT") throw error;
-        await writeFile(draft, `${newSecret()}\n`, { mode: 0o600, flush: true });
+        await writePrivateFile(draft, `${newSecret()}\n`, { flush: true });
         await rename(draft, this.secretFile);
       });
     } catch (error) {

@@ -1,4 +1,4 @@
-import { mkdir, rename, rm } from "node:fs/promises";
+import { rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { assert } from "@quorate/core";
 import type { Disks } from "@quorate/host";
@@ -11,10 +11,11 @@ import {
   SerialQueue,
 } from "@quorate/wal";
 import { despiteReaders } from "../disk/busy-files.ts";
-import { NodeDisk, openNodeDisk, saveRescued } from "../disk/disk.ts";
+import { NodeDisk, openDirectory, saveRescued } from "../disk/disk.ts";
 import { poolCalls, poolWatch } from "../disk/file-calls.ts";
 import { hostFolderName } from "../disk/host-directory.ts";
 import { listDirectory } from "../disk/listing.ts";
+import { makePrivateFolder } from "../disk/private-files.ts";
 import { GuestClock } from "../system/clock.ts";
 import { isDeno } from "../system/host.ts";
 import { storageError } from "../system/storage-error.ts";
@@ -43,7 +44,7 @@ const saveTurnMs = 1000;
  */
 export async function openHostDisks(dataDir: string, descriptorCount: number): Promise<HostDisks> {
   const path = resolve(dataDir, hostFolderName);
-  const folder = await openNodeDisk(path);
+  const folder = await openDirectory(path);
   // An earlier run may have crashed before it had synced a name that it made or changed.
   await folder.syncDirectory();
   const names = await directoriesIn(path);
@@ -176,7 +177,7 @@ export class HostDisks implements Disks {
   async #make(path: string): Promise<boolean> {
     let isMade = false;
     try {
-      await poolWatch.counted(mkdir(path));
+      await poolWatch.counted(makePrivateFolder(path));
       isMade = true;
       this.#unsynced.add(path);
     } catch (error) {

@@ -7,6 +7,7 @@ import type { DiskFile } from "@quorate/runtime";
 import type { FileLinks } from "@quorate/wal";
 import { linksOf, NodeFile } from "../disk/disk.ts";
 import { poolCalls } from "../disk/file-calls.ts";
+import { privateFileMode } from "../disk/private-files.ts";
 import { storageError, syncError, unbegunSyncError } from "../system/storage-error.ts";
 
 /** The numbers by which Linux tells ext4, XFS, Btrfs and tmpfs. */
@@ -41,7 +42,7 @@ export function syncLocalDirectory(path: string): Promise<void> {
 /** Like `openFile`, in a directory that `isLocal`. */
 export function openLocalFile(path: string, flags: string, verb: string): Promise<DiskFile> {
   return new Promise((done, fail) => {
-    poolCalls.call("open", [path, flags, 0o644], (error, fd) => {
+    poolCalls.call("open", [path, flags, privateFileMode], (error, fd) => {
       if (error) fail(storageError(`${verb} ${path}`, error));
       else done(new LocalFile(path, fd));
     });

@@ -9,10 +9,11 @@ import {
 import { checkWanted, type Clock } from "@quorate/runtime";
 import { decodeData, encodeData } from "@quorate/typed";
 import { lockDirectory } from "../disk/directory-lock.ts";
-import { openNodeDisk } from "../disk/disk.ts";
+import { openDirectory } from "../disk/disk.ts";
 import { hideFromGit } from "../disk/git-ignore.ts";
 import { type FlightRecordResult, writeFailure } from "../disk/flight-files.ts";
 import { ownerOf } from "../disk/host-directory.ts";
+import { restrictData } from "../disk/private-files.ts";
 import { remainsWarning } from "../disk/remains.ts";
 import {
   memberOptionNames,
@@ -146,10 +147,11 @@ async function openInDirectory(
         "give the host a directory of its own",
     );
   }
-  await openNodeDisk(dataDir);
+  await openDirectory(dataDir);
   await hideFromGit(dataDir);
   const lock = await lockDirectory(dataDir, options.signal);
   try {
+    await restrictData(dataDir);
     const disks = await openHostDisks(dataDir, openFileCountMax());
     const warning = await remainsWarning(dataDir, "fixed", disks.pathOf(catalogName));
     if (warning !== undefined) options.onError?.(warning);

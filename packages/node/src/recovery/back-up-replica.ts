@@ -6,13 +6,15 @@ import {
   type Replica,
   type SnapshotTaken,
 } from "@quorate/runtime";
-import { openNodeDisk } from "../disk/disk.ts";
+import { openDirectory } from "../disk/disk.ts";
 import { writeSnapshotFile } from "../disk/snapshot-file.ts";
 
 /**
  * Saves the state of a running replica in the file `path`, from which `restoreSnapshot` makes a new group.
  * The state machine needs snapshots of either kind. The backup has every write that was acknowledged before
  * this call, so a majority of the group must be running. Writes continue meanwhile.
+ *
+ * Only this user can read the file.
  *
  * The file appears, or replaces an older one, only once it is complete and synced. A crash can leave a
  * folder `path.part-…` behind. `timeoutMs` limits the whole backup. Without it, the replica gets its
@@ -33,5 +35,5 @@ export async function backUpReplica(
     throw new RaftError("invalid_argument", `path must name a file: got ${shown(path)}`);
   }
   const write = (disk: Disk): Promise<SnapshotTaken> => backUpTo(replica, disk, options);
-  return writeSnapshotFile(path, { openDisk: openNodeDisk, write });
+  return writeSnapshotFile(path, { openDisk: openDirectory, write });
 }

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { LogIndex, NodeId, Term } from "@quorate/core";
 import { clusterIdFlaw, decodeJson, integer, objectWith, text as anyText } from "@quorate/wire";
 import type { NodeDisk } from "../disk/disk.ts";
+import { lineageName } from "../disk/data-names.ts";
 import { refusal } from "../disk/new-directory.ts";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
@@ -34,8 +35,6 @@ export interface LineageStep {
   readonly at: string;
 }
 
-/** Records every recovery of a directory, so that a later one does not use an old cluster id again. */
-const lineageName = "lineage.jsonl";
 /** The end of a name that `newClusterId` made. */
 const suffix = /-r(\d{1,9})-[0-9a-f]{8}$/;
 /** What recoveries and restores have added to the name of a group, one after another; empty if nothing. */

@@ -15,7 +15,7 @@ import { encodeMembersDelta } from "@quorate/wire";
 import { findHolder } from "../disk/directory-lock.ts";
 import { type LineageStep, writeLineage } from "./lineage.ts";
 import { isEmptyDirectory, makeInPlace } from "../disk/new-directory.ts";
-import { openNodeDisk } from "../disk/disk.ts";
+import { openDirectory } from "../disk/disk.ts";
 import { NodeRandom } from "../system/random.ts";
 import { ReadOnlyDisk } from "../disk/read-only.ts";
 import { planRecovery, type RecoverOptions, type RecoveryPlan } from "./plan.ts";
@@ -57,7 +57,7 @@ export async function recoverReplica(options: RecoverOptions): Promise<Recovered
   const hardState = { term: source.hardState.term, vote: none, commitIndex: index };
   const step = stepOf(plan, term, options.reason ?? "");
   await makeInPlace({ dataDir: options.into, isThere }, async (directory) => {
-    const disk = await openNodeDisk(directory);
+    const disk = await openDirectory(directory);
     await writeLineage(disk, plan.from.path, step);
     await writeNewLog(disk, plan, { entries, hardState });
     await checkWritten(directory, { index, term });

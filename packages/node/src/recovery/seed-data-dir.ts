@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { confStateOf, type LogIndex, type NodeId, shownForNumber, type Term } from "@quorate/core";
 import { newIncarnation, writeLog } from "@quorate/runtime";
 import { clusterIdFlaw, encodeMembersDelta, type Origin, originIdBytes } from "@quorate/wire";
-import { openNodeDisk } from "../disk/disk.ts";
+import { openDirectory } from "../disk/disk.ts";
 import { isEmptyDirectory, makeInPlace, refusal } from "../disk/new-directory.ts";
 import { ownAddressIn, validateCluster } from "../replica/validate.ts";
 import { NodeRandom } from "../system/random.ts";
@@ -89,7 +89,7 @@ export function writeDataDir(place: SeedTarget, beginning: BaseSnapshot): Promis
   const metadata = { snapshot: { index, term, confState }, members, id, external: false };
   const identity = { clusterId: place.clusterId, nodeId: place.id };
   return makeInPlace(place, async (directory) => {
-    const disk = await openNodeDisk(directory);
+    const disk = await openDirectory(directory);
     const incarnation = newIncarnation(new NodeRandom(), confState.voters);
     await writeLog(disk, { identity, incarnation }, { metadata, content });
   });

@@ -1,0 +1,230 @@
+import fs from "node:fs";
+import { join } from "node:path";
+import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { needs } from "../../../scripts/suite/needs.ts";
+import { Ledger } from "../../runtime/test/ledger.ts";
+import { lockDirectory } from "../src/disk/directory-lock.ts";
+import { openNodeDisk } from "../src/disk/disk.ts";
+import { writeFlightRecord } from "../src/disk/flight-files.ts";
+import { listenInDirectory } from "../src/disk/member-sockets.ts";
+import { orTemporary } from "../src/disk/temporary-directory.ts";
+import { startReplica } from "../src/forming/start-replica.ts";
+import { startHost } from "../src/host/start-host.ts";
+import { backUpReplica } from "../src/recovery/back-up-replica.ts";
+import { recoverReplica } from "../src/recovery/recover-replica.ts";
+import { restoreSnapshot } from "../src/recovery/restore-snapshot.ts";
+import { pretendToBeRoot } from "./pretended-root.ts";
+import { temporaryDirectory } from "./processes.ts";
+import { smallBuffers } from "./small-buffers.ts";
+import { freeAddresses } from "./tcp-nodes.ts";
+
+const patient = { timeoutMs: 60_000 };
+const segment = "0000000000000001.wal";
+
+beforeEach(() => {
+  const before = process.umask(0o022);
+  return () => void process.umask(before);
+});
+
+async function alone(dataDir: string) {
+  const [address = ""] = await freeAddresses(1);
+  return { id: 1, cluster: { 1: address }, dataDir };
+}
+
+function closedLater<Open extends { close(): Promise<void> }>(open: Open): Open {
+  onTestFinished(() => open.close());
+  return open;
+}
+
+/** Each runs a member in `dataDir` for one write. */
+const kinds = {
+  async "a fixed member"(dataDir: string): Promise<void> {
+    const options = { ...smallBuffers, ...(await alone(dataDir)), leadsAlone: true };
+    const replica = await startReplica({ ...options, stateMachine: new Ledger() });
+    await closedLater(replica).propose("a", patient);
+    await replica.close();
+  },
+  async "a local group"(dataDir: string): Promise<void> {
+    const options = { ...smallBuffers, discover: "local", dataDir };
+    const replica = await startReplica({ ...options, stateMachine: new Ledger() });
+    await closedLater(replica).propose("a", patient);
+    await replica.close();
+  },
+  async "a host"(dataDir: string): Promise<void> {
+    const host = await startHost(await alone(dataDir));
+    const replica = await closedLater(host).replica("a", { stateMachine: () => new Ledger() });
+    await replica.propose("a", patient);
+    await host.close();
+  },
+};
+
+function pathsIn(directory: string): string[] {
+  const names = fs.readdirSync(directory, { recursive: true, encoding: "utf8" });
+  return names.map((name) => join(directory, name));
+}
+
+function modeOf(path: string): number {
+  return fs.lstatSync(path).mode & 0o777;
+}
+
+/** The paths below `directory` for which other users have any permission. */
+function openPathsIn(directory: string): string[] {
+  return pathsIn(directory).filter((path) => (modeOf(path) & 0o077) !== 0);
+}
+
+/** Gives everything below `directory` the modes that earlier releases gave it. */
+function openAll(directory: string): void {
+  for (const path of pathsIn(directory)) {
+    if (/\.(gitignore|sockets)$/.test(path)) continue;
+    fs.chmodSync(path, fs.statSync(path).isDirectory() ? 0o755 : 0o644);
+  }
+}
+
+function writeFiles(directory: string, names: readonly string[]): string[] {
+  const paths = names.map((name) => join(directory, name));
+  for (const path of paths) fs.writeFileSync(path, "");
+  return paths;
+}
+
+describe.each(Object.entries(kinds))("%s", (_, run) => {
+  test("makes private files and folders, and makes them private again at its next start", async () => {
+    needs("POSIX files");
+    const parent = await temporaryDirectory();
+    const dataDir = join(parent, "data", "app");
+    await run(dataDir);
+    expect(pathsIn(parent)).toContainEqual(expect.stringContaining(segment));
+    expect(openPathsIn(parent)).toEqual([]);
+
+    openAll(parent);
+    fs.mkdirSync(join(dataDir, "public"));
+    const foreign = writeFiles(dataDir, ["notes.txt", join("public", segment)]);
+    await run(dataDir);
+    const kept = [join(parent, "data"), dataDir, join(dataDir, "public"), ...foreign];
+    expect(openPathsIn(parent).toSorted()).toEqual(kept.toSorted());
+  });
+
+  test("that runs as root leaves everything to the directory's owner", async () => {
+    needs("POSIX files");
+    const dataDir = await temporaryDirectory();
+    const owners = pretendToBeRoot();
+    owners.set(dataDir, 1000);
+    await run(dataDir);
+    expect(pathsIn(dataDir)).toContainEqual(expect.stringContaining(segment));
+    expect(pathsIn(dataDir).filter((path) => owners.of(path) !== 1000)).toEqual([]);
+    expect(openPathsIn(dataDir)).toEqual([]);
+  });
+});
+
+test("backups, restores, recoveries and flight records are private", async () => {
+  needs("POSIX files");
+  const parent = await temporaryDirectory();
+  const [dataDir, snapshot] = [await orTemporary(join(parent, "data")), join(parent, "a.snap")];
+  const options = { ...smallBuffers, ...(await alone(dataDir)), leadsAlone: true };
+  const replica = await startReplica({ ...options, stateMachine: new Ledger() });
+  await closedLater(replica).propose("a", patient);
+  await backUpReplica(replica, snapshot, patient);
+  await replica.close();
+  await writeFlightRecord(dataDir, Uint8Array.of(1));
+  const cluster = { 1: "127.0.0.1:1", 2: "127.0.0.1:2", 3: "127.0.0.1:3" };
+  await restoreSnapshot({ snapshot, id: 1, cluster, dataDir: join(parent, "restored") });
+  await recoverReplica({ dataDirs: [join(parent, "restored")], into: join(parent, "recovered") });
+  expect(fs.readdirSync(parent).toSorted()).toEqual(["a.snap", "data", "recovered", "restored"]);
+  expect(openPathsIn(parent)).toEqual([]);
+});
+
+test("files that were set aside or left unfinished become private too", async () => {
+  needs("POSIX files");
+  const directory = await temporaryDirectory();
+  writeFiles(directory, [
+    ...["abandoned", "removed", "tmp"].map((ending) => `${segment}.${ending}`),
+    "0000000000000002.snap",
+    "instance.state.tmp",
+    "instance.watched",
+    "diverged",
+    "lineage.jsonl",
+    "flight-3.qfr",
+    "data.rescued-20250101T000000Z-0a0b0c0d.snap",
+  ]);
+  const foreign = writeFiles(directory, ["address", "secret", "shop.snap"]);
+  await openNodeDisk(directory);
+  expect(openPathsIn(directory).toSorted()).toEqual(foreign);
+});
+
+test("no link is followed to change a mode or an owner", async () => {
+  needs("POSIX files");
+  const [directory, outside] = [await temporaryDirectory(), await temporaryDirectory()];
+  fs.mkdirSync(join(outside, "log"));
+  const [soft = "", hard = ""] = writeFiles(outside, ["soft", "hard", join("log", segment)]);
+  fs.symlinkSync(soft, join(directory, segment));
+  fs.linkSync(hard, join(directory, "reserve"));
+  fs.symlinkSync(outside, join(directory, "host-logs"));
+  const owners = pretendToBeRoot();
+  owners.set(directory, 1000);
+  await openNodeDisk(directory);
+  expect(openPathsIn(outside)).toEqual(pathsIn(outside));
+  expect(pathsIn(outside).map((path) => owners.of(path))).toEqual([0, 0, 0, 0]);
+});
+
+test("root gives away what it has left earlier, and leaves the files of others alone", async () => {
+  needs("POSIX files");
+  const directory = await temporaryDirectory();
+  const [own = "", foreign = ""] = writeFiles(directory, [segment, "reserve"]);
+  const owners = pretendToBeRoot();
+  owners.set(directory, 1000);
+  owners.set(foreign, 1001);
+  await openNodeDisk(directory);
+  expect([owners.of(own), modeOf(own)]).toEqual([1000, 0o600]);
+  expect([owners.of(foreign), modeOf(foreign)]).toEqual([1001, 0o644]);
+});
+
+test("the directory's owner can reach the lock and the socket of root", async () => {
+  needs("POSIX files");
+  const directory = await temporaryDirectory();
+  const owners = pretendToBeRoot();
+  owners.set(directory, 1000);
+  const lock = await lockDirectory(directory);
+  onTestFinished(() => lock.release());
+  onTestFinished(await listenInDirectory(directory, "ab", (socket) => socket.destroy()));
+  expect(pathsIn(directory).map((path) => owners.of(path))).toEqual([1000, 1000, 1000]);
+});
+
+test.for([
+  ["its group may write to", 0o2775, segment, 1000],
+  ["has a local group", 0o777, join("1", "address"), 1000],
+  ["has only other files of that user", 0o777, join("1", "notes"), 0],
+  ["only root may write to", 0o755, segment, 0],
+  ["is sticky", 0o1777, segment, 0],
+] as const)("a new file in a directory of root that %s", async ([, mode, name, expected]) => {
+  needs("POSIX files");
+  const directory = await temporaryDirectory();
+  fs.chmodSync(directory, mode);
+  fs.mkdirSync(join(directory, "1"));
+  const owners = pretendToBeRoot();
+  for (const path of writeFiles(directory, [name])) owners.set(path, 1000);
+  expect(owners.of(await writeFlightRecord(directory, Uint8Array.of(1)))).toBe(expected);
+});
+
+test("root keeps a file that it could no longer use as another user's", async () => {
+  needs("POSIX files");
+  const directory = await temporaryDirectory();
+  const owners = pretendToBeRoot({ failing: "access" });
+  owners.set(directory, 1000);
+  expect(owners.of(await writeFlightRecord(directory, Uint8Array.of(1)))).toBe(0);
+});
+
+test("a member starts where neither a mode nor an owner can be changed", async () => {
+  needs("POSIX files");
+  const dataDir = await temporaryDirectory();
+  await kinds["a fixed member"](dataDir);
+  openAll(dataDir);
+  const owners = pretendToBeRoot({ failing: "lchown" });
+  owners.set(dataDir, 1000);
+  const file = await fs.promises.open(dataDir);
+  const prototype = Object.getPrototypeOf(file) as typeof file;
+  await file.close();
+  const chmod = vi.spyOn(prototype, "chmod").mockRejectedValue(new Error("EPERM"));
+  onTestFinished(() => chmod.mockRestore());
+  await kinds["a fixed member"](dataDir);
+  const path = join(dataDir, segment);
+  expect([owners.of(path), modeOf(path)]).toEqual([0, 0o644]);
+});
