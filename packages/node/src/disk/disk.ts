@@ -9,6 +9,7 @@ import { systemCode } from "../system/system-code.ts";
 import { despiteReaders } from "./busy-files.ts";
 import { DenoWriter } from "./deno-writer.ts";
 import { DirectWriter, fillPieceBytes, repeated, takesDirectWrites } from "./direct.ts";
+import { type DirectoryLock, lockDirectory } from "./directory-lock.ts";
 import {
   called,
   callsOfFile,
@@ -31,8 +32,8 @@ import { newRescueName, savedFileAt, writeSnapshotFile } from "./snapshot-file.t
  * Only this user can read the files that the disk creates, and the directory if it is new. The files of a log
  * that is already there become private too.
  *
- * Fails with `disk_full` or `storage_failed`. Does not lock the directory: give `openReplica` the option
- * `lockDisk: () => lockDirectory(directory)`.
+ * Fails with `disk_full` or `storage_failed`. This call takes no lock: `openReplica` locks the directory for as
+ * long as its replica runs.
  */
 export async function openNodeDisk(directory: string): Promise<NodeDisk> {
   const disk = await openDirectory(directory);
@@ -137,6 +138,11 @@ export class NodeDisk implements Disk {
   ): Promise<SavedFile> {
     onTurn();
     return saveRescued(resolve(this.#directory), write);
+  }
+
+  /** @internal */
+  lockForReplica(): Promise<DirectoryLock> {
+    return lockDirectory(this.#directory);
   }
 
   /** Gives the new file `name` to the directory's owner, if root has made it. Never rejects. @internal */

@@ -37,7 +37,7 @@ const exchangeTryCount = 50;
 export class LocalPool implements FolderPool {
   readonly secretFile: string;
   /** A disk that always leads to the folder which this process currently holds. */
-  readonly disk: Required<Disk> = {
+  readonly disk: Required<Omit<Disk, "lockForReplica">> = {
     list: () => this.#disk.list(),
     create: (name) => this.#disk.create(name),
     open: (name) => this.#disk.open(name),

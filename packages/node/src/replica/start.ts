@@ -148,12 +148,21 @@ export function withinProcess<
   };
 }
 
-/** Opens a replica with the randomness and the memory of this process. */
+/** Opens a replica with the randomness and the memory of this process, on a disk that no other can use. */
 export function openOnDisk<Query, Answer>(
   disk: Disk,
   options: OptionsInProcess<Query, Answer>,
 ): Promise<Replica<Query, Answer>> {
-  return openReplica({ ...withinProcess(options), disk, random: new NodeRandom() });
+  return openReplica({
+    ...withinProcess(options),
+    disk,
+    lockDisk: noLock,
+    random: new NodeRandom(),
+  });
+}
+
+async function noLock(): Promise<DirectoryLock> {
+  return { release: async () => {} };
 }
 
 /**

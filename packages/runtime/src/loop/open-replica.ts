@@ -80,6 +80,7 @@ type OpenReplicaOptions<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, "st
  *
  * - `invalid_options`;
  * - `aborted` if `signal` is aborted;
+ * - `locked` if another replica uses the directory of a disk from `openNodeDisk`;
  * - `corrupt`, `wrong_identity` or `unsupported_version` if the disk cannot be trusted;
  * - `diverged` if the replica's state was found to differ from the group's;
  * - `log_lost` if the state machine has applied more than the log holds;
@@ -128,7 +129,7 @@ export function isForWitness(options: object): options is { readonly witness: bo
 
 function openLocked<Query, Answer>(
   options: LoopOptions<Query, Answer>,
-  { lockDisk }: DiskLockOptions,
+  { lockDisk = options.disk.lockForReplica?.bind(options.disk) }: DiskLockOptions,
 ): Promise<Replica<Query, Answer>> {
   if (lockDisk === undefined) return open(options);
   return withDiskLock(lockDisk, (unlockDisk) => open({ ...options, unlockDisk }));

@@ -5,14 +5,14 @@ import { refuse } from "../options/check.ts";
 export interface DiskLockOptions {
   /**
    * Takes a lock that keeps every other replica off `disk`, and rejects if another has the lock. For a
-   * directory, pass `() => lockDirectory(path)`. The lock must last as long as this process can write, even
-   * while the process is paused, and should end with the process.
+   * disk of your own in a directory, pass `() => lockDirectory(path)`. The lock must last as long as this process
+   * can write, even while the process is paused, and should end with the process.
    *
    * Called once, before the disk is read. `openReplica` waits for it, and rejects with its error. `release`
    * is called once all files are closed: when the start fails, or when the replica ends in any way. `close`
    * waits for `release`, and ignores its errors.
    *
-   * @default no lock
+   * @default the lock of the directory for a disk from `openNodeDisk`, and no lock for any other disk
    */
   readonly lockDisk?: (() => Promise<{ release(): Promise<void> }>) | undefined;
 }

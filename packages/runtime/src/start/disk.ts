@@ -7,7 +7,7 @@ import type { AbortSignalLike } from "../api/replica.ts";
  * behind. So once the start is aborted, reads are refused as `aborted`, while any work that writes runs to
  * its end.
  */
-export class StartDisk implements Required<Omit<Disk, "saveOutside">> {
+export class StartDisk implements Required<Omit<Disk, "saveOutside" | "lockForReplica">> {
   readonly #disk: Disk;
   readonly #signal: AbortSignalLike | undefined;
   /** How many operations that must not be left half-done are in progress. */

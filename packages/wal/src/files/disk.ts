@@ -63,6 +63,12 @@ export interface Disk {
    * @internal
    */
   saveOutside?(write: (disk: Disk) => Promise<unknown>, onTurn: () => void): Promise<SavedFile>;
+  /**
+   * Takes the lock that `openReplica` holds unless it is given `lockDisk`.
+   *
+   * @internal
+   */
+  lockForReplica?(): Promise<{ release(): Promise<void> }>;
 }
 
 /** The file that `Disk.saveOutside` has made. */
