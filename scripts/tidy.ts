@@ -13,6 +13,7 @@ import {
   mathByMembers,
 } from "./tidy/purity.ts";
 import { messagesClean, quotesLimited } from "./tidy/quotes.ts";
+import { neverFetched } from "./tidy/registry.ts";
 import { roomOrder, roomsExist } from "./tidy/rooms.ts";
 import { fileSize, functionSize } from "./tidy/size.ts";
 import {
@@ -43,6 +44,7 @@ const fileRules: readonly FileRule[] = [
   nothingUndone,
   suppressionsExplained,
   noMachinePaths,
+  neverFetched,
 ];
 
 const treeRules: readonly TreeRule[] = [

@@ -152,7 +152,7 @@ async function tryUpgrade(npm: Npm, repository: string, application: string): Pr
 
 /** The application can use Quorate, also after `npm ci` in another place and with an empty cache. */
 async function expectSelfContained(npm: Npm, application: string): Promise<void> {
-  const use = `${load}; npx --offline quorate --version`;
+  const use = `${load}; npx --no-install quorate --version`;
   assert.match(await typeCommands(npm, application, use), /^\d+\.\d+\.\d+/m);
   const moved = `${application} moved`;
   renameSync(application, moved);

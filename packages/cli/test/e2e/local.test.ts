@@ -194,7 +194,7 @@ longTest("local refuses data in use or of another size, and no node outlives it"
   const second = start(["local", ...ports]);
   expect((await second.exited).status).toBe(2);
   expect(second.stdout).toContain("is in use by process");
-  expect((await runHere((suggestions(local)[0] ?? []).slice(2))).exit.status).toBe(0);
+  expect((await runHere((suggestions(local)[0] ?? []).slice(3))).exit.status).toBe(0);
 
   const pids = pidsOf(local);
   expect(pids.every(isAlive)).toBe(true);
