@@ -1,6 +1,6 @@
 # Instances of an application on one machine. Put this file beside app.mjs and its node_modules, and run:
 #
-#   echo "QUORATE_SECRET=$(npx --no-install quorate secret)" >> .env     # once; keep this file out of git
+#   (umask 077; echo "QUORATE_SECRET=$(npx --no-install quorate secret)" >> .env)  # once; not for git
 #   docker compose up --scale app=3
 #
 # An update interrupts the service, but keeps the data: Compose replaces all containers at once, and gives
