@@ -18,6 +18,11 @@ function application(store: session.Store, meanwhile: () => Promise<unknown>) {
     .get("/login/:user", (request, _, next) => {
       Object.assign(request.session, request.params).save(next);
     })
+    .get("/login/:user", (request, _, next) => {
+      if (!("slow" in request.query)) return next();
+      Object.assign(request.session, { page: "welcome" });
+      void meanwhile().then(() => next());
+    })
     .get("/expires/:json", (request, _, next) => {
       const expires: unknown = JSON.parse(request.params.json);
       Object.assign(request.session.cookie, {
@@ -29,6 +34,13 @@ function application(store: session.Store, meanwhile: () => Promise<unknown>) {
       request.session.destroy(() => response.end());
     })
     .use("/slow", (_request, _response, next) => meanwhile().then(() => next()))
+    .get("/slow/reload", (request, _, next) => {
+      request.session.reload(() => void meanwhile().then(() => next()));
+    })
+    .get("/slow/:page", (request, _, next) => {
+      Object.assign(request.session, request.params);
+      next();
+    })
     .use((request, response) => {
       response.send("user" in request.session ? request.session.user : "nobody");
     });
@@ -59,7 +71,9 @@ async function loggedIn() {
     return response.ok ? text : response.status;
   };
   await visit("/0/login/ann");
-  return { group, visit, meanwhile };
+  // The cookie has the id between a prefix and its signature.
+  const [, id = ""] = /=s:([^.]+)\./.exec(decodeURIComponent(cookie)) ?? [];
+  return { group, visit, meanwhile, id };
 }
 
 test("a session outlasts its instance, and ends a minute after its last request", async () => {
@@ -127,6 +141,46 @@ test("a slow request that only reads undoes neither a change nor a logout", asyn
   expect([await visit("/0/slow"), await visit("/2")]).toEqual(["ann", "bob"]);
   meanwhile.mockImplementation(() => visit("/1/logout"));
   expect([await visit("/0/slow"), await visit("/2")]).toEqual(["bob", "nobody"]);
+});
+
+test("a slow request that changes its session does not undo a logout", async () => {
+  const { group, visit, meanwhile } = await loggedIn();
+  meanwhile.mockImplementation(() => visit("/1/logout"));
+  expect([await visit("/0/slow/cart"), await visit("/2")]).toEqual(["ann", "nobody"]);
+  expect(await group.stores[1].count("sessions/")).toBe(0);
+});
+
+test("nor does a request that has reloaded its session", async () => {
+  const { visit, meanwhile } = await loggedIn();
+  meanwhile.mockResolvedValueOnce(undefined).mockImplementation(() => visit("/1/logout"));
+  expect([await visit("/0/slow/reload"), await visit("/2")]).toEqual(["ann", "nobody"]);
+});
+
+test("nor does the request that has created the session", async () => {
+  const { group, visit, meanwhile } = await loggedIn();
+  await visit("/0/logout");
+  meanwhile.mockImplementation(() => group.stores[1].delete({ prefix: "sessions/" }));
+  expect([await visit("/0/login/bob?slow"), await visit("/2")]).toEqual(["bob", "nobody"]);
+});
+
+test("a slow request saves its change, although another has renewed the session", async () => {
+  const { group, visit, meanwhile } = await loggedIn();
+  meanwhile.mockImplementation(() => visit("/1"));
+  await visit("/0/slow/cart");
+  const values: unknown[] = [];
+  for await (const { value } of group.stores[2].list("sessions/")) values.push(value);
+  expect(values).toMatchObject([{ user: "ann", page: "cart" }]);
+  await group.advance("62s");
+  expect(await visit("/2")).toBe("nobody");
+});
+
+test("neither a key nor a value has the id of its session", async () => {
+  const { group, id } = await loggedIn();
+  const texts: string[] = [];
+  for await (const { key, value } of group.stores[1].as("text").list("sessions/")) {
+    texts.push(`${key} ${value}`);
+  }
+  expect(texts).toEqual([expect.not.stringContaining(id)]);
 });
 
 test("an outage fails requests, and logs nobody out", async () => {
