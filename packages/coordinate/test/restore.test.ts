@@ -158,7 +158,7 @@ test("leaders and presences go on by themselves after a restore", async () => {
   expect(await world.done(Promise.resolve(store.members("crew")))).toMatchObject([{ value: "me" }]);
 });
 
-test("a job of fixed members catches up with a slot from before their restore", async () => {
+test("a job of fixed members starts no slot from before their first restore, even with catchUp", async () => {
   const world = new World(await Members.ready());
   const slots: number[] = [];
   const options = { catchUp: true, ttlMs: 1000 };
@@ -171,7 +171,7 @@ test("a job of fixed members catches up with a slot from before their restore", 
   await world.restore(backup);
   world.client().schedule("5000", "job", ({ slot }) => void slots.push(slot), options);
   await world.members.until(() => slots.length > 0);
-  expect(slots[0]).toBeLessThanOrEqual(lostAt);
+  expect(slots[0]).toBeGreaterThan(lostAt);
 });
 
 test.for([false, true])(

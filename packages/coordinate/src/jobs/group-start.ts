@@ -13,35 +13,22 @@ import { freeSlotAfter } from "./slots.ts";
 // slot predates the group if it lies between that value for the revision of the job's state and
 // that value for the current revision. Clients can compute this as well as members, without a call.
 
-/** Revisions reach this value only if they were started at a wall time. */
-const timedRevisionMin = 1e15;
-
 /** What a process knows about the history of a job's state. */
 export interface Lineage {
   /** The revision at which the job's state was written, and the current revision of the store. */
   readonly written: Revision;
   readonly current: Revision;
-  /**
-   * Whether this process is an instance of a group that forms itself. A client recognizes such a
-   * group by the size of `written`, if the group has also founded itself.
-   */
-  readonly isInstance: boolean;
 }
 
 /** Whether `slot` came after the state of its job was written, and before this group began. */
-export function predatesGroup(
-  slot: number,
-  { written, current }: Omit<Lineage, "isInstance">,
-  time: number,
-): boolean {
+export function predatesGroup(slot: number, { written, current }: Lineage, time: number): boolean {
   return slot > written / 1000 && slot <= groupStartOf(current, time);
 }
 
 /**
  * Returns the move that forfeits the slots which were due before this group began, since the
- * earlier group may have run them, or undefined if there is nothing to forfeit. After the first
- * restore of a group with fixed members, the slots are kept, and the job's options decide about
- * them. Requests for manual runs from before the start are always dropped.
+ * earlier group may have run them, or undefined if there is nothing to forfeit. Requests for
+ * manual runs from before the start are dropped too.
  */
 export function skipToGroupStart(
   job: JobSettings,
@@ -49,10 +36,8 @@ export function skipToGroupStart(
   lineage: Lineage,
   time: number,
 ): JobMove | undefined {
-  const { written, current, isInstance } = lineage;
   const slot = state.nextSlot;
-  const isTimed = isInstance || written >= timedRevisionMin;
-  const skips = predatesGroup(slot, lineage, time) && isTimed && isSameSchedule(state, job);
+  const skips = predatesGroup(slot, lineage, time) && isSameSchedule(state, job);
   const request = state.requested?.find((one) => predatesGroup(one, lineage, time));
   if (!skips && request === undefined) return undefined;
   const error = inSection(
@@ -64,7 +49,7 @@ export function skipToGroupStart(
     ),
   );
   const nextSlot = skips
-    ? freeSlotAfter(job.slotAfter, state.spent, groupStartOf(current, time))
+    ? freeSlotAfter(job.slotAfter, state.spent, groupStartOf(lineage.current, time))
     : slot;
   return {
     state: { ...state, nextSlot, requested: undefined },

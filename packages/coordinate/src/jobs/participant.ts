@@ -371,9 +371,7 @@ export class JobParticipant {
   }
 
   #skip(state: JobState, written: Revision, time: number): JobMove | undefined {
-    const isInstance = this.#deps.platform.instance !== undefined;
-    const lineage = { written, current: this.#cache.revision, isInstance };
-    return skipToGroupStart(this.#job, state, lineage, time);
+    return skipToGroupStart(this.#job, state, { written, current: this.#cache.revision }, time);
   }
 
   #withEndings(
