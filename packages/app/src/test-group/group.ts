@@ -1,5 +1,5 @@
 import { disposable, type Disposes, invalid, type Store } from "@quorate/coordinate";
-import { ignoreError, RaftError, shownForNumber } from "@quorate/core";
+import { ignoreError, isError, RaftError, shownForNumber } from "@quorate/core";
 import type { Warn } from "@quorate/node";
 import { shared } from "../shared.ts";
 import { Callers } from "./callers.ts";
@@ -35,6 +35,8 @@ export interface TestGroup<Each = Store> extends Disposes {
    *
    * What is due at the very end happens too, so `advance(0)` waits for a run that `runJob` has
    * requested.
+   *
+   * Rejects with the error of an assertion that has failed in a job, unless an `onError` took that error.
    */
   advance(duration: number | string): Promise<void>;
   /**
@@ -125,6 +127,8 @@ class Group {
   /** Changes of instances happen one after the other. */
   #changed: Promise<unknown> = Promise.resolve();
   #closing: Promise<void> | undefined;
+  /** The first assertion that has failed in a job since the last `advance` ended. */
+  #failedAssertion: Error | undefined;
 
   constructor(settings: GroupSettings) {
     this.#settings = settings;
@@ -183,6 +187,9 @@ class Group {
     const ms = durationOf(duration);
     this.#checkOpen();
     await this.#callers.waitFor(this.#driver.advance(ms));
+    const failure = this.#failedAssertion;
+    this.#failedAssertion = undefined;
+    if (failure !== undefined) throw failure;
   }
 
   async #sleep(duration: number | string): Promise<void> {
@@ -243,9 +250,16 @@ class Group {
   #warnOf(instance: number): Warn {
     return (error, job) => {
       const own = instance === this.#default?.instance ? shared.warn : undefined;
+      const isTaken = own !== undefined || this.#settings.hasOnError;
+      if (!isTaken && job !== undefined && isAssertion(error)) this.#failedAssertion ??= error;
       (own ?? this.#settings.warn)(error, job);
     };
   }
+}
+
+/** Vitest, Chai and `node:assert` give their errors this name, and Jest gives them this property. */
+function isAssertion(error: unknown): error is Error {
+  return isError(error) && (error.name === "AssertionError" || "matcherResult" in error);
 }
 
 /** Makes `store` the default store, until the returned function is called. Throws `invalid_options`. */

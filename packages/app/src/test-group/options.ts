@@ -55,6 +55,7 @@ export interface GroupSettings {
   /** Whether the user is told when that is over. */
   readonly warnsOfWork: boolean;
   readonly onTime: TestGroupOptions["onTime"];
+  readonly hasOnError: boolean;
   readonly warn: Warn;
 }
 
@@ -96,6 +97,7 @@ export function settingsOf(options: TestGroupOptions): GroupSettings {
       workWaitMs: workWaitMs ?? 2000,
       warnsOfWork: workWaitMs === undefined,
       onTime,
+      hasOnError: options.onError !== undefined,
       warn: warnThrough(options.onError),
     };
   } catch (error) {

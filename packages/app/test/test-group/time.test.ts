@@ -1,5 +1,6 @@
+import assert from "node:assert/strict";
 import { setTimeout as realSleep } from "node:timers/promises";
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { day, everywhere, forever, hour, minute, open, second, start } from "./groups.ts";
 
@@ -139,6 +140,31 @@ describe("work", () => {
     expect(runs.map(({ time }) => time)).toEqual([3 * hour, 3 * hour + 10 * minute]);
     expect(told.splice(0)).toContain("no mail");
     expect(JSON.stringify(await a.jobs())).toContain("no mail");
+  });
+
+  const likeJest = Object.assign(new Error("no match"), { matcherResult: { pass: false } });
+  test.for<[string, () => unknown]>([
+    ["Vitest", () => expect("report").toBe("no match")],
+    ["node:assert", () => assert.fail("no match")],
+    ["Jest", () => Promise.reject(likeJest)],
+  ])("an assertion of %s that fails in it rejects the next advance, once", async ([, work]) => {
+    const printed = vi.spyOn(console, "error").mockImplementation(() => {});
+    onTestFinished(() => printed.mockRestore());
+    const { group } = await open({ onError: undefined });
+    everywhere(group, "0 3 * * *", work);
+    await expect(group.advance("4h")).rejects.toThrow("no match");
+    await group.advance("1h");
+  });
+
+  test("other errors, and assertions that an onError takes, reject no advance", async () => {
+    const printed = vi.spyOn(console, "error").mockImplementation(() => {});
+    onTestFinished(() => printed.mockRestore());
+    const [plain, listening] = [await open({ onError: undefined }), await open()];
+    everywhere(plain.group, "0 3 * * *", () => Promise.reject(new Error("no mail")));
+    everywhere(listening.group, "0 3 * * *", () => assert.fail("no match"));
+    await plain.group.advance("4h");
+    await listening.group.advance("4h");
+    expect([printed.mock.calls.length, listening.told.splice(0)]).toEqual([1, ["no match"]]);
   });
 
   longTest("time goes on beside work that never ends", async () => {
