@@ -13,7 +13,7 @@ export class CoreGroup {
   constructor(
     size: number,
     options: (id: number) => RaftOptions = () => ({}),
-    newNode: NewNode = (id, ids, each) => new RaftNode(id, ids, each),
+    newNode: NewNode = (id, ids, each) => new RaftNode(id, ids, { holdMessages: false, ...each }),
   ) {
     const ids = Array.from({ length: size }, (_, offset) => offset + 1);
     for (const id of ids) this.nodes.set(id, newNode(id, ids, options(id)));

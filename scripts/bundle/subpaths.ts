@@ -17,7 +17,7 @@ export interface Subpath {
 /** All that `exports` in the root's package.json has to list. */
 export const subpaths: readonly Subpath[] = [
   { name: "index", source: "packages/app/src/index.ts" },
-  { name: "core", source: "packages/core/src/index.ts" },
+  { name: "core", source: "packages/app/src/core.ts" },
   { name: "client", source: "packages/client/src/index.ts" },
   { name: "server", source: "packages/server/src/index.ts" },
   { name: "etcd", source: "packages/etcd/src/index.ts" },

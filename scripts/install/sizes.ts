@@ -14,7 +14,7 @@ export const sizeLimits: readonly SizeLimit[] = [
   { specifier: "quorate", name: "connectStore", bytesMax: 300_000 },
   { specifier: "quorate", name: "nestLimitStore", bytesMax: 25_000 },
   { specifier: "quorate/core", name: "isMember", bytesMax: aloneBytesMax },
-  { specifier: "quorate/core", name: "RaftNode", bytesMax: 82_000 },
+  { specifier: "quorate/core", name: "RaftNode", bytesMax: 84_000 },
   { specifier: "quorate/client", name: "ApiError", bytesMax: 6000 },
   { specifier: "quorate/client", name: "connectStore", bytesMax: 300_000 },
   { specifier: "quorate/server", name: "NodeMetrics", bytesMax: 200_000 },

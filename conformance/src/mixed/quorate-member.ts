@@ -86,6 +86,7 @@ export class QuorateMember implements Member {
     const node = new RaftNode(this.id, [], {
       ...{ seed, storage, appliedIndex },
       forwardProposals: true,
+      holdMessages: false,
       // So few that leaders often have no room for another.
       pendingReadCountMax: 2,
     });

@@ -6,7 +6,7 @@
 //   quorate/etcd      `createEtcdServer`, `importEtcd`: etcd's API over the store
 //   quorate/testing   free ports; disk, network and clock in memory; test suites for your own
 //   quorate/sim       `simulateApp`, `checkHistory`: your state machine under simulated faults
-//   quorate/core      the protocol alone, for a browser; elsewhere, take `RaftNode` from this entry
+//   quorate/core      the protocol alone, which also runs in a browser
 //   quorate/runtime   `openReplica`: a replica on another platform than Node.js
 //   quorate/wal       `openWal`: the durable log
 //   quorate/wire      messages and entries as bytes

@@ -5,7 +5,7 @@ import {
   RaftNode as CoreNode,
   type RaftOptions,
 } from "@quorate/core";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { RaftNode } from "./raft-node.ts";
 
 test.each([1, 2, 3, 5])("a group of %i elects and commits with only the six methods", (size) => {
@@ -80,6 +80,12 @@ test.each([
   node.step({ ...answer, readId: earlier, index: 1 });
   node.step({ ...answer, readId, index: 2 });
   expect(node.ready().reads).toEqual([{ readId, index: 2 }]);
+});
+
+test("the ids of reads also differ in an engine without crypto", () => {
+  vi.stubGlobal("crypto", undefined);
+  onTestFinished(() => void vi.unstubAllGlobals());
+  expect(follower().readIndex()).not.toBe(follower().readIndex());
 });
 
 test("without a seed, nothing but the ids of reads is random", () => {

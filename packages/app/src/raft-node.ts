@@ -7,8 +7,13 @@ import {
   strictOptions,
 } from "@quorate/core";
 
-/** The global `crypto` also exists in a browser, for which a program may have bundled this class. */
-const random = { uint32: (): number => crypto.getRandomValues(new Uint32Array(1))[0] ?? 0 };
+/** Browsers have the global `crypto` too. Where an engine lacks it, the numbers still differ at each start. */
+const random = {
+  uint32: (): number =>
+    typeof crypto === "undefined"
+      ? Math.floor(Math.random() * 2 ** 32)
+      : (crypto.getRandomValues(new Uint32Array(1))[0] ?? 0),
+};
 
 /**
  * One member of a Raft group, without I/O or a clock. Call `tick` at a fixed interval, `step` for

@@ -51,6 +51,29 @@ const ways = {
     return [lost.to, nodes[1].appliedIndex];
   },
 
+  restarted() {
+    const ofLeader = { from: 1, to: 2, term: 1 };
+    const [[, earlier], [node, readId]] = [1, 2].map(() => {
+      const follower = new RaftNode(2, [1, 3]);
+      follower.step({ kind: "heartbeat", commitIndex: 0, readRound: 0, ...ofLeader });
+      return [follower, follower.readIndex()];
+    });
+    node.step({ kind: "read-index-response", readId: earlier, index: 1, ...ofLeader });
+    node.step({ kind: "read-index-response", readId, index: 2, ...ofLeader });
+    return node.ready().reads.map(({ index }) => index);
+  },
+  oneList() {
+    const nodes = [1, 2].map((id) => new RaftNode(id, [1, 2]));
+    nodes[0].campaign();
+    for (let round = 0; round < 10; round++) {
+      for (const node of nodes) {
+        const ready = node.ready();
+        for (const message of ready.messages) nodes[message.to - 1].step(message);
+        node.advance(ready);
+      }
+    }
+    return nodes[0].role;
+  },
   iterator: () => new RaftNode(1, [2, 3].values()).confState.voters,
 };
 

@@ -73,7 +73,7 @@ export interface RaftOptions {
    * they promise is durable, and then hands them out in `Ready.messages`. If false, the driver gets them
    * in `Ready.messagesAfterPersist`, and must wait for the disk itself. Nodes of a group may differ in this.
    *
-   * @default true for the `RaftNode` of `quorate`, and false for that of `quorate/core`
+   * @default true
    */
   readonly holdMessages?: boolean;
 
@@ -137,11 +137,9 @@ export interface RaftOptions {
    * inputs give the same run. The seed decides the election timeouts and the ids of reads.
    *
    * **In production, never give a node the same seed twice:** a late answer to a read from before a
-   * restart could confirm a new read, which is then stale. With the `RaftNode` of `quorate`, leave the
-   * seed out, and the ids of reads are random. With that of `quorate/core`, which has no randomness
-   * of its own, pass a new random seed at every start.
+   * restart could confirm a new read, which is then stale.
    *
-   * @default the node's id
+   * @default the node's id for the election timeouts, and random ids of reads
    */
   readonly seed?: number;
 

@@ -38,8 +38,8 @@ import { validateMessage } from "./validate-message.ts";
  * The driver calls `ready()` after other calls and does what it says, in the order it says. No
  * method may be called from within another.
  *
- * Import `RaftNode` from `quorate`, unless it must run in a browser. The class of `quorate/core` needs two
- * options for the same loop, which "Use `quorate/core`" in `docs/guides/raft-node.md` explains.
+ * Users get a subclass, whose reads have random ids. This class, which replicas and the simulator run, needs
+ * a new `seed` at every start, ignores unknown options, and has `holdMessages` off by default.
  */
 export class RaftNode {
   readonly #state: RaftState;

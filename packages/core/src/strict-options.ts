@@ -28,8 +28,8 @@ const otherNames: Readonly<Record<keyof RaftOptions, readonly string[]>> = {
 };
 
 /**
- * The options of a `RaftNode` of the main entry, which holds messages by default. Throws `invalid_options`
- * for an unknown option, which `quorate/core` ignores, and for stored entries that have lost their bytes.
+ * The options of the published `RaftNode`, which holds messages by default. Throws `invalid_options`
+ * for an unknown option, and for stored entries that have lost their bytes.
  */
 export function strictOptions(options: RaftOptions): RaftOptions {
   checkOptionsObject(options);
