@@ -103,6 +103,16 @@ test("txn takes JSON as editors save it, and says what is wrong with anything el
   }
 });
 
+test("txn and delete spare Quorate's own keys, unless they select no others", async () => {
+  const { node, say } = await serving();
+  for (const key of ["A", "_a", "_quorate/locks/a/1", "z"]) await say("put", key, "x");
+  expect(await say("delete _ --prefix")).toContain("deleted 1 key at");
+  const input = Buffer.from('{"delete":{"prefix":""}}');
+  const { stdout } = await run(["txn", "--endpoints", node.url], { input });
+  expect(stdout).toBe("deleted 2 keys\nrevision 7\n");
+  expect(await say("delete _quorate/ --prefix")).toContain("deleted 1 key at");
+});
+
 test("a backup keeps the revisions and leases of keys, and older reads learn of it", async () => {
   const { node, say } = await serving();
   await say("put a old --json");

@@ -134,6 +134,7 @@ test("a write never replaces what the viewer has not seen, and the draft outlast
   await store.put({ config: "newer" });
   await press(page.getByRole("dialog"), "Delete");
   await sees(page.getByRole("dialog"), "is not deleted");
+  expect(await page.getByRole("dialog").textContent()).not.toContain("lock");
   await press(page, "Close");
 
   await press(page, "New key");
@@ -188,6 +189,17 @@ test("pages of keys follow changes, and a hidden tab holds no stream but misses 
   await until("only the group's stream is open", () => streams() === "group");
   await page.evaluate(() => (location.hash = "#nodes=3"));
   await until("no stream is open", () => streams() === "");
+});
+
+test("the dialog says that deleting the key of a lock releases the lock", async () => {
+  const store = await startStore();
+  const key = "_quorate/locks/report/1";
+  await store.put({ [key]: "" });
+  const page = await openPage(`${store.url}/#keys`);
+  await choose(page, key);
+  await press(page, "Delete…");
+  await sees(page.getByRole("dialog"), "releases a lock");
+  await expectAccessible(page);
 });
 
 test("a group that still uses format 1 is shown, and the page says why its keys are not", async () => {

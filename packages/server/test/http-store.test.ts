@@ -153,6 +153,23 @@ test("a put with a ttl has one lease however often it is sent, and stays gone", 
   await until("no key is left", () => member.status().keyCount === 0);
 });
 
+test("a delete that reaches beyond Quorate's own keys spares them", async () => {
+  const { ask, member } = await served();
+  const keys = ["A", "_quorate/locks/a/1", "z"];
+  const fill = () => Promise.all(keys.map((key) => ask(`PUT /v1/kv/${key}`, "x")));
+  await fill();
+  const first = await ask("DELETE /v1/kv?from=%00&previous", undefined, once);
+  expect(first.json).toMatchObject({ count: 2, previous: [{ key: "A" }, { key: "z" }] });
+  await fill();
+  expect((await ask("DELETE /v1/kv?from=%00&previous", undefined, once)).text).toBe(first.text);
+  const nested = '{"then":[{"then":[{"delete":{"prefix":""}}]}]}';
+  expect((await ask("POST /v1/transaction", nested)).json["results"]).toEqual([
+    { succeeded: true, results: [{ delete: expect.objectContaining({ count: 2 }) as unknown }] },
+  ]);
+  expect(member.status().keyCount).toBe(1);
+  expect((await ask("DELETE /v1/kv?prefix=_quorate/")).json["count"]).toBe(1);
+});
+
 test("a wrong request is refused with its reason, and changes nothing", async () => {
   const { ask, member } = await served();
   await ask("PUT /v1/kv/a", "x");

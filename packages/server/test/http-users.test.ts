@@ -1,6 +1,6 @@
 // @module-tag long
 import { Client } from "@quorate/client";
-import { blankAdmin } from "@quorate/store";
+import { blankAdmin, endOfKeys } from "@quorate/store";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest, sampled, sized } from "../../../scripts/suite/effort.ts";
 import { runHere } from "../../cli/test/run-here.ts";
@@ -23,6 +23,19 @@ async function controlled(): Promise<Served> {
   await control(node.member);
   return node;
 }
+
+test("a delete of all keys needs no permission for Quorate's own, but for all others", async () => {
+  const { ask, member } = await controlled();
+  const permit = (key: string, end: string) =>
+    member.administer({ kind: "permit", role: "a", permission: { key, end, may: "write" } });
+  await Promise.all(["A", "_quorate/x", "z"].map((key) => ask(`PUT /v1/kv/${key}`, "x", root)));
+  await permit("\0", "_quorate/");
+  expect((await ask("DELETE /v1/kv?from=%00", undefined, ann)).status).toBe(403);
+  expect(member.status().keyCount).toBe(3);
+  await permit("_quorate0", endOfKeys);
+  expect((await ask("DELETE /v1/kv?from=%00&previous", undefined, ann)).status).toBe(403);
+  expect((await ask("DELETE /v1/kv?from=%00", undefined, ann)).json["count"]).toBe(2);
+});
 
 const lease = "00000000000000a1";
 const readA = JSON.stringify({ get: { key: "a/1" } });

@@ -79,6 +79,7 @@ export {
 } from "./model/keys.ts";
 export { isLeaseId, LeaseIds, newLeaseId } from "./model/lease-id.ts";
 export { isReservedLease, isReservedOperation, reservedLeaseId } from "./model/reserve.ts";
+export { needsSparing, writeSparingReserved } from "./model/sparing.ts";
 export {
   historyDefault,
   type HistoryLimits,

@@ -8,6 +8,7 @@ import { keyCases, updateCases } from "./keys.ts";
 import { leaseCases } from "./leases.ts";
 import { listCases, longListCases } from "./lists.ts";
 import { mirrorCases } from "./mirrors.ts";
+import { ownKeyCases } from "./own-keys.ts";
 import { rawKeyCases, rawLeaseCases, rawWatchCases } from "./raw.ts";
 import { refundCases } from "./refunds.ts";
 import { refusalCases } from "./refusals.ts";
@@ -25,6 +26,7 @@ const subjects = [
   listCases,
   longListCases,
   transactionCases,
+  ownKeyCases,
   watchCases,
   watchEndCases,
   mirrorCases,

@@ -141,7 +141,7 @@ async function deleteCommand(key: string, settings: DeleteSettings): Promise<num
   const { prefix = false, ifRevision, json } = settings;
   if (prefix && key === "") {
     throw new CommandError(
-      `the prefix is empty. To delete every key: echo '{"delete":{"prefix":""}}' | quorate txn`,
+      `the prefix is empty. To delete all your keys: echo '{"delete":{"prefix":""}}' | quorate txn`,
     );
   }
   const keyBytes = parseKey(key);

@@ -3,7 +3,7 @@ import { createReadStream } from "node:fs";
 import { ApiError } from "@quorate/client";
 import { decodeOperation, encodingOf, resultJson } from "@quorate/client/internal";
 import { ignoreError } from "@quorate/core";
-import type { Operation, OperationResult } from "@quorate/store";
+import { type Operation, type OperationResult, writeSparingReserved } from "@quorate/store";
 import type { Command } from "commander";
 import { callTimeoutMs } from "../shell/client.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
@@ -24,7 +24,8 @@ Example:
   END
 
 A condition compares value, version, createRevision, modRevision or lease; "is" may be =, !=, < or >.
-A key that does not exist has version 0. Bytes are written as { "base64": "…" }.`;
+A key that does not exist has version 0. Bytes are written as { "base64": "…" }.
+A delete spares Quorate's own keys, under _quorate/, unless it selects no others.`;
 
 /** Adds the command that carries out a transaction. */
 export function addTransaction(program: Command, done: Done): void {
@@ -36,8 +37,9 @@ export function addTransaction(program: Command, done: Done): void {
         throw new CommandError("give a file, or - to type the transaction; --help has an example");
       }
       const operation = await readOperation(path ?? "-");
+      const idempotency = { kind: "once", key: randomUUID() } as const;
       const { revision, index, result } = await withStore(settings, ({ raw }) =>
-        raw.write(operation, { idempotency: { kind: "once", key: randomUUID() } }),
+        writeSparingReserved(raw, operation, { idempotency }, performance),
       );
       const text = [...linesOf(result), `revision ${revision}`].join("\n");
       await report(settings, text, { revision, index, ...resultJson(result) });

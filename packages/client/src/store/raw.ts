@@ -20,6 +20,7 @@ import {
   type KeyValue,
   type LeaseId,
   type LeaseState,
+  needsSparing,
   type Operation,
   type RangeRequest,
   type RawPage,
@@ -129,8 +130,13 @@ class HttpRawStore implements HookedRawStore {
         );
       }
       const isEssential = isReservedOperation(operation);
+      // Without this header, the server would spare Quorate's own keys, which a raw call does not.
+      const headers = needsSparing(operation) ? { "x-quorate-delete": "exact" } : {};
       return decodeTransacted(
-        await this.#once({ method: "POST", path: "/v1/transaction", body, isEssential }, options),
+        await this.#once(
+          { method: "POST", path: "/v1/transaction", body, headers, isEssential },
+          options,
+        ),
       );
     });
   }

@@ -35,7 +35,8 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
   /**
    * The interface of this store that works with bytes instead of decoded values.
    *
-   * It can also sort a range by other properties than the key, and inspect leases.
+   * It can also sort a range by other properties than the key, and inspect leases. Its deletes do not
+   * spare the keys under `_quorate/`.
    */
   readonly raw: RawStore;
 
@@ -66,6 +67,9 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
   /**
    * Deletes one key, or a selection of keys in a single revision. It is not an error if no such key
    * exists.
+   *
+   * A selection that reaches beyond `_quorate/`, such as the empty prefix, spares the keys under
+   * `_quorate/`, which hold locks, leaders and jobs. To delete those, select no others.
    */
   delete(keys: StoreKey | KeySelection, options?: StoreDeleteOptions): Promise<StoreDeleted<Value>>;
 

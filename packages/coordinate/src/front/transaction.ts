@@ -7,6 +7,7 @@ import {
   type OperationResult,
   type Revision,
   type TransactionOperation,
+  writeSparingReserved,
 } from "@quorate/store";
 import { checkFields, type Fields, invalid, writeFields } from "./checks.ts";
 import type { Connection, StoreWriteOptions } from "./connection.ts";
@@ -51,7 +52,8 @@ export type StoreCondition<Value = Untyped> = KeySelection & {
  * A step of a transaction, which does what the store's method of the same name does.
  *
  * Each step has an item in `results`, and sees the changes of earlier steps. A `put` accepts `lease`
- * but not `ttlMs`, and no other step may put or delete its key.
+ * but not `ttlMs`, and no other step may put or delete its key. A `delete` of keys both before and after
+ * `_quorate/` spares that prefix, and so counts as two steps against the limits of a transaction.
  */
 export type StoreStep<Value = Untyped> =
   | {
@@ -123,7 +125,12 @@ export async function transact(
 ): Promise<TransactionResult<unknown>> {
   checkFields("the options of transaction", options, writeFields);
   const operation = transactionOf(entries, transaction, 0);
-  const { revision, result } = await connection.write(operation, connection.rawOptions(options));
+  const { revision, result } = await writeSparingReserved(
+    connection,
+    operation,
+    connection.rawOptions(options),
+    connection.platform.clock,
+  );
   assert(result.kind === "transaction", "a transaction has the result of one");
   const results = result.results.map((inner) => resultOf(entries, inner));
   return { succeeded: result.succeeded, revision, results };

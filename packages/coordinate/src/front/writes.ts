@@ -10,6 +10,7 @@ import {
   type Revision,
   type TransactionOperation,
   ttlMsMax,
+  writeSparingReserved,
 } from "@quorate/store";
 import { checkFields, type Fields, invalid, writeFields } from "./checks.ts";
 import { CallScope, type Connection, type StoreWriteOptions } from "./connection.ts";
@@ -168,11 +169,12 @@ export class KeyWriter {
     if (end !== undefined && ifRevision !== undefined) {
       throw invalid("ifRevision is for one key: use a transaction to compare several");
     }
-    const { revision, result } = await this.#write(
-      { kind: "delete", key, end, previous },
-      ifRevision,
-      options,
-    );
+    const connection = this.#connection;
+    const { clock } = connection.platform;
+    const operation: DeleteOperation = { kind: "delete", key, end, previous };
+    const { revision, result } = await (end === undefined
+      ? this.#write(operation, ifRevision, options)
+      : writeSparingReserved(connection, operation, connection.rawOptions(options), clock));
     assert(result?.kind === "delete", "a delete has the result of a delete");
     return {
       revision,

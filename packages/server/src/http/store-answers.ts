@@ -218,7 +218,7 @@ function serve(resource: BatchedResource, call: StoreCall, request: Asked["reque
     case "keys":
       return method === "GET" ? listKeys(call) : deleteKeys(call);
     case "transaction":
-      return transact(call);
+      return transact(call, request.headers);
     case "increment":
       return increment(call);
     case "expire":

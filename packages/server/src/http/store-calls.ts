@@ -1,3 +1,4 @@
+import type { IncomingHttpHeaders } from "node:http";
 import { ApiError } from "@quorate/client";
 import {
   allKeys,
@@ -26,6 +27,7 @@ import {
   type RawWritten,
   type StoreReadOptions,
   type StoreStatus,
+  writeSparingReserved,
 } from "@quorate/store";
 import { errorAnswer, type HttpAnswer, jsonAnswer, marked, withHeaders } from "./answer.ts";
 
@@ -103,7 +105,7 @@ export function pageAnswer(page: object, next: string | undefined): HttpAnswer {
   return next === undefined ? answer : withHeaders(answer, { link: `<${next}>; rel="next"` });
 }
 
-/** Deletes a range of keys, and answers with how many there were. */
+/** Deletes a range of keys, and answers with their number. A range that reaches beyond `_quorate/` spares it. */
 export async function deleteKeys({ store, query, options }: StoreCall): Promise<HttpAnswer> {
   const range = keyRangeIn(query);
   const previous = query.boolean("previous");
@@ -115,16 +117,28 @@ export async function deleteKeys({ store, query, options }: StoreCall): Promise<
       "this would delete every key: if you mean that, say from=%00",
     );
   }
-  const { result, ...written } = await store.write({ kind: "delete", ...range, previous }, options);
+  const operation = { kind: "delete", ...range, previous } as const;
+  const { result, ...written } = await writeSparingReserved(store, operation, options, performance);
   if (result.kind !== "delete") throw new Error(`a delete has the result of a ${result.kind}`);
   const entries = previous === true ? result.previous.map(entryJson) : undefined;
   return writtenAnswer(written, { count: result.count, previous: entries });
 }
 
-/** Carries out the transaction, or the single operation, in the body. */
-export async function transact({ store, query, body, options }: StoreCall): Promise<HttpAnswer> {
+/**
+ * Carries out the transaction, or the single operation, in the body.
+ *
+ * A delete that reaches beyond `_quorate/` spares it, unless the request has the header
+ * `x-quorate-delete: exact`, as the raw calls of a client do.
+ */
+export async function transact(
+  { store, query, body, options }: StoreCall,
+  headers: IncomingHttpHeaders,
+): Promise<HttpAnswer> {
   query.finish();
-  const written = await store.write(decodeOperation(body), options);
+  const operation = decodeOperation(body);
+  const written = await (headers["x-quorate-delete"] === "exact"
+    ? store.write(operation, options)
+    : writeSparingReserved(store, operation, options, performance));
   return writtenAnswer(written, resultJson(written.result));
 }
 

@@ -10,6 +10,12 @@ const keyPrefix = "_quorate/";
 const keysEnd = "_quorate0";
 const leasePrefix = "7e5e";
 
+/** All keys of locks, leaders, presence, jobs and rate limits. */
+export const reservedRange: { readonly key: ByteString; readonly end: ByteString } = {
+  key: keyPrefix,
+  end: keysEnd,
+};
+
 /** Whether `key` is one of a lock, a leader, a presence or a job. */
 export function isReservedKey(key: ByteString): boolean {
   return key.charCodeAt(0) === 0x5f && key >= keyPrefix && key < keysEnd;

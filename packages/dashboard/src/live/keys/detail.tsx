@@ -62,8 +62,25 @@ export function Detail({ name, entry, mayWrite }: DetailProps): VNode {
   );
 }
 
+/** What deleting one of Quorate's own keys does, by the first prefix that the key has. */
+const consequences: readonly (readonly [prefix: Bytes, text: string])[] = [
+  [
+    "_quorate/locks/",
+    "Deleting this key releases a lock, or ends a wait for it. The next caller may start while the present holder is still working.",
+  ],
+  [
+    "_quorate/leaders/",
+    "Deleting this key ends a leadership, or a wait for it. The next leader may start while the present one is still working.",
+  ],
+  [
+    "_quorate/",
+    "This key is Quorate's own. Deleting it can disturb the locks, presence, jobs or rate limits that rely on it.",
+  ],
+];
+
 function DeleteDialog(props: { readonly entry: Entry; readonly onClose: () => void }): VNode {
   const { entry, onClose } = props;
+  const [, consequence] = consequences.find(([prefix]) => entry.key.startsWith(prefix)) ?? [];
   const run = async (signal: AbortSignal): Promise<string> => {
     const { succeeded, present } = await writeIf(entry, undefined, signal);
     if (succeeded) return "The key was deleted.";
@@ -80,6 +97,7 @@ function DeleteDialog(props: { readonly entry: Entry; readonly onClose: () => vo
         <bdi class="bytes">{spelledKey(entry.key)}</bdi> is deleted, unless it has changed since
         revision {formatCount(entry.modRevision)}.
       </p>
+      {consequence !== undefined && <p class="notice warning">{consequence}</p>}
     </Dialog>
   );
 }
