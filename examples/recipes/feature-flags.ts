@@ -4,7 +4,7 @@
 //
 // - Instances that have seen the same value give a user the same answer. When you raise the
 //   percentage, the users who had the feature keep it.
-// - `isEnabled` never waits and never throws. An instance that is cut off keeps its last values.
+// - `isEnabled` never waits, and works in an outage: a cut-off instance keeps its last values.
 //   For a switch that must take effect everywhere at once, such as one that stops payments, use
 //   `await store.get(key)` each time, and treat a rejection as "off".
 // - `openFlags` rejects if the group has no majority. Let the process exit then, so that your

@@ -55,6 +55,16 @@ test.for([
   );
 });
 
+longTest("a mirror takes more than 16 MiB by default, since the heap has room", async () => {
+  const store = (await open({ inMemory: true })).as("bytes");
+  const mirror = await store.mirror("large/");
+  for (let count = 0; count < 17; count++) {
+    await store.put(`large/${count}`, new Uint8Array(1 << 20));
+  }
+  await until("the mirror has all keys", () => mirror.size === 17);
+  expect(mirror.get("16")).toHaveLength(1 << 20);
+});
+
 test("a store alone needs no tick to work, and revokes its leases when it is closed", async () => {
   const dataDir = await temporaryDirectory();
   for (const count of [1, 2, 3]) {

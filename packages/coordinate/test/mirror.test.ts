@@ -1,3 +1,4 @@
+import { inspect } from "node:util";
 import { at, type RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
@@ -137,18 +138,39 @@ test("a write that its mirror does not show in time succeeds, and the mirror say
   expect(mirror.get("a")).toBe(2);
 });
 
-test("one that outgrows its limit keeps its last revision, until the keys fit again", async () => {
+test("the reads of one that outgrows its limit throw, until the keys fit again", async () => {
   const { members, store, mirror, shown, told, link } = await mirrored([1], 1000);
+  const heard: unknown[] = [];
+  mirror.onChange((keys) => heard.push([keys, mirror.get("a")]));
+  expect(shown()).toEqual({ a: 1 });
   const large = { put: "f/large", value: "x".repeat(1000) };
   // oxlint-disable-next-line unicorn/no-thenable -- not a function
   await members.done(store.transaction({ then: [{ put: "f/a", value: 2 }, large] }));
-  expect([shown(), mirror.isCurrent]).toEqual([{ a: 1 }, false]);
+  for (const read of [shown, () => mirror.get("a"), () => mirror.has("a"), () => mirror.size]) {
+    expect(read).toThrow(/^too_large: .*"f\/".*raise bytesMax/);
+  }
+  expect([mirror.isCurrent, inspect(mirror)]).toEqual([false, expect.stringMatching(/bytesMax/)]);
   await members.run(40_000);
-  expect(told()).toEqual([expect.stringMatching(/^too_large: .*raise bytesMax/)]);
-  expect(link.scanCount).toBeLessThanOrEqual(3);
+  expect(shown).toThrow("too_large");
+  expect(told()).toEqual([expect.stringMatching(/^too_large: .*reads throw.*raise bytesMax/)]);
+  const { scanCount } = link;
+  await members.run(60_000);
+  expect(link.scanCount - scanCount).toBeLessThanOrEqual(2);
   await members.done(store.delete("f/large"));
   await members.until(() => mirror.isCurrent);
-  expect(shown()).toEqual({ a: 2 });
+  expect([shown(), heard]).toEqual([{ a: 2 }, [[["a"], 2]]]);
+});
+
+test("one that is too large only for a moment recovers within seconds", async () => {
+  const { members, writer, shown } = await mirrored([1], 1000);
+  for (let round = 0; round < 4; round++) {
+    await members.done(writer.put("f/large", "x".repeat(1000)));
+    await members.run(100);
+    expect(shown).toThrow("too_large");
+    await members.done(writer.delete("f/large"));
+    await members.run(4000);
+    expect(shown()).toEqual({ a: 1 });
+  }
 });
 
 test.each([false, true])("it follows a restore, and its watch is silent: %s", async (isDeaf) => {

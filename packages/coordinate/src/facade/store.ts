@@ -172,8 +172,8 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
    * The signal and the timeout apply only until the map is loaded. Rejects with `too_large` if the
    * keys and values exceed `bytesMax`.
    *
-   * If the keys outgrow `bytesMax` later, the mirror stays at the last revision that fitted, warns
-   * once, and tries again every 30 seconds.
+   * If the keys outgrow `bytesMax` later, the mirror warns once, and its reads throw `too_large`
+   * until the keys fit again. It checks that after a few seconds, and later about every 30 seconds.
    *
    * @example
    * ```ts
@@ -191,7 +191,7 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
       /**
        * The maximum size of the mirror in bytes: its keys and values, plus 128 for each key.
        *
-       * @default 16 MiB
+       * @default a sixteenth of the limit of the JavaScript heap, and at least 16 MiB
        */
       readonly bytesMax?: number | undefined;
     },

@@ -32,6 +32,8 @@ export interface StorePlatform {
   newAbortController(refresh?: () => void): Aborter;
   /** Without this, the re-entry of a lock is explained only at its deadline. */
   newFlow?<Value>(): Flow<Value>;
+  /** How many bytes of objects the process can keep. The default limit of a mirror grows with it. @internal */
+  readonly heapBytesMax?: (() => number) | undefined;
   /** Without this, no job can be scheduled. */
   readonly jobs?: JobPlatform;
   /** Without this, a process that has ended counts until its lease ends. */

@@ -33,15 +33,15 @@ export function bytesOf(key: ByteString, decoded: Decoded | undefined): number {
 /** The keys of a mirror. They go from one revision to another in a single step, which runs no user's code. */
 export class MirrorContents {
   revision: Revision = 0;
-  /** The decoded values that readers see, by key without the prefix. */
-  readonly values: Map<string, unknown> = new Map();
   /** The keys that are hidden from readers, each with its reason. */
   readonly errors: Map<ByteString, RaftError> = new Map();
   readonly #entries: Entries;
   readonly #prefix: string;
   readonly #bytesMax: number;
   readonly #keys = new Map<ByteString, Decoded>();
+  readonly #values = new Map<string, unknown>();
   #bytes = 0;
+  #isOutgrown = false;
   /** The cached value of `newest`. */
   #newest: Revision | undefined;
   #sorted: ReadonlyMap<string, unknown> | undefined;
@@ -65,9 +65,21 @@ export class MirrorContents {
     return (this.#newest = newest);
   }
 
-  /** The values in the order of their keys. No later change alters this map. */
+  /** Whether the store's keys did not fit when they were last seen, so that these are out of date. */
+  get isOutgrown(): boolean {
+    return this.#isOutgrown;
+  }
+
+  /** The decoded values that readers see, by key without the prefix. Throws `too_large` while outgrown. */
+  get values(): ReadonlyMap<string, unknown> {
+    if (this.#isOutgrown) throw this.#tooLarge();
+    return this.#values;
+  }
+
+  /** `values` in the order of their keys. No later change alters this map. */
   get sorted(): ReadonlyMap<string, unknown> {
-    this.#sorted ??= new Map([...this.values].sort(([one], [other]) => (one < other ? -1 : 1)));
+    const { values } = this;
+    this.#sorted ??= new Map([...values].sort(([one], [other]) => (one < other ? -1 : 1)));
     return this.#sorted;
   }
 
@@ -97,15 +109,25 @@ export class MirrorContents {
     return { name, bytes, revision, value, error };
   }
 
-  /** Throws `too_large` unless keys of so many bytes fit. */
+  /** Unless keys of so many bytes fit, marks the contents as outgrown, and throws `too_large`. */
   checkSize(bytes: number): void {
     if (bytes <= this.#bytesMax) return;
-    const size = `more than ${this.#bytesMax} bytes`;
-    const message = `the keys with the prefix ${shown(this.#prefix)} take ${size}`;
-    throw new RaftError("too_large", `${message}: delete some, or raise bytesMax of the mirror`);
+    this.#isOutgrown = true;
+    throw this.#tooLarge();
   }
 
-  /** Returns the names whose values differ now. Throws `too_large`, and has then changed nothing. */
+  /** Call this when a scan has found that all keys fit, just before they are applied. */
+  onFitting(): void {
+    this.#isOutgrown = false;
+  }
+
+  #tooLarge(): RaftError {
+    const size = `more than ${this.#bytesMax} bytes`;
+    const message = `the keys with the prefix ${shown(this.#prefix)} take ${size}`;
+    return new RaftError("too_large", `${message}: delete some, or raise bytesMax of the mirror`);
+  }
+
+  /** Returns the names whose values differ now. Throws `too_large`, and has then changed no key. */
   apply(changes: Changes, revision: Revision): string[] {
     let bytes = this.#bytes;
     for (const [key, after] of changes) {
@@ -132,10 +154,10 @@ export class MirrorContents {
 
     const wasSeen = before !== undefined && before.error === undefined;
     if (after === undefined || after.error !== undefined) {
-      return wasSeen && this.values.delete(before.name) ? before.name : undefined;
+      return wasSeen && this.#values.delete(before.name) ? before.name : undefined;
     }
     if (wasSeen && Object.is(before.value, after.value)) return undefined;
-    this.values.set(after.name, after.value);
+    this.#values.set(after.name, after.value);
     return after.name;
   }
 }

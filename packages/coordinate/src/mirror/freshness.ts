@@ -1,12 +1,15 @@
 import { type ErrorCode, inSection, messageOf, punctuated, RaftError, shown } from "@quorate/core";
-import { Alerts } from "@quorate/runtime";
+import { Alerts, type Backoff, backoffMs } from "@quorate/runtime";
 import type { ByteString } from "@quorate/store";
 import type { StorePlatform } from "../front/platform.ts";
 
 /** How long a mirror counts as current after it was last found to be, in milliseconds. */
 const currentMs = 10_000;
-/** How long a mirror that is too large is left alone, in milliseconds: each try reads up to its limit. */
-const tooLargeMs = 30_000;
+/**
+ * How long a mirror that is too large is left alone, in milliseconds. Its reads throw meanwhile, so the
+ * first pauses are short. They grow, since each try reads up to its limit.
+ */
+const tooLargeBackoff: Backoff = { firstMs: 1000, longestMs: 30_000 };
 /** How many keys that are left out at one time get a warning each. */
 const warnedKeyCountMax = 5;
 
@@ -26,6 +29,8 @@ export class Freshness {
   /** When the mirror was last known to lack a write. */
   #doubtedMs = -Infinity;
   #restsUntilMs = -Infinity;
+  /** How often in a row the keys have not fitted. */
+  #tooLargeCount = 0;
   readonly #outage = new Alerts<"failed">();
   readonly #malformedKeys = new Alerts();
 
@@ -48,6 +53,7 @@ export class Freshness {
   onConfirmed(startMs: number): void {
     this.#confirmedMs = startMs;
     this.#restsUntilMs = -Infinity;
+    this.#tooLargeCount = 0;
     this.#outage.clear("failed");
   }
 
@@ -65,13 +71,17 @@ export class Freshness {
     const code = cause instanceof RaftError ? cause.code : "unavailable";
     const isLasting = lastingCodes.has(code);
     if (isLasting) this.onBehind();
-    if (code === "too_large") this.#restsUntilMs = this.#platform.clock.now() + tooLargeMs;
+    if (code === "too_large") {
+      const restMs = backoffMs(++this.#tooLargeCount, tooLargeBackoff);
+      this.#restsUntilMs = this.#platform.clock.now() + restMs;
+    }
     // One failure may only mean that this process was paused.
     const passingCountMax = this.isCurrent ? Infinity : 1;
     if (!this.#outage.note("failed", { afterCount: isLasting ? 1 : passingCountMax + 1 })) return;
     const reason = cause instanceof RaftError ? cause.reason : messageOf(cause);
     const remedy = "Check that a majority of the group runs and can be reached";
-    const news = `gets no updates, and keeps its old values until it can catch up: ${reason}`;
+    const effect = code === "too_large" ? "its reads throw" : "keeps its old values";
+    const news = `gets no updates, and ${effect} until it can catch up: ${reason}`;
     if (isLasting) this.#warn(code, news, cause);
     else this.#warn("unavailable", `${punctuated(news)} ${remedy}`, cause);
   }

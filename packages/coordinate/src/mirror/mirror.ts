@@ -14,14 +14,17 @@ import type { Disposes } from "../front/platform.ts";
  * The contents change between two reads only if you await something in between. A write through the
  * same store waits up to five seconds, within its timeout, until the mirror shows it. After that
  * time the write succeeds anyway, and `isCurrent` becomes false.
+ *
+ * While the keys exceed `bytesMax`, `get`, `has`, `size` and loops throw a `RaftError` with the code
+ * `too_large`. In an outage they do not throw, and give the last values.
  */
 export interface Mirror<Value = Untyped> extends ReadonlyMap<string, Value>, Disposes {
   /** The revision of the store that the mirror shows. */
   readonly revision: Revision;
   /**
    * Whether the mirror is known to have all writes up to ten seconds ago, and all writes that were
-   * awaited through its own store. While this is false, the mirror keeps the keys that it has, and
-   * tries to catch up.
+   * awaited through its own store. While this is false, the mirror tries to catch up. Reading this
+   * property never throws.
    */
   readonly isCurrent: boolean;
   /**

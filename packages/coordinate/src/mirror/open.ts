@@ -5,7 +5,7 @@ import { callFields, checkFields, type Fields, invalid } from "../front/checks.t
 import type { Connection } from "../front/connection.ts";
 import type { Entries } from "../front/entries.ts";
 import { rangeOf } from "../front/keys.ts";
-import { disposable } from "../front/platform.ts";
+import { disposable, type StorePlatform } from "../front/platform.ts";
 import { MirrorContents } from "./contents.ts";
 import { Freshness } from "./freshness.ts";
 import type { Mirror } from "./mirror.ts";
@@ -19,6 +19,15 @@ export interface MirrorOptions extends CallOptions {
 
 const mirrorFields: Fields = { bytesMax: "positive", ...callFields };
 
+/** The default of `bytesMax` is at least this. */
+const defaultBytesMin = 16 * 1024 * 1024;
+/** Otherwise it is this part of the heap. Decoded values take several times their bytes. */
+const memoryShare = 1 / 16;
+
+function defaultBytesMax(platform: StorePlatform): number {
+  return Math.max(defaultBytesMin, Math.floor((platform.heapBytesMax?.() ?? 0) * memoryShare));
+}
+
 /** Loads a mirror. Rejects as a read does, and with `too_large`. */
 export async function openMirror(
   connection: Connection,
@@ -31,8 +40,8 @@ export async function openMirror(
     throw invalid(`mirror takes a prefix, such as "flags/": got ${shown(prefix)}`);
   }
   checkFields("the options of mirror", options, mirrorFields);
-  const { bytesMax = 16 * 1024 * 1024, ...call } = options;
   const { platform } = connection;
+  const { bytesMax = defaultBytesMax(platform), ...call } = options;
   const contents = new MirrorContents(entries, prefix, bytesMax);
   const freshness = new Freshness(platform, prefix);
   const tracker = new Tracker(connection, rangeOf(platform, prefix, "prefix"), contents, freshness);
@@ -129,6 +138,6 @@ class LocalMirror implements ReadonlyMap<string, unknown> {
 
   /** What `console.log` shows. */
   [Symbol.for("nodejs.util.inspect.custom")](): unknown {
-    return new Map(this);
+    return this.#contents.isOutgrown ? "Mirror { <its keys exceed bytesMax> }" : new Map(this);
   }
 }

@@ -158,7 +158,10 @@ export class Tracker implements OpenMirror {
           changes.set(entry.key, decoded);
         }
       },
-      onScanned: (revision) => this.#commit(changes, revision),
+      onScanned: (revision) => {
+        contents.onFitting();
+        this.#commit(changes, revision);
+      },
     });
     void this.#follow();
   }
