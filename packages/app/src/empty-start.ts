@@ -2,10 +2,9 @@
 // service that knows no other. Nothing fails, so an empty directory is the only sign.
 import { readdir, readFile, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
-import { isLoopback } from "@quorate/client/internal";
 import { RaftError } from "@quorate/core";
 import { watchFileName } from "@quorate/forming";
-import { unlessRefused } from "@quorate/node";
+import { isLoopback, unlessRefused } from "@quorate/node";
 import type { MemberConfig } from "./environment.ts";
 import { hostIn, misconfigured, type ProcessEnvironment } from "./variables.ts";
 

@@ -1,13 +1,14 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { ConnectStoreOptions } from "@quorate/client";
-import { decodeText, isLoopback, UsableTls, userIn } from "@quorate/client/internal";
+import { decodeText, UsableTls, userIn } from "@quorate/client/internal";
 import { messageOf, type NodeId, shortened } from "@quorate/core";
 import {
   booleanOf,
   defaultDataDir,
   type DiscoverOptions,
   discoverOptionsIn,
+  isLoopback,
   type VariableName,
 } from "@quorate/node";
 import { storeFormat } from "@quorate/store";

@@ -1,12 +1,12 @@
 // A group of one runs every job. If its address is that of a service, each instance is such a group.
 import { promises as dns, type LookupAddress } from "node:dns";
-import { isLoopback } from "@quorate/client/internal";
 import { ignoreError, type RaftError, sameBytes } from "@quorate/core";
 import {
   type Address,
   formatAddress,
   GuestClock,
   incarnationAt,
+  isLoopback,
   parseAddress,
 } from "@quorate/node";
 import { Scope } from "@quorate/runtime";

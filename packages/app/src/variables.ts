@@ -1,7 +1,6 @@
 import { isIP } from "node:net";
-import { isLoopback } from "@quorate/client/internal";
 import { ignoreError, type NodeId, RaftError, shown } from "@quorate/core";
-import { parseAddress, type VariableName } from "@quorate/node";
+import { isLoopback, parseAddress, type VariableName } from "@quorate/node";
 
 /** The variables of a process, and what its machine is called. */
 export interface ProcessEnvironment {

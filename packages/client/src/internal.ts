@@ -28,7 +28,6 @@ export { idempotencyOf, sealHeader } from "./api/idempotency.ts";
 export { JsonFields } from "./api/json-fields.ts";
 export { decodeKey, encodeKey } from "./api/key-path.ts";
 export { jsonBytesMax, keyBytesMax, valueBytesMax } from "./api/limits.ts";
-export { isLoopback } from "./api/loopback.ts";
 export {
   adminTimeoutMsMax,
   interimHeader,

@@ -2,6 +2,7 @@
 export { type Address, formatAddress, isPeerAddress, parseAddress } from "./addresses/address.ts";
 export { connectionFailure } from "./addresses/connection-failure.ts";
 export { freePorts, freeRange } from "./addresses/free-ports.ts";
+export { isLoopback } from "./addresses/loopback.ts";
 export { newLookup } from "./addresses/name-lookup.ts";
 export { machineAnswers } from "./addresses/reachability.ts";
 export { isAtLoopback, siteNameIn } from "./addresses/rebinding.ts";

@@ -1,7 +1,6 @@
-import { isLoopback } from "@quorate/client/internal";
 import { shown } from "@quorate/core";
 import type { EtcdRetention, EtcdTlsOptions } from "@quorate/etcd";
-import { parseAddress } from "@quorate/node";
+import { isLoopback, parseAddress } from "@quorate/node";
 import { operationCountMax } from "@quorate/store";
 import type { Logger } from "pino";
 import { connectionLimit, etcdConnectionLimit } from "../serve/connection-limit.ts";

@@ -1,6 +1,6 @@
 import { lookup } from "node:dns/promises";
-import { isLoopback } from "@quorate/client/internal";
 import { orElse } from "@quorate/core";
+import { isLoopback } from "@quorate/node";
 import type { Logger } from "pino";
 
 /** Finds the address that a name stands for on this machine, and on which a server listens. */

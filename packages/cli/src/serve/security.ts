@@ -1,7 +1,6 @@
 import type { ClientCredentials } from "@quorate/client";
-import { isLoopback } from "@quorate/client/internal";
 import type { RaftError } from "@quorate/core";
-import type { Address, PeerTlsOptions, TlsChange } from "@quorate/node";
+import { type Address, isLoopback, type PeerTlsOptions, type TlsChange } from "@quorate/node";
 import type { HttpServerOptions } from "@quorate/server";
 import { type Command, Option } from "commander";
 import type { Logger } from "pino";
