@@ -52,7 +52,7 @@ async function main(config: LibraryConfig): Promise<void> {
   // oxlint-disable-next-line typescript/no-unsafe-assignment -- every build has this function
   const { startReplica }: typeof Quorate = await import(library);
   const stateMachine = { ...counter(false), keepsCommands };
-  const replica = await startReplica({ ...options, stateMachine });
+  const replica = await startReplica({ ...options, insecure: true, stateMachine });
   process.on("message", (command: Command & { id: number }) => {
     handle(replica, command).then(
       (reply) => process.send?.({ ...reply, id: command.id }),

@@ -95,7 +95,7 @@ async function main(config: ReplicaConfig): Promise<void> {
   const meters = isCounted ? new ReplicaMeters(resolve(config.dataDir)) : undefined;
   const notes: Notes = { events: {}, meters };
   const stateMachine = stateBytes === undefined ? counter(keepsLog) : new BulkState(stateBytes);
-  const replica = await startReplica({ ...options, ...snapshots, stateMachine });
+  const replica = await startReplica({ ...options, ...snapshots, insecure: true, stateMachine });
   replica.subscribe((event) => {
     (notes.events[nameOf(event)] ??= []).push(nowMs());
   });

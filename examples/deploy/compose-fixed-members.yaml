@@ -1,5 +1,8 @@
 # Three fixed members on one machine. They need lasting names, which the replicas of one service do not
-# have, so there are three services. Put this file beside app.mjs and its node_modules.
+# have, so there are three services. Put this file beside app.mjs and its node_modules, and run:
+#
+#   echo "QUORATE_SECRET=$(npx --no-install quorate secret)" >> .env     # once; keep this file out of git
+#   docker compose --file compose-fixed-members.yaml up
 #
 # Do not make one service depend on the health of another: none is healthy until two of them run.
 #
@@ -18,7 +21,7 @@ x-app: &app
     QUORATE_CLUSTER: app-1:7001,app-2:7001,app-3:7001
     QUORATE_DATA_DIR: /data
     QUORATE_HTTP: 127.0.0.1:8001
-    QUORATE_INSECURE: "1" # no authentication, so never publish port 7001
+    QUORATE_SECRET: ${QUORATE_SECRET:?run npx --no-install quorate secret}
   healthcheck:
     test:
       [

@@ -27,7 +27,9 @@ const options = { id, cluster, clusterId: values.name, dataDir: join(values.data
 if (values.restore !== undefined && !existsSync(options.dataDir)) {
   await restoreSnapshot({ ...options, snapshot: values.restore });
 }
-const database = await startDatabase({ ...options, join: values.join }, schema);
+// Members that listen for other machines need a secret.
+const secret = process.env["QUORATE_SECRET"];
+const database = await startDatabase({ ...options, secret, join: values.join }, schema);
 
 const server = createServer((request, response) => {
   void answer(database, request).then(([status, body]) =>

@@ -8,19 +8,25 @@ import { type Launch, padded, type Service } from "./service.ts";
 
 const shardCount = 5;
 
-/** Starts a replica with default options, whose state machine does next to nothing. */
+/** Starts a replica with default options and no encryption, whose state machine does next to nothing. */
 export async function replicaService(launch: Launch): Promise<Service> {
   const { id, cluster, dataDir, library } = launch;
   const { startReplica } = await load(library);
-  const replica = await startReplica({ id, cluster, dataDir, stateMachine: registers(launch) });
+  const replica = await startReplica({
+    id,
+    cluster,
+    dataDir,
+    insecure: true,
+    stateMachine: registers(launch),
+  });
   return { close: () => replica.close(), ...serviceOf([replica]) };
 }
 
-/** Starts a host with default options, and with a copy of each of several such groups. */
+/** Starts a host with default options and no encryption, and with a copy of each of several such groups. */
 export async function hostService(launch: Launch): Promise<Service> {
   const { id, cluster, dataDir, library } = launch;
   const { startHost } = await load(library);
-  const host = await startHost({ id, cluster, dataDir });
+  const host = await startHost({ id, cluster, dataDir, insecure: true });
   const { all } = await host.shards("registers", {
     count: shardCount,
     copies: Object.keys(cluster).length,

@@ -1,3 +1,4 @@
+import { newSecret } from "@quorate/node";
 import { expect, test } from "vitest";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { contentOf, type FormingHooks, planOf, type StorePlan } from "./environment.ts";
@@ -28,6 +29,19 @@ test("a member finds its own certificate, and whether it joins", () => {
     "CLUSTER=a:1,4=b:1 JOIN=4 PEER_TLS_CA=ca PEER_TLS_CERT={id}.pem PEER_TLS_KEY={id}.key";
   expect(plan(line, "b.example")).toMatchObject({
     candidates: [{ options: { join: true, tls: { cert: { file: "4.pem" } } } }],
+  });
+});
+
+test("a member takes a secret from a variable or a file, and passes on that it may be insecure", async () => {
+  const secret = newSecret();
+  const file = await (await SecretFiles.create()).write("secret", secret);
+  for (const setting of [`SECRET=${secret}`, `SECRET_FILE=${file}`]) {
+    expect(plan(`CLUSTER=app-1:1 ${setting}`)).toMatchObject({
+      candidates: [{ options: { secret: [secret], insecure: false } }],
+    });
+  }
+  expect(plan("CLUSTER=app-1:1 INSECURE=1")).toMatchObject({
+    candidates: [{ options: { insecure: true } }],
   });
 });
 
@@ -88,7 +102,8 @@ test.for([
   ["CLUSTER=a:1,b:1", /cannot tell/],
   ["CLUSTER=app-1.east:1,app-1.west:1", /cannot tell/],
   ["CLUSTER=a:1,b:1 ID=0", /one of 1, 2/],
-  ["CLUSTER=app-1:1 INSECURE=0", /anyone who can reach/],
+  ["CLUSTER=app-1:1 INSECURE=0", /set QUORATE_SECRET .* needs QUORATE_INSECURE=1 to upgrade/],
+  ["CLUSTER=app-1:1 SECRET=short", /too easy to guess/],
   ["CLUSTER=localhost:1 LISTEN=0.0.0.0:1", /anyone who can reach/],
   ["CLUSTER=localhost:1 HTTP=0.0.0.0:2", /QUORATE_TOKEN_FILE/],
   ["CLUSTER=localhost:1 PEER_TLS_CA=ca", /together/],

@@ -8,7 +8,9 @@ import {
   defaultDataDir,
   type DiscoverOptions,
   discoverOptionsIn,
-  isLoopback,
+  memberSecretsOf,
+  refuseExposure,
+  secretIn,
   type VariableName,
 } from "@quorate/node";
 import { storeFormat } from "@quorate/store";
@@ -62,10 +64,9 @@ export function planOf(here: ProcessEnvironment, hooks: FormingHooks = {}): Stor
   const instance = instanceConfigOf(here, hooks);
   if (instance !== undefined) return { tokenFile, instance };
   if (cluster.size > 0) {
-    return {
-      tokenFile,
-      candidates: candidatesOf(here, cluster).map((id) => memberConfigOf(here, cluster, id)),
-    };
+    const ids = candidatesOf(here, cluster);
+    const secret = memberSecretsIn((name) => variable(here, name));
+    return { tokenFile, candidates: ids.map((id) => memberConfigOf(here, cluster, id, secret)) };
   }
   const endpoints = listed(here, "ENDPOINTS");
   if (endpoints.length === 0) {
@@ -132,24 +133,40 @@ function peerTlsOf(own: Variables): OpenStoreOptions["tls"] {
 
 function httpOf(own: Variables): string | undefined {
   const http = own("HTTP");
-  if (own("TOKEN_FILE") === undefined) checkUnexposed(own, "HTTP", http, "QUORATE_TOKEN_FILE");
+  if (own("TOKEN_FILE") === undefined) checkUnexposed(own, "HTTP", http);
   else if (http !== undefined) hostIn("HTTP", http);
   return http;
 }
 
-/** Refuses to listen at `address` for other machines without what is `lacking`. */
+function isInsecure(own: Variables): boolean {
+  return booleanOf(own("INSECURE")) === true;
+}
+
+/** Reads the secrets of a fixed member. That happens once for all candidates, since a file may be a pipe. */
+function memberSecretsIn(own: Variables): readonly string[] | undefined {
+  return memberSecretsOf({ secret: secretIn(own), tls: peerTlsOf(own), insecure: isInsecure(own) });
+}
+
+/** Who calls at the address in each variable, and what protects it. */
+const ports = {
+  HTTP: { callers: "clients", protection: "set QUORATE_TOKEN_FILE" },
+  LISTEN: {
+    callers: "peers",
+    protection:
+      'set QUORATE_SECRET on all members to one output of "npx --no-install quorate secret", or set ' +
+      peerTlsNames,
+  },
+} as const;
+
+/** Refuses to open the unprotected `address` to other machines, in the words of variables. */
 function checkUnexposed(
   own: Variables,
-  name: string,
+  name: keyof typeof ports,
   address: string | undefined,
-  lacking: string,
 ): void {
-  if (address === undefined || isLoopback(hostIn(name, address))) return;
-  if (booleanOf(own("INSECURE")) === true) return;
-  throw misconfigured(
-    `anyone who can reach ${address} could change the store: set ${lacking}. On a network that you ` +
-      "trust, you can set QUORATE_INSECURE=1 instead",
-  );
+  if (address === undefined) return;
+  const host = hostIn(name, address);
+  if (!isInsecure(own)) refuseExposure({ host, ...ports[name], override: "QUORATE_INSECURE=1" });
 }
 
 /** The variables that an instance has no use for, and why. */
@@ -201,11 +218,12 @@ function memberConfigOf(
   here: ProcessEnvironment,
   cluster: ReadonlyMap<NodeId, string>,
   id: NodeId,
+  secret: readonly string[] | undefined,
 ): MemberConfig {
   const own: Variables = (name) => variable(here, name)?.replaceAll("{id}", `${id}`);
   const tls = peerTlsOf(own);
   const listen = own("LISTEN");
-  if (tls === undefined) checkUnexposed(own, "LISTEN", listen ?? cluster.get(id), peerTlsNames);
+  if ((tls ?? secret) === undefined) checkUnexposed(own, "LISTEN", listen ?? cluster.get(id));
   const http = httpOf(own);
   const joining = listed(here, "JOIN").map(Number);
   if (!joining.every((one) => cluster.has(one))) {
@@ -218,7 +236,18 @@ function memberConfigOf(
   return {
     http,
     isFounderAmongOthers,
-    options: { id, cluster, clusterId, dataDir, listen, tls, join, formatMax: formatMaxOf(here) },
+    options: {
+      id,
+      cluster,
+      clusterId,
+      dataDir,
+      listen,
+      secret,
+      tls,
+      insecure: isInsecure(own),
+      join,
+      formatMax: formatMaxOf(here),
+    },
   };
 }
 

@@ -36,6 +36,7 @@ export async function openServed<Config extends MemberConfig | InstanceConfig>(
     const server = createHttpServer(replica, {
       ...servingOptionsOf(raw),
       tokenFile,
+      insecure: config.options.insecure,
       letsProcessEnd: config.options.isStandIn,
       metrics: (status) => {
         if (metrics === undefined) {

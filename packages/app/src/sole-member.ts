@@ -7,6 +7,7 @@ import {
   GuestClock,
   incarnationAt,
   isLoopback,
+  memberTlsOf,
   parseAddress,
 } from "@quorate/node";
 import { Scope } from "@quorate/runtime";
@@ -52,7 +53,7 @@ export class SoleMember {
     address: Address,
   ) {
     this.#here = here;
-    this.#options = options;
+    this.#options = { ...options, tls: memberTlsOf(options) };
     this.#address = address;
     this.#listen = options.listen === undefined ? address : parseAddress(options.listen);
   }

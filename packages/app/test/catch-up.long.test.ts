@@ -22,12 +22,11 @@ test(
       machines.ids.map((id) => [id, `${machines.addressOf(id)}:7000`]),
     );
     const directories = machines.ids.map(() => processes.directory());
-    const secret = "c2VjcmV0IG9mIGEgdGVzdCBvbiB0aGlzIG1hY2hpbmUgb25seQ";
     const start = async (id: number): Promise<Subprocess> => {
       const options = {
         id,
         cluster,
-        secret,
+        insecure: true,
         dataDir: at(directories, id - 1),
         handOverWhenSlow: false,
       };

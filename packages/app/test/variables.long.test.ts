@@ -181,6 +181,8 @@ describe.concurrent("members", () => {
     [{ QUORATE_CLUSTER_ID: undefined }, /must name quorate:..default.1 .* names quorate:..shop.1$/],
     [{ QUORATE_TOKEN_FILE: "missing" }, /QUORATE_HTTP, [\d.:]+: cannot read missing: ENOENT/],
     [{ QUORATE_HTTP: "0.0.0.0:0", QUORATE_INSECURE: "0" }, /set QUORATE_TOKEN_FILE\. On a/],
+    // No machine has this address.
+    [{ QUORATE_HTTP: "203.0.113.1:0", QUORATE_INSECURE: "1" }, /EADDRNOTAVAIL/],
     [{ QUORATE_JOIN: "2" }, /QUORATE_JOIN must list the ids in QUORATE_CLUSTER/],
   ] as const)("one with %o says why it cannot start", async ([wrong, reason], context) => {
     const [own, http] = await addresses(2);

@@ -1,7 +1,7 @@
 import { promises as dns } from "node:dns";
 import { once } from "node:events";
 import net from "node:net";
-import { freePorts } from "@quorate/node";
+import { freePorts, newSecret } from "@quorate/node";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { temporaryDirectory } from "../../node/test/processes.ts";
@@ -31,10 +31,14 @@ function configOf(port: number, listen: string, dataDir: string): MemberConfig {
 }
 
 /** Opens an instance that has none of the addresses of its name. */
-async function open(port: number, listenPort: number, told: unknown[] = []) {
+async function open(port: number, listenPort: number, told: unknown[] = [], secret?: string) {
   const config = configOf(port, `127.0.0.1:${listenPort}`, await temporaryDirectory());
   const here = { variables: { NODE_ENV: "test" }, hostname: "a", addresses: [] };
-  const store = await openMember(here, config, (error) => told.push(error));
+  const store = await openMember(
+    here,
+    { ...config, options: { ...config.options, secret } },
+    (error) => told.push(error),
+  );
   onTestFinished(() => store.close());
   return store;
 }
@@ -68,19 +72,20 @@ test.for([
   expect(problem?.message.includes("several machines") ?? false).toBe(isRefused);
 });
 
-longTest(
-  "one instance behind a router runs, and a second behind the same address does not",
-  async () => {
+longTest.for([false, true])(
+  "one instance behind a router runs, and a second behind the same address does not (secret: %s)",
+  async (hasSecret) => {
+    const secret = hasSecret ? newSecret() : undefined;
     resolveTo("127.0.0.1");
     const [port = 0, first = 0, second = 0] = await freePorts(3);
     const targets = [first];
     await balance(port, targets);
     const told: unknown[] = [];
-    await (await open(port, first, told)).put("a", 1, { timeoutMs: 60_000 });
+    await (await open(port, first, told, secret)).put("a", 1, { timeoutMs: 60_000 });
     expect(told).toEqual([]);
     targets.push(second);
     let refusal: unknown;
-    const opening = open(port, second, told).catch((error: unknown) => (refusal = error));
+    const opening = open(port, second, told, secret).catch((error: unknown) => (refusal = error));
     // If its first calls have taken too long, it is found out later.
     await until("one of them gives up", () => refusal !== undefined || told.length > 0);
     await opening;

@@ -1,5 +1,5 @@
 import { ApiError } from "@quorate/client";
-import { limitedMessage } from "@quorate/core";
+import { limitedMessage, RaftError } from "@quorate/core";
 import { version } from "@quorate/server/internal";
 import { Command, CommanderError } from "commander";
 import { CommandError, type Done, exitStatus, exitStatusOf } from "./shell/exit-status.ts";
@@ -40,6 +40,9 @@ export async function runCommandLine(
     }
     if (error instanceof CommandError) return complain(error.message, error.status);
     if (error instanceof ApiError) return complain(describe(error), exitStatusOf(error));
+    if (error instanceof RaftError && error.code === "invalid_options") {
+      return complain(error.reason, exitStatus.usage);
+    }
     throw error;
   }
 }

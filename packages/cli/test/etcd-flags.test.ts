@@ -4,7 +4,7 @@ import { listenersOf } from "../src/etcd/clients.ts";
 import { ownOf, peerSettingsOf } from "../src/etcd/peers.ts";
 import { parseFlags, withVariables } from "../src/etcd/raw-settings.ts";
 import { Values } from "../src/etcd/values.ts";
-import { refuseExposure, type SecuritySettings } from "../src/serve/security.ts";
+import { refuseClientExposure, type SecuritySettings } from "../src/serve/security.ts";
 import { CommandError } from "../src/shell/exit-status.ts";
 import { runHere } from "./run-here.ts";
 
@@ -61,13 +61,12 @@ test("quorate etcd says its version as etcd does, and lists its flags", async ()
 test("serve refuses --etcd beside tokens, and open to others unless they need certificates", () => {
   const near = { host: "127.0.0.1", port: 1 };
   const check = (settings: Partial<SecuritySettings>, host: string) => (): void =>
-    refuseExposure(settings as SecuritySettings, {
+    refuseClientExposure(settings as SecuritySettings, {
       http: near,
-      peers: near,
       etcd: { host, port: 2 },
     });
   expect(check({ tokenFile: "t", insecure: true }, near.host)).toThrow("a way around --token-file");
-  expect(check({ tlsCert: "c" }, "0.0.0.0")).toThrow("could read and write through --etcd");
+  expect(check({ tlsCert: "c" }, "0.0.0.0")).toThrow("to protect --etcd, give --tls-ca");
   expect(check({ tlsCa: "a" }, "0.0.0.0")).not.toThrow();
   expect(check({ insecure: true }, "0.0.0.0")).not.toThrow();
 });

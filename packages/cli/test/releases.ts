@@ -48,10 +48,14 @@ export function programsOfSecondTier(word: string): readonly Program[] {
   return process.env["RELEASES"] === "last" ? [] : programsWith(word);
 }
 
-function programsWith(word: string): readonly Program[] {
+/** The programs whose code contains `word`, and not `laterWord`, whichever tier runs. */
+export function programsWith(word: string, laterWord?: string): readonly Program[] {
   const given = process.env["UPGRADE_FROM"];
   const kept = releases().map(({ commit }) => join(released, `${commit}.mjs.br`));
   return (given === undefined ? kept : [given])
-    .filter((path) => brotliDecompressSync(readFileSync(path)).includes(word))
+    .filter((path) => {
+      const code = brotliDecompressSync(readFileSync(path));
+      return code.includes(word) && (laterWord === undefined || !code.includes(laterWord));
+    })
     .map((path) => [basename(path, ".mjs.br"), path]);
 }

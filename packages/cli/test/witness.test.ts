@@ -1,8 +1,9 @@
 import { join } from "node:path";
-import { startReplica } from "@quorate/node";
+import { newSecret, startReplica } from "@quorate/node";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { temporaryDirectory } from "../../node/test/processes.ts";
+import { SecretFiles } from "../../node/test/secret-files.ts";
 import { freeAddresses } from "../../node/test/tcp-nodes.ts";
 import { startWitnessed, untilTestEnds } from "../../node/test/witnessed.ts";
 import { until } from "../../node/test/until.ts";
@@ -46,16 +47,19 @@ test("the commands for data directories say which is a witness's, and take no st
 });
 
 longTest(
-  "quorate witness joins, takes larger commands if told to, and ends as a server does",
+  "quorate witness joins with a secret, takes larger commands if told to, and ends as a server does",
   async () => {
     const directory = await temporaryDirectory();
     const [one = "", two = ""] = await freeAddresses(2);
     const commandBytesMax = 20 * 1024 * 1024;
+    const secret = newSecret();
+    const file = await (await SecretFiles.create()).write("secret", secret);
     const member = await untilTestEnds(
       startReplica({
         id: 1,
         cluster: { 1: one },
         clusterId: "shop",
+        secret,
         dataDir: join(directory, "1"),
         stateMachine: { apply: (entries) => entries.map(() => new Uint8Array(0)), query: () => 0 },
         raft: { commandBytesMax, checkQuorum: false },
@@ -67,14 +71,14 @@ longTest(
       ...["witness", "--id", "2", "--cluster", `2=${two}`, "--join", "--cluster-id", "shop"],
       ...["--data-dir", join(directory, "2"), "--command-bytes-max", String(commandBytesMax)],
     ];
-    const witness = startCommand(words);
+    const witness = startCommand([...words, "--secret-file", file]);
     await witness.printed(/node 2 runs as a witness/);
     const { members } = await member.members.add({ id: 2, address: two });
     expect(members[1]).toMatchObject({ role: "voter", isWitness: true });
     await member.propose(new Uint8Array(commandBytesMax));
     expect(await witness.stop()).toEqual({ status: 0, signal: null });
 
-    const again = startCommand(words);
+    const again = startCommand(words, { env: { QUORATE_SECRET: secret } });
     await until("the witness is back", () => member.status().connected.includes(2));
     await member.members.remove(2);
     expect(await again.exited).toEqual({ status: 5, signal: null });
@@ -84,7 +88,7 @@ longTest(
 longTest.for([
   [["--cluster", "1=127.0.0.1:7001,2=127.0.0.1:7002"], "required option '--id <id>'"],
   [["--id", "1", "--cluster", "1=127.0.0.1:7001"], "a witness cannot be the only member"],
-  [["--id", "1", "--cluster", "1=127.0.0.1:7001", "--listen", "0.0.0.0:7001"], "or --insecure"],
+  [["--id", "1", "--cluster", "1=127.0.0.1:7001", "--listen", "0.0.0.0:7001"], "add --insecure"],
 ] as const)("quorate witness refuses %j", async ([flags, reason]) => {
   const { exit, stderr } = await run([
     "witness",

@@ -73,6 +73,7 @@ export interface EtcdServer {
 
 /**
  * Serves etcd's API over the store of a member. Rejects with `invalid_options`, or if it cannot listen.
+ * Beyond the loopback interface, it needs `https` URLs with `tls.ca`, or `insecure`.
  *
  * @example
  * ```ts

@@ -1,6 +1,7 @@
 // What other packages of this repository use. What users may import is in packages/app/src/index.ts.
 export { type Address, formatAddress, isPeerAddress, parseAddress } from "./addresses/address.ts";
 export { connectionFailure } from "./addresses/connection-failure.ts";
+export { refuseExposure } from "./addresses/exposure.ts";
 export { freePorts, freeRange } from "./addresses/free-ports.ts";
 export { isLoopback } from "./addresses/loopback.ts";
 export { newLookup } from "./addresses/name-lookup.ts";
@@ -44,7 +45,7 @@ export {
   warnOfUnreadVariables,
   warnOfUnusedVariables,
 } from "./forming/unused-variables.ts";
-export { discoverOptionsIn } from "./forming/variables.ts";
+export { discoverOptionsIn, secretIn } from "./forming/variables.ts";
 export type { HostOptions } from "./host/options.ts";
 export { startHost } from "./host/start-host.ts";
 export { Logins } from "./logins/logins.ts";
@@ -92,6 +93,7 @@ export { proposeOnce } from "./replica/propose-once.ts";
 export { whileLeader } from "./replica/while-leader.ts";
 export type { AnyStartOptions, StartOptions } from "./replica/options.ts";
 export { openInDirectory, openOnDisk, startGuest, startMember } from "./replica/start.ts";
+export { memberSecretsOf, memberTlsOf } from "./replica/protection.ts";
 export { refuseWitness } from "./replica/validate.ts";
 export { ReplicaWarnings } from "./replica/warnings.ts";
 export { GuestClock, NodeClock } from "./system/clock.ts";

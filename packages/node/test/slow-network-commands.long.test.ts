@@ -24,7 +24,7 @@ async function startGroup(context: TestContext) {
   const { ids } = machines;
   const cluster = Object.fromEntries(ids.map((id) => [id, `${machines.addressOf(id)}:7001`]));
   const children = ids.map((id) => {
-    const options = JSON.stringify({ id, cluster, dataDir: processes.directory() });
+    const options = JSON.stringify({ id, cluster, insecure: true, dataDir: processes.directory() });
     return machines.node(id, [script, options], { ipc: true });
   });
   await Promise.all(children.map((child) => child.nextMessage()));

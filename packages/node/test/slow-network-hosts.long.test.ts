@@ -22,7 +22,13 @@ test(
     const machines = await Machines.create(processes, 3);
     const { ids } = machines;
     const cluster = Object.fromEntries(ids.map((id) => [id, `${machines.addressOf(id)}:7001`]));
-    const options = ids.map((id) => ({ id, cluster, count, dataDir: processes.directory() }));
+    const options = ids.map((id) => ({
+      id,
+      cluster,
+      insecure: true,
+      count,
+      dataDir: processes.directory(),
+    }));
     const serveAndKill = async (): Promise<Report[]> => {
       const hosts = options.map((own) =>
         machines.node(own.id, [script, JSON.stringify(own)], { ipc: true }),

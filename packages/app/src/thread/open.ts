@@ -12,6 +12,8 @@ import {
   leaveAtExit,
   leaveAtSignals,
   LinkedThread,
+  memberSecretsOf,
+  memberTlsOf,
   secretsIn,
   warmUpTls,
   type Warn,
@@ -106,7 +108,8 @@ async function loadProgram(): Promise<string> {
 /** Does the part of a member's start that needs no member. Resolves with the directory, if it locks one. */
 async function prepare(options: AnyStoreOptions): Promise<ClaimedDirectory | undefined> {
   const claimed = await claim(options);
-  if (options.tls !== undefined || (discovers(options) && options.insecure !== true)) warmUpTls();
+  const hasTls = (options.tls ?? options.secret) !== undefined;
+  if (hasTls || (discovers(options) && options.insecure !== true)) warmUpTls();
   return claimed;
 }
 
@@ -115,8 +118,9 @@ async function prepare(options: AnyStoreOptions): Promise<ClaimedDirectory | und
  * Throws `invalid_options`.
  */
 function withSecretRead(options: AnyStoreOptions): AnyStoreOptions {
-  if (!discovers(options) || options.secret === undefined) return options;
-  return { ...options, secret: secretsIn(options.secret) };
+  if (options.secret === undefined) return options;
+  if (discovers(options)) return { ...options, secret: secretsIn(options.secret) };
+  return options.cluster === undefined ? options : { ...options, secret: memberSecretsOf(options) };
 }
 
 /**
@@ -127,9 +131,13 @@ function withSecretRead(options: AnyStoreOptions): AnyStoreOptions {
 async function claim(options: AnyStoreOptions): Promise<ClaimedDirectory | undefined> {
   const { dataDir, signal } = options;
   if (dataDir === undefined) return undefined;
-  if (!discovers(options)) return claimDirectory(dataDir, signal);
+  // The member's thread checks the options too, but wrong ones must leave no directory behind.
+  if (!discovers(options)) {
+    const { id = 1, cluster } = options;
+    if (cluster !== undefined) memberTlsOf({ ...options, id, cluster });
+    return claimDirectory(dataDir, signal);
+  }
   if (options.discover === "local") return undefined;
-  // The member's thread checks these too, but wrong options must leave no directory behind.
   checkInstanceOptions(options);
   return claimFolder(dataDir, signal);
 }

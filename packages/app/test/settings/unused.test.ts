@@ -76,11 +76,12 @@ test("a client and a fixed member name the settings of an instance", async () =>
     DATA_DIR: await temporaryDirectory(),
   });
   await run(defaultStore, {});
-  set({ CLUSTER: await freeAddress(), SECRET: "hidden" });
+  set({ CLUSTER: await freeAddress(), SECRET: "hidden", INSECURE: "1" });
   await run(defaultStore, { mayFound: false });
   expectPrinted(
     "QUORATE_ENDPOINTS ignores QUORATE_ON_LOSS.",
-    "QUORATE_CLUSTER ignores QUORATE_ON_LOSS, QUORATE_SECRET.",
+    "ignores its secret in favour of the setting insecure",
+    "QUORATE_CLUSTER ignores QUORATE_ON_LOSS.",
     "QUORATE_CLUSTER ignores the option mayFound.",
   );
 });
@@ -100,11 +101,18 @@ longTest("openStore names the variables that were not passed on", async () => {
 });
 
 test("openStore names options that are misspelt, or that need another", async () => {
-  await run(openStore, { inMemory: true, backups: "b", raft: { prevote: false }, backup: "b" });
+  await run(openStore, {
+    inMemory: true,
+    backups: "b",
+    raft: { prevote: false },
+    backup: "b",
+    secret: "s",
+  });
   expectPrinted(
     '"backups" of openStore is unknown, and has no effect. The nearest known one is backup',
     "The nearest known one is raft.preVote",
     "backup of openStore has no effect without the option discover",
+    "secret of openStore has no effect without the option cluster or discover",
   );
 });
 
@@ -114,8 +122,8 @@ test.for([
 ] as const)("%s names what it ignores", async ([name, start, own]) => {
   set({ BACKUP: "backups" });
   const [cluster, dataDir] = [{ 1: await freeAddress() }, await temporaryDirectory()];
-  await run(start, { ...own, id: 1, cluster, dataDir, secret: "hidden" });
-  expectPrinted("secret", `${name} ignores QUORATE_BACKUP.`);
+  await run(start, { ...own, id: 1, cluster, dataDir, zone: "west" });
+  expectPrinted("zone", `${name} ignores QUORATE_BACKUP.`);
 });
 
 longTest.for([false, true])("a variable limits the memory, with the thread: %s", async (thread) => {

@@ -45,6 +45,8 @@ export function listenersOf(
       "--listen-metrics-urls": listenMetrics,
     },
     tls,
+    // As in etcd, the URLs and the flags for certificates alone say who may connect.
+    insecure: true,
     origins: values.list("cors"),
     hostNames: values.list("host-whitelist"),
     limits: {

@@ -84,6 +84,8 @@ async function planOf(values: Values, dataDir: string, self: NodeProcess): Promi
       join: founders.length === 0,
       listen: peers.listen,
       tls: peers.tls,
+      // As in etcd, an http URL is how the user asks for a port without protection.
+      insecure: true,
       tickMs,
       leadsAlone: true,
       raft: { heartbeatTicks: 1, electionTimeoutTicks: Math.floor(electionMs / tickMs) },

@@ -100,12 +100,18 @@ test("an instance is told what to ignore, and what to do at a loss, by variables
   });
 });
 
-test("a fixed member reads no variables, and names those that no flag replaces", () => {
+test("a fixed member reads only the variables of its secret, and names those that no flag replaces", () => {
   const print = vi.spyOn(console, "error").mockImplementation(() => {});
   onTestFinished(() => print.mockRestore());
-  const variables = { DISCOVER: "local", INSECURE: "1", CLUSTER_ID: "shop", HTTP: "?" };
+  const variables = {
+    DISCOVER: "local",
+    INSECURE: "1",
+    CLUSTER_ID: "shop",
+    HTTP: "?",
+    SECRET: "s",
+  };
   const expected = { forming: undefined, insecure: false, clusterId: "default" };
-  expect(settled(fixed, variables)).toMatchObject(expected);
+  expect(settled(`${fixed} --secret-file s`, variables)).toMatchObject(expected);
   expect(print.mock.calls.join()).toContain(
     "ignores QUORATE_CLUSTER_ID, QUORATE_DISCOVER, QUORATE_INSECURE.",
   );

@@ -42,10 +42,6 @@ function discoverFlags(): Option[] {
       "addresses that discovery names, but at which no instance will answer",
     ),
     option(
-      "--secret-file <file>",
-      "file with the secret that all instances share, read once at the start; or set QUORATE_SECRET",
-    ),
-    option(
       "--expect <count>",
       "how many instances must meet to found a group (default: 3; 1 with local)",
     ).argParser(integer(1, 50)),
@@ -89,7 +85,7 @@ function discoverFlags(): Option[] {
 
 /**
  * What the parsed `command` and the variables say about a group that forms itself; undefined for a fixed
- * member, which reads no variables. A flag takes precedence over its variable. Fills in the other options
+ * member, which reads only the secret. A flag takes precedence over its variable. Fills in the other options
  * of an instance, and ends with a usage error if some are missing or do not go together.
  */
 export function settleOptions(command: Command): DiscoverOptions | undefined {
@@ -122,10 +118,17 @@ export function settleOptions(command: Command): DiscoverOptions | undefined {
   }
 }
 
-/** Warns that `subject` ignores the variables that are set, except those whose flags `command` was given. */
+/**
+ * Warns that `subject` ignores the variables that are set, except those of the secret, and those whose flags
+ * `command` was given.
+ */
 export function warnOfVariablesBesideFlags(subject: string, command: Command): void {
-  warnOfUnusedVariables(subject, "It takes such settings from flags only", (name) =>
-    isGiven(command, attributeOf(name.toLowerCase().replaceAll("_", "-"))),
+  warnOfUnusedVariables(
+    subject,
+    "It takes such settings from flags only",
+    (name) =>
+      name.startsWith("SECRET") ||
+      isGiven(command, attributeOf(name.toLowerCase().replaceAll("_", "-"))),
   );
 }
 

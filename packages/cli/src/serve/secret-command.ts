@@ -8,7 +8,7 @@ import { print } from "../shell/output.ts";
 export function addSecret(program: Command, done: Done): void {
   program
     .command("secret")
-    .description("print a new secret for the instances of a group that forms itself")
+    .description("print a new secret for the members of a group")
     .addHelpText("after", secretHelp)
     .action(() => {
       print(newSecret());

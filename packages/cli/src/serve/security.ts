@@ -1,16 +1,26 @@
 import type { ClientCredentials } from "@quorate/client";
 import type { RaftError } from "@quorate/core";
-import { type Address, isLoopback, type PeerTlsOptions, type TlsChange } from "@quorate/node";
+import {
+  type Address,
+  isLoopback,
+  type PeerTlsOptions,
+  refuseExposure,
+  secretIn,
+  type StartOptions,
+  type TlsChange,
+} from "@quorate/node";
 import type { HttpServerOptions } from "@quorate/server";
 import { type Command, Option } from "commander";
 import type { Logger } from "pino";
 import { readCredentials } from "../shell/credentials.ts";
 import { CommandError } from "../shell/exit-status.ts";
+import { variable } from "../shell/nearby.ts";
 import { integer } from "../shell/options.ts";
 import { connectionLimit } from "./connection-limit.ts";
 
 /** How the connections of a node to its peers are secured. */
 export interface PeerSecuritySettings {
+  readonly secretFile?: string;
   readonly peerTlsCert?: string;
   readonly peerTlsKey?: string;
   readonly peerTlsCa?: string;
@@ -40,8 +50,12 @@ export interface SecuritySettings extends PeerSecuritySettings {
 export function addPeerSecurity(command: Command): void {
   command
     .option(
+      "--secret-file <file>",
+      "file with the secret that all nodes share, read once at the start; or set QUORATE_SECRET",
+    )
+    .option(
       "--peer-tls-cert <file>",
-      "the certificate for peers: turns on TLS, needed on all nodes or none",
+      "the certificate for peers, in place of a secret: needed on all nodes or none",
     )
     .option("--peer-tls-key <file>", "the private key for --peer-tls-cert")
     .option("--peer-tls-ca <file>", "accept only peers with a certificate from these authorities")
@@ -97,19 +111,19 @@ export function addSecurity(command: Command): void {
     );
 }
 
-/** Where a node listens. */
+/** Where a node listens for clients. */
 interface ListenAddresses {
   readonly http: Address;
-  readonly peers: Address | undefined;
   readonly etcd?: Address | undefined;
 }
 
 /**
- * Throws `CommandError` if others could reach an unprotected port, unless the user explicitly allowed that.
+ * Throws `CommandError` or `invalid_options` if others could reach an unprotected port for clients, unless
+ * the user explicitly allowed that. The servers would refuse too, but later, and not in the words of flags.
  */
-export function refuseExposure(
+export function refuseClientExposure(
   settings: SecuritySettings,
-  { http, peers, etcd }: ListenAddresses,
+  { http, etcd }: ListenAddresses,
 ): void {
   if (etcd !== undefined && settings.tokenFile !== undefined) {
     throw new CommandError(
@@ -117,30 +131,49 @@ export function refuseExposure(
         "ports with --tls-ca instead",
     );
   }
-  if (settings.insecure) return;
-  if (etcd !== undefined && !isLoopback(etcd.host) && settings.tlsCa === undefined) {
-    throw new CommandError(
-      `anyone who can reach ${etcd.host} could read and write through --etcd: give --tls-ca with ` +
-        "--tls-cert and --tls-key, or --insecure",
-    );
+  if (settings.insecure || settings.tlsCa !== undefined) return;
+  const certificates = "--tls-ca with --tls-cert and --tls-key";
+  const port = { callers: "clients", override: "--insecure" } as const;
+  if (etcd !== undefined) {
+    refuseExposure({
+      ...port,
+      host: etcd.host,
+      protection: `to protect --etcd, give ${certificates}`,
+    });
   }
-  if (!isLoopback(http.host) && settings.tlsCa === undefined && settings.tokenFile === undefined) {
-    throw new CommandError(
-      `anyone who can reach ${http.host} could read and write: give --token-file, or --tls-ca with ` +
-        "--tls-cert and --tls-key, or --insecure",
-    );
+  if (settings.tokenFile === undefined) {
+    refuseExposure({
+      ...port,
+      host: http.host,
+      protection: `give --token-file, or ${certificates}`,
+    });
   }
-  if (peers !== undefined) refusePeerExposure(settings, peers);
 }
 
-/** Does what `refuseExposure` does, for the port for peers alone. */
-export function refusePeerExposure(settings: PeerSecuritySettings, peers: Address): void {
-  if (!settings.insecure && !isLoopback(peers.host) && settings.peerTlsCert === undefined) {
-    throw new CommandError(
-      `anyone who can reach ${peers.host} could pretend to be a node: give --peer-tls-ca, ` +
-        "--peer-tls-cert and --peer-tls-key, or --insecure",
-    );
+/**
+ * Returns the options that protect the port at which a fixed member listens for its `peers`. Throws as
+ * `refuseClientExposure` does.
+ */
+export function peerProtectionOf(
+  settings: PeerSecuritySettings,
+  peers: Address,
+  log: Logger,
+): Pick<StartOptions<never, unknown>, "secret" | "tls" | "insecure"> {
+  const { secretFile: file, insecure } = settings;
+  // The secret has no flag of its own, since every user of the machine could read that.
+  const secret = file === undefined ? secretIn(variable) : { file };
+  const tls = peerTlsOf(settings, log);
+  if (!insecure && (secret ?? tls) === undefined) {
+    refuseExposure({
+      host: peers.host,
+      callers: "peers",
+      protection:
+        'set QUORATE_SECRET on all nodes to one output of "quorate secret", or give --secret-file, or ' +
+        "--peer-tls-ca, --peer-tls-cert and --peer-tls-key",
+      override: "--insecure",
+    });
   }
+  return { secret, tls, insecure };
 }
 
 /** Warns about traffic that leaves this machine unencrypted. */
@@ -187,6 +220,7 @@ export function httpSecurityOf(settings: SecuritySettings, log: Logger): HttpSer
     connectionsPerClientMax: settings.httpConnectionsPerClient,
     idleTimeoutMs: settings.httpIdleMs,
     tokenFile,
+    insecure: settings.insecure,
     onTokens: tokenLogger(log),
   };
   if (cert === undefined || key === undefined) return limits;

@@ -18,8 +18,9 @@ import { becomeNode, type ProcessOptions } from "./process.ts";
 import {
   httpSecurityOf,
   joinCredentialsOf,
+  peerProtectionOf,
   peerTlsOf,
-  refuseExposure,
+  refuseClientExposure,
   type SecuritySettings,
   warnOfEavesdroppers,
 } from "./security.ts";
@@ -66,11 +67,12 @@ export async function serve(options: ServeOptions): Promise<number> {
     throw new CommandError("--learner needs --join");
   }
   const peers = peerAddressOf(options);
-  const serving = servingOf(options, peers, log);
+  const serving = servingOf(options, log);
+  const protection = peerProtectionOf(options, peers, log);
   const credentials = Array.isArray(options.join) ? joinCredentialsOf(options) : {};
   const plan: NodePlan = {
     ...serving,
-    replica: { ...replicaOf(options, log), ...placeOf(options) },
+    replica: { ...replicaOf(options), ...placeOf(options), ...protection },
     membership(replica, signal) {
       void warnOfOwnName({ clients: options.http.host, nodes: peers.host }, log);
       return seekMembership(replica, { ...roleOf(options), credentials }, log, signal);
@@ -90,17 +92,18 @@ export async function serveInstance(
 ): Promise<number> {
   const node = new InstanceNode();
   const self = becomeNode({ ...options, id: () => node.id }, [process.stdout]);
+  const serving = servingOf(options, self.log);
+  const { clusterId, ...replica } = replicaOf(options);
   // An instance protects its port for peers by itself, or refuses to start.
-  const serving = servingOf(options, undefined, self.log);
-  const { clusterId, ...replica } = replicaOf(options, self.log);
-  const instance = { ...replica, ...(hasClusterId && { clusterId }), ...forming };
+  const tls = peerTlsOf(options, self.log);
+  const instance = { ...replica, tls, ...(hasClusterId && { clusterId }), ...forming };
   void warnOfOwnName({ clients: options.http.host }, self.log);
   return node.operate({ ...serving, instance }, self);
 }
 
-function servingOf(options: NodeOptions, peers: Address | undefined, log: Logger): ServingPlan {
+function servingOf(options: NodeOptions, log: Logger): ServingPlan {
   const { http: address, etcd, dashboard, formatMax, historyCount, historyBytes } = options;
-  refuseExposure(options, { http: address, peers, etcd });
+  refuseClientExposure(options, { http: address, etcd });
   warnOfEavesdroppers(options, address, log);
   const http = { ...httpSecurityOf(options, log), address, dashboard };
   return {
@@ -109,6 +112,7 @@ function servingOf(options: NodeOptions, peers: Address | undefined, log: Logger
     etcd: etcd && {
       listen: `${http.tls === undefined ? "http" : "https"}://${formatAddress(etcd)}`,
       tls: http.tls && { ...http.tls, commonNameIsUser: http.tls.ca !== undefined },
+      insecure: options.insecure,
       limits: {
         electionMs: Math.min(options.tickMs * options.electionTimeoutTicks, 3_600_000),
         connectionCountMax: etcdConnectionLimit(http.connectionCountMax),
@@ -120,13 +124,12 @@ function servingOf(options: NodeOptions, peers: Address | undefined, log: Logger
   };
 }
 
-function replicaOf(options: NodeOptions, log: Logger): Omit<NodePlan["replica"], "id" | "cluster"> {
+function replicaOf(options: NodeOptions): Omit<NodePlan["replica"], "id" | "cluster"> {
   return {
     dataDir: options.dataDir,
     clusterId: options.clusterId,
     digestEveryCount: options.digestEveryCount,
     memoryBytesMax: options.memoryBytes,
-    tls: peerTlsOf(options, log),
     ...timingOf(options),
     snapshotEveryCount: options.snapshotEveryCount,
     snapshotEveryBytes: options.snapshotEveryBytes,

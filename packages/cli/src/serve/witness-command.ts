@@ -23,12 +23,7 @@ import {
 import { becomeNode, type ProcessOptions } from "./process.ts";
 import { replicaOptionsIn, reportOn, stoppedEarly } from "./reporting.ts";
 import { runNode } from "./run.ts";
-import {
-  addPeerSecurity,
-  type PeerSecuritySettings,
-  peerTlsOf,
-  refusePeerExposure,
-} from "./security.ts";
+import { addPeerSecurity, type PeerSecuritySettings, peerProtectionOf } from "./security.ts";
 
 interface WitnessSettings
   extends
@@ -82,7 +77,7 @@ async function runWitness(settings: WitnessSettings): Promise<number> {
   const { dataDir, clusterId, commandBytesMax } = settings;
   const self = becomeNode({ ...settings, exitWithParent: false }, [process.stdout]);
   const { log, stop } = self;
-  refusePeerExposure(settings, peerAddressOf(settings));
+  const protection = peerProtectionOf(settings, peerAddressOf(settings), log);
   warnOfWeakSync((error) => log.warn(messageOf(error)));
   const timing = timingOf(settings);
   let replica: Replica<never, unknown>;
@@ -95,7 +90,7 @@ async function runWitness(settings: WitnessSettings): Promise<number> {
       dataDir,
       clusterId,
       raft: { ...timing.raft, commandBytesMax },
-      tls: peerTlsOf(settings, log),
+      ...protection,
       // The log has all this, as events and findings.
       onError: () => {},
     });

@@ -27,20 +27,18 @@ Example: any number of equal instances, which form a group by themselves
 An instance takes no --id and no --cluster. By default, it serves at 127.0.0.1:8001 and keeps its log in
 ./quorate-data. The flags from --discover to --no-leaves-at-signal have variables, such as QUORATE_ZONE and
 QUORATE_MAY_FOUND=0. So do --http, --data-dir, --cluster-id, --listen, --advertise, --format-max,
---token-file, --insecure and the three files for peers. A flag overrides its variable. A fixed member reads
-none of these variables, and needs --id, --cluster, --http and --data-dir.
+--token-file, --insecure, --secret-file and the three files for peers. A flag overrides its variable. A fixed
+member reads only QUORATE_SECRET and QUORATE_SECRET_FILE, and needs --id, --cluster, --http and --data-dir.
 
 Example: the first of three fixed members
   $ quorate serve --id 1 --cluster 1=10.0.0.1:7001,2=10.0.0.2:7001,3=10.0.0.3:7001 \\
       --http 0.0.0.0:8001 --data-dir /var/lib/quorate \\
-      --peer-tls-ca ca.pem --peer-tls-cert node-1.pem --peer-tls-key node-1.key \\
-      --tls-cert node-1.pem --tls-key node-1.key --token-file tokens
+      --secret-file secret --tls-cert node-1.pem --tls-key node-1.key --token-file tokens
 
 Example: a fourth node, which joins them and asks to be added
   $ quorate serve --id 4 --cluster 4=10.0.0.4:7001 --http 0.0.0.0:8001 \\
       --data-dir /var/lib/quorate --join https://10.0.0.1:8001,https://10.0.0.2:8001 --join-ca ca.pem \\
-      --peer-tls-ca ca.pem --peer-tls-cert node-4.pem --peer-tls-key node-4.key \\
-      --tls-cert node-4.pem --tls-key node-4.key --token-file tokens
+      --secret-file secret --tls-cert node-4.pem --tls-key node-4.key --token-file tokens
 
 --cluster names the first members. It is used only if the data directory is empty: after that, the group
 keeps track of its members itself. A node that joins need only name itself. With --join and no URLs, it
@@ -56,18 +54,18 @@ up to 2 seconds, and takes up to 4 seconds to hand over the leadership.
 
 Certificates and tokens are read again when their files change, and at once at SIGHUP. A certificate speaks
 for node 1 of the cluster "default" if it names URI:quorate://default/1. If other machines can connect, peers must
-present certificates or the secret, and clients certificates or tokens, unless --insecure is given.`;
+present certificates or the secret, and clients certificates or tokens, unless --insecure is given.
+A fixed member ignores its secret if it has --insecure or certificates for peers.`;
 
 /** The text after the options of `witness`. */
 export const witnessHelp = `
 Example: the third voter beside two members that run your application
   $ quorate witness --id 3 --cluster 1=10.0.0.1:7001,2=10.0.0.2:7001,3=10.0.0.3:7001 \\
-      --data-dir /var/lib/witness \\
-      --peer-tls-ca ca.pem --peer-tls-cert node-3.pem --peer-tls-key node-3.key
+      --data-dir /var/lib/witness --secret-file secret
 
-A witness votes and keeps the log, so it sees all commands. Give it the timing of the other members. Groups
-of servers, stores, groups that form themselves and hosts take no witness. It needs --id, --cluster and
---data-dir, and opens no port for clients.
+A witness votes and keeps the log, so it sees all commands. Give it the timing of the other members, and
+their secret, as --secret-file or QUORATE_SECRET. Groups of servers, stores, groups that form themselves and
+hosts take no witness. It needs --id, --cluster and --data-dir, and opens no port for clients.
 
 SIGTERM and SIGINT stop it, and it handles other signals as quorate serve does. Exit status: 0 stopped,
 1 failed, 2 cannot run with these settings, 5 it was removed from the group for good.`;
@@ -78,7 +76,7 @@ Examples:
   $ export QUORATE_SECRET=$(quorate secret)
   $ (umask 077; quorate secret > secret)      for serve --secret-file
 
-Give all instances the same one. Whoever knows it can join the group, and read and change everything.
+Give all members the same one. Whoever knows it can join the group, and read and change everything.
 To change it without a pause, deploy OLD,NEW, then NEW,OLD, then NEW.`;
 
 /** The text after the list of commands for members. */

@@ -132,6 +132,14 @@ export interface EtcdServerOptions {
   /** Further URLs at which to serve only `/metrics` and the health checks. */
   readonly listenMetrics?: readonly string[] | undefined;
   readonly tls?: EtcdTlsOptions | undefined;
+  /**
+   * Allows `listen` to have other addresses than loopback that demand no certificate, as only an `https` URL
+   * with `tls.ca` does. Anybody who can reach such a port can read and change everything, unless the store
+   * has users and access control is on.
+   *
+   * @default false
+   */
+  readonly insecure?: boolean | undefined;
   readonly auth?: EtcdAuthOptions | undefined;
   /**
    * The origins of the web pages that may call this server, such as `https://example.com`, or `*`.

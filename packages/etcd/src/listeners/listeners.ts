@@ -1,7 +1,7 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { createServer as createSecureServer } from "node:tls";
-import { isOn, RaftError } from "@quorate/core";
-import { commonNameOf, isAtLoopback, TlsCredentials } from "@quorate/node";
+import { checkFlag, isOn, RaftError } from "@quorate/core";
+import { commonNameOf, isAtLoopback, refuseExposure, TlsCredentials } from "@quorate/node";
 import type { EtcdServerOptions, EtcdTlsOptions } from "../api/options.ts";
 import type { Calls } from "../calls/calls.ts";
 import type { Gateway } from "../gateway/gateway.ts";
@@ -28,13 +28,16 @@ export class Listeners {
   }
 
   /** Starts to listen. Rejects with `invalid_options`, or the error of the system; `close` it even then. */
-  async open(options: Pick<EtcdServerOptions, "listen" | "listenMetrics" | "tls">): Promise<void> {
-    const { listen = "http://127.0.0.1:2379", listenMetrics = [], tls } = options;
+  async open(
+    options: Pick<EtcdServerOptions, "listen" | "listenMetrics" | "tls" | "insecure">,
+  ): Promise<void> {
+    const { listen = "http://127.0.0.1:2379", listenMetrics = [], tls, insecure = false } = options;
     const places = [listen].flat().map(parseListenUrl);
     const metricsPlaces = listenMetrics.map(parseListenUrl);
     if (tls?.commonNameIsUser === true && tls.ca === undefined) {
       throw new RaftError("invalid_options", "tls.commonNameIsUser needs tls.ca");
     }
+    if (!checkFlag("insecure", insecure)) for (const place of places) checkProtected(place, tls);
     for (const place of places) this.urls.push(await this.#listen(place, tls, true));
     for (const place of metricsPlaces) this.metricsUrls.push(await this.#listen(place, tls, false));
   }
@@ -111,4 +114,15 @@ export class Listeners {
     this.#credentials.follow(server);
     return server.on("tlsClientError", (_, socket) => socket.destroy());
   }
+}
+
+/** Throws `invalid_options` if other machines could call at `place` without a certificate. */
+function checkProtected({ at, isSecure }: ListenUrl, tls: EtcdTlsOptions | undefined): void {
+  if (typeof at === "string" || (isSecure && tls?.ca !== undefined)) return;
+  refuseExposure({
+    host: at.host,
+    callers: "clients",
+    protection: "listen at an https URL, and add tls: { ca, cert, key } to demand certificates",
+    override: "insecure: true",
+  });
 }

@@ -10,6 +10,8 @@ import { warnOfUnreadVariables } from "./unused-variables.ts";
  * log in it, listens, and joins the group. Resolves as soon as the replica takes part in the group;
  * calls wait for a leader.
  *
+ * Unless it listens on a loopback address, a member needs `secret`, `tls` or `insecure`.
+ *
  * With `discover` in place of `id` and `cluster`, the process is one of any number of instances
  * that form a group by themselves. The promise then resolves once the instance has joined and
  * caught up, however long that takes. Meanwhile `onError` is told what the instance waits for, and

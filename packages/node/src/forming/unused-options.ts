@@ -62,6 +62,8 @@ export const memberOptionNames: OptionNames<MemberOptions> = {
   dataDir: true,
   listen: true,
   advertise: true,
+  secret: true,
+  insecure: true,
   stateMachine: true,
   companion: true,
   signal: true,
@@ -118,8 +120,6 @@ export const memberOptionNames: OptionNames<MemberOptions> = {
 const instanceOptionNames: OptionNames<Omit<DiscoverOptions, keyof MemberOptions>> = {
   discover: true,
   ignore: true,
-  secret: true,
-  insecure: true,
   expect: true,
   mayFound: true,
   zone: true,
@@ -148,6 +148,9 @@ export function warnOfUnusedOptions(caller: string, options: object, own: object
   };
   if (!given.has("discover")) {
     for (const name of Object.keys(instanceOptionNames)) needs(name, "the option discover");
+    if (!given.has("cluster")) {
+      for (const name of ["secret", "insecure"]) needs(name, "the option cluster or discover");
+    }
   } else if (!given.has("backup")) needs("backupIntervalMs", "the option backup");
 }
 

@@ -37,6 +37,8 @@ export const fixedMemberVariables: readonly VariableName[] = [
   "FORMAT_MAX",
   "LISTEN",
   "HTTP",
+  "SECRET",
+  "SECRET_FILE",
   "INSECURE",
   "PEER_TLS_CA",
   "PEER_TLS_CERT",

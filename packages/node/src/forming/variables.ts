@@ -36,14 +36,10 @@ export function discoverOptionsIn(
     }
     throw wrong(name, "a number", text);
   };
-  const [secret, file] = [valueOf("SECRET"), valueOf("SECRET_FILE")];
-  if (secret !== undefined && file !== undefined) {
-    throw new RaftError("invalid_options", "set QUORATE_SECRET or QUORATE_SECRET_FILE, not both");
-  }
   return {
     discover,
     ignore: valueOf("IGNORE"),
-    secret: file === undefined ? secret : { file },
+    secret: secretIn(valueOf),
     insecure: flag("INSECURE"),
     listen: valueOf("LISTEN"),
     advertise: valueOf("ADVERTISE"),
@@ -59,6 +55,17 @@ export function discoverOptionsIn(
     backupIntervalMs: number("BACKUP_INTERVAL_MS"),
     leavesAtSignal: flag("LEAVES_AT_SIGNAL"),
   };
+}
+
+/** Reads the option `secret` from variables, as `discoverOptionsIn` does. Throws `invalid_options`. */
+export function secretIn(
+  valueOf: (name: VariableName) => string | undefined,
+): DiscoverOptions["secret"] {
+  const [secret, file] = [valueOf("SECRET"), valueOf("SECRET_FILE")];
+  if (secret !== undefined && file !== undefined) {
+    throw new RaftError("invalid_options", "set QUORATE_SECRET or QUORATE_SECRET_FILE, not both");
+  }
+  return file === undefined ? secret : { file };
 }
 
 function wrong(name: VariableName, expected: string, text: string): RaftError {

@@ -22,6 +22,7 @@ import {
 } from "../forming/unused-options.ts";
 import { warnOfUnreadVariables } from "../forming/unused-variables.ts";
 import { TcpNetwork } from "../network/tcp.ts";
+import { memberTlsOf } from "../replica/protection.ts";
 import { ReplicaWarnings } from "../replica/warnings.ts";
 import {
   ownAddressIn,
@@ -59,6 +60,8 @@ function warnOfUnusedSettings(options: HostOptions): void {
     dataDir: true,
     listen: true,
     advertise: true,
+    secret: true,
+    insecure: true,
     tickMs: true,
     memoryBytesMax: true,
     groups: true,
@@ -97,7 +100,7 @@ export async function openInProcess(options: HostOptions): Promise<Host> {
     listen,
     advertise,
     peers: new Map([...addresses].filter(([peer]) => peer !== id)),
-    tls: options.tls,
+    tls: memberTlsOf(options),
     onRefused: guardedListener(onRefused ?? ((refusal) => warnings.onRefused(refusal)), warn),
   });
   const clock = new GuestClock();

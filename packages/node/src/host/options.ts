@@ -8,7 +8,14 @@ export interface HostOptions
     Pick<HostSettings, "id" | "join" | "tickMs" | "limits" | "groups" | "signal">,
     Pick<
       StartOptions<never, unknown>,
-      "listen" | "advertise" | "tls" | "connections" | "onRefused" | "onFlightRecord"
+      | "listen"
+      | "advertise"
+      | "secret"
+      | "tls"
+      | "insecure"
+      | "connections"
+      | "onRefused"
+      | "onFlightRecord"
     > {
   /**
    * The address of each host, by id: `HOST:PORT` or `[IPV6]:PORT`. A record or a map that includes `id`.

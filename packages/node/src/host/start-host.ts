@@ -6,6 +6,8 @@ import type { HostOptions } from "./options.ts";
  * locks the data directory, listens, and joins the cluster. The promise resolves even if no other
  * host is running. The program then asks for its groups with `replica` and `shards`, on every host.
  *
+ * Unless it listens on a loopback address, a host needs `secret`, `tls` or `insecure`.
+ *
  * Rejects with `invalid_options` (also if it cannot listen on the address), `locked` if another
  * process uses the directory, `wrong_identity` if the directory belongs to another host, another
  * cluster or a single replica, `aborted` if `signal` is aborted, `corrupt`, `log_lost`, `disk_full`

@@ -63,12 +63,31 @@ export interface StartOptions<Query, Answer> extends Omit<
   readonly advertise?: string | undefined;
 
   /**
-   * How to secure the connections between nodes: both sides present certificates. The guide on security
+   * The secret that authenticates and encrypts the connections between nodes. It must be the same for all
+   * of them, and have at least 32 random characters; `quorate secret` generates one. A file is read once, at
+   * the start. If you also give `tls` or `insecure`, the secret is ignored, with a warning.
+   *
+   * To change the secret, deploy `[old, new]`, then `[new, old]`, and then `new`.
+   *
+   * @default none, which needs `tls` or `insecure` unless the node listens on a loopback address
+   */
+  readonly secret?: string | readonly string[] | { readonly file: string } | undefined;
+
+  /**
+   * Certificates that secure the connections between nodes, in place of a secret. The guide on security
    * explains how to create them.
    *
-   * @default no security: anybody on the network can read and forge everything
+   * @default none
    */
   readonly tls?: PeerTlsOptions | undefined;
+
+  /**
+   * Allows listening for other machines without a secret and without certificates. Anybody on the network
+   * can then read and change everything.
+   *
+   * @default false
+   */
+  readonly insecure?: boolean | undefined;
 
   /**
    * How many bytes the state and the log may take in memory together: see `ReplicaOptions`. Several

@@ -28,6 +28,7 @@ import { limitsOfProcess } from "../system/process-memory.ts";
 import { NodeRandom } from "../system/random.ts";
 import { guardedListener, warnThrough } from "../system/warnings.ts";
 import type { AnyStartOptions, WitnessStartOptions } from "./options.ts";
+import { memberTlsOf } from "./protection.ts";
 import { ReplicaWarnings } from "./warnings.ts";
 import {
   ownAddressIn,
@@ -70,7 +71,9 @@ async function start<Query, Answer>(
     listen,
     advertise,
     connections,
+    secret,
     tls,
+    insecure,
     onRefused,
     onError,
     onFlightRecord,
@@ -93,7 +96,7 @@ async function start<Query, Answer>(
     listen: listen ?? own,
     advertise: advertise ?? own,
     peers: new Map([...addresses].filter(([peer]) => peer !== id)),
-    tls,
+    tls: memberTlsOf({ id, cluster, listen, secret, tls, insecure }),
     onRefused: guardedListener(onRefused ?? ((refusal) => warnings.onRefused(refusal)), warn),
   });
   const mayEnd = isGuest && addresses.size === 1;

@@ -261,7 +261,7 @@ const idsRemedy = "Give each member an id of its own, and all the same list of a
 const replaceRemedy = " A program can call members.replace on another replica instead.";
 
 const remedies: { readonly [Code in ErrorCode]?: string } = {
-  unauthenticated: " Check the certificates and authorities of both sides.",
+  unauthenticated: " Check the secret, or the certificates and authorities, of both sides.",
   malformed: " Only members may connect to this port: all with TLS, or all without.",
   stranger: ` ${idsRemedy}`,
 };

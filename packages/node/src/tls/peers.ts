@@ -160,8 +160,13 @@ export class PeerTls {
   /** The TLS failure that `error` describes; undefined if the connection was merely lost. */
   failureOf(error: Error, other: Side): RaftError | undefined {
     if (lacksTls(error)) {
+      const isFixedWithSecret = this.#isOfSecret && this.#names.id !== none;
+      const upgrade = isFixedWithSecret
+        ? ". Fixed members and hosts up to 0.9.0 ignore a secret, so to upgrade them node by node, add " +
+          "insecure: true, QUORATE_INSECURE=1 or --insecure"
+        : "";
       return unauthenticated(
-        `this node uses TLS, but the other side does not seem to: ${sameTlsRemedy}`,
+        `this node uses TLS, but the other side does not seem to: ${sameTlsRemedy}${upgrade}`,
       );
     }
     const code = systemCode(error);
@@ -175,7 +180,7 @@ export class PeerTls {
   #distrust(code: string, other: Side): RaftError | undefined {
     const own: Side = other === "caller" ? "called node" : "caller";
     const ofOtherAuthority = this.#isOfSecret
-      ? "shows that it has another secret, or certificates in place of one: give all instances the same " +
+      ? "shows that it has another secret, or certificates in place of one: give all members the same " +
         "QUORATE_SECRET"
       : `is from an authority that the ${own} does not trust: add that authority to the ca of all nodes, ` +
         "or replace the certificate";

@@ -1,5 +1,5 @@
 // A secret in place of certificates: HKDF turns it into the key of a certificate authority, with which each
-// instance signs a key of its own. The rest is TLS 1.3 with certificates on both sides, as for any peers.
+// member signs a key of its own. The rest is TLS 1.3 with certificates on both sides, as for any peers.
 import {
   createECDH,
   createHash,
@@ -21,7 +21,7 @@ export function newSecret(): string {
 }
 
 /**
- * The credentials of an instance that signs with the first secret, and trusts both if there are two. Throws
+ * The credentials of a member that signs with the first secret, and trusts both if there are two. Throws
  * `invalid_options`.
  */
 export function tlsOfSecrets(source: SecretSource): PeerTlsOptions {

@@ -22,6 +22,13 @@ export interface HttpServerOptions extends DoorLimits, GroupStreamOptions {
    */
   readonly tokenFile?: string | undefined;
   /**
+   * Allows `listen` on other addresses than loopback without `tokenFile` and without `tls.ca`. Anybody who
+   * can reach the port can then read and change everything.
+   *
+   * @default false
+   */
+  readonly insecure?: boolean | undefined;
+  /**
    * Called when the file of tokens has changed. If the new tokens cannot be used, `error` says why.
    *
    * @default changes are not reported

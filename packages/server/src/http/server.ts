@@ -1,9 +1,9 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import type { Server as NetServer, Socket } from "node:net";
-import { assert, isOn, RaftError, withNumbers } from "@quorate/core";
+import { assert, checkFlag, isOn, RaftError, withNumbers } from "@quorate/core";
 import { ApiError } from "@quorate/client";
 import { apiErrorOf, onlyReads, timeoutMsMax } from "@quorate/client/internal";
-import { guardedListener, NodeClock, type RegisteredTracer } from "@quorate/node";
+import { guardedListener, NodeClock, refuseExposure, type RegisteredTracer } from "@quorate/node";
 import { type ReplicaStatus, Scope } from "@quorate/runtime";
 import {
   type Answering,
@@ -33,7 +33,11 @@ import { refusalAsStream } from "./watches.ts";
 export interface HttpServer {
   /** The status of the replica, including the certificates that this server uses. */
   status(): ReplicaStatus;
-  /** Starts to listen; port 0 picks a free one. Resolves with the port. Rejects if that fails. */
+  /**
+   * Starts to listen; port 0 picks a free one. Resolves with the port. Rejects if that fails, and with
+   * `invalid_options` if `host` is no loopback address and the server has none of the options `tokenFile`,
+   * `tls.ca` and `insecure`.
+   */
   listen(host: string, port: number): Promise<number>;
   /**
    * Accepts no more work: answers further requests with `closed` and ends their connections, and waits until
@@ -118,6 +122,7 @@ class KvHttpServer implements InstanceHttpServer {
   readonly #onEnd = new Set<() => void>();
 
   constructor(options: HttpServerOptions, waitsFor: () => string | undefined) {
+    checkFlag("insecure", options.insecure ?? false);
     this.#options = options;
     this.#waitsFor = waitsFor;
     this.#onDefect = guardedListener(options.onDefect);
@@ -199,7 +204,18 @@ class KvHttpServer implements InstanceHttpServer {
     return Object.assign(status, { certificates });
   }
 
-  listen(host: string, port: number): Promise<number> {
+  async listen(host: string, port: number): Promise<number> {
+    const { tokenFile, tls, insecure } = this.#options;
+    if (tokenFile === undefined && tls?.ca === undefined && insecure !== true) {
+      refuseExposure({
+        host,
+        callers: "clients",
+        protection:
+          'add tokenFile: "FILE" to the options of createHttpServer, or tls: { ca, cert, key } to ' +
+          "demand certificates",
+        override: "insecure: true",
+      });
+    }
     this.#access.start();
     return this.#listener.listen(host, port);
   }
