@@ -82,14 +82,14 @@ function isReady(http: string): () => Promise<boolean> {
 
 test("put, get and delete do what they say, with status 0, or 1 for no such key", async () => {
   const put = await run(["put", "greeting", "hello", ...endpoints]);
-  expect([put.exit.status, put.stdout, put.stderr]).toEqual([0, "stored at index 1\n", ""]);
+  expect([put.exit.status, put.stdout, put.stderr]).toEqual([0, "stored at index 2\n", ""]);
   const get = await run(["get", "greeting", ...endpoints]);
   expect([get.exit.status, get.stdout, get.stderr]).toEqual([0, "hello", ""]);
   const local = await runHere(["get", "greeting", "--local", ...endpoints]);
   expect([local.exit.status, local.stdout]).toEqual([0, "hello"]);
   expect(replica.lastOptions?.consistency).toBe("local");
   const remove = await run(["delete", "greeting", ...endpoints]);
-  expect([remove.exit.status, remove.stdout]).toEqual([0, "deleted at index 2\n"]);
+  expect([remove.exit.status, remove.stdout]).toEqual([0, "deleted at index 4\n"]);
   for (const command of ["get", "delete"]) {
     const missing = await runHere([command, "greeting", ...endpoints]);
     expect([missing.exit.status, missing.stdout]).toEqual([1, ""]);
@@ -127,14 +127,14 @@ test("status shows every node, and one that does not answer as such", async () =
   const both = ["--endpoints", `${url},${dead}`];
   const table = await runHere(["status", ...both]);
   expect(table.exit.status).toBe(0);
-  expect(table.stdout).toMatch(/1 │ http:\S+ +│ leader +│ +1 │ +1 │ +1 │ +1 │ 1-1 │ +none │/);
+  expect(table.stdout).toMatch(/1 │ http:\S+ +│ leader +│ +1 │ +1 │ +2 │ +2 │ 1-2 │ +none │/);
   expect(table.stdout).toMatch(/^The group needs attention\.\nnext loss: There is only one member/);
   expect(table.stdout).toContain("voters 1; since index 0");
   expect(table.stdout).toMatch(/\? │ http:\S+ +│ unreachable: .*ECONNREFUSED/);
 
   const json = await runHere(["status", "--json", ...both]);
   expect(JSON.parse(json.stdout)).toMatchObject([
-    { kind: "reached", endpoint: url, status: { id: 1, role: "leader", commitIndex: 1 } },
+    { kind: "reached", endpoint: url, status: { id: 1, role: "leader", commitIndex: 2 } },
     { kind: "unreachable", endpoint: dead },
   ]);
 });
@@ -180,16 +180,20 @@ test("status 4 says that nobody knows what became of a write, and never of a rea
   const read = await runHere(["get", "a", "--timeout-ms", "200", ...endpoints]);
   expect(read.exit.status).toBe(3);
 
+  replica.failure = undefined;
+  const propose = replica.propose.bind(replica);
   stopClocks("performance");
   for (const command of [
     ["put", "a", "1"],
     ["delete", "a"],
   ]) {
-    // Each attempt takes 20 s.
-    vi.spyOn(replica, "propose").mockImplementation(() => {
-      vi.advanceTimersByTime(20_000);
-      return Promise.reject(failure);
-    });
+    // The session is opened, and then each attempt takes 20 s.
+    vi.spyOn(replica, "propose")
+      .mockImplementationOnce(propose)
+      .mockImplementation(() => {
+        vi.advanceTimersByTime(20_000);
+        return Promise.reject(failure);
+      });
     const result = await runHere([...command, "--timeout-ms", "50000", ...endpoints]);
     expect(result.exit.status).toBe(4);
     expect(result.stderr).toContain("the leader changed; trying again for up to 10 s\n");
@@ -201,7 +205,10 @@ test("status 4 says that nobody knows what became of a write, and never of a rea
 
 test("status 4 follows a write that was sent and not answered", async () => {
   stopClocks("performance", "setTimeout", "clearTimeout");
-  const silent = createServer(() => vi.advanceTimersByTime(200));
+  const silent = createServer((request, response) => {
+    if (request.url === "/v1/sessions") response.end('{"session":1,"ttlMs":600000}');
+    else vi.advanceTimersByTime(200);
+  });
   await once(silent.listen(0, "127.0.0.1"), "listening");
   const where = `http://127.0.0.1:${(silent.address() as AddressInfo).port}`;
   const result = await runHere(["put", "a", "1", "--endpoints", where, "--timeout-ms", "200"]);

@@ -1,4 +1,3 @@
-import { randomUUID } from "node:crypto";
 import type { Command } from "commander";
 import { callTimeoutMs } from "../shell/client.ts";
 import { type Done, exitStatus } from "../shell/exit-status.ts";
@@ -22,9 +21,7 @@ function addCompact(program: Command, done: Done): void {
     .argument("<revision>", "the oldest revision to keep", integer(1, Number.MAX_SAFE_INTEGER))
     .option("--json", "print the result as JSON", false)
     .action(async (revision: number, settings: StoreSettings) => {
-      await withStore(settings, (store) =>
-        store.compact(revision, { idempotencyKey: randomUUID() }),
-      );
+      await withStore(settings, (store) => store.compact(revision));
       const text = `the history begins at revision ${revision}`;
       await report(settings, text, { compactedRevision: revision });
       done(exitStatus.ok);

@@ -1,4 +1,3 @@
-import { randomUUID } from "node:crypto";
 import { bufferOf, entryJson } from "@quorate/client/internal";
 import { shortened } from "@quorate/core";
 import { type Command, Option } from "commander";
@@ -102,16 +101,13 @@ async function putCommand(key: string, value: string, settings: PutSettings): Pr
   const { ifAbsent, ifRevision, ttl: ttlMs, json } = settings;
   const keyBytes = parseKey(key);
   const valueBytes = await readValue(value);
-  const idempotencyKey = randomUUID();
   if (json || (ifAbsent ?? ifRevision ?? ttlMs) !== undefined) {
     const { revision } = await withStore(settings, (store) =>
-      store.put(keyBytes, valueBytes, { ifAbsent, ifRevision, ttlMs, idempotencyKey }),
+      store.put(keyBytes, valueBytes, { ifAbsent, ifRevision, ttlMs }),
     );
     await report(settings, `stored at revision ${revision}`, { revision });
   } else {
-    const { index } = await withClient(settings, (client) =>
-      client.put(keyBytes, valueBytes, { idempotencyKey }),
-    );
+    const { index } = await withClient(settings, (client) => client.put(keyBytes, valueBytes));
     process.stdout.write(`stored at index ${index}\n`);
   }
   return exitStatus.ok;
@@ -145,18 +141,15 @@ async function deleteCommand(key: string, settings: DeleteSettings): Promise<num
     );
   }
   const keyBytes = parseKey(key);
-  const idempotencyKey = randomUUID();
   if (json || prefix || ifRevision !== undefined) {
     const { revision, count } = await withStore(settings, (store) =>
-      store.delete(prefix ? { prefix: keyBytes } : keyBytes, { ifRevision, idempotencyKey }),
+      store.delete(prefix ? { prefix: keyBytes } : keyBytes, { ifRevision }),
     );
     if (count === 0 && !prefix) return notFound(key);
     const text = `deleted ${keyCountText(count)} at revision ${revision}`;
     await report(settings, text, { revision, count });
   } else {
-    const written = await withClient(settings, (client) =>
-      client.delete(keyBytes, { idempotencyKey }),
-    );
+    const written = await withClient(settings, (client) => client.delete(keyBytes));
     if (written === undefined) return notFound(key);
     process.stdout.write(`deleted at index ${written.index}\n`);
   }

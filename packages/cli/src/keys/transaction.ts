@@ -1,4 +1,3 @@
-import { randomUUID } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { ApiError } from "@quorate/client";
 import { decodeOperation, encodingOf, resultJson } from "@quorate/client/internal";
@@ -37,9 +36,8 @@ export function addTransaction(program: Command, done: Done): void {
         throw new CommandError("give a file, or - to type the transaction; --help has an example");
       }
       const operation = await readOperation(path ?? "-");
-      const idempotency = { kind: "once", key: randomUUID() } as const;
       const { revision, index, result } = await withStore(settings, ({ raw }) =>
-        writeSparingReserved(raw, operation, { idempotency }, performance),
+        writeSparingReserved(raw, operation, {}, performance),
       );
       const text = [...linesOf(result), `revision ${revision}`].join("\n");
       await report(settings, text, { revision, index, ...resultJson(result) });
