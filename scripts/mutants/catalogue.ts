@@ -24,6 +24,7 @@ import { leaseMutants } from "./lease-mutants.ts";
 import { memberMutants } from "./member-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { progressMutants } from "./progress-mutants.ts";
+import { recentKeyMutants } from "./recent-key-mutants.ts";
 import { recyclingMutants } from "./recycling-mutants.ts";
 import { doubtMutants } from "./doubt-mutants.ts";
 import { repairMutants } from "./repair-mutants.ts";
@@ -84,6 +85,7 @@ export const catalogue: readonly Mutant[] = [
   ...followerReadMutants,
   ...writeMutants,
   ...sessionMutants,
+  ...recentKeyMutants,
   ...orderMutants,
   ...versionMutants,
   ...transferMutants,

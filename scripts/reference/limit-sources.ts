@@ -103,7 +103,11 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
     "Largest reserve for locks, leaders and jobs": "reserveBytesMax",
   },
   "runtime/src/sessions/once.ts": {
-    "Time for which an idempotency key is remembered": "onceTtlMs",
+    "Longest time for which an idempotency key is remembered": "onceTtlMs",
+  },
+  "runtime/src/sessions/key-guard.ts": {
+    "Shortest time for which an idempotency key is remembered": "recentMs",
+    "Idempotency keys and sessions used within a minute": "recentCountMax",
   },
   "store/src/model/limits.ts": {
     "Length of a key": "keyBytesMax",

@@ -61,6 +61,15 @@ test("Client repeats a write elsewhere that certainly had no effect", async () =
   }
 });
 
+test("Client does not repeat a write whose idempotency key the group has no space for", async () => {
+  const { url, replica } = await node();
+  const reason = "there is no space for another idempotency key or session: try again later";
+  replica.failure = new RaftError("busy", reason);
+  const error = await failure(client([url]).put(key, value, { idempotencyKey: "a" }));
+  expect(error).toMatchObject({ code: "busy", outcome: "not-applied", message: reason });
+  expect(replica.callCount).toBe(1);
+});
+
 test.each(["closed", "removed"] as const)(
   "Client sends a write to a node that is %s no more, though no other is ready yet",
   async (code) => {

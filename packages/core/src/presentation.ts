@@ -15,6 +15,7 @@ export type Section =
   | "members-have-different-timeouts"
   | "one-more-failure-would-stop-the-group"
   | "calls-are-slow-time-out-or-are-refused-as-busy"
+  | "idempotency-keys-are-refused-or-forgotten-early"
   | "a-call-is-rejected"
   | "access-is-denied"
   | "a-job-did-not-run"

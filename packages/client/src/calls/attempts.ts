@@ -175,7 +175,8 @@ export class RequestAttempts {
           this.#pending.delete(attempt);
           lengthen();
           const isSlow = performance.now() - beganAt > attemptMs / 2;
-          const isLoaded = reply instanceof ApiError ? reply.code === "busy" : isSlow;
+          const isLoaded =
+            reply instanceof ApiError ? reply.code === "busy" && !lacksKeySpace(reply) : isSlow;
           if (isLoaded && !isRead(request)) this.#deps.load.note(endpoint);
           if (this.#isSettled) this.#discard(reply);
           else if (reply instanceof ApiError) this.#refused(endpoint, reply);
@@ -203,8 +204,10 @@ export class RequestAttempts {
   /** Throws unless the request may be repeated. */
   #refused(endpoint: URL, error: ApiError): void {
     const request = this.#request;
-    if (!this.#ending.aborted) this.#deps.choice.forget(endpoint);
-    if (!mayRepeat(error, request)) {
+    // Every node would refuse the key, for up to a minute, and the call would hold up the writes behind it.
+    const isKeyRefused = lacksKeySpace(error);
+    if (!this.#ending.aborted && !isKeyRefused) this.#deps.choice.forget(endpoint);
+    if (isKeyRefused || !mayRepeat(error, request)) {
       if (this.#pending.size > 0 && !isRead(request)) {
         this.#unknown ??= new ApiError("no_answer", "another attempt has not been answered");
       }
@@ -231,6 +234,11 @@ export class RequestAttempts {
     this.#failed = { endpoint, reason, isLeaving };
     if (!this.#ending.aborted && !this.#deps.isClosed()) this.#deps.onFailure(reason);
   }
+}
+
+/** Whether the group has refused a write only because it takes no new idempotency key or session for now. */
+export function lacksKeySpace({ code, message }: ApiError): boolean {
+  return subcodeOfPeer(code, message) === "no_key_space";
 }
 
 /** Whether a call that failed with `error` may be repeated, and may succeed then. */

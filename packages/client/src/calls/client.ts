@@ -61,8 +61,8 @@ export interface ClientCallOptions {
 export interface ClientWriteOptions extends ClientCallOptions {
   /**
    * A key that no other write has, 1 to 64 visible ASCII characters. With it, even another client can repeat
-   * the write, and it still takes effect only once. The group remembers it for a day, or until 65,536 other
-   * keys and sessions have been used since.
+   * the write, and it still takes effect only once. The group remembers it for at least a minute, and for up
+   * to a day while it has space. Beyond about 1,000 new keys a second, the write fails with `busy`.
    *
    * @default a number in a session of this client
    */

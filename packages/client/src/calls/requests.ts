@@ -3,7 +3,7 @@ import { captureContext } from "@quorate/node";
 import { CallQueue, type Context, inCurrentContext, isSignal, type Scope } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
 import { adminTimeoutMsMax, timeoutMsMax } from "../api/request.ts";
-import { overloadErrors, RequestAttempts } from "./attempts.ts";
+import { lacksKeySpace, overloadErrors, RequestAttempts } from "./attempts.ts";
 import { Batches } from "./batches.ts";
 import { ClientConnections } from "./connections.ts";
 import type { ClientCredentials } from "./credentials.ts";
@@ -284,7 +284,9 @@ function refusalOf(error: RaftError): ApiError {
 }
 
 function faultOf(error: unknown): "busy" | "unanswered" | undefined {
-  if (error instanceof ApiError && overloadErrors.has(error)) return "busy";
+  if (error instanceof ApiError && (overloadErrors.has(error) || lacksKeySpace(error))) {
+    return "busy";
+  }
   if (!(error instanceof ApiError) || error.status > 429) return "unanswered";
   return error.status === 429 ? "busy" : undefined;
 }

@@ -41,7 +41,8 @@ export interface StoreWriteOptions extends CallOptions {
   /**
    * A key of 1 to 64 bytes that identifies this write, and that no other write uses. Any process
    * can repeat the write with the same key, and then gets the first result. The key is remembered
-   * for a day, or until 65,536 other keys and sessions have followed it.
+   * for at least a minute, and for up to a day while the store has space. Beyond about 1,000 new
+   * keys a second, the write is refused as `busy`.
    *
    * A single call takes effect at most once even without this option.
    */

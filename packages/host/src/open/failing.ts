@@ -66,6 +66,7 @@ function warningCodeOf(
   const { applyStalledMs, runningCall, leaderlessMs, writingMs } = strain;
   if (code === "log_files_missing") return "storage_failed";
   if (code === "snapshot_failing") return "snapshot_failed";
+  if (code === "idempotency_keys_short_lived") return "busy";
   if (code === "overloaded" && (overload?.forMs ?? 0) >= patienceMs) return "busy";
   const isDue =
     code === "apply_blocks" ||

@@ -12,8 +12,10 @@ import { NodeClock } from "../system/clock.ts";
  * session does. A later call with the same key and command, on any replica, applies nothing and resolves
  * with the first result. The state machine must be wrapped in `exactlyOnce`. Strings stand for their UTF-8.
  *
- * The group remembers a key for 24 hours after its last use, but at most 65,536 keys and sessions, with
- * 64 MiB of results. **A command whose key has been forgotten is applied again.**
+ * The group remembers a key for at least a minute after its last use, and for up to 24 hours while it has
+ * space for it among 65,536 keys and sessions. To keep that minute, it refuses new keys as `busy` beyond about
+ * 1,000 a second. More than 64 MiB of results can end it early. **A command whose key has been forgotten is
+ * applied again.**
  *
  * Rejects with `idempotency_conflict` if the key was used for another command, with `session_expired` if
  * the key was used but its result was not kept, with `unsupported_version` if the state machine is not

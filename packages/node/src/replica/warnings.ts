@@ -83,6 +83,7 @@ const rules: { readonly [Code in FindingCode]?: Rule } = {
   task_failing: { subject: "task", code: "unavailable", afterCount: 5 },
   apply_stalled: stalled,
   overloaded: { subject: "overload", code: "busy", afterCount: 10 },
+  idempotency_keys_short_lived: { subject: "idempotency keys", code: "busy", afterCount: 2 },
   apply_blocks: { subject: "slow state machine", code: "unavailable", afterCount: 1 },
   peer_one_way: peerAway,
   peer_unreachable: peerAway,

@@ -82,6 +82,7 @@ export const findingCodes = [
   // Why calls are refused, or wait.
   "writes_busy",
   "reads_stalled",
+  "idempotency_keys_short_lived",
   // Which work in the background keeps failing, or hangs.
   "snapshot_failing",
   "task_failing",

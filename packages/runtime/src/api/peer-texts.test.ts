@@ -7,6 +7,7 @@ import { subcodeOf } from "./subcode.ts";
 test.each([
   ["busy", "there is no memory for this command: the process has next to none left", "no_memory"],
   ["busy", "there is no memory for this command yet: the state takes 9 bytes", "no_memory"],
+  ["busy", "there is no space for another idempotency key or session: the group", "no_key_space"],
   ["busy", "9 proposals are pending", undefined],
   ["unavailable", "there is no memory for this command", undefined],
   ["invalid_argument", 'a put has no field "ttlMs"', "unknown_ttl"],

@@ -7,6 +7,9 @@ import { type Subcode, withSubcode } from "./subcode.ts";
 /** How the reason of every refusal for lack of memory begins. */
 export const noMemory = "there is no memory for this command";
 
+/** How the reason begins if a command is refused because it would displace a recent idempotency key. */
+export const noKeySpace = "there is no space for another idempotency key or session";
+
 /**
  * Part of the reason for a failed attempt to connect, if the peer's system accepted the connection and
  * nothing answered. This is how a replica tells a blocked process from one that has ended.
@@ -19,6 +22,7 @@ export const pinWait = "`pin` to return";
 /** The subcode of an error that another process has answered with. */
 export function subcodeOfPeer(code: string, reason: string): Subcode | undefined {
   if (code === "busy" && reason.startsWith(noMemory)) return "no_memory";
+  if (code === "busy" && reason.startsWith(noKeySpace)) return "no_key_space";
   // A server of 0.3.0 names the field that it does not know.
   return code === "invalid_argument" && reason.includes("ttlMs") ? "unknown_ttl" : undefined;
 }

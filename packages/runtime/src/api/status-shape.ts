@@ -316,6 +316,7 @@ export const statusShape: Shape<ReplicaStatus> = objectOf<ReplicaStatus>({
       savedPath: optional(text),
     }),
   ),
+  keyTable: optional(objectOf({ count: whole, bytes: whole, oldestMs: whole })),
   failingTasks: optional(
     shortListOf(
       objectOf({

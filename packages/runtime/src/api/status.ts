@@ -57,6 +57,8 @@ export interface ReplicaStatus extends Status, ReplicaFigures, Observations {
   readonly failingTasks?: readonly FailingTask[] | undefined;
   /** The files of the log that were deleted or moved, if any were. @internal */
   readonly fileTrouble?: FileTrouble | undefined;
+  /** Defined at a leader whose table of idempotency keys is nearly full. @internal */
+  readonly keyTable?: KeyTableStatus | undefined;
   /** The voters that the leader has found to be slow, if any. It tells all voters. @internal */
   readonly slowMembers?: readonly SlowMember[] | undefined;
   /** True if this replica is a witness, and otherwise undefined. */
@@ -199,4 +201,13 @@ export interface SnapshotReceiving {
   /** How many bytes have been written. `bytes` is the total length, or 0 if that is unknown. */
   readonly receivedBytes: number;
   readonly bytes: number;
+}
+
+/** What a table of idempotency keys and sessions holds. */
+export interface KeyTableStatus {
+  readonly count: number;
+  /** The size of the remembered results. */
+  readonly bytes: number;
+  /** How long ago the key or session that will be forgotten next was used, in milliseconds. */
+  readonly oldestMs: number;
 }

@@ -7,6 +7,8 @@ import { RaftError } from "@quorate/core";
 export type Subcode =
   /** With `busy`: the leader lacks memory for the command. Sending less does not help. */
   | "no_memory"
+  /** With `busy`: the leader takes no new idempotency key for now. Other commands are not affected. */
+  | "no_key_space"
   /** With `invalid_argument`: a server does not accept the `ttlMs` of a put. */
   | "unknown_ttl";
 

@@ -10,6 +10,7 @@ import { Reads } from "./reads.ts";
 type UsedRooms = RoomsWith<
   | "instrumentation"
   | "sessions"
+  | "keys"
   | "network"
   | "state"
   | "peers"

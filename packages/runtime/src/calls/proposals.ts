@@ -36,6 +36,7 @@ type UsedRooms = RoomsWith<
   | "network"
   | "instrumentation"
   | "sessions"
+  | "keys"
   | "state"
   | "peers"
   | "disk"
@@ -347,8 +348,12 @@ export class Proposals {
   }
 
   #propose(proposal: Proposal): void {
-    const { node } = this.#rooms;
+    const { node, keys } = this.#rooms;
     if (!this.#rooms.leadership.own.isTransferring) {
+      // This comes before admission, so that a refused key does not count as load.
+      const objection = keys.check(proposal.command);
+      if (objection === "wait") return this.#wait(proposal);
+      if (objection !== undefined) return this.settle(proposal, objection);
       if (!this.#mayPass(proposal)) return;
       if (this.admission.heldCount > 0) {
         proposal.command = this.#copies.forNextEntry(proposal.command);
@@ -364,6 +369,7 @@ export class Proposals {
       proposal.lastRefusal = error;
       return this.#wait(proposal);
     }
+    keys.onAppended(proposal.command, index);
     this.#onAppended(proposal, index);
   }
 

@@ -5,6 +5,7 @@ import { explainCertificates } from "./certificates.ts";
 import { explainFiles } from "./files.ts";
 import { explainForming } from "./forming.ts";
 import { explainLeader } from "./leader.ts";
+import { explainIdempotency } from "./idempotency.ts";
 import { explainMemory } from "./memory.ts";
 import { explainEnd, explainNode } from "./node.ts";
 import { explainOrigins } from "./origin.ts";
@@ -44,6 +45,7 @@ export function explain(given: ReplicaStatus): readonly Finding[] {
     ...explainNode(status),
     ...explainOverload(status),
     ...explainMemory(status),
+    ...explainIdempotency(status),
     ...explainCertificates(status),
     ...explainLinks(status),
     ...(forming === undefined ? explainFixed(status) : explainForming({ ...status, forming })),

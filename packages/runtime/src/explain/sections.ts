@@ -25,6 +25,7 @@ const findings: readonly (readonly [Section, ...FindingCode[]])[] = [
     "writes_busy",
     "reads_stalled",
   ],
+  ["idempotency-keys-are-refused-or-forgotten-early", "idempotency_keys_short_lived"],
   ["a-certificate-is-about-to-expire", "certificate_expires"],
   ["large-packets-get-lost", "packets_lost"],
   [

@@ -19,6 +19,7 @@ import { NetworkParts } from "../network/parts.ts";
 import { Instrumentation } from "../observe/instrumentation.ts";
 import { Observer } from "../observe/observer.ts";
 import { RoleMonitor } from "../observe/role-monitor.ts";
+import { KeyGuard } from "../sessions/key-guard.ts";
 import { SessionSupport } from "../sessions/support.ts";
 import { SnapshotParts } from "../snapshots/parts.ts";
 import { EntryBorrower } from "../start/borrow-entries.ts";
@@ -57,6 +58,7 @@ export class Rooms {
   /** Present only if the options have an `observer`. */
   readonly instrumentation: Instrumentation | undefined;
   readonly sessions: SessionSupport;
+  readonly keys: KeyGuard;
   readonly backups: Backups;
   /** Present only on a disk on which deleted files can be noticed. */
   readonly fileWatch: LogFileWatch | undefined;
@@ -94,6 +96,7 @@ export class Rooms {
 
     this.instrumentation = observer && new Instrumentation(observer, clock, warn);
     this.sessions = new SessionSupport(options.stateMachine);
+    this.keys = new KeyGuard(this);
     this.backups = new Backups(this);
     this.fileWatch = opened.finder && new LogFileWatch(this, opened.finder);
     this.network = new NetworkParts(this);

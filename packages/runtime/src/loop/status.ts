@@ -36,6 +36,7 @@ export function replicaStatusOf(status: Status, rooms: Rooms): ReplicaStatus {
     refusesFounding: rooms.members.refusesFounding || undefined,
     witnessTrouble: rooms.witnesses.trouble,
     fileTrouble: rooms.fileWatch?.trouble,
+    keyTable: rooms.keys.status,
     failingTasks: rooms.background.failing(),
   });
   return isOver(state) ? withoutLeadership(whole) : whole;

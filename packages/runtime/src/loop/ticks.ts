@@ -64,6 +64,7 @@ export class ReplicaTicks {
     calls.onTicks(lateMs);
     observer.onTicks(lateMs, loop.isDiskFull());
     gate?.onTicks();
+    this.#rooms.keys.onTicks();
     this.#rooms.witnesses.onTicks(count);
     const unheld = this.schedule?.onTicks(count) ?? count;
     if (unheld === 0) calls.memory.onTicksHeld();

@@ -1,5 +1,6 @@
 import { hasCode, isTransient, none, RaftError } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
+import { subcodeOf } from "../api/subcode.ts";
 import { abortedUntouched, listen } from "../options/abort-signal.ts";
 import { checkNotAborted } from "../options/call.ts";
 import { type DeadlineKey, Deadlines } from "../time/deadlines.ts";
@@ -208,9 +209,10 @@ export class CallQueue {
       (error: unknown) => {
         const fault = (this.#options.faultOf ?? faultOf)(error);
         // The replica's refusal names the cause, such as a lack of memory, so calls that expire here get it
-        // too.
+        // too. A lack of space for idempotency keys is not why they wait.
         const isRefusal = error instanceof RaftError && error.outcome === "not-applied";
-        if (fault === "busy" && isRefusal && this.hasWaiters) this.#expiry = error;
+        const isForAll = isRefusal && subcodeOf(error) !== "no_key_space";
+        if (fault === "busy" && isForAll && this.hasWaiters) this.#expiry = error;
         if (waiter !== undefined && waiter.deadlineAt <= this.#clock.now() + roundingMs) {
           this.#queue.load.onExpired(waiter.timeoutMs);
         }

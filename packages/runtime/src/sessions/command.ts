@@ -242,6 +242,11 @@ export function hasSessionHead(bytes: Uint8Array): boolean {
   return bytes[0] === magicFirst && bytes[1] === magic[1] && bytes[2] === magic[2];
 }
 
+/** Whether `bytes` begin like a command that opens a session or has an idempotency key. Decodes nothing. */
+export function mayAddSession(bytes: Uint8Array): boolean {
+  return hasSessionHead(bytes) && (bytes[4] === kinds.once || bytes[4] === kinds.open);
+}
+
 /** The bytes of a numbered command up to the end of its number. */
 const numberedBytes = headBytes + 3 * uint48Bytes;
 

@@ -9,6 +9,7 @@ import { type DecodedSessionCommand, decodeSessionCommand } from "./command.ts";
 import { DurableTable, type SettledBatch } from "./durable-table.ts";
 import type { SessionKeeper } from "./keeper.ts";
 import { readSessionRecords } from "./records.ts";
+import type { SessionTable } from "./table.ts";
 
 /**
  * The sessions of a durable state. The inner machine saves them as records, in the transaction of each
@@ -26,11 +27,13 @@ export class DurableKeeper implements SessionKeeper {
    * start they may be the remains of an unfinished restore.
    */
   #isCurrent = false;
+  table: SessionTable | undefined;
 
   constructor(inner: DurableStateMachine<never, unknown>) {
     const { snapshots } = inner;
     this.#inner = inner;
     this.snapshots = withRestore(snapshots, (chunks, index) => {
+      this.table = undefined;
       this.#isCurrent = false;
       return snapshots.restore(chunks, index);
     });
@@ -54,6 +57,7 @@ export class DurableKeeper implements SessionKeeper {
 
   async #load(): Promise<void> {
     this.#table.restore(await readSessionRecords(await this.#inner.sessionRecords()));
+    this.table = this.#table.table;
     this.#isCurrent = true;
   }
 

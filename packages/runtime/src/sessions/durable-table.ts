@@ -55,6 +55,10 @@ export class DurableTable {
     return this.#index;
   }
 
+  get table(): SessionTable {
+    return this.#table;
+  }
+
   get bytes(): number {
     return this.#table.bytes + this.#cache.bytes;
   }

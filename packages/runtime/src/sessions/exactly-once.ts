@@ -6,6 +6,7 @@ import { decodeSessionCommand } from "./command.ts";
 import { DurableKeeper } from "./durable-keeper.ts";
 import type { SessionKeeper } from "./keeper.ts";
 import { MemoryKeeper } from "./memory-keeper.ts";
+import type { SessionTable } from "./table.ts";
 import { sessionTraces } from "./traces.ts";
 import {
   type DurableStateMachine,
@@ -116,6 +117,11 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
   claimTable(): void {
     if (!this.#isClaimed) sessionTraces.strayTableCount -= 1;
     this.#isClaimed = true;
+  }
+
+  /** See `SessionKeeper`. */
+  get table(): SessionTable | undefined {
+    return this.#keeper.table;
   }
 
   apply(entries: readonly Entry[]): Given {

@@ -11,6 +11,8 @@ export interface SessionKeeper {
   readonly snapshots: MemorySnapshots | DurableSnapshots | undefined;
   /** The size of all kept results, in bytes. */
   readonly bytes: number;
+  /** The sessions; undefined while they have yet to be read from the inner machine's database. */
+  readonly table: SessionTable | undefined;
   /** Applies `entries` to the sessions, and their new commands to the inner machine. */
   apply(entries: readonly Entry[]): Given;
   /** Returns a few bytes that are the same on all replicas with the same sessions. */

@@ -26,6 +26,10 @@ export class MemoryKeeper implements SessionKeeper {
     return this.#table.bytes;
   }
 
+  get table(): SessionTable {
+    return this.#table;
+  }
+
   apply(entries: readonly Entry[]): Given {
     return inTurn(this.#steps(entries));
   }

@@ -4,6 +4,7 @@ import { ExactlyOnce } from "./exactly-once.ts";
 import { checked, type Given, inTurn } from "../state/results.ts";
 import { decodeHeaded, hasSessionHead, isSameAttempt } from "./command.ts";
 import { encodeSessionResult } from "./result.ts";
+import { SessionTable } from "./table.ts";
 import { sessionTraces } from "./traces.ts";
 import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
 
@@ -23,10 +24,18 @@ export class SessionSupport {
    * supports sessions.
    */
   #hasSessions = false;
+  /** The table that the machine has used during an apply, if the machine is not one of `exactlyOnce`. */
+  #foundTable: SessionTable | undefined;
 
   constructor(machine: Checking) {
     this.#machine = machine;
     if (machine instanceof ExactlyOnce) machine.claimTable();
+  }
+
+  /** The machine's table of sessions; undefined if it has none, or has not loaded or shown it yet. */
+  get table(): SessionTable | undefined {
+    const machine = this.#machine;
+    return machine instanceof ExactlyOnce ? machine.table : this.#foundTable;
   }
 
   /**
@@ -75,16 +84,22 @@ export class SessionSupport {
    */
   surviving<Query, Answer>(machine: CalledMachine<Query, Answer>): CalledMachine<Query, Answer> {
     if (this.#machine instanceof ExactlyOnce) return machine;
+    const onTableUsed = (table: object): void => {
+      if (table instanceof SessionTable) this.#foundTable = table;
+    };
     return {
       apply: (entries) => {
-        if (this.#hasSessions) return machine.apply(entries);
+        if (this.#foundTable !== undefined) return machine.apply(entries);
         const { decodedCount } = sessionTraces;
-        const given = hasOpening(entries)
-          ? inTurn(stepsOf(entries, machine))
-          : machine.apply(entries);
-        // No other machine can have run during this call, so this machine has caused any change.
-        this.#hasSessions = sessionTraces.decodedCount !== decodedCount;
-        return given;
+        // No other machine can run during this call, so this machine causes any change of the traces.
+        sessionTraces.onTableUsed = onTableUsed;
+        try {
+          const maySkip = !this.#hasSessions && hasOpening(entries);
+          return maySkip ? inTurn(stepsOf(entries, machine)) : machine.apply(entries);
+        } finally {
+          sessionTraces.onTableUsed = undefined;
+          this.#hasSessions ||= sessionTraces.decodedCount !== decodedCount;
+        }
       },
       query: (query) => machine.query(query),
       snapshots: machine.snapshots,

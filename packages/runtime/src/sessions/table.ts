@@ -1,4 +1,4 @@
-import { assert, type LogIndex } from "@quorate/core";
+import { assert, type LogIndex, recognizeCopies } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 import type { CommandOfSession, CommandOnce } from "./command.ts";
 import {
@@ -82,15 +82,22 @@ export type SessionAdmission =
  * unknown idempotency key opens a session of its own.
  *
  * A state machine may drive a table itself: it calls `admit` before a command, passes the result to `keep`,
- * and stores `view` with its state.
+ * and stores `view` with its state. Unless `apply` awaits something before it calls `admit`, the replica
+ * finds the table, and as a leader refuses the new keys that would displace one of the last minute.
  */
 export class SessionTable {
+  static {
+    recognizeCopies(this, "SessionTable");
+  }
+
   /** Called with the name of a session that the table no longer has, or never had. @internal */
   onForgotten: ((name: SessionName) => void) | undefined;
   readonly #sessions = new UseOrder<SessionName, Session>();
   #logTime = 0;
   #bytes = 0;
   #viewCount = 0;
+  #keyCount = 0;
+  #restoreCount = 0;
 
   constructor() {
     sessionTraces.strayTableCount += 1;
@@ -109,6 +116,24 @@ export class SessionTable {
   /** The greatest stamp of all commands so far. @internal */
   get logTime(): number {
     return this.#logTime;
+  }
+
+  /** How many of the sessions are idempotency keys. @internal */
+  get keyCount(): number {
+    return this.#keyCount;
+  }
+
+  /** How often the table was restored. @internal */
+  get restoreCount(): number {
+    return this.#restoreCount;
+  }
+
+  /** When this process has seen the sessions being used. That is not part of the state. @internal */
+  get uses(): Pick<
+    UseOrder<SessionName, SessionView>,
+    "oldest" | "oldestAt" | "recentCount" | "isRecent" | "date" | "backdate" | "age"
+  > {
+    return this.#sessions;
   }
 
   /** Returns a session without using it. The next command may change the returned object. @internal */
@@ -184,7 +209,10 @@ export class SessionTable {
     this.#logTime = logTime;
     this.#sessions.clear();
     this.#bytes = 0;
+    this.#keyCount = 0;
+    this.#restoreCount += 1;
     for (const view of sessions) {
+      if (typeof view.name === "string") this.#keyCount += 1;
       let bytes = 0;
       for (const kept of view.results.values()) bytes += sizeOf(kept);
       const results = new Map(view.results);
@@ -195,6 +223,7 @@ export class SessionTable {
 
   /** Advances log time to `stamp` if that is later, and forgets sessions that have expired. */
   #advance(stamp: number): void {
+    sessionTraces.onTableUsed?.(this);
     if (stamp > this.#logTime) this.#logTime = stamp;
     // Newer sessions may have expired too. Each is forgotten when it is used, or has become the oldest.
     let { oldest } = this.#sessions;
@@ -238,6 +267,7 @@ export class SessionTable {
       viewCount: this.#viewCount,
     };
     this.#sessions.use(name, session);
+    if (typeof name === "string") this.#keyCount += 1;
     if (this.#sessions.size > sessionCountMax) this.#forgetOldest();
     return session;
   }
@@ -258,7 +288,9 @@ export class SessionTable {
   }
 
   #forget(name: SessionName): void {
-    this.#bytes -= this.#sessions.get(name)?.bytes ?? 0;
+    const session = this.#sessions.get(name);
+    this.#bytes -= session?.bytes ?? 0;
+    if (session !== undefined && typeof name === "string") this.#keyCount -= 1;
     this.#sessions.delete(name);
     this.onForgotten?.(name);
   }

@@ -11,8 +11,11 @@ export const sessionTraces: {
   decodedCount: number;
   /** The machines that `exactlyOnce` has wrapped. */
   readonly wrapped: WeakSet<object>;
+  /** Called with each `SessionTable` that gets a command. Set only while a replica looks for its table. */
+  onTableUsed: ((table: object) => void) | undefined;
 } = processWide("sessionTraces", () => ({
   strayTableCount: 0,
   decodedCount: 0,
   wrapped: new WeakSet(),
+  onTableUsed: undefined,
 }));
