@@ -165,6 +165,48 @@ test("no link is followed to change a mode or an owner", async () => {
   expect(pathsIn(outside).map((path) => owners.of(path))).toEqual([0, 0, 0, 0]);
 });
 
+test("among the logs of a host, a folder with another name keeps its mode and its owner", async () => {
+  needs("POSIX files");
+  const directory = await temporaryDirectory();
+  const folders = ["catalog", "group-1-2", "notes"].map((name) =>
+    join(directory, "host-logs", name),
+  );
+  for (const folder of folders) fs.mkdirSync(folder, { recursive: true });
+  const owners = pretendToBeRoot();
+  owners.set(directory, 1000);
+  await openNodeDisk(directory);
+  expect(folders.map((folder) => owners.of(folder))).toEqual([1000, 1000, 0]);
+  expect(folders.map(modeOf)).toEqual([0o700, 0o700, 0o755]);
+});
+
+test("a local process does not write its address through a link", async () => {
+  needs("POSIX files");
+  const [dataDir, outside] = [await temporaryDirectory(), await temporaryDirectory()];
+  const [notes = ""] = writeFiles(outside, ["notes"]);
+  fs.mkdirSync(join(dataDir, "1"));
+  fs.symlinkSync(notes, join(dataDir, "1", "address"));
+  await expect(kinds["a local group"](dataDir)).rejects.toMatchObject({ code: "storage_failed" });
+  expect(fs.readFileSync(notes, "utf8")).toBe("");
+});
+
+test("a link that takes the place of the folder for sockets keeps its target's mode", async () => {
+  needs("POSIX files");
+  const [directory, outside] = [await temporaryDirectory(), await temporaryDirectory()];
+  const folder = join(directory, ".sockets");
+  fs.mkdirSync(folder);
+  fs.chmodSync(outside, 0o755);
+  const { lstat } = fs.promises;
+  const spy = vi.spyOn(fs.promises, "lstat").mockImplementationOnce(async (path) => {
+    const found = await lstat(path);
+    fs.rmdirSync(folder);
+    fs.symlinkSync(outside, folder);
+    return found;
+  });
+  onTestFinished(() => spy.mockRestore());
+  await expect(listenInDirectory(directory, "ab", () => {})).rejects.toThrow("this user alone");
+  expect(modeOf(outside)).toBe(0o755);
+});
+
 test("root gives away what it has left earlier, and leaves the files of others alone", async () => {
   needs("POSIX files");
   const directory = await temporaryDirectory();

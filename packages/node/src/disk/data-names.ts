@@ -12,6 +12,8 @@ export const lineageName = "lineage.jsonl";
 export const flightName: RegExp = /^flight-([1-9]\d{0,8})\.qfr$/;
 /** The name of a folder of a fixed member, or of a process of a local group. */
 export const numberedName: RegExp = /^[1-9]\d*$/;
+/** The name of the folder of one of a host's logs. */
+export const hostLogName: RegExp = /^(catalog|group-\d+-\d+)$/;
 
 const fixedNames = new Set([instanceFileName, watchFileName, divergenceMarkName, lineageName]);
 const rescuedName = /\.rescued-.+\.snap$/;

@@ -11,11 +11,12 @@ import { randomBytes } from "node:crypto";
 import fs from "node:fs/promises";
 import net from "node:net";
 import { join } from "node:path";
-import { messageOf, RaftError } from "@quorate/core";
+import { ignoreError, messageOf, RaftError } from "@quorate/core";
 import { userId } from "../system/machine.ts";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
 import { giveTo, otherOwnerOf, type Owner } from "./owner.ts";
+import { changeMode } from "./private-files.ts";
 import { listenAtPath, openShortPath, type ShortPath } from "./socket-paths.ts";
 
 /** The name of that folder. */
@@ -132,7 +133,7 @@ async function makePrivate(folder: string, owner: Owner | undefined): Promise<vo
   const isOwn = found.isDirectory() && [userId(), owner?.uid].includes(found.uid);
   // Kubernetes opens all files of a volume to a group, and a copy may have any mode.
   if (isOwn && (found.mode & 0o077) !== 0) {
-    await fs.chmod(folder, 0o700);
+    await changeMode(folder, 0o700).catch(ignoreError);
     found = await fs.lstat(folder);
   }
   if (isOwn && (found.mode & 0o077) === 0) return;

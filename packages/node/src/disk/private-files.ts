@@ -7,7 +7,13 @@ import fs from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { ignoreError } from "@quorate/core";
 import { userId } from "../system/machine.ts";
-import { addressName, isDataFileName, numberedName, secretName } from "./data-names.ts";
+import {
+  addressName,
+  hostLogName,
+  isDataFileName,
+  numberedName,
+  secretName,
+} from "./data-names.ts";
 import { hostFolderName } from "./host-directory.ts";
 import { namesOrNone } from "./listing.ts";
 import { giveTo, giveToDirectoryOwner, otherOwnerOf, type Owner } from "./owner.ts";
@@ -26,13 +32,16 @@ export async function makePrivateFolder(path: string): Promise<void> {
   if (owner !== undefined) await restrict(path, owner);
 }
 
-/** Like `writeFile` of `node:fs`, for a file in a data directory. */
+/** Like `writeFile` of `node:fs`, for a file in a data directory. Rejects if `path` is a symbolic link. */
 export async function writePrivateFile(
   path: string,
   content: string | Uint8Array,
-  options: { readonly flag?: "wx"; readonly flush?: boolean } = {},
+  { flag, flush = false }: { readonly flag?: "wx" | "a"; readonly flush?: boolean } = {},
 ): Promise<void> {
-  await fs.writeFile(path, content, { mode: privateFileMode, ...options });
+  const { O_WRONLY, O_CREAT, O_APPEND, O_TRUNC, O_NOFOLLOW } = fs.constants;
+  const unlessLink = O_WRONLY | O_CREAT | O_NOFOLLOW | (flag === "a" ? O_APPEND : O_TRUNC);
+  const options = { mode: privateFileMode, flag: flag === "wx" ? flag : unlessLink, flush };
+  await fs.writeFile(path, content, options);
   await giveToDirectoryOwner(path);
 }
 
@@ -49,6 +58,8 @@ export async function restrictData(directory: string): Promise<void> {
   // A host may have thousands of logs. Their folder is changed last, so once it is private, all is done.
   await restrictFolder(logs, owner, async () => {
     for (const name of await namesOrNone(logs)) {
+      // The owner can replace `logs` by a link meanwhile, so any other name could lead to a folder of the system.
+      if (!hostLogName.test(name)) continue;
       const log = join(logs, name);
       await restrictFolder(log, owner, () => restrictFiles(log, owner, isDataFileName));
     }
@@ -102,13 +113,19 @@ async function restrict(path: string, owner: Owner | undefined): Promise<void> {
     const isLinkOrSpecial = !found.isDirectory() && !(found.isFile() && found.nlink === 1);
     if (isLinkOrSpecial || found.uid !== (userId() ?? found.uid)) return;
     await giveTo(owner, path);
-    if ((found.mode & ofOthers) === 0) return;
-    // `chmod` would follow a link that has taken the file's place meanwhile.
-    const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
-    const file = await fs.open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
-    await file.chmod(found.mode & 0o7777 & ~ofOthers).catch(ignoreError);
-    await file.close();
+    if ((found.mode & ofOthers) !== 0) await changeMode(path, found.mode & 0o7777 & ~ofOthers);
   } catch (error) {
     ignoreError(error);
+  }
+}
+
+/** Like `chmod`, but rejects if a link has taken the place of the file or folder, instead of following it. */
+export async function changeMode(path: string, mode: number): Promise<void> {
+  const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
+  const file = await fs.open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
+  try {
+    await file.chmod(mode);
+  } finally {
+    await file.close();
   }
 }

@@ -3,7 +3,7 @@
 //
 // A folder is taken only under the lock of the directory itself. So a process that holds this lock, and
 // finds no log in use, has all logs that are left of the group to itself.
-import { appendFile, readFile, rename } from "node:fs/promises";
+import { readFile, rename } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { hasCode, RaftError } from "@quorate/core";
 import { type FolderPool, instanceCountMax, InstanceFolder } from "@quorate/forming";
@@ -88,7 +88,7 @@ export class LocalPool implements FolderPool {
   /** Publishes `address` as that of this process, and resolves with the addresses of all processes. */
   async find(address: string): Promise<string[]> {
     if (this.#address === "") {
-      await appendFile(join(this.#path, addressName), address);
+      await writePrivateFile(join(this.#path, addressName), address, { flag: "a" });
       this.#address = address;
     }
     return addressesIn(this.#root);
