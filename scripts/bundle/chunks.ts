@@ -63,6 +63,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
 /** In the ES modules, each library stands apart, so that a bundler can leave it out as a whole. */
 export const moduleChunks: readonly CodeSplittingGroup[] = chunksOf({
   croner: /node_modules\/croner\//,
+  jose: /node_modules\/jose\//,
   protobuf: /node_modules\/@bufbuild\//,
   "prom-client": /node_modules\/prom-client\//,
 });
