@@ -9,7 +9,7 @@ import {
 } from "@quorate/coordinate";
 import { Activities, type RawStore } from "@quorate/store";
 import { GuestClock, NodeClock } from "../system/clock.ts";
-import { heapBytesMax, processBytesMax } from "../system/process-memory.ts";
+import { heapLimitBytes } from "../system/process-memory.ts";
 import { NodeRandom } from "../system/random.ts";
 import { printWarning, type Warn } from "../system/warnings.ts";
 import { jobPlatform } from "./jobs.ts";
@@ -31,7 +31,7 @@ export function storePlatform(parts: Partial<StorePlatform> & { warn?: Warn } = 
     decodeText: textOf,
     newAbortController,
     newFlow,
-    heapBytesMax: () => Math.min(heapBytesMax(), processBytesMax()),
+    heapBytesMax: heapLimitBytes,
     jobs: { ...jobPlatform(), print: warn },
     warn,
     processes: nodeProcesses,

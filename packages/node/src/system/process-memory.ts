@@ -116,6 +116,11 @@ export function heapBytesMax(): number {
   return oldGenerationBytes(heapSettings(getHeapStatistics().heap_size_limit, machineBytes));
 }
 
+/** The limit of the whole heap, or that of the process if it is lower. Bun's heap has none of its own. */
+export function heapLimitBytes(): number {
+  return Math.min(isBun() ? Infinity : getHeapStatistics().heap_size_limit, processBytesMax());
+}
+
 /**
  * How many bytes of memory this process may use: what the machine has, or less if the process or its
  * container is limited. `read` returns a file of the system; empty if there is none, as on other systems
