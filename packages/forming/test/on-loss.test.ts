@@ -88,3 +88,20 @@ longTest("continue does not replace a group that still renews its claim", async 
   await world.run(3 * lossWaitMs);
   expect([isServing(eager), await attempt(leader)]).toEqual([false, "ok"]);
 });
+
+longTest("an older backup replaces a damaged final one only by an order", async () => {
+  const { world, target, add, ready, all, leader } = await group(byDefault);
+  await saved(world, target, leader);
+  await world.write(leader, "b");
+  await world.leave(all);
+  const { name } = at(target.backups, 0);
+  const bytes = target.files.get(name) ?? expect.unreachable();
+  target.files.set(name, bytes.with(-20, 0xff ^ (bytes.at(-20) ?? 0)));
+  const fresh = all.map(() => add());
+  await world.run(2 * lossWaitMs);
+  expect(fresh.filter(isServing)).toEqual([]);
+  expect(fresh.flatMap(reasonsOf).join()).toMatch(/newest backup is damaged.*quorate continue/);
+  await world.done(at(fresh, 2).instance.continue());
+  await ready(fresh);
+  expect(await world.read(fresh[0])).toMatch(/^a/);
+});

@@ -93,7 +93,7 @@ export class Watcher {
     if (result instanceof RaftError) {
       return { kind: "failing", error: result, forMs: this.#deps.clock.now() - this.#failingSince };
     }
-    const { survey, source, damage } = result;
+    const { survey, source, damage, damages } = result;
     const [{ watch }, lease] = [this, survey.claim?.lease];
     const claim: WatchedClaim | undefined = watch && {
       ...watch,
@@ -101,7 +101,7 @@ export class Watcher {
       holdMs: holdMsOf(survey),
       lease: lease && survey.isDamaged ? { ...lease, voters: [] } : lease,
     };
-    return { kind: "read", claim, backup: source, damage };
+    return { kind: "read", claim, backup: source, damage, newestDamage: damages[0] };
   }
 
   /** Reads the target. A failure is the result, and makes the watch begin anew. */

@@ -44,6 +44,8 @@ export type TargetView =
       readonly backup: NewestBackup | undefined;
       /** Why there is no `backup`, if there should be one. */
       readonly damage: RaftError | undefined;
+      /** What is wrong with the newest backup, if `backup` is an older one, or there is none. */
+      readonly newestDamage?: string | undefined;
     };
 
 /** The right to take a claim. If `isProven`, the former group cannot be acknowledging anything. */

@@ -181,7 +181,8 @@ export function stepAfterLoss(own: Announcement, loss: Loss, view: View): LossSt
   const silence = isOrdered && !isOrderedIn(own, view) ? silenceIn(view, policy) : undefined;
   const need = isOrdered && backup === undefined ? "wanted" : "needed";
   return (
-    silence ?? {
+    silence ??
+    damageIn(own, loss, view) ?? {
       kind: "take-over",
       from: backup === undefined ? "log" : "backup",
       claim: claim === undefined ? "none" : need,
@@ -196,10 +197,11 @@ export function stepAfterLoss(own: Announcement, loss: Loss, view: View): LossSt
  */
 function stepWithoutLogs(
   own: Announcement,
-  { policy }: Loss,
+  loss: Loss,
   claim: WatchedClaim | undefined,
   view: View,
 ): LossStep {
+  const { policy } = loss;
   const isOrdered = isOrderedIn(own, view);
   const others = announcementsIn(view);
   const difference = otherBackupIn(own, view);
@@ -230,7 +232,20 @@ function stepWithoutLogs(
   }
   const first = others.find(({ token, backup }) => token < own.token && backup !== "");
   if (first !== undefined && difference === undefined) return deferralTo(first);
-  return { kind: "take-over", from: "backup", claim: "needed", isProven: right?.isProven === true };
+  const isProven = right?.isProven === true;
+  return (
+    damageIn(own, loss, view) ?? { kind: "take-over", from: "backup", claim: "needed", isProven }
+  );
+}
+
+/** Waits for an order if the newest backup is damaged, since the old directories may still have its writes. */
+function damageIn(own: Announcement, { policy, target }: Loss, view: View): Wait | undefined {
+  const damage = target.kind === "read" ? target.newestDamage : undefined;
+  if (damage === undefined || !policy.waits || hasStandingOrder(own, view)) return undefined;
+  const reason =
+    `the newest backup is damaged, and older data may lack its writes: ${punctuated(damage)} To lose ` +
+    "nothing, start the voters again with their data directories, or repair that file and restart";
+  return withCommand(waitFor("operator", 0, reason));
 }
 
 /** Returns for how long the same `others` must have been in sight before an instance restores a backup. */
