@@ -196,6 +196,14 @@ longTest("a restarted leader opens sessions even if its whole table seems recent
   expect([leader.offer(), leader.offer(leader.session())]).toEqual(["busy", "passes"]);
 });
 
+longTest("a new leader that has seen the reserve being used up opens no further session", () => {
+  const leader = new Leader().follow(0, 60_000).follow(recentCountMax);
+  expect(leader.offerMany(() => leader.session())).toBe(reserveCount);
+  leader.apply();
+  leader.node.term += 1;
+  expect(leader.offer(leader.session())).toBe("busy");
+});
+
 longTest("the finding shows while keys last for less than an hour, also after a restart", () => {
   const leader = new Leader().follow(30_000, 600_000);
   expect(leader.findings).toEqual([]);

@@ -147,8 +147,8 @@ export class KeyGuard {
   /**
    * Corrects what a new leader overestimates. A replica that has just started, or restored a snapshot, has
    * seen all keys being used at once, so it would refuse new ones for a minute even if they span a day. It
-   * dates them by log time instead. And since earlier leaders kept the reserve free of keys, so much of the
-   * table counts as not recent in any case: a restarted group must be able to open its sessions.
+   * dates them by log time instead. And since earlier leaders kept the reserve free of keys, it counts so
+   * much of the table as not recent in any case: a restarted group must be able to open its sessions.
    */
   #inherit(lead: Lead, { uses, logTime }: SessionTable): void {
     const now = this.#rooms.clock.now();
@@ -160,8 +160,8 @@ export class KeyGuard {
         later = usedAt;
         return now - ageMs;
       });
+      uses.age(now - recentMs, recentCountMax);
     }
-    uses.age(now - recentMs, recentCountMax);
     lead.hasInherited = true;
   }
 }
