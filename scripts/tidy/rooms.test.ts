@@ -16,7 +16,7 @@ test.each([
   ["wal/src/log/a.ts", 'import "./b.ts"; import "./inner/b.ts"; import "../version.ts";'],
   ["wal/src/files/a.ts", 'import "@quorate/core"; new URL("../../bin/b.js", import.meta.url);'],
   ["wal/src/files/a.test.ts", 'import "../log/b.ts";'],
-  ["wal/src/clients.ts", 'import "./log/b.ts";'],
+  ["wal/src/testing.ts", 'import "./log/b.ts";'],
   ["wire/src/a.ts", 'import "./b.ts";'],
 ])("roomOrder allows %s to say %s", (path, text) => {
   expect(roomOrder(source(path, text), plan)).toEqual([]);

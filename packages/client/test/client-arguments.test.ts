@@ -10,7 +10,7 @@ test("Client takes strings as UTF-8, and refuses what is neither text nor bytes"
   const c = client([url]);
   await c.put("größe", "5 µm");
   expect(String((await c.get(Buffer.from("größe"))).value)).toBe("5 µm");
-  expect(replica.store.query({ key: "größe" as unknown as Uint8Array })?.value).toHaveLength(5);
+  expect(replica.store.query({ key: Buffer.from("größe") })?.value).toHaveLength(5);
   expect(await c.delete("größe")).toEqual({ index: 3, previousIndex: 2 });
 
   const { callCount } = replica;

@@ -229,7 +229,7 @@ test("a reason for refusals is told once, until its peers have connected", async
   refuse(1, "stranger");
   refuse(2, "unauthenticated");
   refuse(2, "unauthenticated");
-  expect(told).toEqual(saying(/node 2 at a:1 was refused.*Check the certificates/));
+  expect(told).toEqual(saying(/node 2 at a:1 was refused.*Check the secret, or the certificates/));
   await cluster.start(2, await cluster.crash(2));
   await cluster.run(3000);
   refuse(2, "unauthenticated");
