@@ -105,7 +105,7 @@ test.for([
   ["CLUSTER=app-1:1 INSECURE=0", /set QUORATE_SECRET .* needs QUORATE_INSECURE=1 to upgrade/],
   ["CLUSTER=app-1:1 SECRET=short", /too easy to guess/],
   ["CLUSTER=localhost:1 LISTEN=0.0.0.0:1", /anyone who can reach/],
-  ["CLUSTER=localhost:1 HTTP=0.0.0.0:2", /QUORATE_TOKEN_FILE/],
+  ["CLUSTER=localhost:1 HTTP=0.0.0.0:2", /QUORATE_TOKEN_FILE.*ignore its secret/],
   ["CLUSTER=localhost:1 PEER_TLS_CA=ca", /together/],
   ["CLUSTER=localhost:1 JOIN=true", /QUORATE_JOIN/],
   ["CLUSTER=localhost:1 FORMAT_MAX=0.2.0", /QUORATE_FORMAT_MAX must be a number from 2/],

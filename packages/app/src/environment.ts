@@ -149,7 +149,7 @@ function memberSecretsIn(own: Variables): readonly string[] | undefined {
 
 /** Who calls at the address in each variable, and what protects it. */
 const ports = {
-  HTTP: { callers: "clients", protection: "set QUORATE_TOKEN_FILE" },
+  HTTP: { callers: "clients", protection: "set QUORATE_TOKEN_FILE", overridesPeers: true },
   LISTEN: {
     callers: "peers",
     protection:

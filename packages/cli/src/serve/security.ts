@@ -133,7 +133,7 @@ export function refuseClientExposure(
   }
   if (settings.insecure || settings.tlsCa !== undefined) return;
   const certificates = "--tls-ca with --tls-cert and --tls-key";
-  const port = { callers: "clients", override: "--insecure" } as const;
+  const port = { callers: "clients", override: "--insecure", overridesPeers: true } as const;
   if (etcd !== undefined) {
     refuseExposure({
       ...port,

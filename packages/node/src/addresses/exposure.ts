@@ -12,10 +12,13 @@ export interface UnprotectedPort {
   readonly protection: string;
   /** The setting that allows the port as it is, such as `insecure: true`. */
   readonly override: string;
+  /** Whether `override` is for all ports of the process, as a variable or a flag is. */
+  readonly overridesPeers?: boolean;
 }
 
 /** Throws `invalid_options` if other machines could reach the port. */
-export function refuseExposure({ host, callers, protection, override }: UnprotectedPort): void {
+export function refuseExposure(port: UnprotectedPort): void {
+  const { host, callers, protection, override, overridesPeers = false } = port;
   if (isLoopback(host)) return;
   const [harm, move] =
     callers === "peers"
@@ -28,10 +31,11 @@ export function refuseExposure({ host, callers, protection, override }: Unprotec
           "Protecting the port for peers restarts all members together, but you can protect this port " +
             "on one member at a time",
         ];
+  const price = overridesPeers ? ", which also makes a fixed member ignore its secret" : "";
   throw new RaftError(
     "invalid_options",
     `anyone who can reach ${host} could ${harm}: ${protection}. On a network that you trust, add ` +
-      `${override} instead. A group that already runs unprotected needs ${override} to upgrade node ` +
+      `${override} instead${price}. A group that already runs unprotected needs ${override} to upgrade node ` +
       `by node. ${move}`,
   );
 }
