@@ -184,10 +184,13 @@ test("writeFlightRecord numbers its files and keeps the newest", async () => {
 
 test("writeFlightRecord leaves no part of a record on a disk that is full", async () => {
   const directory = await temporaryDirectory();
-  const { writeFile: write } = fs;
-  vi.spyOn(fs, "writeFile").mockImplementationOnce(async (path, _, options) => {
-    await write(path, "the beginning", options);
-    throw Object.assign(new Error("no space left on device"), { code: "ENOSPC" });
+  const { open } = fs;
+  vi.spyOn(fs, "open").mockImplementationOnce(async (...args) => {
+    const file = await open(...args);
+    await file.write("the beginning");
+    const full = Object.assign(new Error("no space left on device"), { code: "ENOSPC" });
+    vi.spyOn(file, "writeFile").mockRejectedValue(full);
+    return file;
   });
   const writing = writeFlightRecord(directory, Uint8Array.of(1, 2, 3));
   await expect(writing).rejects.toMatchObject({ code: "disk_full" });

@@ -1,7 +1,7 @@
 // Only root can change the owner of a file, and tests run as any user. So the owners are kept in memory.
 import fs from "node:fs";
 import { onTestFinished, vi } from "vitest";
-import { poolCalls } from "../src/disk/file-calls.ts";
+import { type CallName, poolCalls } from "../src/disk/file-calls.ts";
 
 /** The user ids of files. A file is root's unless it was given to another user. */
 interface Owners {
@@ -15,7 +15,7 @@ function keyOf(found: fs.Stats): string {
 }
 
 /** Makes this process seem to be root's until the test ends. The system refuses the call `failing`. */
-export function pretendToBeRoot({ failing }: { failing?: "lchown" | "access" } = {}): Owners {
+export function pretendToBeRoot({ failing = [] }: { failing?: readonly CallName[] } = {}): Owners {
   const uids = new Map<string, number>();
   const owners: Owners = {
     of: (path) => uids.get(keyOf(fs.lstatSync(path))) ?? 0,
@@ -29,9 +29,12 @@ export function pretendToBeRoot({ failing }: { failing?: "lchown" | "access" } =
     vi.spyOn(process, "getuid").mockReturnValue(0),
     vi.spyOn(fs.promises, "lstat").mockImplementation(async (path) => withOwner(await lstat(path))),
     vi.spyOn(poolCalls, "call").mockImplementation((name, args, done) => {
-      if (name === failing) return done(new Error("EPERM"), undefined);
+      if (failing.includes(name)) return done(new Error("EPERM"), undefined);
       if (name === "lchown") return done(null, owners.set(String(args[0]), Number(args[1])));
-      return call(name, args, (error, result) => done(error, withOwner(result)));
+      if (name === "fchown") {
+        return done(null, void uids.set(keyOf(fs.fstatSync(Number(args[0]))), Number(args[1])));
+      }
+      return call<CallName>(name, args, (error, result) => done(error, withOwner(result)));
     }),
   ];
   onTestFinished(() => {

@@ -1,12 +1,15 @@
 import fs from "node:fs";
 import { join } from "node:path";
+import { backUpTo } from "@quorate/runtime";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { needs } from "../../../scripts/suite/needs.ts";
 import { Ledger } from "../../runtime/test/ledger.ts";
 import { lockDirectory } from "../src/disk/directory-lock.ts";
-import { openNodeDisk } from "../src/disk/disk.ts";
+import { openNodeDisk, saveRescued } from "../src/disk/disk.ts";
+import { poolCalls } from "../src/disk/file-calls.ts";
 import { writeFlightRecord } from "../src/disk/flight-files.ts";
 import { listenInDirectory } from "../src/disk/member-sockets.ts";
+import { makePrivateFolder } from "../src/disk/private-files.ts";
 import { orTemporary } from "../src/disk/temporary-directory.ts";
 import { startReplica } from "../src/forming/start-replica.ts";
 import { startHost } from "../src/host/start-host.ts";
@@ -84,6 +87,16 @@ function writeFiles(directory: string, names: readonly string[]): string[] {
   const paths = names.map((name) => join(directory, name));
   for (const path of paths) fs.writeFileSync(path, "");
   return paths;
+}
+
+/** Moves `folder` aside, and puts a link to `target` in its place. Returns the function that undoes this. */
+function replaceByLink(folder: string, target: string): () => void {
+  fs.renameSync(folder, `${folder}.aside`);
+  fs.symlinkSync(target, folder);
+  return () => {
+    fs.unlinkSync(folder);
+    fs.renameSync(`${folder}.aside`, folder);
+  };
 }
 
 describe.each(Object.entries(kinds))("%s", (_, run) => {
@@ -165,17 +178,14 @@ test("no link is followed to change a mode or an owner", async () => {
   expect(pathsIn(outside).map((path) => owners.of(path))).toEqual([0, 0, 0, 0]);
 });
 
-test("among the logs of a host, a folder with another name keeps its mode and its owner", async () => {
+test("among the logs of a host, a folder with another name keeps its mode", async () => {
   needs("POSIX files");
   const directory = await temporaryDirectory();
   const folders = ["catalog", "group-1-2", "notes"].map((name) =>
     join(directory, "host-logs", name),
   );
   for (const folder of folders) fs.mkdirSync(folder, { recursive: true });
-  const owners = pretendToBeRoot();
-  owners.set(directory, 1000);
   await openNodeDisk(directory);
-  expect(folders.map((folder) => owners.of(folder))).toEqual([1000, 1000, 0]);
   expect(folders.map(modeOf)).toEqual([0o700, 0o700, 0o755]);
 });
 
@@ -185,7 +195,7 @@ test("a local process does not write its address through a link", async () => {
   const [notes = ""] = writeFiles(outside, ["notes"]);
   fs.mkdirSync(join(dataDir, "1"));
   fs.symlinkSync(notes, join(dataDir, "1", "address"));
-  await expect(kinds["a local group"](dataDir)).rejects.toMatchObject({ code: "storage_failed" });
+  await kinds["a local group"](dataDir);
   expect(fs.readFileSync(notes, "utf8")).toBe("");
 });
 
@@ -207,7 +217,7 @@ test("a link that takes the place of the folder for sockets keeps its target's m
   expect(modeOf(outside)).toBe(0o755);
 });
 
-test("root gives away what it has left earlier, and leaves the files of others alone", async () => {
+test("root keeps what it has left earlier, and leaves the files of others alone", async () => {
   needs("POSIX files");
   const directory = await temporaryDirectory();
   const [own = "", foreign = ""] = writeFiles(directory, [segment, "reserve"]);
@@ -215,7 +225,7 @@ test("root gives away what it has left earlier, and leaves the files of others a
   owners.set(directory, 1000);
   owners.set(foreign, 1001);
   await openNodeDisk(directory);
-  expect([owners.of(own), modeOf(own)]).toEqual([1000, 0o600]);
+  expect([owners.of(own), modeOf(own)]).toEqual([0, 0o600]);
   expect([owners.of(foreign), modeOf(foreign)]).toEqual([1001, 0o644]);
 });
 
@@ -230,26 +240,91 @@ test("the directory's owner can reach the lock and the socket of root", async ()
   expect(pathsIn(directory).map((path) => owners.of(path))).toEqual([1000, 1000, 1000]);
 });
 
-test.for([
-  ["its group may write to", 0o2775, segment, 1000],
-  ["has a local group", 0o777, join("1", "address"), 1000],
-  ["has only other files of that user", 0o777, join("1", "notes"), 0],
-  ["only root may write to", 0o755, segment, 0],
-  ["is sticky", 0o1777, segment, 0],
-] as const)("a new file in a directory of root that %s", async ([, mode, name, expected]) => {
+test("a file that a stranger has put into root's shared directory gains the stranger nothing", async () => {
+  needs("POSIX files");
+  const dataDir = await temporaryDirectory();
+  fs.chmodSync(dataDir, 0o777);
+  const owners = pretendToBeRoot();
+  await kinds["a fixed member"](dataDir);
+  const [planted = ""] = writeFiles(dataDir, ["flight-1.qfr"]);
+  owners.set(planted, 1000);
+  await kinds["a fixed member"](dataDir);
+  await writeFlightRecord(dataDir, Uint8Array.of(1));
+  expect(pathsIn(dataDir).filter((path) => owners.of(path) !== 0)).toEqual([planted]);
+});
+
+test("a link that takes the place of a folder during a start changes no file behind it", async () => {
+  needs("Linux");
+  const [directory, outside] = [await temporaryDirectory(), await temporaryDirectory()];
+  const logs = join(directory, "host-logs");
+  for (const folder of [logs, outside]) fs.mkdirSync(join(folder, "catalog"), { recursive: true });
+  writeFiles(outside, [join("catalog", segment)]);
+  const owners = pretendToBeRoot();
+  owners.set(directory, 1000);
+  vi.mocked(fs.promises.lstat).mockImplementationOnce(async () => {
+    const found = fs.lstatSync(logs);
+    replaceByLink(logs, outside);
+    return found;
+  });
+  await openNodeDisk(directory);
+  expect(fs.readlinkSync(logs)).toBe(outside);
+  expect(pathsIn(outside).map((path) => owners.of(path))).toEqual([0, 0]);
+  expect(pathsIn(outside).map(modeOf)).toEqual([0o755, 0o644]);
+});
+
+test("root keeps a new file that a short-lived link has led into a directory of its own", async () => {
+  needs("Linux");
+  const [directory, outside] = [join(await temporaryDirectory(), "1"), await temporaryDirectory()];
+  const disk = await openNodeDisk(directory);
+  await (await disk.create("first")).close();
+  const owners = pretendToBeRoot();
+  owners.set(directory, 1000);
+  writeFiles(directory, ["second"]);
+  const undo = replaceByLink(directory, outside);
+  vi.mocked(poolCalls).call.mockImplementationOnce((name, args, done) => {
+    poolCalls.call(name, args, (error, result) => {
+      undo();
+      done(error, result);
+    });
+  });
+  await (await disk.create("second")).close();
+  expect(owners.of(join(outside, "second"))).toBe(0);
+});
+
+test("root keeps an old folder that takes the place of a new one", async () => {
   needs("POSIX files");
   const directory = await temporaryDirectory();
-  fs.chmodSync(directory, mode);
-  fs.mkdirSync(join(directory, "1"));
+  const [old, path] = [join(directory, "old"), join(directory, "new")];
+  fs.mkdirSync(old);
+  writeFiles(old, ["secret"]);
   const owners = pretendToBeRoot();
-  for (const path of writeFiles(directory, [name])) owners.set(path, 1000);
-  expect(owners.of(await writeFlightRecord(directory, Uint8Array.of(1)))).toBe(expected);
+  owners.set(directory, 1000);
+  const spy = vi.spyOn(fs.promises, "mkdir");
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementationOnce(async () => {
+    fs.renameSync(old, path);
+    return undefined;
+  });
+  await makePrivateFolder(path);
+  expect(owners.of(path)).toBe(0);
+});
+
+test("a state that root rescues belongs to the directory's owner", async () => {
+  needs("POSIX files");
+  const directory = await temporaryDirectory();
+  const owners = pretendToBeRoot();
+  owners.set(directory, 1000);
+  const options = { ...smallBuffers, ...(await alone(directory)), leadsAlone: true };
+  const replica = await startReplica({ ...options, stateMachine: new Ledger() });
+  await closedLater(replica).propose("a", patient);
+  const { path } = await saveRescued(directory, (disk) => backUpTo(replica, disk, patient));
+  expect([owners.of(path), modeOf(path)]).toEqual([1000, 0o600]);
 });
 
 test("root keeps a file that it could no longer use as another user's", async () => {
   needs("POSIX files");
   const directory = await temporaryDirectory();
-  const owners = pretendToBeRoot({ failing: "access" });
+  const owners = pretendToBeRoot({ failing: ["access"] });
   owners.set(directory, 1000);
   expect(owners.of(await writeFlightRecord(directory, Uint8Array.of(1)))).toBe(0);
 });
@@ -259,7 +334,7 @@ test("a member starts where neither a mode nor an owner can be changed", async (
   const dataDir = await temporaryDirectory();
   await kinds["a fixed member"](dataDir);
   openAll(dataDir);
-  const owners = pretendToBeRoot({ failing: "lchown" });
+  const owners = pretendToBeRoot({ failing: ["fchown", "lchown"] });
   owners.set(dataDir, 1000);
   const file = await fs.promises.open(dataDir);
   const prototype = Object.getPrototypeOf(file) as typeof file;

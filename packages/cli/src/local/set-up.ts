@@ -121,7 +121,7 @@ export async function claimDataDir(dataDir: string, nodeCount: number): Promise<
     throw dataDirError(error, ["storage_failed"]);
   }
   try {
-    await writePrivateFile(path, wanted, { flag: "wx" });
+    await writePrivateFile(path, wanted);
   } catch (error) {
     if (!isSystemError(error)) throw error;
     if (error.code !== "EEXIST") throw new CommandError(`cannot use ${dataDir}: ${error.message}`);

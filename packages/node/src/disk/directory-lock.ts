@@ -35,7 +35,7 @@ import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
 import { UnfakedClock } from "../system/unfaked-clock.ts";
 import { hostDirectoryOf } from "./host-directory.ts";
-import { giveToDirectoryOwner } from "./owner.ts";
+import { giveNewSocket } from "./owner.ts";
 import { listenAtPath, openShortPath } from "./socket-paths.ts";
 
 /**
@@ -200,7 +200,7 @@ async function publish(directory: string, nearby: string): Promise<LockAttempt |
   };
   try {
     // The directory's owner could not connect to a socket of root, and so could not tell that it is dead.
-    await giveToDirectoryOwner(join(directory, pending));
+    await giveNewSocket(join(directory, pending));
     await fs.rename(join(directory, pending), join(directory, name));
   } catch (error) {
     await release();

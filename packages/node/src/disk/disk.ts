@@ -20,8 +20,13 @@ import {
   poolWatch,
 } from "./file-calls.ts";
 import { listDirectory } from "./listing.ts";
-import { giveTo, giveToDirectoryOwner, otherOwnerOf, type Owner } from "./owner.ts";
-import { makePrivateFolder, privateFileMode, restrictData } from "./private-files.ts";
+import { giveNewFile } from "./owner.ts";
+import {
+  giveNewFolder,
+  makePrivateFolder,
+  privateFileMode,
+  restrictData,
+} from "./private-files.ts";
 import { SegmentFile } from "./segment-file.ts";
 import { newRescueName, savedFileAt, writeSnapshotFile } from "./snapshot-file.ts";
 
@@ -70,7 +75,6 @@ export class NodeDisk implements Disk {
   readonly opensTwice: boolean = true;
   readonly #directory: string;
   #takesDirectWrites: Promise<boolean> | undefined;
-  #otherOwner: Promise<Owner | undefined> | undefined;
 
   /** Use `openNodeDisk`, which also creates the directory. */
   constructor(directory: string) {
@@ -85,11 +89,9 @@ export class NodeDisk implements Disk {
   }
 
   async create(name: string): Promise<DiskFile> {
-    const file = await this.#open(name, "wx+", "create").catch((error: unknown) => {
+    return this.#open(name, "wx+", "create").catch((error: unknown) => {
       throw fatalIfGone(error);
     });
-    await this.giveToOwner(name);
-    return file;
   }
 
   async open(name: string): Promise<DiskFile> {
@@ -145,11 +147,6 @@ export class NodeDisk implements Disk {
     return lockDirectory(this.#directory);
   }
 
-  /** Gives the new file `name` to the directory's owner, if root has made it. Never rejects. @internal */
-  protected async giveToOwner(name: string): Promise<void> {
-    await giveTo(await (this.#otherOwner ??= otherOwnerOf(this.#directory)), this.#path(name));
-  }
-
   async #open(name: string, flags: string, verb: string): Promise<DiskFile> {
     const path = this.#path(name);
     const file = await this.#openOn(callsOfFile(name), path, flags, verb);
@@ -201,8 +198,7 @@ export async function saveRescued(
 ): Promise<SavedFile> {
   const place = (await isDirectory(dataDir)) ? dataDir : dirname(dataDir);
   const path = join(place, newRescueName(dataDir, log));
-  await writeSnapshotFile(path, { openDisk: openDirectory, write });
-  await giveToDirectoryOwner(path);
+  await writeSnapshotFile(path, { openDisk: openDirectory, write, onNewFolder: giveNewFolder });
   return savedFileAt(path);
 }
 
@@ -423,15 +419,18 @@ function openDenoWriter(path: string, verb: string): Promise<DenoWriter> {
   });
 }
 
-function openDescriptor(
+/** Like `openFile`, for the bare descriptor. What root creates with the flags `wx+` goes to the directory's owner. */
+export async function openDescriptor(
   calls: FileCalls,
   path: string,
   flags: string | number,
   verb: string,
 ): Promise<number> {
-  return called(calls, "open", [path, flags, privateFileMode], (error) =>
+  const fd = await called(calls, "open", [path, flags, privateFileMode], (error) =>
     storageError(`${verb} ${path}`, error),
   );
+  if (flags === "wx+") await giveNewFile(calls, fd, path);
+  return fd;
 }
 
 /**

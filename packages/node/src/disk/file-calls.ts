@@ -40,6 +40,8 @@ interface FileFunctions {
     options: { withFileTypes: boolean },
   ): (string | { name: string; isFile(): boolean })[];
   access(path: string, mode: number): void;
+  readlink(path: string): string;
+  fchown(fd: number, uid: number, gid: number): void;
   lchown(path: string, uid: number, gid: number): void;
   link(from: string, to: string): void;
   rename(from: string, to: string): void;

@@ -53,7 +53,7 @@ async function writeNext(directory: string, number: number, record: Uint8Array):
   for (let next = number; ; next++) {
     const path = join(directory, nameOf(next));
     try {
-      await writePrivateFile(path, record, { flag: "wx" });
+      await writePrivateFile(path, record);
       return path;
     } catch (error) {
       if (systemCode(error) === "EEXIST") continue;

@@ -17,7 +17,7 @@ export async function hideFromGit(directory: string): Promise<void> {
   try {
     if (resolve(directory) === process.cwd()) return;
     if ((await readdir(directory)).some((name) => name !== "lost+found")) return;
-    await writePrivateFile(join(directory, gitIgnoreName), text, { flag: "wx" });
+    await writePrivateFile(join(directory, gitIgnoreName), text);
   } catch (error) {
     // Another process was first, or whatever uses the directory next reports what is wrong with it.
     ignoreError(error);

@@ -11,12 +11,12 @@ import { randomBytes } from "node:crypto";
 import fs from "node:fs/promises";
 import net from "node:net";
 import { join } from "node:path";
-import { ignoreError, messageOf, RaftError } from "@quorate/core";
+import { messageOf, RaftError } from "@quorate/core";
 import { userId } from "../system/machine.ts";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
-import { giveTo, otherOwnerOf, type Owner } from "./owner.ts";
-import { changeMode } from "./private-files.ts";
+import { giveNewSocket, otherOwnerOf } from "./owner.ts";
+import { giveNewFolder, restrict } from "./private-files.ts";
 import { listenAtPath, openShortPath, type ShortPath } from "./socket-paths.ts";
 
 /** The name of that folder. */
@@ -53,8 +53,7 @@ export async function listenInDirectory(
   const time = Date.now().toString(36).padStart(9, "0");
   const name = `${time}-${process.pid}-${label}-${randomBytes(4).toString("hex")}`;
   const server = net.createServer({ allowHalfOpen: true }, onConnection);
-  const owner = await otherOwnerOf(directory);
-  await makePrivate(folder, owner);
+  await makePrivate(directory);
   const nearby = await addressesIn(folder);
   try {
     for (const other of await namesIn(folder)) {
@@ -63,7 +62,7 @@ export async function listenInDirectory(
     }
     await listenAtPath(server, nearby.of(name));
     if (isWindows()) await fs.writeFile(join(folder, name), "");
-    await giveTo(owner, join(folder, name));
+    await giveNewSocket(join(folder, name));
   } catch (error) {
     server.close();
     throw error;
@@ -123,17 +122,21 @@ async function isPrivate(folder: string): Promise<boolean> {
   );
 }
 
-async function makePrivate(folder: string, owner: Owner | undefined): Promise<void> {
-  await fs.mkdir(folder, { mode: 0o700 }).catch((error: unknown) => {
+async function makePrivate(directory: string): Promise<void> {
+  const folder = join(directory, socketsFolderName);
+  const owner = await otherOwnerOf(directory);
+  try {
+    await fs.mkdir(folder, { mode: 0o700 });
+    if (owner !== undefined) await giveNewFolder(folder);
+  } catch (error) {
     if (systemCode(error) !== "EEXIST") throw error;
-  });
+  }
   if (isWindows()) return;
-  await giveTo(owner, folder);
   let found = await fs.lstat(folder);
   const isOwn = found.isDirectory() && [userId(), owner?.uid].includes(found.uid);
   // Kubernetes opens all files of a volume to a group, and a copy may have any mode.
   if (isOwn && (found.mode & 0o077) !== 0) {
-    await changeMode(folder, 0o700).catch(ignoreError);
+    await restrict(join(await fs.realpath(directory), socketsFolderName), found.uid);
     found = await fs.lstat(folder);
   }
   if (isOwn && (found.mode & 0o077) === 0) return;

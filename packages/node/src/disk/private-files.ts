@@ -3,9 +3,9 @@
 //
 // A mode is never checked, and never stops a start: some file systems ignore modes, and Kubernetes opens all
 // files of a volume to a group. Windows has no modes, and a file inherits the permissions of its folder.
-import fs from "node:fs/promises";
+import fs, { type FileHandle } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { ignoreError } from "@quorate/core";
+import { ignoreError, orElse } from "@quorate/core";
 import { userId } from "../system/machine.ts";
 import {
   addressName,
@@ -14,9 +14,10 @@ import {
   numberedName,
   secretName,
 } from "./data-names.ts";
+import { poolCalls } from "./file-calls.ts";
 import { hostFolderName } from "./host-directory.ts";
 import { namesOrNone } from "./listing.ts";
-import { giveTo, giveToDirectoryOwner, otherOwnerOf, type Owner } from "./owner.ts";
+import { giveNewFile, otherOwnerOf, pinnedPathOf, placeOf } from "./owner.ts";
 
 /** The mode of every new file with data. */
 export const privateFileMode = 0o600;
@@ -26,57 +27,69 @@ const ofOthers = 0o077;
 
 /** Creates the folder `path`, whose parent must exist. Rejects with the system's error. */
 export async function makePrivateFolder(path: string): Promise<void> {
-  const owner = await otherOwnerOf(dirname(path));
+  const isForOther = (await otherOwnerOf(dirname(path))) !== undefined;
   // The processes of a local group list one another's folders, so the owner must be able to do that at once.
-  await fs.mkdir(path, owner === undefined ? privateFolderMode : 0o755);
-  if (owner !== undefined) await restrict(path, owner);
+  await fs.mkdir(path, isForOther ? 0o755 : privateFolderMode);
+  if (isForOther) await giveNewFolder(path);
 }
 
-/** Like `writeFile` of `node:fs`, for a file in a data directory. Rejects if `path` is a symbolic link. */
+/** Gives the folder that this process has just created as `path` to its parent's owner. Never rejects. */
+export function giveNewFolder(path: string): Promise<void> {
+  return withOpened(path, async (folder) => {
+    // Creating a folder yields no descriptor, so an older one may have taken its name meanwhile.
+    const pinned = await fs.readdir(pinnedPathOf(folder.fd, path)).catch(ignoreError);
+    const names = pinned ?? (await fs.readdir(path));
+    if (names.length === 0) await giveNewFile(poolCalls, folder.fd, path);
+    await closeToOthers(folder);
+  });
+}
+
+/** Creates a file in a data directory. Rejects with the system's error, which is `EEXIST` if the name is taken. */
 export async function writePrivateFile(
   path: string,
   content: string | Uint8Array,
-  { flag, flush = false }: { readonly flag?: "wx" | "a"; readonly flush?: boolean } = {},
+  { flush = false }: { readonly flush?: boolean } = {},
 ): Promise<void> {
-  const { O_WRONLY, O_CREAT, O_APPEND, O_TRUNC, O_NOFOLLOW } = fs.constants;
-  const unlessLink = O_WRONLY | O_CREAT | O_NOFOLLOW | (flag === "a" ? O_APPEND : O_TRUNC);
-  const options = { mode: privateFileMode, flag: flag === "wx" ? flag : unlessLink, flush };
-  await fs.writeFile(path, content, options);
-  await giveToDirectoryOwner(path);
+  const file = await fs.open(path, "wx", privateFileMode);
+  try {
+    await giveNewFile(poolCalls, file.fd, path);
+    await file.writeFile(content);
+    if (flush) await file.sync();
+  } finally {
+    await file.close();
+  }
 }
 
 /**
- * Makes the files of the replica or host in `directory` private, which an earlier release or the platform may
+ * Makes the files of the replica or host in `dataDir` private, which an earlier release or the platform may
  * have left open. The directory keeps its mode, and so do links, other users' files, and files whose names
- * are not Quorate's. Never rejects.
+ * are not Quorate's. No file changes its owner. Never rejects.
  */
-export async function restrictData(directory: string): Promise<void> {
+export async function restrictData(dataDir: string): Promise<void> {
   if (process.platform === "win32") return;
-  const owner = await otherOwnerOf(directory);
-  await restrictFiles(directory, owner, isDataFileName);
+  const directory = await fs.realpath(dataDir).catch(orElse(dataDir));
+  await restrictFiles(directory, isDataFileName);
   const logs = join(directory, hostFolderName);
   // A host may have thousands of logs. Their folder is changed last, so once it is private, all is done.
-  await restrictFolder(logs, owner, async () => {
-    for (const name of await namesOrNone(logs)) {
-      // The owner can replace `logs` by a link meanwhile, so any other name could lead to a folder of the system.
-      if (!hostLogName.test(name)) continue;
+  await restrictFolder(logs, async () => {
+    for (const name of (await namesOrNone(logs)).filter((found) => hostLogName.test(found))) {
       const log = join(logs, name);
-      await restrictFolder(log, owner, () => restrictFiles(log, owner, isDataFileName));
+      await restrictFolder(log, () => restrictFiles(log, isDataFileName));
     }
   });
 }
 
-/** Does what `restrictData` does, for the secret and the numbered folders of the local group in `root`. */
-export async function restrictLocalData(root: string): Promise<void> {
+/** Does what `restrictData` does, for the secret and the numbered folders of the local group in `dataDir`. */
+export async function restrictLocalData(dataDir: string): Promise<void> {
   if (process.platform === "win32") return;
-  const owner = await otherOwnerOf(root);
-  await restrictFiles(root, owner, (name) => name === secretName);
+  const root = await fs.realpath(dataDir).catch(orElse(dataDir));
+  await restrictFiles(root, (name) => name === secretName);
   for (const number of (await namesOrNone(root)).filter((name) => numberedName.test(name))) {
     const folder = join(root, number);
     const found = await fs.lstat(folder).catch(ignoreError);
     if (found?.isDirectory() !== true || !(await namesOrNone(folder)).some(isOfProcess)) continue;
-    await restrictFiles(folder, owner, isOfProcess);
-    await restrict(folder, owner);
+    await restrictFiles(folder, isOfProcess);
+    await restrict(folder);
   }
 }
 
@@ -85,47 +98,42 @@ function isOfProcess(name: string): boolean {
 }
 
 /** Restricts the content of `folder` and then the folder, unless that is a link, or private already. */
-async function restrictFolder(
-  folder: string,
-  owner: Owner | undefined,
-  restrictContent: () => Promise<void>,
-): Promise<void> {
+async function restrictFolder(folder: string, restrictContent: () => Promise<void>): Promise<void> {
   const found = await fs.lstat(folder).catch(ignoreError);
   if (found?.isDirectory() !== true || (found.mode & ofOthers) === 0) return;
   await restrictContent();
-  await restrict(folder, owner);
+  await restrict(folder);
 }
 
-async function restrictFiles(
-  directory: string,
-  owner: Owner | undefined,
-  isOwn: (name: string) => boolean,
-): Promise<void> {
+async function restrictFiles(directory: string, isOwn: (name: string) => boolean): Promise<void> {
   for (const name of await namesOrNone(directory)) {
-    if (isOwn(name)) await restrict(join(directory, name), owner);
+    if (isOwn(name)) await restrict(join(directory, name));
   }
 }
 
-/** Takes all permissions from other users, and gives what root has left at `path` to `owner`. */
-async function restrict(path: string, owner: Owner | undefined): Promise<void> {
-  try {
-    const found = await fs.lstat(path);
-    const isLinkOrSpecial = !found.isDirectory() && !(found.isFile() && found.nlink === 1);
-    if (isLinkOrSpecial || found.uid !== (userId() ?? found.uid)) return;
-    await giveTo(owner, path);
-    if ((found.mode & ofOthers) !== 0) await changeMode(path, found.mode & 0o7777 & ~ofOthers);
-  } catch (error) {
-    ignoreError(error);
-  }
+/**
+ * Takes all permissions from other users, if the file or folder at `path` belongs to `uid`. `path` must have
+ * no links in it. Never rejects.
+ */
+export async function restrict(path: string, uid: number | undefined = userId()): Promise<void> {
+  const found = await fs.lstat(path).catch(ignoreError);
+  if (found === undefined || (found.mode & ofOthers) === 0) return;
+  const isLinkOrSpecial = !found.isDirectory() && !(found.isFile() && found.nlink === 1);
+  if (isLinkOrSpecial || found.uid !== (uid ?? found.uid)) return;
+  await withOpened(path, async (file) => {
+    if ((await placeOf(poolCalls, file.fd, path)) === path) await closeToOthers(file);
+  });
 }
 
-/** Like `chmod`, but rejects if a link has taken the place of the file or folder, instead of following it. */
-export async function changeMode(path: string, mode: number): Promise<void> {
+async function closeToOthers(file: FileHandle): Promise<void> {
+  await file.chmod((await file.stat()).mode & 0o7777 & ~ofOthers);
+}
+
+/** Lets `use` work on the file or folder at `path`, unless that is a symbolic link. Never rejects. */
+async function withOpened(path: string, use: (file: FileHandle) => Promise<void>): Promise<void> {
   const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = fs.constants;
-  const file = await fs.open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
-  try {
-    await file.chmod(mode);
-  } finally {
-    await file.close();
-  }
+  const file = await fs.open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK).catch(ignoreError);
+  if (file === undefined) return;
+  await use(file).catch(ignoreError);
+  await file.close().catch(ignoreError);
 }

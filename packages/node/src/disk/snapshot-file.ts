@@ -14,6 +14,8 @@ interface SnapshotFileDeps<Result> {
   readonly openDisk: (directory: string) => Promise<Disk>;
   /** Stores one snapshot on an empty disk. */
   readonly write: (disk: Disk) => Promise<Result>;
+  /** Is called with the temporary folder, before anything is in it. */
+  readonly onNewFolder?: (folder: string) => Promise<void>;
 }
 
 /**
@@ -22,7 +24,7 @@ interface SnapshotFileDeps<Result> {
  */
 export async function writeSnapshotFile<Result>(
   path: string,
-  { openDisk, write }: SnapshotFileDeps<Result>,
+  { openDisk, write, onNewFolder }: SnapshotFileDeps<Result>,
 ): Promise<Result> {
   const fail = (error: unknown): never => {
     throw storageError(`write the backup ${path}`, error);
@@ -30,6 +32,7 @@ export async function writeSnapshotFile<Result>(
   const parent = await openDisk(dirname(path));
   const folder = await mkdtemp(`${path}.part-`).catch(fail);
   try {
+    await onNewFolder?.(folder);
     const disk = await openDisk(folder);
     const result = await write(disk);
     const name = await newestSnapshotName(disk);

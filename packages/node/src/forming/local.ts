@@ -3,7 +3,7 @@
 //
 // A folder is taken only under the lock of the directory itself. So a process that holds this lock, and
 // finds no log in use, has all logs that are left of the group to itself.
-import { readFile, rename } from "node:fs/promises";
+import { appendFile, constants, readFile, rename, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { hasCode, RaftError } from "@quorate/core";
 import { type FolderPool, instanceCountMax, InstanceFolder } from "@quorate/forming";
@@ -12,7 +12,7 @@ import { addressName, secretName } from "../disk/data-names.ts";
 import { type DirectoryLock, lockDirectory } from "../disk/directory-lock.ts";
 import { NodeDisk, openDirectory } from "../disk/disk.ts";
 import { hideFromGit } from "../disk/git-ignore.ts";
-import { restrictLocalData, writePrivateFile } from "../disk/private-files.ts";
+import { privateFileMode, restrictLocalData, writePrivateFile } from "../disk/private-files.ts";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
 import { UnfakedClock } from "../system/unfaked-clock.ts";
@@ -88,7 +88,9 @@ export class LocalPool implements FolderPool {
   /** Publishes `address` as that of this process, and resolves with the addresses of all processes. */
   async find(address: string): Promise<string[]> {
     if (this.#address === "") {
-      await writePrivateFile(join(this.#path, addressName), address, { flag: "a" });
+      const { O_WRONLY, O_CREAT, O_APPEND, O_NOFOLLOW } = constants;
+      const flag = O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW;
+      await appendFile(join(this.#path, addressName), address, { flag, mode: privateFileMode });
       this.#address = address;
     }
     return addressesIn(this.#root);
@@ -166,11 +168,12 @@ export class LocalPool implements FolderPool {
     this.#disk = await openDirectory(path);
     this.#path = path;
     // The file is written before the folder is locked, so that nobody reads an earlier holder's address.
-    await writePrivateFile(join(path, addressName), `${process.pid} ${this.#address}`).catch(
-      (error: unknown) => {
-        throw storageError(`write to ${path}`, error);
-      },
-    );
+    try {
+      await rm(join(path, addressName), { force: true });
+      await writePrivateFile(join(path, addressName), `${process.pid} ${this.#address}`);
+    } catch (error) {
+      throw storageError(`write to ${path}`, error);
+    }
     this.#lock = await lockDirectory(path);
   }
 
@@ -179,6 +182,7 @@ export class LocalPool implements FolderPool {
     try {
       await readFile(this.secretFile).catch(async (error: unknown) => {
         if (systemCode(error) !== "ENOENT") throw error;
+        await rm(draft, { force: true });
         await writePrivateFile(draft, `${newSecret()}\n`, { flush: true });
         await rename(draft, this.secretFile);
       });

@@ -91,14 +91,12 @@ export class GroupDisk extends NodeDisk {
     return [...names];
   }
 
-  override async create(name: string): Promise<DiskFile> {
-    const file = await this.#open(name, "wx+", "create")
+  override create(name: string): Promise<DiskFile> {
+    return this.#open(name, "wx+", "create")
       .catch((error: unknown) => {
         throw fatalIfGone(error);
       })
       .finally(this.#onChanged);
-    await this.giveToOwner(name);
-    return file;
   }
 
   override open(name: string): Promise<DiskFile> {

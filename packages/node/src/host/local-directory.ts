@@ -5,9 +5,8 @@ import fs from "node:fs";
 import { assert } from "@quorate/core";
 import type { DiskFile } from "@quorate/runtime";
 import type { FileLinks } from "@quorate/wal";
-import { linksOf, NodeFile } from "../disk/disk.ts";
+import { linksOf, NodeFile, openDescriptor } from "../disk/disk.ts";
 import { poolCalls } from "../disk/file-calls.ts";
-import { privateFileMode } from "../disk/private-files.ts";
 import { storageError, syncError, unbegunSyncError } from "../system/storage-error.ts";
 
 /** The numbers by which Linux tells ext4, XFS, Btrfs and tmpfs. */
@@ -40,13 +39,8 @@ export function syncLocalDirectory(path: string): Promise<void> {
 }
 
 /** Like `openFile`, in a directory that `isLocal`. */
-export function openLocalFile(path: string, flags: string, verb: string): Promise<DiskFile> {
-  return new Promise((done, fail) => {
-    poolCalls.call("open", [path, flags, privateFileMode], (error, fd) => {
-      if (error) fail(storageError(`${verb} ${path}`, error));
-      else done(new LocalFile(path, fd));
-    });
-  });
+export async function openLocalFile(path: string, flags: string, verb: string): Promise<DiskFile> {
+  return new LocalFile(path, await openDescriptor(poolCalls, path, flags, verb));
 }
 
 /** Tells its size at once, and closes at once if that leaves the file system nothing to write or free. */

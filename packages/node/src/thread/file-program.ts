@@ -25,6 +25,7 @@ export interface FileFacts {
 /** A result, or the fields of an error: a copy of the error itself would lose its code. */
 export type FileReply =
   | number
+  | string
   | undefined
   | { readonly result: FileFacts | (FileFacts | string)[] }
   | { readonly error: { readonly message: string } };
@@ -78,7 +79,7 @@ function serveFiles(fs: typeof fileSystem, worker: typeof threads): void {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- `FileFunctions` lists the names
     const call = Reflect.get(fs, `${name}Sync`) as (
       ...given: unknown[]
-    ) => number | undefined | Found | (Found | string)[];
+    ) => number | string | undefined | Found | (Found | string)[];
     try {
       const result = call(...args);
       if (typeof result !== "object") reply = result;
