@@ -127,9 +127,10 @@ export class Platform {
         QUORATE_DISCOVER: sources.join(),
         QUORATE_LISTEN: `${host}:${this.port}`,
         QUORATE_DATA_DIR: dataDir,
+        // As in the shipped files for platforms without lasting disks.
+        QUORATE_ON_LOSS: "auto",
         ...(this.#hasTarget && {
           QUORATE_BACKUP: this.#mounts.get(host) ?? this.#mount(host, this.target),
-          QUORATE_ON_LOSS: "auto",
         }),
         ...this.#variables,
         ...variables,
