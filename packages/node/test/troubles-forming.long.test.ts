@@ -14,9 +14,9 @@ const stateMachine: StateMachine<undefined, undefined> = {
 test("an instance prints nothing during a deploy, and each loss after it once", async () => {
   const looks = new ManualClock();
   const world = new Instances();
-  const backupTarget = new MemoryTarget();
+  const options = { stateMachine, backupTarget: new MemoryTarget(), onLoss: "auto" } as const;
   const join = async (count: number) => {
-    const all = Array.from({ length: count }, () => world.spawn({ stateMachine, backupTarget }));
+    const all = Array.from({ length: count }, () => world.spawn(options));
     for (const { instance, warnings } of all) {
       new ReplicaWarnings((error) => warnings.push(error), looks).watch(
         await world.done(instance.joined),
