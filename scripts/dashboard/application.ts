@@ -53,6 +53,7 @@ export async function startShop(processes: ProcessGroup): Promise<Served[]> {
       QUORATE_THREAD: "0",
       QUORATE_DATA_DIR: join(folder, host),
       QUORATE_BACKUP: backups,
+      QUORATE_ON_LOSS: "auto",
     };
     const args = ["--input-type=module", "--eval", program, host, http.split(":")[1] ?? ""];
     return { url: `http://${http}/`, process: processes.node(args, { cwd: root, env }) };
