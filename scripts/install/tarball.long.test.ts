@@ -190,7 +190,8 @@ describe("a project that installs the tarball of quorate", () => {
 
   test("gets stack traces with names, and types with their comments", async () => {
     const program = 'try { new (require("quorate/core").RaftNode)(0, []) } catch (e) { e.stack }';
-    expect(await node(folder, "--print", program)).toMatch(/at new RaftNode .*:\d{3,}:\d{1,2}\)/);
+    const stack = await node(folder, "--print", program);
+    expect(stack).toMatch(/at newState .*:\d{3,}:\d{1,2}\)[^]*at new RaftNode /);
     expect(readFileSync(join(installed, "dist/sim.d.cts"), "utf8")).toContain("/** ");
   });
 

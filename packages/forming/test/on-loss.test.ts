@@ -96,7 +96,8 @@ longTest("an older backup replaces a damaged final one only by an order", async 
   await world.leave(all);
   const { name } = at(target.backups, 0);
   const bytes = target.files.get(name) ?? expect.unreachable();
-  target.files.set(name, bytes.with(-20, 0xff ^ (bytes.at(-20) ?? 0)));
+  const offset = bytes.length - 20;
+  target.files.set(name, bytes.with(offset, 0xff ^ (bytes[offset] ?? 0)));
   const fresh = all.map(() => add());
   await world.run(2 * lossWaitMs);
   expect(fresh.filter(isServing)).toEqual([]);
