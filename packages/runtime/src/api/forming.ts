@@ -50,7 +50,7 @@ export interface FormingOptions {
    * lost:
    *
    * - `stop` waits until the voters are back with their directories, or until a person runs
-   *   `quorate continue`. No acknowledged write is given up without that command.
+   *   `quorate continue`. But without a `backup` target, new instances that find no old one start empty.
    * - `auto` goes on as a new group, from the newest log or backup that is left, once the `backup` target shows
    *   that the majority has stopped. Without a target, or with `dataDirLasts`, it acts as `stop`.
    * - `continue` goes on after `lossWaitMs` even without a target, so that two groups may run at once.
