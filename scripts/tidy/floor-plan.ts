@@ -249,7 +249,7 @@ export const floorPlan: FloorPlan = {
       "holds an instance of a group that forms itself, with discovery " +
       "and its port, and `startReplica` for both kinds of members.",
     "platform/":
-      "joins the store, jobs and typed state with these adapters, in `storeOver` " +
+      "joins the store, jobs and typed state with these adapters, in `storePlatform` " +
       "and `replicated`, and computes the times of cron expressions.",
     "logins/":
       "holds `Logins`, which checks the passwords and tokens of " +

@@ -58,7 +58,7 @@ export { TcpNetwork } from "./network/tcp.ts";
 export { jobPlatform } from "./platform/jobs.ts";
 export { memberProcesses } from "./platform/processes.ts";
 export { replicated } from "./platform/replicated.ts";
-export { guestStore, storeOver, storePlatform } from "./platform/store.ts";
+export { guestStore, storePlatform } from "./platform/store.ts";
 export {
   inspectDataDir,
   type InspectedDataDir,

@@ -1,5 +1,6 @@
+import { storeOn } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
-import { storeOver } from "@quorate/node";
+import { storePlatform } from "@quorate/node";
 import { prefixRange } from "@quorate/store";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
@@ -20,7 +21,7 @@ const nasty = "\u001B[2J\u009B\u202E";
 /** A member whose application has a job that has failed once, on request, and holds two locks. */
 async function withFailure(options: HttpServerOptions = {}) {
   const node = await shown(options);
-  const store = storeOver(node.member);
+  const store = storeOn(storePlatform(), node.member);
   onTestFinished(() => store.close());
   const fail = (): never => {
     throw new Error(`no ${nasty} way`);

@@ -7,7 +7,7 @@ import {
   storeOn,
   type StorePlatform,
 } from "@quorate/coordinate";
-import { Activities, type RawStore } from "@quorate/store";
+import { Activities } from "@quorate/store";
 import { GuestClock, NodeClock } from "../system/clock.ts";
 import { heapLimitBytes } from "../system/process-memory.ts";
 import { NodeRandom } from "../system/random.ts";
@@ -15,11 +15,6 @@ import { printWarning, type Warn } from "../system/warnings.ts";
 import { jobPlatform } from "./jobs.ts";
 import { nodeProcesses } from "./processes.ts";
 import { captureContext } from "../system/context.ts";
-
-/** Wraps `raw` as a `Store`. Closing the store closes `raw`. */
-export function storeOver(raw: RawStore): Store {
-  return storeOn(storePlatform(), raw);
-}
 
 /** Returns the ports of a store on Node.js, with `parts` in place of the usual ones. */
 export function storePlatform(parts: Partial<StorePlatform> & { warn?: Warn } = {}): StorePlatform {
