@@ -5,6 +5,7 @@ import {
   type NodeId,
   none,
   type Status,
+  type Term,
 } from "@quorate/core";
 import { Violation } from "../../checking/checker.ts";
 import { isQuorum } from "../checkers/group-shadow.ts";
@@ -16,8 +17,10 @@ import { isQuorum } from "../checkers/group-shadow.ts";
 export class ReachChecker {
   readonly #isWitness: (id: NodeId) => boolean;
   #commitIndex: LogIndex = none;
-  /** Up to which index a leader has known each node to have the committed entries durably. */
+  /** Up to which index each node is known to have had the committed entries durably. */
   readonly #held = new Map<NodeId, LogIndex>();
+  /** The term in which the log of each node last ended, and how much of that log was durable. */
+  readonly #logs = new Map<NodeId, { readonly term: Term; readonly persistedIndex: LogIndex }>();
   /** The first entry that each witness can still send. */
   readonly #firstIndexes = new Map<NodeId, LogIndex>();
 
@@ -30,7 +33,14 @@ export class ReachChecker {
     const { id, role, commitIndex, persistedIndex, firstIndex, progress, confState } = status;
     const hasDropped = this.#isWitness(id) && firstIndex > (this.#firstIndexes.get(id) ?? none);
     this.#firstIndexes.set(id, firstIndex);
-    this.#hold(id, Math.min(commitIndex, persistedIndex));
+    this.#logs.set(id, { term: status.last.term, persistedIndex });
+    // Logs that end in one term agree as far as both reach. That shows who holds an entry even if its leader
+    // has crashed in the moment of the commit, before its status was seen.
+    for (const [node, log] of this.#logs) {
+      if (log.term === status.last.term) {
+        this.#hold(node, Math.min(commitIndex, log.persistedIndex));
+      }
+    }
     if (role !== "leader") return hasDropped;
     for (const peer of progress) this.#hold(peer.id, Math.min(commitIndex, peer.matchIndex));
     if (commitIndex <= this.#commitIndex) return hasDropped;

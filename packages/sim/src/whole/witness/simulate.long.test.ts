@@ -27,6 +27,7 @@ test.for([
   ["a witness offers no space that is too small for a segment", 166_642_246_420],
   ["a whole offer in one batch fits on a disk that copies on write", 166_642_246_414],
   ["the log of a witness does not grow while one of four voters is down", 397_700_893_329],
+  ["the leader crashes as it commits, and the follower that has the entry is lost", 65_307_017_120],
 ] as const)("%s (seed %d)", async ([, seed]) => {
   expect(await runWitnessSeed(seed)).toEqual({});
 });
