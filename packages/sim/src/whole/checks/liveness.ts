@@ -81,6 +81,8 @@ export type WholeStall =
   | "not-removed"
   /** A group that nobody calls goes on sending or writing. */
   | "not-idle"
+  /** Commands have filled the disk of a witness, so that it cannot acknowledge entries. */
+  | "witness-full"
   /** A damaged disk was neither repaired nor refused. */
   | "rot-not-settled";
 

@@ -22,7 +22,7 @@ import { usPerMs } from "../ports/timeline.ts";
 import type { AnyCall } from "../state-machines/clients.ts";
 import type { Driver } from "../state-machines/driver.ts";
 import { callTimeoutMs } from "../state-machines/plan.ts";
-import { describeCall } from "../world/describe.ts";
+import { describeCall, describeEndings } from "../world/describe.ts";
 import { bottleneckOf, capacityOf, fixedDelayMsOf, rateOf, servedRateOf } from "./capacity.ts";
 import type { Load } from "./load.ts";
 import type { LoadEpisode, OverloadPlan } from "./plan.ts";
@@ -55,6 +55,8 @@ export class LoadChecker {
   readonly #beganMs: number;
   readonly #firstCall: number;
   readonly #firstTerm: Term;
+  /** The computer that leads when the episode begins. */
+  readonly #leader: NodeId | undefined;
   readonly #firstElectionCount: number;
   /** For each step, its time in the episode, and the bottlenecks that replicas have reported. */
   readonly #reported: { readonly ms: number; readonly names: readonly string[] }[] = [];
@@ -74,6 +76,7 @@ export class LoadChecker {
     this.#beganMs = driver.nowMs;
     this.#firstCall = driver.clients.calls.length;
     this.#firstTerm = driver.term;
+    this.#leader = driver.leader && driver.testbed.computerOf(driver.leader.id);
     this.#firstElectionCount = this.#electionCount;
   }
 
@@ -103,16 +106,15 @@ export class LoadChecker {
     this.#driver.testbed.tell(`outcome: ${this.#figures}`);
     checkStatuses(this.#driver.statuses, false, this.#plan.onHosts);
     if (this.#episode.disturbance !== undefined) return;
-    if (this.#driver.term > this.#firstTerm || this.#electionCount > this.#firstElectionCount) {
-      this.#fail("leader-not-kept", "there was an election");
-    }
+    // Safety comes first, so that a known failure of liveness cannot hide its violation.
+    checkCallOrder(this.#callsOf("write"));
+    this.#checkLeadership();
     if (this.#episode.load === "overload") this.#checkUsefulWork();
     else this.#demandAll("write-not-applied", this.#callsOf("write"));
     this.#demandAll("read-not-answered", this.#callsOf("read"));
     if (this.#longest.ms > callTimeoutMs) {
       this.#fail("queue-not-bounded", "a queue has held more than can be served within a timeout");
     }
-    checkCallOrder(this.#callsOf("write"));
     this.#checkReports();
   }
 
@@ -120,9 +122,14 @@ export class LoadChecker {
   checkSpeed(stall: WholeStall, before: readonly AnyCall[], calls: readonly AnyCall[]): void {
     this.#demandAll(stall, [...before, ...calls]);
     for (const kind of ["write", "read"] as const) {
-      const [usualMs, ms] = [medianMsOf(before, kind), medianMsOf(calls, kind)];
+      const [usualMs, ms] = [quantileMsOf(before, kind, 0.5), quantileMsOf(calls, kind, 0.5)];
       if (ms <= 1.5 * Math.max(usualMs, fixedDelayMsOf(this.#plan)) + 50) continue;
-      this.#fail(stall, `a ${kind} takes ${ms} ms, and took ${usualMs} ms before`);
+      const spread = `a quarter take at most ${quantileMsOf(calls, kind, 0.25)} ms`;
+      const pause = `none ends for ${longestPauseMsOf(calls, kind)} ms`;
+      this.#fail(
+        stall,
+        `a ${kind} takes ${ms} ms, and took ${usualMs} ms before; ${spread}, and ${pause}`,
+      );
     }
   }
 
@@ -168,6 +175,16 @@ export class LoadChecker {
     return this.#callsOf("write").filter(({ ending }) => ending.kind === kind);
   }
 
+  /** After a disturbance, a host may wait for a long time before it gets its leadership back. */
+  #checkLeadership(): void {
+    const { term, leader, mayLeaderReturn } = this.#driver;
+    const { reason = "none", term: handedTerm } = leader?.lastHandover ?? {};
+    const hasReturned = mayLeaderReturn && reason === "placement" && handedTerm === this.#firstTerm;
+    const count = Math.max(term - this.#firstTerm, this.#electionCount - this.#firstElectionCount);
+    if (count <= Number(hasReturned)) return;
+    this.#fail("leader-not-kept", `there was an election (reason of the last handover: ${reason})`);
+  }
+
   #checkUsefulWork(): void {
     if (this.#usefulShare < usefulShareMin) this.#fail("capacity-not-used", "too little succeeds");
     for (const { fromMs, countMin } of appliedPerUnknown) {
@@ -202,7 +219,10 @@ export class LoadChecker {
     const [first] = failed;
     if (first === undefined) return;
     const which = `the first made at ${first.at / usPerMs} ms: ${describeCall(first)}`;
-    this.#fail(stall, `${failed.length} of ${calls.length} calls have failed, ${which}`);
+    const { length } = failed.filter(({ node }) => node === this.#leader);
+    const spanMs = Math.round(((failed.at(-1) ?? first).at - first.at) / usPerMs);
+    const how = `(${describeEndings(failed)}) within ${spanMs} ms, ${length} of them at the leader`;
+    this.#fail(stall, `${failed.length} of ${calls.length} calls have failed ${how}, ${which}`);
   }
 
   #fail(stall: WholeStall, what: string): never {
@@ -225,7 +245,14 @@ function isJudged(ms: number): boolean {
   return ms >= callTimeoutMs && ms < overloadMs;
 }
 
-function medianMsOf(calls: readonly AnyCall[], kind: "read" | "write"): number {
+function quantileMsOf(calls: readonly AnyCall[], kind: "read" | "write", share: number): number {
   const times = calls.flatMap(({ call, at, endAt = at }) => (call.kind === kind ? endAt - at : []));
-  return Math.round((times.sort((a, b) => a - b)[times.length >> 1] ?? 0) / usPerMs);
+  return Math.round((times.sort((a, b) => a - b)[Math.floor(share * times.length)] ?? 0) / usPerMs);
+}
+
+/** The longest time between the ends of two calls. */
+function longestPauseMsOf(calls: readonly AnyCall[], kind: "read" | "write"): number {
+  const ends = calls.flatMap(({ call, at, endAt = at }) => (call.kind === kind ? endAt : []));
+  const pauses = ends.sort((a, b) => a - b).map((end, place) => end - (ends[place - 1] ?? end));
+  return Math.round(Math.max(0, ...pauses) / usPerMs);
 }

@@ -77,6 +77,7 @@ export class LoadEpisodes {
     checker.check();
 
     this.#throttle.set(this.#plan);
+    if (disturbance !== undefined) driver.mayLeaderReturn = true;
     // A member that is far behind needs its time to catch up, however the group behaves.
     if (disturbance !== undefined || slow.length > 0) {
       await this.#untilCalm(slow.length > 0 ? offerBackMs : 0);

@@ -115,6 +115,7 @@ test.for([
   ["a member whose links are all narrow causes no handover", 349_257_889_433],
   ["a delay that grows without a wait does not outgrow the timeout", 3322],
   ["an outsider's commands keep their order after a timeout", 5067],
+  ["a host that was killed may get its leadership back during the next load", 306_974_622_504],
 ] as const)("%s", async ([, seed]) => {
   await expect(overloadSimulation().simulate(seed)).resolves.toHaveProperty("hash");
 });

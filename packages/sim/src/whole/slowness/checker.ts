@@ -3,6 +3,7 @@ import type { ReplicaStatus } from "@quorate/runtime";
 import { checkStatuses } from "../checks/explanations.ts";
 import type { WholeStall } from "../checks/liveness.ts";
 import { usPerMs } from "../ports/timeline.ts";
+import { describeEndings } from "../world/describe.ts";
 import type { Driver } from "../state-machines/driver.ts";
 import { isOfLink, type SlowEpisode, type SlowFault } from "./plan.ts";
 import type { SlowTestbed, TimedCall } from "./testbed.ts";
@@ -100,7 +101,9 @@ export class SlownessChecker {
     const { call, node, at, ending } = first;
     const which = `a ${call.kind} at n${node} ${this.#when(at / usPerMs)}`;
     const how = `${ending.code ?? "success"} in ${msOf(first)} ms`;
-    this.fail("not-serving", `${bad.length} calls fail or are late, first ${which} with ${how}`);
+    const last = this.#when((bad.at(-1) ?? first).at / usPerMs);
+    const what = `${bad.length} calls fail or are late (${describeEndings(bad)})`;
+    this.fail("not-serving", `${what}, first ${which} with ${how}, last ${last}`);
   }
 
   /** Demands that at each computer, nine in ten `calls` are about as fast as calls were before the fault. */
@@ -151,7 +154,7 @@ export class SlownessChecker {
     const isRight = isOfLink(fault) ? ends.every(isSuspect) : ends.some(isSuspect);
     if (isRight && slow.cause === causes[fault] && slow.ms > slow.othersMs) return;
     const what = `node ${reporter} names ${JSON.stringify(slow)} ${this.#when(nowMs)}`;
-    this.fail("wrongly-reported", what);
+    this.fail("wrongly-reported", `${what}, which is the ${isRight ? "right" : "wrong"} member`);
   }
 
   #when(ms: number): string {

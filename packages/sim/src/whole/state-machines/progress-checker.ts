@@ -4,7 +4,7 @@ import { Violation } from "../../checking/checker.ts";
 import { checkStatuses } from "../checks/explanations.ts";
 import type { WholeStall } from "../checks/liveness.ts";
 import { usPerMs } from "../ports/timeline.ts";
-import { describeCall } from "../world/describe.ts";
+import { describeCall, describeEndings } from "../world/describe.ts";
 import type { AnyCall } from "./clients.ts";
 import type { Driver } from "./driver.ts";
 import type { ActiveFault } from "./injector.ts";
@@ -143,7 +143,12 @@ export class ProgressChecker {
     const [first] = failed;
     if (first === undefined) return;
     const which = `the first at ${first.at / usPerMs} ms: ${describeCall(first)}`;
-    this.#fail("not-serving", `${failed.length} of ${due.length} calls have failed, ${which}`);
+    const what = `${failed.length} of ${due.length} calls have failed (${describeEndings(failed)})`;
+    const { term, leader, testbed } = this.#driver;
+    const victimLeads =
+      leader !== undefined && this.#fault.victims.includes(testbed.computerOf(leader.id));
+    const leadership = `the term has grown by ${term - this.#firstTerm}, and ${victimLeads ? "a" : "no"} victim leads`;
+    this.#fail("not-serving", `${what} while ${leadership}, ${which}`);
   }
 
   #checkReports(): void {

@@ -1,5 +1,4 @@
 import { isJoint, isMember, type NodeId } from "@quorate/core";
-import { Violation } from "../../checking/checker.ts";
 import { Draw } from "../../engine/draw.ts";
 import { isQuorum } from "../checkers/group-shadow.ts";
 import { checkExplanations } from "../checks/explanations.ts";
@@ -263,10 +262,7 @@ export class WitnessEpisodes {
     let leftRounds = this.#world.group.newest.voters.length % 2 === 0 ? 60 : Infinity;
     await this.#operator.until("not-reported", "writes to be refused", () => {
       if (this.#world.statuses.get(witness)?.state === "full") {
-        throw new Violation(
-          "contract",
-          `commands have filled the disk of node ${witness}, the witness`,
-        );
+        throw this.#world.failureOfFull(witness);
       }
       if (writes.some(({ ending }) => ending.kind === "pending")) return false;
       if (writes.some(isRefused)) refusedCount += 1;

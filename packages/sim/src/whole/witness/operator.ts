@@ -116,6 +116,7 @@ export class Operator {
     const world = this.#world;
     const timeoutUs = electionMsOf(world.plan) * usPerMs;
     const endUs = world.timeline.now + timeouts * timeoutUs;
+    const describeWitness = this.#watchWitness();
     let excusedUs = world.timeline.now;
     while (!isDone()) {
       const { now } = world.timeline;
@@ -123,9 +124,48 @@ export class Operator {
       if (now - excusedUs > handOverTimeouts * timeoutUs) {
         throw this.failure("leader-not-chosen", "the operator waits for the witness to hand over");
       }
-      if (now > endUs) throw this.failure(stall, `the operator waits for ${what}`);
+      if (now > endUs) {
+        throw this.failure(stall, `the operator waits for ${what}; ${describeWitness()}`);
+      }
       await world.pass(1 / 4);
     }
+  }
+
+  /** Returns a function that says what the witness has done since this call. */
+  #watchWitness(): () => string {
+    const world = this.#world;
+    const lastIndex = (): number =>
+      Math.max(none, ...this.voters(true).map((id) => world.statuses.get(id)?.last.index ?? none));
+    const [fromUs, fromIndex, termCount] = [
+      world.timeline.now,
+      lastIndex(),
+      world.leaderOfTerm.size,
+    ];
+    return () => {
+      const leaders = [...world.leaderOfTerm.values()].slice(termCount);
+      const { length } = leaders.filter((id) => world.isWitness(id));
+      const ms = Math.round((world.timeline.now - fromUs) / usPerMs);
+      const growth = `its log has grown by ${lastIndex() - fromIndex} entries in ${ms} ms`;
+      const elections = `a witness has won ${length} of ${leaders.length} elections`;
+      return `${elections}, and ${growth}${this.#describeWithheldSnapshot()}`;
+    };
+  }
+
+  /** If a witness needs a snapshot and is sent none, says which state of the group may forbid that. */
+  #describeWithheldSnapshot(): string {
+    const world = this.#world;
+    if (world.leader === undefined) return "";
+    const { confState, progress, commitIndex, term } = world.leader;
+    const isWithheld = progress.some(({ id, kind }) => world.isWitness(id) && kind === "snapshot");
+    if (!isWithheld || !world.refusedSkipTerms.has(term)) return "";
+    const isNewAndDown = (id: NodeId): boolean =>
+      !confState.votersOutgoing.includes(id) && !world.host(id).isUp;
+    if (isJoint(confState)) {
+      const { length } = confState.voters.filter(isNewAndDown);
+      return `; it may not skip in a joint configuration, of whose new voters ${length} are down`;
+    }
+    const count = world.leader.last.index - commitIndex;
+    return `; it may not skip in a simple configuration, with ${count} entries uncommitted`;
   }
 
   /** Whether a witness leads, although a sound voter with state has its whole log. */

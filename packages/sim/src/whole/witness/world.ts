@@ -1,7 +1,8 @@
-import type { NodeId, Term } from "@quorate/core";
+import { type NodeId, none, type Term } from "@quorate/core";
 import type { ReplicaEvent, ReplicaStatus } from "@quorate/runtime";
 import { decodeBatch, type Frame } from "@quorate/wire";
 import { Violation } from "../../checking/checker.ts";
+import { WholeLivenessFailure } from "../checks/liveness.ts";
 import type { CrashKind } from "../decisions/decision.ts";
 import { linksOf } from "../faults/partition.ts";
 import { electionMsOf, isSpare } from "../plan/plan.ts";
@@ -11,6 +12,7 @@ import { type Microseconds, usPerMs } from "../ports/timeline.ts";
 import type { Writer } from "../scripted/world.ts";
 import { WholeWorld } from "../world/world.ts";
 import { diskBytesOf, type WitnessMeans } from "./flood-plan.ts";
+import { OfferMonitor } from "./offer-monitor.ts";
 import { hasFloods, wholePlanOf, type WitnessCoverageKind, type WitnessPlan } from "./plan.ts";
 import { ReachChecker } from "./reach-checker.ts";
 import type { Registers } from "./registers.ts";
@@ -28,7 +30,10 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
   readonly counts: Map<WitnessCoverageKind, number> = new Map();
   /** Who has led in each term. */
   readonly leaderOfTerm: Map<Term, NodeId> = new Map();
+  /** The terms whose leaders have refused to let a witness skip. */
+  readonly refusedSkipTerms: Set<Term> = new Set();
   readonly #reach = new ReachChecker((id) => this.isWitness(id));
+  readonly #offers = new OfferMonitor((id) => this.isWitness(id));
   readonly #seen = new Map<NodeId, ReplicaStatus>();
   /** When the files of others last took room on the disk of each witness. */
   readonly #crowdedAt = new Map<NodeId, Microseconds>();
@@ -97,12 +102,19 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
     return isDone();
   }
 
+  /** Returns the error for a witness whose disk commands have filled. */
+  failureOfFull(id: NodeId): WholeLivenessFailure {
+    const what = `commands have filled the disk of node ${id}, the witness`;
+    return new WholeLivenessFailure("witness-full", `${what}; ${this.#offers.describe(id)}`);
+  }
+
   override async advance(): Promise<void> {
     await super.advance();
     let isDue = this.group.newestIndex > this.#checkedIndex;
     for (const [id, status] of this.statuses) {
       if (this.#seen.get(id) === status || this.host(id).hasLostLog) continue;
       this.#seen.set(id, status);
+      this.#offers.onStatus(status);
       if (this.#reach.see(status)) isDue = true;
     }
     this.#checkedIndex = this.group.newestIndex;
@@ -112,6 +124,9 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
   override replicaEvent(node: NodeId, event: ReplicaEvent): void {
     super.replicaEvent(node, event);
     if (event.kind === "disk-full") this.#checkFull(node);
+    if (event.kind === "snapshot-given-up" && event.error.message.includes("would skip")) {
+      this.refusedSkipTerms.add(this.host(node).replica?.status().term ?? none);
+    }
     if (event.kind !== "role-changed" || event.role !== "leader") return;
     this.leaderOfTerm.set(event.term, node);
     if (this.isWitness(node)) this.count("witness-led");
@@ -128,8 +143,7 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
     const agoUs = this.timeline.now - (this.#crowdedAt.get(node) ?? -Infinity);
     const isRecent = agoUs < crowdedTimeouts * electionMsOf(this.plan) * usPerMs;
     if (isRecent || this.#isCrowded(node)) return;
-    const what = `commands have filled the disk of node ${node}, the witness`;
-    this.broken(new Violation("contract", what));
+    this.broken(this.failureOfFull(node));
   }
 
   #isCrowded(node: NodeId): boolean {
@@ -137,8 +151,14 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
     return memory.capacityBytes < diskBytes;
   }
 
+  override arrived(link: Link, number: number): void {
+    super.arrived(link, number);
+    this.#offers.onArrived(link, number);
+  }
+
   override sent(link: Link, frame: Frame, number: number): void {
     super.sent(link, frame, number);
+    this.#offers.onSent(link, frame, number);
     const offence = this.isWitness(link.from) ? offenceIn(frame) : undefined;
     if (offence === undefined) return;
     this.broken(new Violation("contract", `node ${link.from} is a witness, and ${offence}`));

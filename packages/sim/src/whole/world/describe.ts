@@ -15,6 +15,19 @@ export function describeCall<Query, Answer>(record: CallRecord<Query, Answer>): 
   return `call ${number} at n${node}, ${call.label ?? call.kind}: ${ending.kind}${code}`;
 }
 
+/** The different ways in which `calls` ended, as in `read failed unavailable and write unknown timeout`. */
+export function describeEndings(
+  calls: readonly {
+    readonly call: { readonly kind: string };
+    readonly ending: { readonly kind: string; readonly code?: string | undefined };
+  }[],
+): string {
+  const ways = calls.map(({ call, ending: { kind, code = "" } }) =>
+    `${call.kind} ${kind} ${code}`.trimEnd(),
+  );
+  return [...new Set(ways)].sort().join(" and ");
+}
+
 /** How an operation ended, as one line. */
 export function describeOperation({ operation, ending }: OperationRecord): string {
   const code = "code" in ending ? ` ${ending.code}` : "";

@@ -1,0 +1,58 @@
+import type { NodeId } from "@quorate/core";
+import { decodeRoom, methods, type ReplicaStatus } from "@quorate/runtime";
+import { decodeCall, decodeCallResult, type Frame } from "@quorate/wire";
+import type { Link } from "../ports/network-deps.ts";
+
+/**
+ * Follows how much room each witness offers, to say why its disk has become full. The offer that matters is the
+ * one which the leader's uncommitted commands began to exceed, since the last ones are small in any case.
+ */
+export class OfferMonitor {
+  readonly #isWitness: (id: NodeId) => boolean;
+  /** The open questions for an offer, each as its sender, its witness and its request. */
+  readonly #questions = new Set<string>();
+  /** The offers on their way, by their link and the number of their frame. */
+  readonly #answers = new Map<string, number>();
+  /** For each witness, the last offer that has reached a leader, and the last one that was exceeded. */
+  readonly #offeredBytes = new Map<NodeId, number>();
+  readonly #exceededBytes = new Map<NodeId, number>();
+  readonly #uncommittedBytes = new Map<NodeId, number>();
+
+  constructor(isWitness: (id: NodeId) => boolean) {
+    this.#isWitness = isWitness;
+  }
+
+  onSent({ from, to }: Link, { type, payload }: Frame, number: number): void {
+    if (type === "call" && this.#isWitness(to)) {
+      const { method, requestId } = decodeCall(payload);
+      if (method === methods.askWitness) this.#questions.add(`${from} ${to} ${requestId}`);
+    } else if (type === "call-result" && this.#isWitness(from)) {
+      const answer = decodeCallResult(payload);
+      if (!this.#questions.delete(`${to} ${from} ${answer.requestId}`) || !answer.ok) return;
+      this.#answers.set(`${from} ${to} ${number}`, decodeRoom(answer.result) ?? Infinity);
+    }
+  }
+
+  onArrived({ from, to }: Link, number: number): void {
+    if (!this.#isWitness(from)) return;
+    const bytes = this.#answers.get(`${from} ${to} ${number}`);
+    if (bytes !== undefined) this.#offeredBytes.set(from, bytes);
+  }
+
+  onStatus({ id, uncommittedBytes }: ReplicaStatus): void {
+    const earlierBytes = this.#uncommittedBytes.get(id) ?? 0;
+    this.#uncommittedBytes.set(id, uncommittedBytes);
+    for (const [witness, bytes] of this.#offeredBytes) {
+      if (earlierBytes <= bytes && uncommittedBytes > bytes) {
+        this.#exceededBytes.set(witness, bytes);
+      }
+    }
+  }
+
+  /** Which offer of the witness `id` was exceeded last. */
+  describe(id: NodeId): string {
+    const bytes = this.#exceededBytes.get(id);
+    const offer = bytes === undefined ? "no offer" : `an offer of ${Math.floor(bytes / 1024)} KiB`;
+    return `the uncommitted commands have exceeded ${offer}`;
+  }
+}
