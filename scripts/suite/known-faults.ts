@@ -1,12 +1,11 @@
 // The faults that are known and not yet mended. CONTRIBUTING.md says how to add one, under "Known faults".
 //
 // A listed test stays as it is, and must fail in every run. Let it await the promise that rejects, since
-// `.resolves` cuts the message short. An entry that names no existing test fails the second tier. The stages
-// that draw new seeds ignore this list, so they can still meet one of its faults.
+// `.resolves` cuts the message short. An entry that names no existing test fails the second tier. The
+// simulator's seeds have a list of their own, which `docs/internals/simulator.md` describes.
 //
-// A listed test runs with its file. These commands run the listed seeds, and the listed days:
+// A listed test runs with its file. This command runs the listed days:
 //
-//   LONG=1 npx vitest run packages/sim/test/known-faults
 //   LONG=1 npx vitest run packages/app/test/days/days
 
 /** What every entry of the list says. */
@@ -15,23 +14,6 @@ export interface Fault {
   readonly failure: RegExp;
   /** What is wrong with Quorate, in whole sentences. */
   readonly cause: string;
-}
-
-/** Seeds of the simulator that fail for one cause. */
-export interface FailingSeeds extends Fault {
-  /** `core`, or the value of `quorate sim --service`. */
-  readonly service:
-    | "core"
-    | "registers"
-    | "store"
-    | "deploys"
-    | "forming"
-    | "hosts"
-    | "state-machines"
-    | "overload"
-    | "slowness"
-    | "witness";
-  readonly seeds: readonly number[];
 }
 
 /** Ordinary or bad days on which one cause does harm. */
@@ -51,94 +33,7 @@ export interface FailingTest extends Fault {
 }
 
 /** Each of these runs in the second tier, and fails it unless it fails as it is listed here. */
-export const knownFaults: readonly (FailingSeeds | FailingDays | FailingTest)[] = [
-  {
-    service: "overload",
-    seeds: [6024],
-    failure:
-      /write-not-applied: .* failed busy, with {"load":"waiting-callers","factor":1,"at":"all"/,
-    cause:
-      "Work that needs just over half of the timeout is refused in part, although it would fit.",
-  },
-  {
-    service: "overload",
-    seeds: [925_985_570_779],
-    failure:
-      /write-not-applied: .* failed busy, with {"load":"waiting-callers","factor":1,"at":"all"/,
-    cause:
-      "Callers at the leader get more than their share of a full link, so those at a follower are refused.",
-  },
-  {
-    service: "overload",
-    seeds: [4149],
-    failure: /capacity-not-used: .*"at":"follower","inSessions":true/,
-    cause:
-      "Hosts use only 0.6 of a link of 2 Mbit/s with round trips of 300 ms, if a follower floods it.",
-  },
-  {
-    service: "overload",
-    seeds: [3451],
-    failure:
-      /write-not-applied: .* failed busy, with {"load":"rising-delay","factor":0.5,"at":"follower"/,
-    cause:
-      "After a link of 2 Mbit/s has become longer, a follower stays overloaded at half of the capacity, and " +
-      "refuses a few commands. That is rare: with five other seeds, the same plan holds. In 0.8.0, whose " +
-      "reports on health are shorter, it holds with all six.",
-  },
-  {
-    service: "overload",
-    seeds: [952_828_950_907],
-    failure: /read-not-answered: .* failed unavailable, with {"load":"rising-delay"/,
-    cause:
-      "While the calls of apply grow longer in a distant group, two reads at a follower fail. The reason is not known.",
-  },
-  {
-    service: "overload",
-    seeds: [173_653_286_562],
-    failure: /slowed-by-minority: a write takes/,
-    cause:
-      "On disks of 4 MB/s at half of their capacity, writes pause for almost 3 s while the log fills its " +
-      "next file. The slow minority is not the cause.",
-  },
-  {
-    service: "witness",
-    seeds: [407_664_824_869, 407_664_824_878, 407_664_824_908],
-    failure: /commands have filled the disk of node \d, the witness/,
-    cause:
-      "A witness that offers less than 128 KiB sets no limit, even if it is about to drop its log. If a " +
-      "member fails just then, the uncommitted commands can fill its disk. 0.8.0 has the fault too.",
-  },
-  {
-    service: "witness",
-    seeds: [407_664_824_882],
-    failure: /write-not-applied: the operator waits for a write/,
-    cause:
-      "A witness that leads steps down after ten election timeouts without progress. If half of its reads " +
-      "take up to three, it never gets to send a lagging member the entries of many short segments.",
-  },
-  {
-    service: "state-machines",
-    seeds: [567_052_313_696, 567_052_313_716, 555_473_909_801],
-    failure: /not-serving: during (apply|query)-hangs on n2( n1)?, .* failed busy/,
-    cause:
-      "After apply has hung on all members, they remember that long call. If the leader's state machine " +
-      "soon hangs again, no follower seems faster, so the leader stays, and writes fail. 0.8.0 has the same rule.",
-  },
-  {
-    service: "slowness",
-    seeds: [154_729_639_342],
-    failure: /wrongly-reported: .*"cause":"disk".* with {"fault":"late-loop","on":"leader"/,
-    cause:
-      "A leader whose event loop is late is reported for a slow disk, and not for its processor.",
-  },
-  {
-    service: "slowness",
-    seeds: [154_729_639_345],
-    failure: /not-serving: .* with {"fault":"packet-loss","on":"follower".*"chosenBy":"transfer"}/,
-    cause:
-      "If leadership was transferred to a member that loses packets, a few calls fail around the later " +
-      "change of the leader.",
-  },
+export const knownFaults: readonly (FailingDays | FailingTest)[] = [
   {
     days: ["ordinary:158678101"],
     subject: "admission",

@@ -24,8 +24,9 @@ test("an upgrade must run from the older releases too", () => {
 });
 
 test("every service of the simulator gets new seeds in the second tier", () => {
-  const args = tiersOf([]).second.flatMap(({ command }) => command);
-  expect(services.filter((name) => !args.includes(`--service=${name}`))).toEqual([]);
+  const swarms = tiersOf([]).second.filter(({ command }) => command[1]?.endsWith("/swarm.js"));
+  const args = swarms.flatMap(({ command }) => command);
+  expect(services.filter((name) => !args.includes(name))).toEqual([]);
 });
 
 test.each([

@@ -151,6 +151,7 @@ function platformStages(): readonly TierStage[] {
 /** The clock ends each of these, or a run in them that hangs, so none of them has the low priority. */
 function campaigns(): readonly TierStage[] {
   const services = [
+    "core",
     "registers",
     "store",
     "deploys",
@@ -169,10 +170,7 @@ function campaigns(): readonly TierStage[] {
   return [
     stage("etcd-compare", "waits", 30, conformance("etcd-compare"), ["go"]),
     stage("fuzz", "waits", 15, onProduct(fuzz)),
-    stage("swarm-core", "waits", 15, swarm()),
-    ...services.map((name) =>
-      stage(`swarm-${name}`, "waits", 15, swarm("--level=whole", `--service=${name}`)),
-    ),
+    ...services.map((name) => stage(`swarm-${name}`, "waits", 15, swarm(name))),
     stage("mutants", "waits", 90, onProduct(mutants)),
   ];
 }
@@ -255,10 +253,9 @@ function conformance(name: string): Work {
   return onProduct({ command, reads: [`conformance/src/${name}/main.ts`] });
 }
 
-function swarm(...args: string[]): Work {
-  // Shrinking the scenario of a failed seed can take longer than the stage may.
-  const command = ["node", "bin/quorate.js", "sim", "--minutes=1", "--jobs=2", "--no-shrink"];
-  return { command: [...command, ...args], reads: product };
+function swarm(service: string): Work {
+  const work = script("swarm", service, "--minutes=1", "--jobs=2");
+  return onProduct(reading(work, "packages/sim/test/swarm/main.ts"));
 }
 
 function matching(names: readonly string[], pattern: RegExp): readonly string[] {

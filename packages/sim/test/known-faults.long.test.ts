@@ -1,30 +1,34 @@
-import { asError } from "@quorate/core";
-import { test } from "vitest";
-import { demandFault } from "../../../scripts/suite/expected-failures.ts";
-import { type FailingSeeds, knownFaults } from "../../../scripts/suite/known-faults.ts";
+import { messageOf } from "@quorate/core";
+import { expect, test } from "vitest";
 import { simulationOf } from "../src/whole/scripted-simulations.ts";
 import { simulateWhole } from "../src/whole/simulate-whole.ts";
-import { SimFailure, simulate } from "../src/world/simulate.ts";
+import { simulate } from "../src/world/simulate.ts";
+import { knownCauses } from "./swarm/known-causes.ts";
+import { causesOf, type Service } from "./swarm/sort.ts";
 
-async function run(service: FailingSeeds["service"], seed: number): Promise<unknown> {
+async function run(service: Service, seed: number): Promise<unknown> {
   if (service === "core") return simulate(seed);
   if (service === "registers" || service === "store") return simulateWhole(seed, { service });
   return simulationOf(service).simulate(seed);
 }
 
-/** The message of a `SimFailure` ends with a trace, in which a pattern could match by accident. */
-function messageOf(error: unknown): string {
-  return asError(error instanceof SimFailure ? error.cause : error).message;
-}
+const passes =
+  "The seed passes. If its cause is mended, remove the entry. Otherwise, list a seed that still shows it.";
 
-const cases = knownFaults
-  .filter((fault) => "seeds" in fault)
-  .flatMap((fault) => fault.seeds.map((seed) => [seed, fault.service, fault] as const));
+const cases = knownCauses.flatMap((known) =>
+  known.seeds.map((seed) => [seed, known.service, known] as const),
+);
 
-test.for(cases)("seed %d of %s fails as it is known to", async ([seed, service, fault]) => {
-  const messages = await run(service, seed).then(
-    () => [],
-    (error: unknown) => [messageOf(error)],
-  );
-  demandFault(fault, messages);
-});
+test.for(cases)(
+  "seed %d of %s meets its known cause, and no other",
+  async ([seed, service, known]) => {
+    const report = await run(service, seed).then(() => passes, messageOf);
+    const [line = ""] = report.split("\n");
+    const ofService = knownCauses.filter((one) => one.service === service);
+    const met = causesOf({ seed, line, report: () => report }, ofService);
+    expect(
+      met.map(({ cause }) => cause),
+      line,
+    ).toEqual([known.cause]);
+  },
+);

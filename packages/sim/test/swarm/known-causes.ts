@@ -1,0 +1,337 @@
+// The confirmed causes for which seeds of the simulator fail. `docs/internals/simulator.md` says how to add one.
+import { capacityOf } from "../../src/whole/overload/capacity.ts";
+import {
+  drawOverloadPlan,
+  type LoadEpisode,
+  type OverloadPlan,
+} from "../../src/whole/overload/plan.ts";
+import { drawSlownessPlan, type SlowEpisode } from "../../src/whole/slowness/plan.ts";
+import { drawMachinesPlan } from "../../src/whole/state-machines/plan.ts";
+import { drawWitnessPlan, hasFloods, wholePlanOf } from "../../src/whole/witness/plan.ts";
+import type { KnownCause } from "./sort.ts";
+
+/** How many new seeds of each service the frequencies were measured with. */
+const searched = { overload: 117, witness: 235, stateMachines: 161, slowness: 31 };
+
+/** The second tier runs the seeds of each cause, and fails unless they meet that cause and no other. */
+export const knownCauses: readonly KnownCause[] = [
+  {
+    service: "overload",
+    cause:
+      "If callers at all members keep a state machine busy for just over half of their timeout, some are " +
+      "refused, although their commands would finish in time.",
+    seeds: [6024],
+    frequency: { count: 0, among: searched.overload },
+    stall: "write-not-applied",
+    isMetBy: underLoad(
+      (plan, episode, what) =>
+        plan.applyCommandMs > 0 && refusesWaitingCallers(plan, episode, what),
+    ),
+  },
+  {
+    service: "overload",
+    cause:
+      "Callers at the leader get more than their share of a full link, so those at a follower are refused.",
+    seeds: [925_985_570_779],
+    frequency: { count: 0, among: searched.overload },
+    stall: "write-not-applied",
+    isMetBy: underLoad(
+      (plan, episode, what) =>
+        plan.linkBytesPerSecond > 0 &&
+        refusesWaitingCallers(plan, episode, what) &&
+        what.includes(", 0 of them at the leader"),
+    ),
+  },
+  {
+    service: "overload",
+    cause:
+      "After a link of 2 Mbit/s has become longer, a follower stays overloaded for a few seconds at half of " +
+      "the capacity, and refuses a few commands.",
+    seeds: [3451],
+    frequency: { count: 0, among: searched.overload },
+    stall: "write-not-applied",
+    isMetBy: underLoad(
+      (plan, { rises, factor, at }, what) =>
+        plan.linkBytesPerSecond === 250_000 &&
+        rises === "roundTripMs" &&
+        factor === 0.5 &&
+        at === "follower" &&
+        numberIn(what, /\(write failed busy\) within (\d+) ms/) <= 6000 &&
+        numberIn(what, /^(\d+) of/) <= numberIn(what, /^\d+ of (\d+)/) / 10,
+    ),
+  },
+  {
+    service: "overload",
+    cause:
+      "Hosts use only 0.6 to 0.75 of a link of 2 Mbit/s with round trips of 300 ms, if a follower floods it.",
+    seeds: [4149, 306_974_622_453],
+    frequency: { count: 1, among: searched.overload },
+    stall: "capacity-not-used",
+    isMetBy: underLoad(
+      (plan, { at }, what) =>
+        plan.onHosts &&
+        plan.linkBytesPerSecond === 250_000 &&
+        plan.roundTripMs === 300 &&
+        at === "follower" &&
+        numberIn(what, /([\d.]+) of the capacity/) >= 0.55,
+    ),
+  },
+  {
+    service: "overload",
+    cause:
+      "Under overload, a throttled disk gets about three batches a second. If a sync takes 100 ms, that " +
+      "leaves only 0.7 of its capacity for commands.",
+    seeds: [306_974_622_413],
+    frequency: { count: 1, among: searched.overload },
+    stall: "capacity-not-used",
+    isMetBy: underLoad(
+      (plan, _, what) =>
+        plan.diskBytesPerSecond > 0 &&
+        plan.syncMs === 100 &&
+        numberIn(what, /([\d.]+) of the capacity/) >= 0.65,
+    ),
+  },
+  {
+    service: "overload",
+    cause:
+      "If each call of apply suddenly takes 300 ms, a follower takes that for the cost of its commands, and " +
+      "applies two at a time until it measures again after 16 calls. Its reads time out behind that backlog.",
+    seeds: [952_828_950_907, 306_974_622_511],
+    frequency: { count: 1, among: searched.overload },
+    stall: "read-not-answered",
+    isMetBy: underLoad((_, { rises }, what) => {
+      // The delay rises 4 s after the episode has begun.
+      const riseMs = numberIn(what, /from (\d+) ms on/) + 4000;
+      const failed = /\(read failed unavailable\) within (\d+) ms, 0 of them at the leader/;
+      const firstMs = numberIn(what, /first made at ([\d.]+) ms/) - riseMs;
+      return rises === "applyCallMs" && firstMs >= -500 && firstMs + numberIn(what, failed) <= 3000;
+    }),
+  },
+  {
+    service: "overload",
+    cause:
+      "On throttled disks at half of their capacity, writes pause for almost 3 s while the log fills its " +
+      "next file. The check blames a slow minority if the pause falls into its time.",
+    seeds: [173_653_286_562],
+    frequency: { count: 0, among: searched.overload },
+    stall: "slowed-by-minority",
+    isMetBy: underLoad((plan, _, what) => {
+      const pauseMs = numberIn(what, /^a write takes .* none ends for (\d+) ms/);
+      // A minority that held the group up would delay the fastest writes too.
+      const fastMs = numberIn(what, /a quarter take at most (\d+) ms/);
+      const isAsBefore = fastMs <= 1.5 * numberIn(what, /took (\d+) ms before/);
+      return plan.diskBytesPerSecond > 0 && pauseMs >= 1000 && pauseMs <= 4000 && isAsBefore;
+    }),
+  },
+  {
+    service: "witness",
+    cause:
+      "A witness that offers less than 128 KiB sets no limit, even if it is about to drop its log. If a " +
+      "member fails just then, the uncommitted commands can fill its disk.",
+    seeds: [407_664_824_869, 407_664_824_878, 407_664_824_908],
+    frequency: { count: 2, among: searched.witness },
+    stall: "witness-full",
+    isMetBy: (seed, what) =>
+      hasFloods(drawWitnessPlan(seed)) && numberIn(what, /exceeded an offer of (\d+) KiB/) < 128,
+  },
+  {
+    service: "witness",
+    cause:
+      "A witness that leads steps down after ten election timeouts without progress. If half of its reads " +
+      "take up to three, it never gets to send a lagging member the entries of many short segments.",
+    seeds: [407_664_824_882],
+    frequency: { count: 0, among: searched.witness },
+    stall: "write-not-applied",
+    isMetBy: (seed, what) =>
+      wholePlanOf(drawWitnessPlan(seed)).slowReadPerMille === 500 &&
+      numberIn(what, /a witness has won (\d+) of \1 elections/) >= 20,
+  },
+  {
+    service: "witness",
+    cause:
+      "While two of five voters are down, a new leader cannot let the witness skip. Writes then wait until " +
+      "the whole backlog has crossed the witness's narrow link.",
+    seeds: [65_307_016_987],
+    frequency: { count: 1, among: searched.witness },
+    stall: "not-serving",
+    isMetBy(seed, what) {
+      const { episodes, linkBytesPerSecond } = drawWitnessPlan(seed);
+      const { flood } =
+        episodes.find(
+          ({ fault }) => fault?.prelude === "spare-member" && fault.victim === "leader",
+        ) ?? {};
+      if (flood === undefined || linkBytesPerSecond === 0) return false;
+      // The link must have been busy with the backlog for much of the wait.
+      const carriedBytes = flood.commandBytes * numberIn(what, /has grown by (\d+) entries/);
+      const waitMs = numberIn(what, /^the operator waits for service .* in (\d+) ms/);
+      return carriedBytes >= (linkBytesPerSecond * waitMs) / 1000 / 2;
+    },
+  },
+  {
+    service: "witness",
+    cause:
+      "If a new voter is lost in a joint configuration while the witness is behind the leader's log, the " +
+      "witness may not skip. The group then commits nothing until that voter returns.",
+    seeds: [65_307_017_048],
+    frequency: { count: 1, among: searched.witness },
+    stall: "write-not-applied",
+    isMetBy: (_, what) =>
+      numberIn(what, /may not skip in a joint .* new voters (\d+) are down/) >= 1,
+  },
+  {
+    service: "witness",
+    cause:
+      "A new leader lets a lagging witness skip only what all learners hold, also one that an uncommitted " +
+      "entry adds, and to which it sends nothing yet. If it needs the witness to commit, the group stops.",
+    seeds: [65_307_017_067],
+    frequency: { count: 1, among: searched.witness },
+    stall: "write-not-applied",
+    isMetBy: (seed, what) =>
+      numberIn(what, /may not skip in a simple configuration, with (\d+) entries/) >= 2 &&
+      drawWitnessPlan(seed).episodes.some(
+        ({ lag = "", change = "", loss }) =>
+          lag.startsWith("witness") && /^(add|replace|random)/.test(change) && loss !== undefined,
+      ),
+  },
+  {
+    service: "state-machines",
+    cause:
+      "If the move of a copy removes the leader, that leader ends its connections without answering the " +
+      "commands that are on their way to it. Their outcomes are then unknown.",
+    seeds: [906_303_625_785],
+    frequency: { count: 1, among: searched.stateMachines },
+    stall: "not-serving",
+    isMetBy(seed, what) {
+      const { onHosts } = drawMachinesPlan(seed, seed % 3 === 0);
+      const lost = /^during restore-awaits on n1\d, (\d+) of .* \(write unknown leadership_lost\)/;
+      // The ids of joiners begin at 11, and each of at most five hosts has one write under way.
+      // The placement may move the leadership once more.
+      return onHosts && numberIn(what, lost) <= 5 && /the term has grown by [12],/.test(what);
+    },
+  },
+  {
+    service: "state-machines",
+    cause:
+      "After apply has hung on all members, they remember that long call. If the leader's state machine " +
+      "soon hangs again, no follower seems faster, so the leader stays, and writes fail.",
+    seeds: [567_052_313_696, 567_052_313_716, 555_473_909_801],
+    frequency: { count: 0, among: searched.stateMachines },
+    stall: "not-serving",
+    isMetBy(seed, what) {
+      const [first, second] = drawMachinesPlan(seed, seed % 3 === 0).episodes;
+      return (
+        first?.fault === "apply-hangs" &&
+        first.on === "all" &&
+        first.restarts !== true &&
+        (second?.on === "leader" || second?.on === "minority") &&
+        /^during (apply|query)-hangs on .* the term has grown by 0, and a victim leads, .* failed busy$/.test(
+          what,
+        )
+      );
+    },
+  },
+  {
+    service: "state-machines",
+    cause:
+      "After two handovers that seem not to have helped, a leader whose query hangs stays for two minutes. " +
+      "That also holds if the earlier ones had other causes, and writes fail meanwhile.",
+    seeds: [906_303_625_837],
+    frequency: { count: 1, among: searched.stateMachines },
+    stall: "not-serving",
+    isMetBy(seed, what) {
+      const [first, second] = drawMachinesPlan(seed, seed % 3 === 0).episodes;
+      // Each episode causes a handover, and the disturbance then lets the victim lead again.
+      return (
+        first?.fault.startsWith("apply-") === true &&
+        (first.on === "leader" || first.on === "minority") &&
+        second?.disturbance !== undefined &&
+        numberIn(what, /^during query-hangs .* grown by (\d+), and a victim leads/) >= 2
+      );
+    },
+  },
+  {
+    service: "state-machines",
+    cause:
+      "If each call of apply takes 8 s, a voter has too few measurements to count as slow once it has caught " +
+      "up. Its priority then brings it the leadership for two more seconds, and the writes of that time fail.",
+    seeds: [906_303_625_850],
+    frequency: { count: 1, among: searched.stateMachines },
+    stall: "not-serving",
+    isMetBy: (seed, what) =>
+      drawMachinesPlan(seed, seed % 3 === 0).episodes.some(
+        ({ fault, ms, isLeaderPreferred }) =>
+          fault === "apply-awaits-per-call" && ms === 8000 && isLeaderPreferred === true,
+      ) &&
+      /^during apply-awaits-per-call .* grown by 3, and no victim leads/.test(what) &&
+      numberIn(what, /(\d+) of \d+ calls/) <= numberIn(what, /of (\d+) calls/) / 4,
+  },
+  {
+    service: "slowness",
+    cause:
+      "A late event loop lengthens the syncs that its process times. While a load excuses the loop of a " +
+      "leader, that leader can be reported for a slow disk, and not for its processor.",
+    seeds: [154_729_639_342],
+    frequency: { count: 0, among: searched.slowness },
+    stall: "wrongly-reported",
+    isMetBy: whileSlow(
+      ({ fault, on, ms = 300 }, what) =>
+        fault === "late-loop" &&
+        (on === "leader" || on === "each-leader") &&
+        numberIn(what, /"cause":"disk","ms":(\d+),.* which is the right member/) <= 2 * ms,
+    ),
+  },
+  {
+    service: "slowness",
+    cause:
+      "A leader that loses packets returns forwarded commands late when it hands over. If a later command " +
+      "has reached its successor by then, they fail as unavailable, so that the order is kept.",
+    seeds: [154_729_639_345],
+    frequency: { count: 0, among: searched.slowness },
+    stall: "not-serving",
+    isMetBy: whileSlow(({ fault, on, chosenBy }, what) => {
+      const handoverMs = numberIn(what, /leads after (\d+) ms$/);
+      const firstMs = numberIn(what, /\(write failed unavailable\), first .*? after (\d+) ms/);
+      return (
+        fault === "packet-loss" &&
+        (on === "leader" || chosenBy !== undefined) &&
+        firstMs >= handoverMs - 2000 &&
+        numberIn(what, /, last after (\d+) ms/) <= handoverMs
+      );
+    }),
+  },
+];
+
+/** The number that `pattern` captures in `text`. Without a match it is NaN, which fails every comparison. */
+function numberIn(text: string, pattern: RegExp): number {
+  return Number(pattern.exec(text)?.[1]);
+}
+
+/** Gives `test` the plan of a seed of `overload`, and the episode that has failed. */
+function underLoad(
+  test: (plan: OverloadPlan, episode: LoadEpisode, what: string) => boolean,
+): KnownCause["isMetBy"] {
+  return (seed, what) => {
+    const plan = drawOverloadPlan(seed);
+    return plan.episodes.some((one) => what.includes(JSON.stringify(one)) && test(plan, one, what));
+  };
+}
+
+/** Gives `test` the episode that has failed for a seed of `slowness`. */
+function whileSlow(test: (episode: SlowEpisode, what: string) => boolean): KnownCause["isMetBy"] {
+  return (seed, what) =>
+    drawSlownessPlan(seed).episodes.some(
+      (one) => what.includes(JSON.stringify(one)) && test(one, what),
+    );
+}
+
+/** Whether some of the most callers that must be served are refused, while the bottleneck stays in full use. */
+function refusesWaitingCallers(
+  plan: OverloadPlan,
+  { load, factor, at }: LoadEpisode,
+  what: string,
+): boolean {
+  // The callers go on for 10 s.
+  const isUsed = numberIn(what, /: (\d+) applied/) >= 0.9 * 10 * capacityOf(plan);
+  const isLargest = load === "waiting-callers" && factor === 1 && at === "all";
+  return isLargest && isUsed && what.includes("(write failed busy)");
+}

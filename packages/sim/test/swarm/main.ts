@@ -1,0 +1,32 @@
+// Runs a campaign of the simulator, and fails unless known causes explain all of its failures.
+import { parseArgs } from "node:util";
+import { messageOf } from "@quorate/core";
+import { runCampaign } from "./campaign.ts";
+import { knownCauses } from "./known-causes.ts";
+import { judgeCampaign, services } from "./sort.ts";
+
+const usage = `Usage: npm run swarm -- SERVICE [--minutes N] [--jobs N] [--seeds A-B]
+SERVICE is one of ${services.join(", ")}. Without --seeds, new seeds run for one minute by default.`;
+
+function main(): boolean {
+  const text = { type: "string" } as const;
+  const { values, positionals } = parseArgs({
+    options: { minutes: text, jobs: text, seeds: text },
+    allowPositionals: true,
+  });
+  const service = services.find((name) => name === positionals.join(" "));
+  if (service === undefined) throw new Error(usage);
+  const settings = values.seeds === undefined ? { minutes: "1", ...values } : values;
+  const options = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
+  const causes = knownCauses.filter((one) => one.service === service);
+  const { passes, lines } = judgeCampaign(runCampaign(service, options), causes);
+  console.log(`\n${lines.join("\n")}`);
+  return passes;
+}
+
+try {
+  process.exitCode = main() ? 0 : 1;
+} catch (error) {
+  console.error(messageOf(error));
+  process.exitCode = 2;
+}
