@@ -11,7 +11,7 @@ import { drawWitnessPlan, hasFloods, wholePlanOf } from "../../src/whole/witness
 import type { KnownCause } from "./sort.ts";
 
 /** How many new seeds of each service the frequencies were measured with. */
-const searched = { overload: 117, witness: 235, stateMachines: 161, slowness: 31 };
+const searched = { overload: 132, witness: 271, stateMachines: 197, slowness: 31 };
 
 /** The second tier runs the seeds of each cause, and fails unless they meet that cause and no other. */
 export const knownCauses: readonly KnownCause[] = [
@@ -133,6 +133,18 @@ export const knownCauses: readonly KnownCause[] = [
     stall: "witness-full",
     isMetBy: (seed, what) =>
       hasFloods(drawWitnessPlan(seed)) && numberIn(what, /exceeded an offer of (\d+) KiB/) < 128,
+  },
+  {
+    service: "witness",
+    cause:
+      "The log of a witness can allocate a segment that takes nearly all of its free space, although it holds " +
+      "no entries. Commands that fitted its earlier offer then find the disk full.",
+    seeds: [840_055_388_524],
+    frequency: { count: 1, among: searched.witness },
+    stall: "witness-full",
+    isMetBy: (seed, what) =>
+      hasFloods(drawWitnessPlan(seed)) &&
+      /whose log has 0 entries; .* exceeded no offer$/.test(what),
   },
   {
     service: "witness",

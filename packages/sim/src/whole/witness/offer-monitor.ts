@@ -36,7 +36,11 @@ export class OfferMonitor {
   onArrived({ from, to }: Link, number: number): void {
     if (!this.#isWitness(from)) return;
     const bytes = this.#answers.get(`${from} ${to} ${number}`);
-    if (bytes !== undefined) this.#offeredBytes.set(from, bytes);
+    if (bytes === undefined) return;
+    this.#offeredBytes.set(from, bytes);
+    // An excess that has been committed, and has left the witness more room than before, explains nothing.
+    const hasRecovered = bytes > (this.#exceededBytes.get(from) ?? Infinity);
+    if (hasRecovered && this.#uncommittedBytes.get(to) === 0) this.#exceededBytes.delete(from);
   }
 
   onStatus({ id, uncommittedBytes }: ReplicaStatus): void {

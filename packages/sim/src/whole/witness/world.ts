@@ -104,7 +104,9 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
 
   /** Returns the error for a witness whose disk commands have filled. */
   failureOfFull(id: NodeId): WholeLivenessFailure {
-    const what = `commands have filled the disk of node ${id}, the witness`;
+    const status = this.statuses.get(id);
+    const count = status === undefined ? 0 : status.last.index + 1 - status.firstIndex;
+    const what = `commands have filled the disk of node ${id}, the witness, whose log has ${count} entries`;
     return new WholeLivenessFailure("witness-full", `${what}; ${this.#offers.describe(id)}`);
   }
 
