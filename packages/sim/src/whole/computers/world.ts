@@ -11,7 +11,7 @@ import type { Program } from "./process.ts";
 
 /** What a computer needs from its world. */
 export interface ComputerWorld {
-  readonly plan: Pick<WholePlan, keyof TimingPlan | "deferUs" | "diskUsMax" | "clockDriftPerMille">;
+  readonly plan: Pick<WholePlan, keyof TimingPlan | "deferUs" | "diskUsMax">;
   readonly timeline: Timeline;
   readonly coverage: WholeCoverage;
   diskCalled(node: NodeId, call: DiskCall, name: string): void;

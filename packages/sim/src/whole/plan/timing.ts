@@ -9,7 +9,7 @@ import type { WholePlan } from "./plan.ts";
 export type Timing = Pick<WholePlan, "tickMs" | "electionTimeoutTicks" | "leaseReads">;
 
 /** What decides the timing of a process. */
-export type TimingPlan = Timing & Pick<WholePlan, "seed" | "unequalTiming">;
+export type TimingPlan = Timing & Pick<WholePlan, "seed" | "unequalTiming" | "clockDriftPerMille">;
 
 /** The fewest ticks in an election timeout that leave time for a lease. */
 const timeoutTicksMin = 4;
@@ -36,7 +36,14 @@ export function timingOf(plan: TimingPlan, id: NodeId, run: number): Timing {
   const planned = { tickMs, electionTimeoutTicks, leaseReads: Number(hasLeases(plan, id)) };
   const choice = unequalTiming === 0 ? 0 : new Draw(seed, 87_000_000 + 1000 * id + run).below(4);
   if (choice < 2) return planned;
-  if (choice === 2) return { ...planned, tickMs: tickMs / 2 };
+  const faster = { ...planned, tickMs: tickMs / 2 };
+  if (choice === 2) return leavesLease(plan, faster.tickMs) ? faster : planned;
   const halfTicks = Math.max(timeoutTicksMin, Math.floor(electionTimeoutTicks / 2));
   return { ...planned, electionTimeoutTicks: halfTicks };
+}
+
+/** Whether a replica accepts `leaseReads` with `tickMs`. A lease must outlast the tolerance of its clocks. */
+function leavesLease(plan: TimingPlan, tickMs: number): boolean {
+  const leaseTicks = plan.electionTimeoutTicks - (timeoutTicksMin - 1);
+  return (leaseTicks * tickMs) / (1 + plan.clockDriftPerMille / 1000) > tickMs / 2 + 2;
 }

@@ -47,9 +47,11 @@ export class WitnessEpisodes {
     await this.#operator.demandRest();
     if (this.#plan.hasLearner) await this.#add("learn", false);
     for (const episode of this.#plan.episodes) {
+      const { flood, fault, fillsLog = false } = episode;
+      // The demands on an episode with one fault do not hold beside those of an earlier episode.
+      if (fault !== undefined) while (this.#traffic.hasFaults) await world.pass(1);
       await this.#complete();
       world.tell(0, () => `episode ${JSON.stringify(episode)}`);
-      const { flood, fault, fillsLog = false } = episode;
       if (flood !== undefined && fault !== undefined) {
         const stage = { world, traffic: this.#traffic, operator: this.#operator, draw: this.#draw };
         await new OneFault(stage, flood, fault).play();

@@ -28,6 +28,8 @@ test.for([
   ["a whole offer in one batch fits on a disk that copies on write", 166_642_246_414],
   ["the log of a witness does not grow while one of four voters is down", 397_700_893_329],
   ["the leader crashes as it commits, and the follower that has the entry is lost", 65_307_017_120],
+  ["an event loop lags for longer than its episode, and a flood is next", 665_820_763_450],
+  ["half of the planned tick would be too short for a lease", 665_820_763_551],
 ] as const)("%s (seed %d)", async ([, seed]) => {
   expect(await runWitnessSeed(seed)).toEqual({});
 });

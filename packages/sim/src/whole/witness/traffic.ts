@@ -8,7 +8,7 @@ import type { Chooser } from "../faults/chooser.ts";
 import { drawFate } from "../faults/draw-fate.ts";
 import { FaultNemesis } from "../faults/fault-nemesis.ts";
 import { drawFaultRates, electionMsOf, type FaultName, type FaultRates } from "../plan/plan.ts";
-import { usPerMs } from "../ports/timeline.ts";
+import { type Microseconds, usPerMs } from "../ports/timeline.ts";
 import type { WitnessWorld } from "./world.ts";
 
 /** The numbers of the writes that are made here come after those of all other calls. */
@@ -35,6 +35,7 @@ export class Traffic {
   /** The option `ifTerm` of each command that had one. */
   readonly #terms = new Map<string, Term>();
   #number = firstNumber;
+  #faultsEndAt: Microseconds = 0;
 
   constructor(world: WitnessWorld) {
     const { seed, plan, timeline } = world;
@@ -50,7 +51,15 @@ export class Traffic {
       chooser.after(delay, () => (this.isOn ? choose() : whileOn(electionMs * usPerMs, choose)));
     const calls = new CallNemesis(world, rates, draw, { ...chooser, after: whileOn });
     this.#faults = new FaultNemesis(world, rates.faultMs, draw, {
-      ...chooser,
+      after: (delay, choose) => {
+        this.#noteFault(delay);
+        chooser.after(delay, choose);
+      },
+      perform: (what) => {
+        if ("forMs" in what) this.#noteFault(what.forMs * usPerMs);
+        if ("downMs" in what) this.#noteFault(what.downMs * usPerMs);
+        chooser.perform(what);
+      },
       callOnce: (node, timeoutMs, fits) => calls.callOnce(node, timeoutMs, fits),
     });
     world.drawFate = () => (this.isRough ? drawFate(rates, draw) : undefined);
@@ -63,6 +72,11 @@ export class Traffic {
       });
     repeat(electionMs, () => this.#writeIfTerm());
     repeat(rates.faultGapMs, () => this.#strikeIfRough());
+  }
+
+  /** Whether a fault that has struck still lasts, or has steps to come. */
+  get hasFaults(): boolean {
+    return this.#world.timeline.now <= this.#faultsEndAt;
   }
 
   /** Makes a fault of this kind happen now. */
@@ -116,6 +130,10 @@ export class Traffic {
     if (latest.length === 0) return;
     const [term, node] = this.#draw.pick(latest);
     this.write(node, 0, term);
+  }
+
+  #noteFault(forUs: Microseconds): void {
+    this.#faultsEndAt = Math.max(this.#faultsEndAt, this.#world.timeline.now + forUs);
   }
 
   #strikeIfRough(): void {
