@@ -7,6 +7,7 @@ import {
 } from "../../src/whole/overload/plan.ts";
 import { drawSlownessPlan, type SlowEpisode } from "../../src/whole/slowness/plan.ts";
 import { drawMachinesPlan } from "../../src/whole/state-machines/plan.ts";
+import type { FloodPlan } from "../../src/whole/witness/flood-plan.ts";
 import { drawWitnessPlan, hasFloods, wholePlanOf } from "../../src/whole/witness/plan.ts";
 import type { KnownCause } from "./sort.ts";
 
@@ -63,14 +64,14 @@ export const knownCauses: readonly KnownCause[] = [
   {
     service: "overload",
     cause:
-      "Hosts use only 0.6 to 0.75 of a link of 2 Mbit/s with round trips of 300 ms, if a follower floods it.",
+      "Hosts use only 0.6 to 0.75 of a narrow link with round trips of 300 ms, if a follower floods it.",
     seeds: [4149, 306_974_622_453],
     frequency: { count: 1, among: searched.overload },
     stall: "capacity-not-used",
     isMetBy: underLoad(
       (plan, { at }, what) =>
         plan.onHosts &&
-        plan.linkBytesPerSecond === 250_000 &&
+        plan.linkBytesPerSecond > 0 &&
         plan.roundTripMs === 300 &&
         at === "follower" &&
         numberIn(what, /([\d.]+) of the capacity/) >= 0.55,
@@ -162,48 +163,64 @@ export const knownCauses: readonly KnownCause[] = [
     service: "witness",
     cause:
       "While two of five voters are down, a new leader cannot let the witness skip. Writes then wait until " +
-      "the whole backlog has crossed the witness's narrow link.",
+      "the whole backlog has crossed the witness's link, or for one of those voters if the backlog is compacted.",
     seeds: [65_307_016_987],
     frequency: { count: 1, among: searched.witness },
     stall: "not-serving",
     isMetBy(seed, what) {
-      const { episodes, linkBytesPerSecond } = drawWitnessPlan(seed);
-      const { flood } =
-        episodes.find(
-          ({ fault }) => fault?.prelude === "spare-member" && fault.victim === "leader",
-        ) ?? {};
-      if (flood === undefined || linkBytesPerSecond === 0) return false;
-      // The link must have been busy with the backlog for much of the wait.
-      const carriedBytes = flood.commandBytes * numberIn(what, /has grown by (\d+) entries/);
+      const { linkBytesPerSecond } = drawWitnessPlan(seed);
       const waitMs = numberIn(what, /^the operator waits for service .* in (\d+) ms/);
-      return carriedBytes >= (linkBytesPerSecond * waitMs) / 1000 / 2;
+      const count = numberIn(what, /has grown by (\d+) entries/);
+      // The link must have been busy with the backlog for much of the wait.
+      const fillsLink = ({ commandBytes }: FloodPlan): boolean =>
+        linkBytesPerSecond > 0 && commandBytes * count >= (linkBytesPerSecond * waitMs) / 1000 / 2;
+      const isCompacted = what.includes("may not skip while 2 of 5 voters are down");
+      return floodsOfTwoLosses(seed).some((flood) => isCompacted || fillsLink(flood));
     },
   },
   {
     service: "witness",
     cause:
-      "If a new voter is lost in a joint configuration while the witness is behind the leader's log, the " +
-      "witness may not skip. The group then commits nothing until that voter returns.",
-    seeds: [65_307_017_048],
-    frequency: { count: 1, among: searched.witness },
-    stall: "write-not-applied",
-    isMetBy: (_, what) =>
-      numberIn(what, /may not skip in a joint .* new voters (\d+) are down/) >= 1,
+      "While two of five voters are down, a new leader does not know what they hold, so the witness may " +
+      "drop nothing. If the earlier writes have used up its room, further ones are refused as disk_full.",
+    seeds: [665_820_763_363],
+    frequency: { count: 0, among: searched.witness },
+    stall: "not-serving",
+    isMetBy: (seed, what) =>
+      drawWitnessPlan(seed).roomBytes > 0 &&
+      floodsOfTwoLosses(seed).length > 0 &&
+      /^write \d+ is refused as disk_full, although node \d+ lacks only/.test(what),
   },
   {
     service: "witness",
     cause:
-      "A new leader lets a lagging witness skip only what all learners hold, also one that an uncommitted " +
-      "entry adds, and to which it sends nothing yet. If it needs the witness to commit, the group stops.",
-    seeds: [65_307_017_067],
+      "If a voter is lost in a joint configuration while the witness is behind the leader's log, the witness " +
+      "may not skip if either is new, or the voters shrink to three. Nothing is committed until that voter returns.",
+    seeds: [65_307_017_048],
     frequency: { count: 1, among: searched.witness },
     stall: "write-not-applied",
-    isMetBy: (seed, what) =>
-      numberIn(what, /may not skip in a simple configuration, with (\d+) entries/) >= 2 &&
-      drawWitnessPlan(seed).episodes.some(
-        ({ lag = "", change = "", loss }) =>
-          lag.startsWith("witness") && /^(add|replace|random)/.test(change) && loss !== undefined,
-      ),
+    isMetBy: (_, what) =>
+      /may not skip in a joint change .* are down are \[\w/.test(what) &&
+      /it is new,|\[.*new.*\]$|from [4-9] to 3 voters/.test(what),
+  },
+  {
+    service: "witness",
+    cause:
+      "A new leader lets a lagging witness skip only what all learners hold, also one that is down, or that an " +
+      "uncommitted entry adds. If it needs the witness to commit, the group stops.",
+    seeds: [65_307_017_067, 665_820_763_436],
+    frequency: { count: 1, among: searched.witness },
+    stall: "write-not-applied",
+    isMetBy(seed, what) {
+      // No status shows a learner that is only proposed. Its entry precedes the leader's first.
+      const mayBeProposed =
+        numberIn(what, /(\d+) entries are uncommitted/) >= 2 &&
+        drawWitnessPlan(seed).episodes.some(
+          ({ change = "", loss }) => /^(add|replace|random)/.test(change) && loss !== undefined,
+        );
+      const lags = numberIn(what, /(\d+) learners lag/) >= 1;
+      return /may not skip while 1 of [2-4] voters are down/.test(what) && (lags || mayBeProposed);
+    },
   },
   {
     service: "state-machines",
@@ -224,40 +241,43 @@ export const knownCauses: readonly KnownCause[] = [
   {
     service: "state-machines",
     cause:
-      "After apply has hung on all members, they remember that long call. If the leader's state machine " +
-      "soon hangs again, no follower seems faster, so the leader stays, and writes fail.",
+      "After apply has hung on all members, they remember that long call for 45 s. If the leader's state " +
+      "machine stalls in that time, no follower seems faster, so the leader stays, and writes fail.",
     seeds: [567_052_313_696, 567_052_313_716, 555_473_909_801],
     frequency: { count: 0, among: searched.stateMachines },
     stall: "not-serving",
     isMetBy(seed, what) {
       const [first, second] = drawMachinesPlan(seed, seed % 3 === 0).episodes;
+      // A transfer to the leader itself only delays the check, so that the 45 s end within it.
+      const leadership =
+        second?.disturbance === "transfer"
+          ? /grown by (0, and a|1, and no) victim leads/
+          : /grown by 0, and a victim leads/;
       return (
         first?.fault === "apply-hangs" &&
         first.on === "all" &&
         first.restarts !== true &&
         (second?.on === "leader" || second?.on === "minority") &&
-        /^during (apply|query)-hangs on .* the term has grown by 0, and a victim leads, .* failed busy$/.test(
-          what,
-        )
+        (/^(apply|query)-hangs$/.test(second.fault) || second.ms === 8000) &&
+        what.startsWith(`during ${second.fault} on `) &&
+        leadership.test(what) &&
+        what.includes("failed busy;")
       );
     },
   },
   {
     service: "state-machines",
     cause:
-      "After two handovers that seem not to have helped, a leader whose query hangs stays for two minutes. " +
-      "That also holds if the earlier ones had other causes, and writes fail meanwhile.",
+      "After two handovers that seem not to have helped, a leader whose query, pin or digest hangs stays for " +
+      "two minutes. That also holds if the earlier ones had other causes, and writes fail meanwhile.",
     seeds: [906_303_625_837],
     frequency: { count: 1, among: searched.stateMachines },
     stall: "not-serving",
-    isMetBy(seed, what) {
-      const [first, second] = drawMachinesPlan(seed, seed % 3 === 0).episodes;
-      // Each episode causes a handover, and the disturbance then lets the victim lead again.
+    isMetBy(_, what) {
+      const [, handovers = ""] = what.split("leaders have handed over");
       return (
-        first?.fault.startsWith("apply-") === true &&
-        (first.on === "leader" || first.on === "minority") &&
-        second?.disturbance !== undefined &&
-        numberIn(what, /^during query-hangs .* grown by (\d+), and a victim leads/) >= 2
+        /^during (query|pin|digest)-hangs .* and a victim leads, .* failed busy;/.test(what) &&
+        (handovers.match(/state-machine|event-loop-lag|slow/g) ?? []).length >= 2
       );
     },
   },
@@ -265,16 +285,17 @@ export const knownCauses: readonly KnownCause[] = [
     service: "state-machines",
     cause:
       "If each call of apply takes 8 s, a voter has too few measurements to count as slow once it has caught " +
-      "up. Its priority then brings it the leadership for two more seconds, and the writes of that time fail.",
+      "up. A priority or a placement then lets it lead for two more seconds, and the writes of that time fail.",
     seeds: [906_303_625_850],
     frequency: { count: 1, among: searched.stateMachines },
     stall: "not-serving",
     isMetBy: (seed, what) =>
       drawMachinesPlan(seed, seed % 3 === 0).episodes.some(
-        ({ fault, ms, isLeaderPreferred }) =>
-          fault === "apply-awaits-per-call" && ms === 8000 && isLeaderPreferred === true,
+        ({ fault, ms }) => fault === "apply-awaits-per-call" && ms === 8000,
       ) &&
-      /^during apply-awaits-per-call .* grown by 3, and no victim leads/.test(what) &&
+      /^during apply-awaits-per-call .*(priority|placement) state-machine[^[]*\] since$/.test(
+        what,
+      ) &&
       numberIn(what, /(\d+) of \d+ calls/) <= numberIn(what, /of (\d+) calls/) / 4,
   },
   {
@@ -316,6 +337,13 @@ export const knownCauses: readonly KnownCause[] = [
 /** The number that `pattern` captures in `text`. Without a match it is NaN, which fails every comparison. */
 function numberIn(text: string, pattern: RegExp): number {
   return Number(pattern.exec(text)?.[1]);
+}
+
+/** The floods during which a seed of `witness` has one of five voters down, and then loses its leader. */
+function floodsOfTwoLosses(seed: number): readonly FloodPlan[] {
+  return drawWitnessPlan(seed).episodes.flatMap(({ flood = [], fault }) =>
+    fault?.prelude === "spare-member" && fault.victim === "leader" ? flood : [],
+  );
 }
 
 /** Gives `test` the plan of a seed of `overload`, and the episode that has failed. */

@@ -24,6 +24,8 @@ export class Driver<
   readonly clients: Callers;
   /** Whether an earlier fault may have displaced a leader that is still to get its leadership back. */
   mayLeaderReturn = false;
+  /** Why the leader of each term has handed over, as far as `noteHandover` has seen that. */
+  readonly handovers: Map<Term, string> = new Map();
   /** Called after every step. */
   onStep: (() => void) | undefined;
 
@@ -59,6 +61,13 @@ export class Driver<
   votersOf({ id, confState }: ReplicaStatus): readonly NodeId[] {
     const others = confState.voters.filter((voter) => voter !== id);
     return [id, ...others].map((voter) => this.testbed.computerOf(voter));
+  }
+
+  /** Notes the handover by which the present leader has come to lead, if there was one. */
+  noteHandover(): void {
+    const { term, lastHandover } = this.leader ?? {};
+    if (lastHandover === undefined || lastHandover.term === term) return;
+    this.handovers.set(lastHandover.term, lastHandover.reason);
   }
 
   /** Runs for `ms`, or until something `isDone`. */

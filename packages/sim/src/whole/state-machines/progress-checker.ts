@@ -43,6 +43,7 @@ export class ProgressChecker {
   look(): void {
     const { testbed } = this.#driver;
     const wanted = this.#findingCodes;
+    this.#driver.noteHandover();
     if (this.#fault.episode.on === "joiner") this.#checkPromotion();
     if (wanted.length === 0) return;
     for (const node of this.#fault.struckAt.keys()) {
@@ -148,7 +149,15 @@ export class ProgressChecker {
     const victimLeads =
       leader !== undefined && this.#fault.victims.includes(testbed.computerOf(leader.id));
     const leadership = `the term has grown by ${term - this.#firstTerm}, and ${victimLeads ? "a" : "no"} victim leads`;
-    this.#fail("not-serving", `${what} while ${leadership}, ${which}`);
+    this.#fail("not-serving", `${what} while ${leadership}, ${which}; ${this.#handovers}`);
+  }
+
+  get #handovers(): string {
+    const reasonsOf = (isEarlier: boolean): string =>
+      [...this.#driver.handovers]
+        .flatMap(([term, reason]) => (term < this.#firstTerm === isEarlier ? reason : []))
+        .join(" ");
+    return `leaders have handed over for [${reasonsOf(true)}] before the fault, and for [${reasonsOf(false)}] since`;
   }
 
   #checkReports(): void {

@@ -305,8 +305,11 @@ export class OneFault {
     world.count("flood-refused");
     if (this.#isRoomUsed(heldIndex)) return bound;
     const what = `write ${refused.number} is refused as disk_full`;
+    if (!this.#isWitnessNeeded) {
+      throw new Violation("contract", `${what}, although the witness is not needed`);
+    }
     const why = `node ${id} lacks only ${this.#bytesAfter(heldIndex)} bytes of commands`;
-    throw new Violation("contract", `${what}, although the witness is not needed, or ${why}`);
+    throw operator.failure("not-serving", `${what}, although ${why}`);
   }
 
   get #isWitnessNeeded(): boolean {

@@ -155,17 +155,26 @@ export class Operator {
   #describeWithheldSnapshot(): string {
     const world = this.#world;
     if (world.leader === undefined) return "";
-    const { confState, progress, commitIndex, term } = world.leader;
-    const isWithheld = progress.some(({ id, kind }) => world.isWitness(id) && kind === "snapshot");
-    if (!isWithheld || !world.refusedSkipTerms.has(term)) return "";
-    const isNewAndDown = (id: NodeId): boolean =>
-      !confState.votersOutgoing.includes(id) && !world.host(id).isUp;
-    if (isJoint(confState)) {
-      const { length } = confState.voters.filter(isNewAndDown);
-      return `; it may not skip in a joint configuration, of whose new voters ${length} are down`;
+    const { confState, progress, firstIndex, term, commitIndex, last } = world.leader;
+    const witness = progress.find(
+      ({ id, kind, nextIndex }) =>
+        world.isWitness(id) && (kind === "snapshot" || nextIndex < firstIndex),
+    );
+    if (witness === undefined || !world.refusedSkipTerms.has(term)) return "";
+    const { voters, votersOutgoing, learners } = confState;
+    const down = voters.filter((id) => !world.host(id).isUp);
+    if (!isJoint(confState)) {
+      const lagging = progress.filter(
+        ({ id, matchIndex }) =>
+          learners.includes(id) && !world.isWitness(id) && matchIndex < commitIndex,
+      );
+      const rest = `${lagging.length} learners lag, and ${last.index - commitIndex} entries are uncommitted`;
+      return `; it may not skip while ${down.length} of ${voters.length} voters are down, ${rest}`;
     }
-    const count = world.leader.last.index - commitIndex;
-    return `; it may not skip in a simple configuration, with ${count} entries uncommitted`;
+    const roleOf = (id: NodeId): string => (votersOutgoing.includes(id) ? "old" : "new");
+    const change = `a joint change from ${votersOutgoing.length} to ${voters.length} voters`;
+    const which = `it is ${roleOf(witness.id)}, and those that are down are [${down.map(roleOf).join(" ")}]`;
+    return `; it may not skip in ${change}, of which ${which}`;
   }
 
   /** Whether a witness leads, although a sound voter with state has its whole log. */
