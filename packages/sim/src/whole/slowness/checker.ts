@@ -32,6 +32,8 @@ const causes: Partial<Record<SlowFault, SlowMember["cause"]>> = {
 /** A change of the leader. It began when the former leader chose its successor, if that was seen. */
 interface Move {
   readonly to: NodeId;
+  /** Why the former leader has handed over, or `election` if it has not. */
+  readonly reason: string;
   readonly beganMs: number;
   readonly endedMs: number;
 }
@@ -67,12 +69,13 @@ export class SlownessChecker {
   /** Looks at the group. Call this after every step. */
   look(): void {
     const { statuses, nowMs, testbed } = this.#driver;
-    for (const { id, role, term, transferTarget, slowMembers = [] } of statuses) {
+    for (const { id, role, term, transferTarget, lastHandover, slowMembers = [] } of statuses) {
       for (const slow of slowMembers) this.#checkName(id, slow);
       if (role !== "leader" || term < this.#term) continue;
       if (term > this.#term) {
         const beganMs = this.#transferMs ?? nowMs;
-        this.#moves.push({ to: testbed.computerOf(id), beganMs, endedMs: nowMs });
+        const reason = lastHandover?.term === term - 1 ? lastHandover.reason : "election";
+        this.#moves.push({ to: testbed.computerOf(id), reason, beganMs, endedMs: nowMs });
         this.#term = term;
       }
       this.#transferMs = transferTarget !== none ? (this.#transferMs ?? nowMs) : undefined;
@@ -137,7 +140,9 @@ export class SlownessChecker {
   }
 
   fail(stall: WholeStall, what: string): never {
-    const moves = this.#moves.map(({ to, endedMs }) => `; n${to} leads ${this.#when(endedMs)}`);
+    const moves = this.#moves.map(
+      ({ to, reason, endedMs }) => `; n${to} leads (${reason}) ${this.#when(endedMs)}`,
+    );
     const episode = `${JSON.stringify(this.#episode)} at [${[...this.suspects].join(" ")}]`;
     const from = `from ${Math.round(this.#beganMs)} ms on`;
     throw this.#driver.failure(stall, `${what}, with ${episode} ${from}${moves.join("")}`);

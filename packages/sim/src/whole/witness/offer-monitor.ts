@@ -16,6 +16,8 @@ export class OfferMonitor {
   /** For each witness, the last offer that has reached a leader, and the last one that was exceeded. */
   readonly #offeredBytes = new Map<NodeId, number>();
   readonly #exceededBytes = new Map<NodeId, number>();
+  /** The witnesses that were not connected to a leader when it exceeded their offer, and have yet to catch up. */
+  readonly #missed = new Set<NodeId>();
   readonly #uncommittedBytes = new Map<NodeId, number>();
 
   constructor(isWitness: (id: NodeId) => boolean) {
@@ -43,12 +45,14 @@ export class OfferMonitor {
     if (hasRecovered && this.#uncommittedBytes.get(to) === 0) this.#exceededBytes.delete(from);
   }
 
-  onStatus({ id, uncommittedBytes }: ReplicaStatus): void {
+  onStatus({ id, last, progress, uncommittedBytes, connected }: ReplicaStatus): void {
+    for (const peer of progress) if (peer.matchIndex === last.index) this.#missed.delete(peer.id);
     const earlierBytes = this.#uncommittedBytes.get(id) ?? 0;
     this.#uncommittedBytes.set(id, uncommittedBytes);
     for (const [witness, bytes] of this.#offeredBytes) {
       if (earlierBytes <= bytes && uncommittedBytes > bytes) {
         this.#exceededBytes.set(witness, bytes);
+        if (!connected.includes(witness)) this.#missed.add(witness);
       }
     }
   }
@@ -57,6 +61,6 @@ export class OfferMonitor {
   describe(id: NodeId): string {
     const bytes = this.#exceededBytes.get(id);
     const offer = bytes === undefined ? "no offer" : `an offer of ${Math.floor(bytes / 1024)} KiB`;
-    return `the uncommitted commands have exceeded ${offer}`;
+    return `the uncommitted commands have exceeded ${offer}${this.#missed.has(id) ? " while it was away" : ""}`;
   }
 }

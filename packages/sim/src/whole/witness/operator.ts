@@ -30,7 +30,11 @@ export class Operator {
   /** Starts a new node of the given kind, which waits to be added. */
   recruit(isWitness: boolean): NodeId | undefined {
     const world = this.#world;
-    const host = world.hosts.find(({ id, hasRun }) => !hasRun && world.isWitness(id) === isWitness);
+    // A random change may have added and removed a node that has never run.
+    const host = world.hosts.find(
+      ({ id, hasRun }) =>
+        !hasRun && !world.group.removed.has(id) && world.isWitness(id) === isWitness,
+    );
     host?.start();
     return host?.id;
   }
@@ -136,6 +140,7 @@ export class Operator {
     const world = this.#world;
     const lastIndex = (): number =>
       Math.max(none, ...this.voters(true).map((id) => world.statuses.get(id)?.last.index ?? none));
+    const fromBytes = world.bytesToWitnesses;
     const [fromUs, fromIndex, termCount] = [
       world.timeline.now,
       lastIndex(),
@@ -147,7 +152,9 @@ export class Operator {
       const ms = Math.round((world.timeline.now - fromUs) / usPerMs);
       const growth = `its log has grown by ${lastIndex() - fromIndex} entries in ${ms} ms`;
       const elections = `a witness has won ${length} of ${leaders.length} elections`;
-      return `${elections}, and ${growth}${this.#describeWithheldSnapshot()}`;
+      const lackedCount = Math.max(0, (world.leader?.commitIndex ?? none) - lastIndex());
+      const sent = `was sent ${world.bytesToWitnesses - fromBytes} bytes, lacks ${lackedCount} committed entries`;
+      return `${elections}, ${sent}, and ${growth}${this.#describeWithheldSnapshot()}`;
     };
   }
 
@@ -162,7 +169,10 @@ export class Operator {
     );
     if (witness === undefined || !world.refusedSkipTerms.has(term)) return "";
     const { voters, votersOutgoing, learners } = confState;
-    const down = voters.filter((id) => !world.host(id).isUp);
+    // A voter that is frozen or cut off has acknowledged nothing to a new leader.
+    const isUnheard = (id: NodeId): boolean =>
+      id !== witness.id && progress.some((peer) => peer.id === id && peer.matchIndex === none);
+    const down = voters.filter((id) => !world.host(id).isUp || isUnheard(id));
     if (!isJoint(confState)) {
       const lagging = progress.filter(
         ({ id, matchIndex }) =>

@@ -30,6 +30,8 @@ test.for([
   ["the leader crashes as it commits, and the follower that has the entry is lost", 65_307_017_120],
   ["an event loop lags for longer than its episode, and a flood is next", 665_820_763_450],
   ["half of the planned tick would be too short for a lease", 665_820_763_551],
+  ["the last step of a leader before it crashes syncs and commits an entry", 747_947_831_898],
+  ["a node that has never run was removed, and cannot replace another", 847_254_706_938],
 ] as const)("%s (seed %d)", async ([, seed]) => {
   expect(await runWitnessSeed(seed)).toEqual({});
 });

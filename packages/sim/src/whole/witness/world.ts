@@ -1,5 +1,5 @@
 import { type NodeId, none, type Term } from "@quorate/core";
-import type { ReplicaEvent, ReplicaStatus } from "@quorate/runtime";
+import type { Replica, ReplicaEvent, ReplicaStatus } from "@quorate/runtime";
 import { decodeBatch, type Frame } from "@quorate/wire";
 import { Violation } from "../../checking/checker.ts";
 import { WholeLivenessFailure } from "../checks/liveness.ts";
@@ -32,12 +32,16 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
   readonly leaderOfTerm: Map<Term, NodeId> = new Map();
   /** The terms whose leaders have refused to let a witness skip. */
   readonly refusedSkipTerms: Set<Term> = new Set();
+  /** How many bytes all nodes have sent to witnesses. */
+  bytesToWitnesses = 0;
   readonly #reach = new ReachChecker((id) => this.isWitness(id));
   readonly #offers = new OfferMonitor((id) => this.isWitness(id));
   readonly #seen = new Map<NodeId, ReplicaStatus>();
+  readonly #replicas = new Map<NodeId, Pick<Replica<unknown, unknown>, "status"> | undefined>();
   /** When the files of others last took room on the disk of each witness. */
   readonly #crowdedAt = new Map<NodeId, Microseconds>();
   #checkedIndex = 0;
+  #isCheckDue = false;
 
   constructor(plan: WitnessPlan, registers: Registers, writer?: Writer) {
     super(wholePlanOf(plan), registers.app, { writer });
@@ -106,21 +110,42 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
   failureOfFull(id: NodeId): WholeLivenessFailure {
     const status = this.statuses.get(id);
     const count = status === undefined ? 0 : status.last.index + 1 - status.firstIndex;
-    const what = `commands have filled the disk of node ${id}, the witness, whose log has ${count} entries`;
+    const isOld = status !== undefined && count > 0 && status.last.term < status.term;
+    const log = `whose log has ${count} entries${isOld ? " of earlier terms" : ""}`;
+    const what = `commands have filled the disk of node ${id}, the witness, ${log}`;
     return new WholeLivenessFailure("witness-full", `${what}; ${this.#offers.describe(id)}`);
   }
 
   override async advance(): Promise<void> {
     await super.advance();
-    let isDue = this.group.newestIndex > this.#checkedIndex;
     for (const [id, status] of this.statuses) {
       if (this.#seen.get(id) === status || this.host(id).hasLostLog) continue;
       this.#seen.set(id, status);
       this.#offers.onStatus(status);
-      if (this.#reach.see(status)) isDue = true;
+      if (this.#reach.see(status)) this.#isCheckDue = true;
     }
-    this.#checkedIndex = this.group.newestIndex;
-    if (isDue) this.#reach.check(this.group.newest);
+    if (!this.#isCheckDue && this.group.newestIndex <= this.#checkedIndex) return;
+    for (const { id, isPaused } of this.hosts) if (isPaused) this.#seeLastStep(id);
+    [this.#checkedIndex, this.#isCheckDue] = [this.group.newestIndex, false];
+    this.#reach.check(this.group.newest);
+  }
+
+  override started(node: NodeId, status: ReplicaStatus): void {
+    super.started(node, status);
+    this.#replicas.set(node, this.host(node).replica);
+  }
+
+  override ended(node: NodeId): void {
+    super.ended(node);
+    this.#seeLastStep(node);
+    this.#replicas.delete(node);
+  }
+
+  /** `statuses` may lack a replica's latest step until its next event, and a stopped process has none. */
+  #seeLastStep(node: NodeId): void {
+    const status = this.#replicas.get(node)?.status();
+    if (status === undefined || this.host(node).hasLostLog) return;
+    if (this.#reach.see(status)) this.#isCheckDue = true;
   }
 
   override replicaEvent(node: NodeId, event: ReplicaEvent): void {
@@ -161,6 +186,7 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
   override sent(link: Link, frame: Frame, number: number): void {
     super.sent(link, frame, number);
     this.#offers.onSent(link, frame, number);
+    if (this.isWitness(link.to)) this.bytesToWitnesses += frame.payload.length;
     const offence = this.isWitness(link.from) ? offenceIn(frame) : undefined;
     if (offence === undefined) return;
     this.broken(new Violation("contract", `node ${link.from} is a witness, and ${offence}`));
