@@ -7,12 +7,11 @@ import {
 } from "../../src/whole/overload/plan.ts";
 import { drawSlownessPlan, type SlowEpisode } from "../../src/whole/slowness/plan.ts";
 import { drawMachinesPlan } from "../../src/whole/state-machines/plan.ts";
-import type { FloodPlan } from "../../src/whole/witness/flood-plan.ts";
-import { drawWitnessPlan, hasFloods, wholePlanOf } from "../../src/whole/witness/plan.ts";
-import type { KnownCause } from "./sort.ts";
+import { type KnownCause, numberIn } from "./sort.ts";
+import { witnessCauses } from "./witness-causes.ts";
 
 /** How many new seeds of each service the frequencies were measured with. */
-const searched = { overload: 132, witness: 271, stateMachines: 197, slowness: 31 };
+const searched = { overload: 370, stateMachines: 594, slowness: 79 };
 
 /** The second tier runs the seeds of each cause, and fails unless they meet that cause and no other. */
 export const knownCauses: readonly KnownCause[] = [
@@ -22,7 +21,7 @@ export const knownCauses: readonly KnownCause[] = [
       "If callers at all members keep a state machine busy for just over half of their timeout, some are " +
       "refused, although their commands would finish in time.",
     seeds: [6024],
-    frequency: { count: 0, among: searched.overload },
+    frequency: { count: 1, among: searched.overload },
     stall: "write-not-applied",
     isMetBy: underLoad(
       (plan, episode, what) =>
@@ -34,7 +33,7 @@ export const knownCauses: readonly KnownCause[] = [
     cause:
       "Callers at the leader get more than their share of a full link, so those at a follower are refused.",
     seeds: [925_985_570_779],
-    frequency: { count: 0, among: searched.overload },
+    frequency: { count: 3, among: searched.overload },
     stall: "write-not-applied",
     isMetBy: underLoad(
       (plan, episode, what) =>
@@ -83,7 +82,7 @@ export const knownCauses: readonly KnownCause[] = [
       "Under overload, a throttled disk gets about three batches a second. If a sync takes 100 ms, that " +
       "leaves only 0.7 of its capacity for commands.",
     seeds: [306_974_622_413],
-    frequency: { count: 1, among: searched.overload },
+    frequency: { count: 3, among: searched.overload },
     stall: "capacity-not-used",
     isMetBy: underLoad(
       (plan, _, what) =>
@@ -98,7 +97,7 @@ export const knownCauses: readonly KnownCause[] = [
       "If each call of apply suddenly takes 300 ms, a follower takes that for the cost of its commands, and " +
       "applies two at a time until it measures again after 16 calls. Its reads time out behind that backlog.",
     seeds: [952_828_950_907, 306_974_622_511],
-    frequency: { count: 1, among: searched.overload },
+    frequency: { count: 2, among: searched.overload },
     stall: "read-not-answered",
     isMetBy: underLoad((_, { rises }, what) => {
       // The delay rises 4 s after the episode has begun.
@@ -124,104 +123,7 @@ export const knownCauses: readonly KnownCause[] = [
       return plan.diskBytesPerSecond > 0 && pauseMs >= 1000 && pauseMs <= 4000 && isAsBefore;
     }),
   },
-  {
-    service: "witness",
-    cause:
-      "A witness that offers less than 128 KiB sets no limit, even if it is about to drop its log. If a " +
-      "member fails just then, the uncommitted commands can fill its disk.",
-    seeds: [407_664_824_869, 407_664_824_878, 407_664_824_908],
-    frequency: { count: 2, among: searched.witness },
-    stall: "witness-full",
-    isMetBy: (seed, what) =>
-      hasFloods(drawWitnessPlan(seed)) && numberIn(what, /exceeded an offer of (\d+) KiB/) < 128,
-  },
-  {
-    service: "witness",
-    cause:
-      "The log of a witness can allocate a segment that takes nearly all of its free space, although it holds " +
-      "no entries. Commands that fitted its earlier offer then find the disk full.",
-    seeds: [840_055_388_524],
-    frequency: { count: 1, among: searched.witness },
-    stall: "witness-full",
-    isMetBy: (seed, what) =>
-      hasFloods(drawWitnessPlan(seed)) &&
-      /whose log has 0 entries; .* exceeded no offer$/.test(what),
-  },
-  {
-    service: "witness",
-    cause:
-      "A witness that leads steps down after ten election timeouts without progress. If half of its reads " +
-      "take up to three, it never gets to send a lagging member the entries of many short segments.",
-    seeds: [407_664_824_882],
-    frequency: { count: 0, among: searched.witness },
-    stall: "write-not-applied",
-    isMetBy: (seed, what) =>
-      wholePlanOf(drawWitnessPlan(seed)).slowReadPerMille === 500 &&
-      numberIn(what, /a witness has won (\d+) of \1 elections/) >= 20,
-  },
-  {
-    service: "witness",
-    cause:
-      "While two of five voters are down, a new leader cannot let the witness skip. Writes then wait until " +
-      "the whole backlog has crossed the witness's link, or for one of those voters if the backlog is compacted.",
-    seeds: [65_307_016_987],
-    frequency: { count: 1, among: searched.witness },
-    stall: "not-serving",
-    isMetBy(seed, what) {
-      const { linkBytesPerSecond } = drawWitnessPlan(seed);
-      const waitMs = numberIn(what, /^the operator waits for service .* in (\d+) ms/);
-      const count = numberIn(what, /has grown by (\d+) entries/);
-      // The link must have been busy with the backlog for much of the wait.
-      const fillsLink = ({ commandBytes }: FloodPlan): boolean =>
-        linkBytesPerSecond > 0 && commandBytes * count >= (linkBytesPerSecond * waitMs) / 1000 / 2;
-      const isCompacted = what.includes("may not skip while 2 of 5 voters are down");
-      return floodsOfTwoLosses(seed).some((flood) => isCompacted || fillsLink(flood));
-    },
-  },
-  {
-    service: "witness",
-    cause:
-      "While two of five voters are down, a new leader does not know what they hold, so the witness may " +
-      "drop nothing. If the earlier writes have used up its room, further ones are refused as disk_full.",
-    seeds: [665_820_763_363],
-    frequency: { count: 0, among: searched.witness },
-    stall: "not-serving",
-    isMetBy: (seed, what) =>
-      drawWitnessPlan(seed).roomBytes > 0 &&
-      floodsOfTwoLosses(seed).length > 0 &&
-      /^write \d+ is refused as disk_full, although node \d+ lacks only/.test(what),
-  },
-  {
-    service: "witness",
-    cause:
-      "If a voter is lost in a joint configuration while the witness is behind the leader's log, the witness " +
-      "may not skip if either is new, or the voters shrink to three. Nothing is committed until that voter returns.",
-    seeds: [65_307_017_048],
-    frequency: { count: 1, among: searched.witness },
-    stall: "write-not-applied",
-    isMetBy: (_, what) =>
-      /may not skip in a joint change .* are down are \[\w/.test(what) &&
-      /it is new,|\[.*new.*\]$|from [4-9] to 3 voters/.test(what),
-  },
-  {
-    service: "witness",
-    cause:
-      "A new leader lets a lagging witness skip only what all learners hold, also one that is down, or that an " +
-      "uncommitted entry adds. If it needs the witness to commit, the group stops.",
-    seeds: [65_307_017_067, 665_820_763_436],
-    frequency: { count: 1, among: searched.witness },
-    stall: "write-not-applied",
-    isMetBy(seed, what) {
-      // No status shows a learner that is only proposed. Its entry precedes the leader's first.
-      const mayBeProposed =
-        numberIn(what, /(\d+) entries are uncommitted/) >= 2 &&
-        drawWitnessPlan(seed).episodes.some(
-          ({ change = "", loss }) => /^(add|replace|random)/.test(change) && loss !== undefined,
-        );
-      const lags = numberIn(what, /(\d+) learners lag/) >= 1;
-      return /may not skip while 1 of [2-4] voters are down/.test(what) && (lags || mayBeProposed);
-    },
-  },
+  ...witnessCauses,
   {
     service: "state-machines",
     cause:
@@ -322,7 +224,7 @@ export const knownCauses: readonly KnownCause[] = [
     frequency: { count: 0, among: searched.slowness },
     stall: "not-serving",
     isMetBy: whileSlow(({ fault, on, chosenBy }, what) => {
-      const handoverMs = numberIn(what, /leads after (\d+) ms$/);
+      const handoverMs = numberIn(what, /leads \S+ after (\d+) ms$/);
       const firstMs = numberIn(what, /\(write failed unavailable\), first .*? after (\d+) ms/);
       return (
         fault === "packet-loss" &&
@@ -332,19 +234,48 @@ export const knownCauses: readonly KnownCause[] = [
       );
     }),
   },
+  {
+    service: "slowness",
+    cause:
+      "If a leader that a transfer has chosen turns slow, it hands over to the best voter, which need not be " +
+      "on the host that the placement names. The placement then moves the leadership a second time.",
+    seeds: [461_484_296_198],
+    frequency: { count: 1, among: searched.slowness },
+    stall: "leader-not-kept",
+    isMetBy: whileSlow(({ chosenBy }, what) => {
+      const [first, second, ...rest] = movesIn(what).filter(({ reason }) => reason !== "requested");
+      const victim = numberIn(what, / at \[(\d+)/);
+      return (
+        chosenBy === "transfer" &&
+        first?.isForSlowness === true &&
+        second?.reason === "placement" &&
+        second.to !== victim &&
+        rest.length === 0
+      );
+    }),
+  },
+  {
+    service: "slowness",
+    cause:
+      "The placement may return a group to a host 2 s after that host has handed it over for slowness. If no " +
+      "leader does better, that adds to the two handovers in ten minutes that the group allows itself.",
+    seeds: [461_484_296_202],
+    frequency: { count: 1, among: searched.slowness },
+    stall: "leader-not-kept",
+    isMetBy: whileSlow((_, what) => {
+      const moves = movesIn(what);
+      const own = moves.filter(({ isForSlowness }) => isForSlowness);
+      return (
+        what.startsWith("the leader changes more than 2 times") &&
+        own.every(({ ms }, place) => (own[place + 2]?.ms ?? Infinity) - ms >= 600_000) &&
+        moves.every(
+          ({ isForSlowness, reason }, place) =>
+            isForSlowness || (reason === "placement" && moves[place - 1]?.isForSlowness === true),
+        )
+      );
+    }),
+  },
 ];
-
-/** The number that `pattern` captures in `text`. Without a match it is NaN, which fails every comparison. */
-function numberIn(text: string, pattern: RegExp): number {
-  return Number(pattern.exec(text)?.[1]);
-}
-
-/** The floods during which a seed of `witness` has one of five voters down, and then loses its leader. */
-function floodsOfTwoLosses(seed: number): readonly FloodPlan[] {
-  return drawWitnessPlan(seed).episodes.flatMap(({ flood = [], fault }) =>
-    fault?.prelude === "spare-member" && fault.victim === "leader" ? flood : [],
-  );
-}
 
 /** Gives `test` the plan of a seed of `overload`, and the episode that has failed. */
 function underLoad(
@@ -362,6 +293,20 @@ function whileSlow(test: (episode: SlowEpisode, what: string) => boolean): Known
     drawSlownessPlan(seed).episodes.some(
       (one) => what.includes(JSON.stringify(one)) && test(one, what),
     );
+}
+
+/** The changes of the leader that a failure of `slowness` names. */
+function movesIn(
+  what: string,
+): readonly { to: number; reason: string; isForSlowness: boolean; ms: number }[] {
+  return [...what.matchAll(/n(\d+) leads \((\S+)\) after (\d+) ms/g)].map(
+    ([, to, reason = "", ms]) => ({
+      to: Number(to),
+      reason,
+      isForSlowness: /^(slow|event-loop-lag|state-machine|disk-stuck)$/.test(reason),
+      ms: Number(ms),
+    }),
+  );
 }
 
 /** Whether some of the most callers that must be served are refused, while the bottleneck stays in full use. */

@@ -33,6 +33,11 @@ export interface KnownCause {
   isMetBy(seed: number, what: string): boolean;
 }
 
+/** The number that `pattern` captures in `text`. Without a match it is NaN, which fails every comparison. */
+export function numberIn(text: string, pattern: RegExp): number {
+  return Number(pattern.exec(text)?.[1]);
+}
+
 /** A seed that has failed. */
 export interface FailedSeed {
   readonly seed: number;
