@@ -12,7 +12,8 @@ import { root } from "./tree.ts";
 const folder = join(root, "packages/app/test/days");
 
 /** All other files can change what a release makes of a given day, so its results are kept until one does. */
-const apartFromHarness = /^(check|draw|judge|main|named|violation)\b|\.test\.ts$/;
+const apartFromHarness =
+  /^(calibration|check|describe|draw|judge|keys|known-causes|main|named|replays|run|sum|suspect)\b|\.test\.ts$/;
 
 const { values } = parseArgs({ options: { tree: { type: "string" } }, strict: false });
 const tree = typeof values.tree === "string" ? resolve(values.tree) : root;

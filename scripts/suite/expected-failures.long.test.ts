@@ -37,6 +37,6 @@ test("an entry must name a long test of its file", () => {
 });
 
 test("the file of each listed test exists", () => {
-  const paths = knownFaults.flatMap((one) => ("file" in one ? one.file : []));
+  const paths = knownFaults.map((one) => one.file);
   expect(paths.filter((path) => !existsSync(join(root, path)))).toEqual([]);
 });

@@ -1,14 +1,17 @@
 import { aroundEach, beforeAll, type RunnerTask, type RunnerTestFile } from "vitest";
-import type { FailingTest, Fault } from "./known-faults.ts";
+import type { FailingTest } from "./known-faults.ts";
 
 const list = "scripts/suite/known-faults.ts";
 
 /** Throws unless a run has failed as `fault` says. `messages` are those of all its errors. */
-export function demandFault({ failure, cause }: Fault, messages: readonly string[]): void {
+export function demandFault(
+  { failure, cause }: Pick<FailingTest, "failure" | "cause">,
+  messages: readonly string[],
+): void {
   if (messages.length === 0) {
     throw new Error(
       `This passes, but ${list} lists it as a known fault: ${cause} ` +
-        "If that is mended, remove the entry. Otherwise, list a run that still shows the fault.",
+        "If that is mended, remove the entry.",
     );
   }
   const other = messages.find((message) => !failure.test(message));

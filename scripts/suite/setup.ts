@@ -20,8 +20,7 @@ const { file } = TestRunner.getCurrentSuite();
 if (file.name.endsWith(".long.test.ts")) file.tags = ["long"];
 
 // The first tier has no known faults.
-const failingTests = knownFaults.filter((fault) => "test" in fault);
-if (isLong) expectFailures(file, failingTests);
+if (isLong) expectFailures(file, knownFaults);
 
 const { platform } = process;
 if (platform !== "linux") aroundEach((run, test) => runOn(platform, test, run));

@@ -78,6 +78,36 @@ export async function makeCalls(stage: Stage, load: Load, draw: Draw): Promise<r
   return calls;
 }
 
+/** How long a member gets to serve the probe, and how long each of its calls may take. */
+const [probeMs, probeTimeoutMs] = [120_000, 30_000];
+
+/** Reads from each group at each member, and then writes. Resolves with what has never succeeded, in words. */
+export async function probe(stage: Stage): Promise<string[]> {
+  const { day, time, group } = stage;
+  const deadlineMs = time.now() + probeMs;
+  const read: Ask = (member, shard) => member.read(shard, probeTimeoutMs);
+  const write: Ask = (member, shard) => member.write(shard, new Uint8Array(1), probeTimeoutMs);
+  async function probeAt(place: Place): Promise<string[]> {
+    for (const isRead of [true, false]) {
+      for (;;) {
+        const call = await makeCall(stage, place, { ordinal: 0, isRead }, isRead ? read : write);
+        if (call?.position !== undefined) break;
+        if (time.now() >= deadlineMs) {
+          const what = `member ${place.id} serves no ${isRead ? "read" : "write"} of group ${place.shard}`;
+          return [`${what}: ${call?.failure?.message ?? "it does not run"}`];
+        }
+        await time.sleep(retryMs);
+      }
+    }
+    return [];
+  }
+  const probes = [];
+  for (let id = 1; id <= group.callableCount; id++) {
+    for (let shard = 0; shard < (day.shardCount ?? 1); shard++) probes.push(probeAt({ id, shard }));
+  }
+  return (await Promise.all(probes)).flat();
+}
+
 interface Place {
   readonly id: NodeId;
   readonly shard: number;

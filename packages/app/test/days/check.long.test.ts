@@ -1,46 +1,153 @@
 // The check itself is tested on releases, whose faults stay when those of the source are mended.
-import type { FindingCode } from "@quorate/runtime";
+import { at, RaftError } from "@quorate/core";
+import type { Clock, FindingCode } from "@quorate/runtime";
 import { expect, test } from "vitest";
-import { checkDay, dayOf } from "./check.ts";
-import type { Defect } from "./day.ts";
+import { checkDay, harmOf } from "./check.ts";
+import type { Day, Defect } from "./day.ts";
+import { dayOf } from "./keys.ts";
 import { play } from "./play.ts";
-import { releasedBuild, yardsticks } from "./releases.ts";
+import { type Build, releasedBuild, sumYardsticks, yardsticks } from "./releases.ts";
+import { replayOf } from "./replays.ts";
+import { conclude } from "./run.ts";
 import { summaryOf } from "./summary.ts";
+import { releasedVersion, versionOf } from "./version.ts";
+
+/** The names of the harm that the release `judged` does beside `release`, whether its cause is known or not. */
+async function harmNamesOf(key: string, judged: string, release: string): Promise<string[]> {
+  const { wrongResults, candidates } = await checkDay(dayOf(key), {
+    judged: releasedVersion(judged),
+    releases: { [release]: releasedVersion(release) },
+    causes: [],
+  });
+  const confirmed = candidates.filter(({ score }) => score?.isConfirmed);
+  return [...wrongResults, ...confirmed].map(({ name }) => name);
+}
 
 test.for([
-  ["burst-after-slow-calls", ["call-failed"]],
-  ["short-timeouts-at-a-database", ["call-failed"]],
-  ["first-import-with-slow-syncs", ["call-failed"]],
-  ["first-burst-at-a-distant-follower", ["call-failed"]],
-  ["a-few-hasty-callers", ["overload-warned"]],
-  ["first-burst-at-a-database", ["call-failed"]],
-  ["hosts-after-a-silent-link", ["not-placed"]],
-  ["preferred-member-after-its-replay", ["member-called-slow", "not-placed"]],
-  ["follower-restarts-beside-databases", ["member-called-slow"]],
-  ["throttled-processes", ["member-called-slow"]],
-  ["slow-database-everywhere", ["leader-replaced"]],
-] as const)("day %s finds the harm that 0.7.0 does", async ([key, names]) => {
-  const { violations } = await checkDay(dayOf(key), { build: await releasedBuild("0.7.0") });
-  expect(violations.map(({ name }) => name)).toEqual(names);
+  ["burst-after-slow-calls", "0.6.0", ["call-failed"]],
+  ["short-timeouts-at-a-database", "0.6.0", ["call-failed"]],
+  ["first-import-with-slow-syncs", "0.6.0", ["call-failed"]],
+  ["first-burst-at-a-distant-follower", "0.6.0", ["demand-missed"]],
+  ["a-few-hasty-callers", "0.6.0", ["overload-warned"]],
+  ["first-burst-at-a-database", "0.6.0", ["demand-missed"]],
+  ["hosts-after-a-silent-link", "0.6.0", ["not-placed"]],
+  ["preferred-member-after-its-replay", "0.6.0", ["member-called-slow", "not-placed"]],
+  ["follower-restarts-beside-databases", "0.6.0", ["member-called-slow"]],
+  ["slow-database-everywhere", "0.8.0", ["leader-replaced"]],
+] as const)("day %s finds the harm that 0.7.0 does beside %s", async ([key, release, names]) => {
+  expect(await harmNamesOf(key, "0.7.0", release)).toEqual(names);
+});
+
+test("day throttled-processes finds the harm that 0.7.0 does, and a wrong order in a replay", async () => {
+  const key = "throttled-processes";
+  expect(await harmNamesOf(key, "0.7.0", "0.8.0")).toEqual(["out-of-order"]);
+  const judged = async (day: Day) => ({
+    ...(await releasedVersion("0.7.0")(day)),
+    wrongResults: [],
+  });
+  const verdict = await checkDay(dayOf(key), {
+    judged,
+    releases: { "0.8.0": releasedVersion("0.8.0") },
+  });
+  expect(harmOf(verdict)).toEqual([expect.stringMatching(/^member-called-slow/)]);
 });
 
 test.for([
   ["equal-disks-that-stall", ["member-called-slow"]],
-  ["leader-with-a-bad-sector", ["late-to-catch-up", "wrongly-accused"]],
+  ["leader-with-a-bad-sector", ["wrongly-accused", "late-to-catch-up"]],
   ["overload-with-short-timeouts", ["fault-unreported"]],
-] as const)("day %s finds the harm that 0.8.0 does, and none in 0.7.0", async ([key, names]) => {
-  const namesOf = async (version: string): Promise<string[]> => {
-    const { violations } = await checkDay(dayOf(key), { build: await releasedBuild(version) });
-    return violations.map(({ name }) => name);
-  };
-  expect(await namesOf("0.8.0")).toEqual(names);
-  expect(await namesOf("0.7.0")).toEqual([]);
+  ["bursts-beside-small-writes", ["demand-missed"]],
+] as const)("day %s finds the harm that 0.8.0 does", async ([key, names]) => {
+  expect(await harmNamesOf(key, "0.8.0", "0.7.0")).toEqual(names);
 });
 
-test("day bursts-beside-small-writes finds the harm that 0.8.0 does", async () => {
-  const build = await releasedBuild("0.8.0");
-  const { violations } = await checkDay(dayOf("bursts-beside-small-writes"), { build });
-  expect(violations.map(({ name }) => name)).toContain("call-failed");
+test.for([
+  ["equal-disks-that-stall", "0.7.0", "0.8.0"],
+  ["leader-with-a-bad-sector", "0.7.0", "0.8.0"],
+  ["overload-with-short-timeouts", "0.7.0", "0.8.0"],
+  ["hosts-after-a-silent-link", "0.6.0", "0.7.0"],
+  ["preferred-member-after-its-replay", "0.6.0", "0.7.0"],
+] as const)("day %s finds no harm in %s beside %s", async ([key, judged, release]) => {
+  expect(await harmNamesOf(key, judged, release)).toEqual([]);
+});
+
+test("day bad:102616305 finds that 0.9.0 hands over later than 0.8.0", async () => {
+  expect(await harmNamesOf("bad:102616305", "0.9.0", "0.8.0")).toContain("harmed-by-handover");
+});
+
+interface Result {
+  readonly index: number;
+}
+
+type Around = (call: () => Promise<Result>, clock: Clock) => Promise<Result>;
+
+/** `build` with a planted fault: each `propose` of a replica goes through `around`. */
+function withProposals(build: Build, around: Around): Build {
+  return {
+    ...build,
+    async openReplica(options: Parameters<Build["openReplica"]>[0]) {
+      const replica = await build.openReplica(options);
+      const propose = replica.propose.bind(replica);
+      return Object.assign(replica, {
+        propose: (...args: Parameters<typeof propose>) =>
+          around(() => propose(...args), options.clock),
+      });
+    },
+  } as Build;
+}
+
+test("the sum finds writes that take 30 % longer, which no single day confirms", async () => {
+  const name = at(sumYardsticks, 0);
+  const delayed = withProposals(await releasedBuild(name), async (call, clock) => {
+    const beganMs = clock.now();
+    const result = await call();
+    await new Promise<void>((resolve) => clock.setTimer(0.3 * (clock.now() - beganMs), resolve));
+    return result;
+  });
+  const isPlain = ({ service, memberCount }: Day) => service === "replica" && memberCount === 1;
+  const keys = Array.from({ length: 120 }, (_, seed) => `ordinary:${seed}`);
+  // The release gets other seeds, or the delay would be the only difference.
+  const releases = { [name]: (day: Day) => releasedVersion(name)(replayOf(day, 100)) };
+  const days = [];
+  for (const key of keys.filter((each) => isPlain(dayOf(each)))) {
+    const options = { judged: versionOf(delayed), releases, isSummed: true };
+    days.push({ ...(await checkDay(dayOf(key), options)), key, isSampled: true });
+  }
+  expect(conclude(days).failures).toEqual([expect.stringMatching(/^The sum .* time of writes/)]);
+});
+
+test("a write that has succeeded, and that no member has applied, is lost", async () => {
+  const loads = [{ kind: "burst", count: 1, bytes: 16, timeoutMs: 5000, at: "leader" }] as const;
+  const incident = { kind: "kill", at: "leader", afterMs: 0, forMs: 200 } as const;
+  const phases = [
+    { idleMs: 5000, loads },
+    { idleMs: 0, loads: [], incident },
+  ];
+  const day = { ...dayOf("short-timeouts-at-a-database"), phases };
+  let index = 0;
+  // The empty entry of the restarted leader takes the index that is promised here.
+  const lying = withProposals(await releasedBuild("0.8.0"), async (call, clock) => {
+    if (index > 0 && clock.now() < 9000) return { index: index + 1 };
+    const result = await call();
+    ({ index } = result);
+    return result;
+  });
+  expect(harmOf(await checkDay(day, { judged: versionOf(lying) }))).toEqual([
+    expect.stringMatching(/^lost-write: a member has applied no command/),
+  ]);
+});
+
+test("a group that takes no write from some time on has a wrong result", async () => {
+  const day = dayOf("short-timeouts-at-a-database");
+  const refusing = withProposals(await releasedBuild("0.8.0"), (call, clock) =>
+    clock.now() < 5000 ? call() : Promise.reject(new RaftError("busy", "the queue is stuck")),
+  );
+  expect((await versionOf(refusing)(day)).wrongResults).toEqual([
+    {
+      name: "never-serves",
+      detail: "member 1 serves no write of group 0: busy: the queue is stuck",
+    },
+  ]);
 });
 
 const witnessed = {
@@ -70,14 +177,6 @@ test.for<readonly [Defect, FindingCode | undefined]>([
   },
 );
 
-test.for(["hosts-after-a-silent-link", "preferred-member-after-its-replay"])(
-  "day %s finds no harm in 0.6.0, whose leadership returns",
-  async (key) => {
-    const { violations } = await checkDay(dayOf(key), { build: await releasedBuild("0.6.0") });
-    expect(violations).toEqual([]);
-  },
-);
-
 const services = ["replica", "sessions", "store", "hosts"] as const;
 
 test.for(yardsticks.flatMap((version) => services.map((service) => [version, service] as const)))(
@@ -95,7 +194,8 @@ test.for(yardsticks.flatMap((version) => services.map((service) => [version, ser
     };
     const build = await releasedBuild(version);
     const course = await play(build, day);
-    expect(course.calls.filter(({ position }) => position !== undefined)).toHaveLength(200);
+    const made = at(course.phases, 1).loads.flat();
+    expect(made.filter(({ position }) => position !== undefined)).toHaveLength(200);
     expect(await play(build, day)).toEqual(course);
   },
 );

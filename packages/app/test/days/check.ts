@@ -1,125 +1,149 @@
-import { at } from "@quorate/core";
-import * as present from "./build.ts";
-import { type Day, describeFault, describeGroup, describeIncident, describeLoad } from "./day.ts";
-import { drawBadDay } from "./draw-bad.ts";
-import { drawOrdinaryDay } from "./draw-ordinary.ts";
-import { drawDay } from "./draw.ts";
-import { judge } from "./judge.ts";
-import { admissionDays, badDays, leadershipDays } from "./named.ts";
-import { type Course, play } from "./play.ts";
-import { type Build, releasedBuild, yardsticksOf } from "./releases.ts";
-import { describeRecovery, type Summary, summaryOf } from "./summary.ts";
-import { describeTally, exemptionsOf, meets } from "./tally.ts";
-import { type Compare, seconds, type Subject, subjects, type Violation } from "./violation.ts";
+// The check of one day. docs/internals/ordinary-days.md explains it.
+import { inspect } from "node:util";
+import type { Alarm, WrongResult } from "./alarm.ts";
+import type { Day } from "./day.ts";
+import { isFlawless, judge, judgeAgain } from "./judge.ts";
+import { knownCauses } from "./known-causes.ts";
+import { sumYardsticks, yardsticksOf } from "./releases.ts";
+import { describeScore, replayOf, type Score, scoreOf } from "./replays.ts";
+import { type Differences, differencesOf } from "./sum.ts";
+import type { Summary } from "./summary.ts";
+import { causeOf, type KnownCause } from "./suspect.ts";
+import { releasedVersion, type Version } from "./version.ts";
 
 /** How a day is checked. */
 export interface CheckOptions {
-  /** The mechanism whose violations count. By default, all count. */
-  readonly only?: Subject | undefined;
-  /** What to judge in place of the present source. */
-  readonly build?: Build | undefined;
-  /** Stands in for `playReleased`, for example to keep its results. */
-  readonly playReleased?: typeof playReleased;
+  /** The version that is judged. */
+  readonly judged: Version;
+  /** The releases with which it is compared, by their names. By default, those are the day's yardsticks. */
+  readonly releases?: Readonly<Record<string, Version>>;
+  /** Whether the day goes into the sum over all days. */
+  readonly isSummed?: boolean;
+  readonly causes?: readonly KnownCause[];
 }
 
-/** A day that was played and judged. */
+/** An alarm beside one release. It has been replayed, unless the release shares it, or its cause is known. */
+export interface Candidate extends Alarm {
+  readonly release: string;
+  readonly isShared: boolean;
+  readonly cause?: string | undefined;
+  readonly score?: Score;
+}
+
+/** What the check of a day has found. It is plain data, so that a thread can send it. */
 export interface Verdict {
-  readonly day: Day;
-  readonly course: Course;
-  readonly compare: Compare;
-  readonly violations: readonly Violation[];
+  readonly wrongResults: readonly WrongResult[];
+  readonly candidates: readonly Candidate[];
+  /** What the day adds to the sum, by release. */
+  readonly differences: Readonly<Record<string, Differences>>;
 }
 
-/** The days that have a name. */
-export const namedDays: Readonly<Record<string, Day>> = {
-  ...admissionDays,
-  ...leadershipDays,
-  ...badDays,
-};
-
-const drawers = { ordinary: drawOrdinaryDay, bad: drawBadDay } as const;
-
-/** The day of a kind and a seed, such as `bad:7`, the day of a bare seed, or the day with a name. */
-export function dayOf(key: number | string): Day {
-  if (typeof key === "number") return drawDay(key);
-  const [kind, seed] = key.split(":");
-  const day = kind === "ordinary" || kind === "bad" ? drawers[kind](Number(seed)) : namedDays[key];
-  if (day === undefined) throw new Error(`no day is called ${key}`);
-  return day;
+/** Plays and judges `day`, and replays it for each alarm that has no known cause. */
+export async function checkDay(day: Day, options: CheckOptions): Promise<Verdict> {
+  try {
+    return await compare(day, options);
+  } catch (error) {
+    const wrongResults =
+      error instanceof WrongPlay
+        ? error.results
+        : [{ name: "broken", detail: inspect(error) } as const];
+    return { wrongResults, candidates: [], differences: {} };
+  }
 }
 
-/** What a release makes of `day`. */
-export async function playReleased(version: string, day: Day): Promise<Summary> {
-  return summaryOf(day, await play(await releasedBuild(version), day));
+/** Ends the check of a day, since a wrong result needs no comparison. */
+class WrongPlay extends Error {
+  readonly results: readonly WrongResult[];
+
+  constructor(results: readonly WrongResult[]) {
+    super("a play has wrong results");
+    this.results = results;
+  }
 }
 
-/** Plays and judges `day`. Rejects if a member fails, or if the day does not end. */
-export async function checkDay(day: Day, options: CheckOptions = {}): Promise<Verdict> {
-  const { only, build = present } = options;
-  const known = new Map<string, Summary>();
-  const compare: Compare = async (version) => {
-    const summary =
-      known.get(version) ?? (await (options.playReleased ?? playReleased)(version, day));
-    known.set(version, summary);
-    return summary;
-  };
-  const course = await play(build, day);
-  const all = await judge(day, course, compare);
-  const violations = all.filter(({ name }) => only === undefined || subjects[name] === only);
-  return { day, course, compare, violations };
+function demandRight(summary: Summary, replayNumber: number): Summary {
+  if (summary.wrongResults.length === 0) return summary;
+  const where = replayNumber === 0 ? "" : `in replay ${replayNumber}, `;
+  throw new WrongPlay(summary.wrongResults.map((one) => ({ ...one, detail: where + one.detail })));
 }
 
-/** One line for each violation, which begins with its name. */
-export function describeViolations(violations: readonly Violation[]): string[] {
-  return violations.map(({ name, detail }) => `${name}: ${detail}`);
-}
-
-/** How many failed calls of one load a report lists. */
-const listedCountMax = 5;
-
-/** The whole day in words, with the results of the releases beside each load. */
-export async function describeVerdict({ day, course, compare }: Verdict): Promise<string[]> {
-  const columns: [string, Summary][] = [["judged", summaryOf(day, course)]];
-  for (const version of yardsticksOf(day)) columns.push([version, await compare(version)]);
-  const lines = [describeGroup(day)];
-  for (const [offset, { idleMs, loads, incident, fault }] of day.phases.entries()) {
-    const played = at(course.phases, offset);
-    const span = `${seconds(played.fromMs)} to ${seconds(played.toMs)}`;
-    lines.push(`phase ${offset + 1}, after ${idleMs} ms without calls, from ${span}`);
-    if (incident !== undefined) lines.push(`  ${describeIncident(incident)}`);
-    if (fault !== undefined) {
-      lines.push(`  ${describeFault(fault)}`);
-      for (const [name, { recovery }] of columns) {
-        if (recovery === undefined) continue;
-        lines.push(`    ${name.padEnd(7)}${describeRecovery(recovery)}`);
-      }
-    }
-    for (const [place, load] of loads.entries()) {
-      lines.push(`  ${describeLoad(load)}`);
-      for (const [name, { tallies }] of columns) {
-        lines.push(`    ${name.padEnd(7)}${describeTally(at(at(tallies, offset), place))}`);
-      }
-      const failed = at(played.loads, place).filter(
-        (call) => call.failure !== undefined && !meets(call, exemptionsOf(day, load, course)),
-      );
-      for (const { beganMs, endedMs, member, failure } of failed.slice(0, listedCountMax)) {
-        const when = `${seconds(beganMs)} to ${seconds(endedMs)}`;
-        lines.push(`      member ${member}, ${when}: ${failure?.message}`);
-      }
+async function compare(day: Day, options: CheckOptions): Promise<Verdict> {
+  const { judged, releases = yardstickVersionsOf(day), isSummed, causes = knownCauses } = options;
+  const ours = demandRight(await judged(day), 0);
+  const raised: Candidate[] = [];
+  const differences: Record<string, Differences> = {};
+  for (const [release, version] of Object.entries(releases)) {
+    const isInSum = isSummed === true && sumYardsticks.includes(release);
+    if (!isInSum && isFlawless(day, ours)) continue;
+    const theirs = await replaysOf(day, version, release)(0);
+    if (isInSum) differences[release] = differencesOf(day, ours, theirs);
+    for (const alarm of judge(day, ours, theirs)) {
+      const isShared = judgeAgain(alarm, day, theirs, ours).length > 0;
+      const known = causeOf(causes, release, { day, alarm, ours, theirs });
+      raised.push({ ...alarm, release, isShared, cause: isShared ? undefined : known?.name });
     }
   }
-  return [...lines, ...describeEvents(course)];
+  const open = raised.filter(({ isShared, cause }) => !isShared && cause === undefined);
+  const scored = await replay(day, open, { judged, releases, causes });
+  const candidates = [...raised.filter((one) => !open.includes(one)), ...scored];
+  return { wrongResults: [], candidates, differences };
 }
 
-function describeEvents({ elections, stops, sightings }: Course): string[] {
-  const events = [
-    ...elections.map((one) => ({ ...one, text: `member ${one.leader} leads group ${one.group}` })),
-    ...stops.map((one) => ({ ...one, text: `member ${one.member} stops: ${one.message}` })),
-    ...sightings
-      .filter((one) => one.seconds === 1)
-      .map((one) => ({ ...one, text: `${one.code}: ${one.message}` })),
+/** Gives each of `candidates` its score. */
+async function replay(
+  whole: Day,
+  candidates: readonly Candidate[],
+  { judged, releases, causes }: Required<Omit<CheckOptions, "isSummed">>,
+): Promise<Candidate[]> {
+  // No phase can change what has become of the calls before it.
+  const phaseCount = Math.max(...candidates.map(({ load }) => (load?.phase ?? Infinity) + 1));
+  const day = { ...whole, phases: whole.phases.slice(0, phaseCount) };
+  const ourReplays = replaysOf(day, judged, "the judged version");
+  const scored = [];
+  for (const [release, version] of Object.entries(releases)) {
+    const theirReplays = replaysOf(day, version, release);
+    for (const candidate of candidates.filter((one) => one.release === release)) {
+      const score = await scoreOf(async (number) => {
+        const ours = demandRight(await ourReplays(number), number);
+        const theirs = await theirReplays(number);
+        const isLost = judgeAgain(candidate, day, ours, theirs).some(
+          (alarm) => causeOf(causes, release, { day, alarm, ours, theirs }) === undefined,
+        );
+        const isWon = judgeAgain(candidate, day, theirs, ours).length > 0;
+        if (isLost === isWon) return "tie";
+        return isLost ? "loss" : "win";
+      });
+      scored.push({ ...candidate, score });
+    }
+  }
+  return scored;
+}
+
+/** Each replay is played once, however many alarms ask for it. */
+function replaysOf(day: Day, version: Version, name: string): (number: number) => Promise<Summary> {
+  const summaries: Promise<Summary>[] = [];
+  return (number) =>
+    (summaries[number] ??= version(replayOf(day, number)).catch((cause: unknown) => {
+      throw new Error(`${name} cannot play ${number === 0 ? "the day" : `replay ${number}`}`, {
+        cause,
+      });
+    }));
+}
+
+function yardstickVersionsOf(day: Day): Record<string, Version> {
+  return Object.fromEntries(yardsticksOf(day).map((name) => [name, releasedVersion(name)]));
+}
+
+/** The wrong results of a day and its confirmed alarms, each in a line that begins with its name. */
+export function harmOf({ wrongResults, candidates }: Verdict): string[] {
+  return [
+    ...wrongResults.map(({ name, detail }) => `${name}: ${detail}`),
+    ...candidates.filter(({ score }) => score?.isConfirmed === true).map(describeCandidate),
   ];
-  return events
-    .toSorted((a, b) => a.atMs - b.atMs)
-    .map(({ atMs, text }) => `at ${seconds(atMs)}, ${text}`);
+}
+
+/** A candidate, in a line that begins with its name. */
+export function describeCandidate({ name, release, detail, cause, score }: Candidate): string {
+  const unplayed = cause === undefined ? "which raises it too" : `the known cause ${cause}`;
+  return `${name} beside ${release} (${score === undefined ? unplayed : describeScore(score)}): ${detail}`;
 }

@@ -2,10 +2,15 @@
 import { hash } from "node:crypto";
 import { expect, test } from "vitest";
 import { longTest, sized } from "../../../../scripts/suite/effort.ts";
-import { demandFault } from "../../../../scripts/suite/expected-failures.ts";
-import { knownFaults } from "../../../../scripts/suite/known-faults.ts";
-import { checkDay, dayOf, describeViolations, namedDays } from "./check.ts";
+import * as present from "./build.ts";
+import { checkDay, describeCandidate, harmOf } from "./check.ts";
 import { drawDay } from "./draw.ts";
+import { dayOf, namedDays } from "./keys.ts";
+import { knownCauses } from "./known-causes.ts";
+import { play } from "./play.ts";
+import { versionOf } from "./version.ts";
+
+const judged = versionOf(present);
 
 /** Small days of replicas, sessions and stores. They are so fast that no release has to be loaded. */
 const seeds = [13, 23, 41, 401];
@@ -50,20 +55,25 @@ const mended: readonly (readonly [string, number | string])[] = [
   ["the window opens in time after several slow commands", 6132],
 ];
 
-const faults = knownFaults.filter((fault) => "days" in fault);
-
 /** These two named days are short enough for `npm test`. */
 const shortNames = ["short-timeouts-at-a-database", "first-import-with-slow-syncs"];
 const names = sized(shortNames, Object.keys(namedDays));
-const keys = [...seeds, ...names].filter((key) => !faults.some(({ days }) => days.includes(key)));
 
-test.for(keys)("day %s shows no harm", async (key) => {
-  const { violations } = await checkDay(dayOf(key));
-  expect(describeViolations(violations)).toEqual([]);
+/**
+ * These days are kept for a fault that perhaps only their own seed shows, so any alarm fails them. If the
+ * replays show an alarm to be chance, and it is not about that fault, keep a replay instead, such as `bad:15/1`.
+ */
+async function harmOn(key: number | string): Promise<string[]> {
+  const verdict = await checkDay(dayOf(key), { judged, causes: [] });
+  return [...harmOf(verdict), ...verdict.candidates.map(describeCandidate)];
+}
+
+test.for([...seeds, ...names])("day %s shows no harm", async (key) => {
+  expect(await harmOn(key)).toEqual([]);
 });
 
 longTest("a bad sector that a follower needs does not count as hidden", async () => {
-  const { course } = await checkDay(dayOf("leader-with-a-bad-sector"));
+  const course = await play(present, dayOf("leader-with-a-bad-sector"));
   expect(course.ordeal?.isHidden).toBe(false);
 });
 
@@ -73,13 +83,13 @@ test("the seeds in lists go on drawing the same days", () => {
 });
 
 test.for(sized([], mended))("%s (day %s)", async ([, key]) => {
-  const { violations } = await checkDay(dayOf(key));
-  expect(describeViolations(violations)).toEqual([]);
+  expect(await harmOn(key)).toEqual([]);
 });
 
-const listed = faults.flatMap((fault) => fault.days.map((key) => [key, fault] as const));
-
-test.for(sized([], listed))("day %s fails as it is known to", async ([key, fault]) => {
-  const { violations } = await checkDay(dayOf(key), { only: fault.subject });
-  demandFault(fault, describeViolations(violations));
+// If one of these fails, find out why. Remove the entry if its cause is mended, and keep its day in `mended`.
+// If a change has only shifted the course of the day, give the entry a replay that still raises the alarm.
+test.for(sized([], knownCauses))("day $day still shows the known cause $name", async (known) => {
+  const verdict = await checkDay(dayOf(known.day), { judged });
+  expect(verdict.candidates.map(({ cause }) => cause)).toContain(known.name);
+  expect(harmOf(verdict)).toEqual([]);
 });

@@ -181,7 +181,8 @@ export class Group {
     await loop.sleep(draw.below(100));
     const { medium, database } = at(this.#kept, id - 1);
     const drive = new Drive(medium, loop, draw);
-    const process = { id, loop, drive, database, draw, links: this.links };
+    const applied = { indexes: new Set<number>(), skippedIndex: 0 };
+    const process = { id, loop, drive, database, applied, draw, links: this.links };
     const member = await openMember(this.#build, this.#day, process);
     for (const [group, replica] of member.groups.entries()) {
       replica.subscribe((event) => {

@@ -52,6 +52,8 @@ function courseOf(story: Story): Course {
     calls,
     incidents: [],
     stalls: [],
+    unserved: [],
+    unapplied: [],
     elections: [],
     ordeal: { ...span, sinceMs: 0, culprits: [1], catchUpMs, isHidden: story.isHidden },
     unrests: [{ ...span, end, hasFault: true, shares: [] }],
@@ -61,65 +63,76 @@ function courseOf(story: Story): Course {
   };
 }
 
-async function namesOf(ours: Story, theirs: Story, fault?: Fault): Promise<string[]> {
+function namesOf(ours: Story, theirs: Story, fault?: Fault): string[] {
   const day = dayWith(fault ?? { kind: "slow-disk", syncMs: 99, diskMBPerSecond: 1, ...lasting });
-  const released = summaryOf(day, courseOf(theirs));
-  const violations = await judgeFault(day, courseOf(ours), async () => released);
-  return violations.map(({ name }) => name);
+  const own = summaryOf(day, courseOf(ours));
+  const alarms = [...own.ownAlarms, ...judgeFault(day, own, summaryOf(day, courseOf(theirs)))];
+  return alarms.map(({ name }) => name);
 }
 
-test("half as many calls more may fail, and those that one member gets during an election", async () => {
-  expect(await namesOf({ failedCount: 38 }, { failedCount: 20 })).toEqual([]);
-  expect(await namesOf({ failedCount: 39 }, { failedCount: 20 })).toEqual(["more-calls-failed"]);
+test("half as many calls more may fail, and those that one member gets during an election", () => {
+  expect(namesOf({ failedCount: 38 }, { failedCount: 20 })).toEqual([]);
+  expect(namesOf({ failedCount: 39 }, { failedCount: 20 })).toEqual(["more-calls-failed"]);
 });
 
-test("an outage may last half as long again, and an election more", async () => {
-  expect(await namesOf({ firstCallMs: 7000 }, { firstCallMs: 2000 })).toEqual([]);
-  expect(await namesOf({ firstCallMs: 7001 }, { firstCallMs: 2000 })).toEqual(["late-to-serve"]);
+test("an outage may last half as long again, and an election more", () => {
+  expect(namesOf({ firstCallMs: 7000 }, { firstCallMs: 2000 })).toEqual([]);
+  expect(namesOf({ firstCallMs: 7001 }, { firstCallMs: 2000 })).toEqual(["late-to-serve"]);
 });
 
-test("catching up may take half as long again, and an election more", async () => {
-  expect(await namesOf({ catchUpMs: 7000 }, { catchUpMs: 2000 })).toEqual([]);
-  expect(await namesOf({ catchUpMs: 7001 }, { catchUpMs: 2000 })).toEqual(["late-to-catch-up"]);
+test("catching up may take half as long again, and an election more", () => {
+  expect(namesOf({ catchUpMs: 7000 }, { catchUpMs: 2000 })).toEqual([]);
+  expect(namesOf({ catchUpMs: 7001 }, { catchUpMs: 2000 })).toEqual(["late-to-catch-up"]);
 });
 
-test("a version that has served more may take longer to catch up", async () => {
-  expect(await namesOf({ catchUpMs: 9000 }, { catchUpMs: 2000, failedCount: 50 })).toEqual([]);
+test("a version that has served more may take longer to catch up", () => {
+  expect(namesOf({ catchUpMs: 9000 }, { catchUpMs: 2000, failedCount: 50 })).toEqual([]);
 });
 
-test("leadership must come to rest only if it does in a release", async () => {
-  expect(await namesOf({ isRestless: true }, {})).toEqual(["not-placed"]);
-  expect(await namesOf({ isRestless: true }, { isRestless: true })).toEqual([]);
+test("leadership must come to rest only if it does in a release", () => {
+  expect(namesOf({ isRestless: true }, {})).toEqual(["not-placed"]);
+  expect(namesOf({ isRestless: true }, { isRestless: true })).toEqual([]);
 });
 
-test("a fault that a release has reported for a while needs a finding about the faulty member", async () => {
-  const sighting = { code: "member_slow", peers: [1], seconds: 5 } as const;
-  expect(await namesOf({}, { sighting })).toEqual(["fault-unreported"]);
-  expect(await namesOf({}, { hasStopped: true })).toEqual(["fault-unreported"]);
-  expect(await namesOf({}, { sighting: { ...sighting, seconds: 4 } })).toEqual([]);
-  expect(await namesOf({ sighting: { code: "disk_slow", seconds: 1 } }, { sighting })).toEqual([]);
+test("a fault that a release has reported for a while needs a finding about the faulty member", () => {
+  const message = "Node 1 has a slow disk";
+  const sighting = { code: "member_slow", message, peers: [1], seconds: 5 } as const;
+  expect(namesOf({}, { sighting })).toEqual(["fault-unreported"]);
+  expect(namesOf({}, { hasStopped: true })).toEqual(["fault-unreported"]);
+  expect(namesOf({}, { sighting: { ...sighting, seconds: 4 } })).toEqual([]);
+  expect(namesOf({ sighting: { code: "disk_slow", seconds: 1 } }, { sighting })).toEqual([]);
   const aboutAnother = { sighting: { ...sighting, peers: [2] } };
-  expect(await namesOf(aboutAnother, { sighting })).toEqual(["fault-unreported"]);
+  expect(namesOf(aboutAnother, { sighting })).toEqual(["member-called-slow", "fault-unreported"]);
 });
 
-test("a bad sector needs a finding only if a read has touched it", async () => {
+test("a member that is called slow for another part than the faulty one is no report", () => {
+  const narrow = { kind: "narrow", peer: "all", linkMbitPerSecond: 1, ...lasting } as const;
+  const calling = (part: string): Story => ({
+    sighting: { code: "member_slow", message: `Node 1 has a slow ${part}`, peers: [1], seconds: 5 },
+  });
+  expect(namesOf({}, calling("network"), narrow)).toEqual(["fault-unreported"]);
+  expect(namesOf({}, calling("disk"), narrow)).toEqual([]);
+  expect(namesOf(calling("network"), calling("disk"))).toEqual(["fault-unreported"]);
+});
+
+test("a bad sector needs a finding only if a read has touched it", () => {
   const fault = { kind: "bad-sector", absent: "follower", absentMs: 0, ...lasting } as const;
   const theirs = { sighting: { code: "task_failing", seconds: 20 } } as const;
-  expect(await namesOf({ isHidden: false }, theirs, fault)).toEqual(["fault-unreported"]);
-  expect(await namesOf({ isHidden: true }, theirs, fault)).toEqual([]);
+  expect(namesOf({ isHidden: false }, theirs, fault)).toEqual(["fault-unreported"]);
+  expect(namesOf({ isHidden: true }, theirs, fault)).toEqual([]);
 });
 
-test("overload is reported only once its finding has stood long enough for a warning", async () => {
+test("overload is reported only once its finding has stood long enough for a warning", () => {
   const fault = { kind: "overload", ...lasting } as const;
   const overloaded = (seconds: number): Story => ({ sighting: { code: "overloaded", seconds } });
-  expect(await namesOf(overloaded(9), overloaded(20), fault)).toEqual(["fault-unreported"]);
-  expect(await namesOf(overloaded(10), overloaded(20), fault)).toEqual([]);
+  expect(namesOf(overloaded(9), overloaded(20), fault)).toEqual(["fault-unreported"]);
+  expect(namesOf(overloaded(10), overloaded(20), fault)).toEqual([]);
 });
 
-test("a finding may blame only the faulty member, whatever the releases do", async () => {
+test("a finding may blame only the faulty member, whatever the releases do", () => {
   const sighting = { code: "peer_stalled", peers: [2], seconds: 3 } as const;
-  expect(await namesOf({ sighting }, { sighting })).toEqual(["wrongly-accused"]);
-  expect(await namesOf({ sighting: { ...sighting, peers: [1] } }, {})).toEqual([]);
+  expect(namesOf({ sighting }, { sighting })).toEqual(["wrongly-accused"]);
+  expect(namesOf({ sighting: { ...sighting, peers: [1] } }, {})).toEqual([]);
   const ownDisk = { code: "disk_full", member: 2, seconds: 3 } as const;
-  expect(await namesOf({ sighting: ownDisk }, {})).toEqual(["wrongly-accused"]);
+  expect(namesOf({ sighting: ownDisk }, {})).toEqual(["wrongly-accused"]);
 });

@@ -1,12 +1,9 @@
 // The harm that only a bad day can show: a version gets over the fault worse than a release does.
 import { at } from "@quorate/core";
+import { type Alarm, alarmFactor, type AlarmName, seconds } from "./alarm.ts";
 import { type Day, describeFault, describeLoad, graceMsOf, type Load } from "./day.ts";
-import type { Course } from "./play.ts";
-import { yardsticksOf } from "./releases.ts";
-import { accusedBy, isExplained } from "./reports.ts";
-import { type Recovery, type Summary, summaryOf } from "./summary.ts";
-import { failedBeside, isIn, type Tally } from "./tally.ts";
-import { chanceFactor, type Compare, seconds, type Violation } from "./violation.ts";
+import type { Recovery, Summary } from "./summary.ts";
+import { failedBeside, type Tally } from "./tally.ts";
 
 /** What one version made of the phase that has the fault. */
 interface Side extends Recovery {
@@ -24,7 +21,7 @@ interface Match {
 /** Returns the two sides of the harm in words, or nothing if there is none. */
 type Rule = (match: Match) => readonly [ours: string, theirs: string] | undefined;
 
-const rules: readonly (readonly [Violation["name"], Rule])[] = [
+const rules: readonly (readonly [AlarmName, Rule])[] = [
   ["more-calls-failed", moreCallsFailed],
   ["late-to-serve", lateToServe],
   ["late-to-catch-up", lateToCatchUp],
@@ -32,8 +29,8 @@ const rules: readonly (readonly [Violation["name"], Rule])[] = [
   ["not-placed", notPlaced],
 ];
 
-/** The harm that `course` shows around the fault of `day`, if it has one. */
-export async function judgeFault(day: Day, course: Course, compare: Compare): Promise<Violation[]> {
+/** The alarms that `ours` raises beside `theirs` around the fault of `day`, if it has one. */
+export function judgeFault(day: Day, ours: Summary, theirs: Summary): Alarm[] {
   const offset = day.phases.findIndex(({ fault }) => fault !== undefined);
   const { fault, loads = [] } = day.phases[offset] ?? {};
   if (fault === undefined) return [];
@@ -42,18 +39,12 @@ export async function judgeFault(day: Day, course: Course, compare: Compare): Pr
     return { ...recovery, tallies: at(tallies, offset) };
   };
   const heading = `phase ${offset + 1}, ${describeFault(fault)}`;
-  const found = new Map<Violation["name"], string>();
-  const ours = sideOf(summaryOf(day, course));
-  for (const version of yardsticksOf(day)) {
-    const match = { loads, graceMs: graceMsOf(day), ours, theirs: sideOf(await compare(version)) };
-    for (const [name, rule] of rules) {
-      const harm = found.has(name) ? undefined : rule(match);
-      if (harm !== undefined) found.set(name, `${harm[0]}; ${version}: ${harm[1]}`);
-    }
-  }
-  const accusation = wrongAccusationIn(course);
-  if (accusation !== undefined) found.set("wrongly-accused", accusation);
-  return Array.from(found, ([name, detail]) => ({ name, detail: `${heading}: ${detail}` }));
+  const match = { loads, graceMs: graceMsOf(day), ours: sideOf(ours), theirs: sideOf(theirs) };
+  return rules.flatMap(([name, rule]) => {
+    const harm = rule(match);
+    if (harm === undefined) return [];
+    return [{ name, detail: `${heading}: ${harm[0]}; the release: ${harm[1]}` }];
+  });
 }
 
 /** Chance decides at which member calls fail, so the loads are counted together. */
@@ -66,7 +57,7 @@ function moreCallsFailed({ loads, graceMs, ours, theirs }: Match): ReturnType<Ru
   // An election that comes at another moment can cost the calls that one member gets meanwhile.
   const slackCount = (Math.min(...loads.map(rateOf)) * 2 * graceMs) / 1000;
   const [failed, released] = [commonCount + ownCount, commonCount + theirCount];
-  if (failed <= chanceFactor * released + slackCount) return undefined;
+  if (failed <= alarmFactor * released + slackCount) return undefined;
   return [`${failed} calls failed`, `${released} calls`];
 }
 
@@ -84,7 +75,7 @@ function lateToServe({ loads, graceMs, ours, theirs }: Match): ReturnType<Rule> 
   const released = outagesOf(theirs);
   for (const [rank, { ms, place }] of outagesOf(ours).entries()) {
     const releasedMs = at(released, rank).ms;
-    if (ms <= chanceFactor * releasedMs + graceMs) continue;
+    if (ms <= alarmFactor * releasedMs + graceMs) continue;
     const load = describeLoad(at(loads, place));
     return [`nothing was served for ${seconds(ms)} of ${load}`, seconds(releasedMs)];
   }
@@ -101,7 +92,7 @@ function lateToCatchUp({ loads, graceMs, ours, theirs }: Match): ReturnType<Rule
     loads.reduce((sum, { bytes }, place) => sum + bytes * at(tallies, place).served.length, 1);
   // A version that has served more during the fault has more to catch up on.
   const share = Math.max(1, bytesOf(ours) / bytesOf(theirs));
-  if (ours.catchUpMs <= chanceFactor * share * theirs.catchUpMs + graceMs) return undefined;
+  if (ours.catchUpMs <= alarmFactor * share * theirs.catchUpMs + graceMs) return undefined;
   return [`up to date after ${seconds(ours.catchUpMs)}`, seconds(theirs.catchUpMs)];
 }
 
@@ -115,19 +106,4 @@ function unreported({ graceMs, ours, theirs: { report } }: Match): ReturnType<Ru
 function notPlaced({ ours, theirs }: Match): ReturnType<Rule> {
   if (ours.hasRested || !theirs.hasRested) return undefined;
   return ["leadership has not come to rest in its place", "it has"];
-}
-
-/** A finding can outlast its cause by a moment, and `member_slow` is judged on all days. */
-function wrongAccusationIn({ sightings, incidents, ordeal }: Course): string | undefined {
-  const wrong = sightings.find(
-    (one) =>
-      one.code !== "member_slow" &&
-      one.seconds > 2 &&
-      accusedBy(one).length > 0 &&
-      ordeal !== undefined &&
-      isIn(one.atMs, [{ fromMs: ordeal.fromMs, toMs: ordeal.toMs + ordeal.catchUpMs }]) &&
-      !isIn(one.atMs, incidents) &&
-      !isExplained(one, ordeal),
-  );
-  return wrong && `at ${seconds(wrong.atMs)}, ${wrong.code}: ${wrong.message}`;
 }

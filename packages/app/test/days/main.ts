@@ -1,110 +1,99 @@
 // The command `npm run days`, which scripts/days.ts bundles and starts.
-import { hash } from "node:crypto";
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { inspect, parseArgs } from "node:util";
-import { isMainThread, parentPort, threadId, Worker, workerData } from "node:worker_threads";
+import { parseArgs } from "node:util";
+import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
+import { asError } from "@quorate/core";
 import { Progress } from "../../../../scripts/progress.ts";
-import {
-  type CheckOptions,
-  checkDay,
-  dayOf,
-  describeVerdict,
-  describeViolations,
-  namedDays,
-  playReleased,
-} from "./check.ts";
-import type { Day } from "./day.ts";
+import * as present from "./build.ts";
+import { calibrateOn, chanceFailureCountMax } from "./calibration.ts";
+import { type Candidate, checkDay, describeCandidate } from "./check.ts";
+import { describeDay } from "./describe.ts";
+import { dayOf, namedDays } from "./keys.ts";
 import { releasedBuild, yardsticks } from "./releases.ts";
-import type { Summary } from "./summary.ts";
-import { subjects } from "./violation.ts";
+import { type Checked, conclude } from "./run.ts";
+import { releasedVersion, versionOf } from "./version.ts";
 
-const subjectNames = [...new Set(Object.values(subjects))];
-
-const usage = `Usage: npm run days -- [DAYS…] [--new N] [--kind KIND] [--only SUBJECT] [--jobs N]
-                        [--tree PATH] [--release VERSION]
+const usage = `Usage: npm run days -- [DAYS…] [--new N] [--kind KIND] [--jobs N]
+                        [--tree PATH] [--release VERSION] [--calibrate]
 
 Plays ordinary and bad days in virtual time, and reports the harm that Quorate does on them.
 
   DAYS               kinds with seeds, such as ordinary:7 or bad:1-100, names of days, or "named"
                      for all that have a name. A seed alone is an ordinary day without reads
-                     and stalls. A single day is described in full
+                     and stalls, and bad:7/3 is the third replay of bad:7. A single day is
+                     described in full. Only ranges and new days go into the sum over all days
   --new N            N days from a random seed on, ordinary and bad ones in turn
   --kind KIND        makes all new days ordinary, or bad
-  --only SUBJECT     counts only the violations of one subject:
-                     ${subjectNames.join(", ")}
   --jobs N           how many threads play (1)
   --tree PATH        judges the source of another checkout, which needs its node_modules
   --release VERSION  judges one of ${yardsticks.join(", ")} in place of the source
+  --calibrate        compares the last release with itself under other seeds, in 20 runs
 
 Named days: ${Object.keys(namedDays).join(", ")}`;
 
-type Key = number | string;
+type Choice = Pick<Checked, "key" | "isSampled">;
 
 /** What a thread is to do. */
-interface Task extends Pick<CheckOptions, "only"> {
+interface Task {
   readonly release: string | undefined;
-  readonly keys: readonly Key[];
-  /** How many of the keys the threads have taken. They share this number. */
+  readonly isCalibration: boolean;
+  readonly choices: readonly Choice[];
+  /** How many of the days the threads have taken. They share this number. */
   readonly takenCount: Int32Array;
-  readonly isDescribed: boolean;
 }
 
 /** What a thread reports of each day. */
 interface Report {
-  readonly key: Key;
   readonly description: readonly string[];
-  readonly violations: readonly string[];
+  /** The verdict for each run. Only a calibration has more than one. */
+  readonly runs: readonly Checked[];
 }
 
-/** Keeps the results of releases in the folder that scripts/days.ts has chosen for this harness. */
-async function playCached(version: string, day: Day): Promise<Summary> {
-  const name = `${version}-${hash("sha1", JSON.stringify(day))}.json`;
-  const path = join(process.env["DAYS_CACHE"] ?? "", name);
-  if (existsSync(path)) return JSON.parse(readFileSync(path, "utf8"));
-  const summary = await playReleased(version, day);
-  const draft = `${path}.${process.pid}.${threadId}`;
-  writeFileSync(draft, JSON.stringify(summary));
-  renameSync(draft, path);
-  return summary;
-}
-
-async function reportOn(key: Key, { only, release, isDescribed }: Task): Promise<Report> {
-  try {
-    const build = release === undefined ? undefined : await releasedBuild(release);
-    const verdict = await checkDay(dayOf(key), { only, build, playReleased: playCached });
-    const description = isDescribed ? await describeVerdict(verdict) : [];
-    return { key, description, violations: describeViolations(verdict.violations) };
-  } catch (error) {
-    return { key, description: [], violations: [`broken: ${inspect(error)}`] };
+async function reportOn(
+  choice: Choice,
+  { release, isCalibration, choices }: Task,
+): Promise<Report> {
+  const day = dayOf(choice.key);
+  if (isCalibration) {
+    const verdicts = await calibrateOn(day);
+    return { description: [], runs: verdicts.map((verdict) => ({ ...choice, ...verdict })) };
   }
+  const judged = release === undefined ? versionOf(present) : releasedVersion(release);
+  const runs = [{ ...choice, ...(await checkDay(day, { judged, isSummed: choice.isSampled })) }];
+  if (choices.length > 1) return { description: [], runs };
+  const build = release === undefined ? present : await releasedBuild(release);
+  const description = await describeDay(build, day).catch((error: unknown) => [
+    asError(error).message,
+  ]);
+  return { description, runs };
 }
 
 async function work(task: Task): Promise<void> {
-  const take = (): Key | undefined => task.keys[Atomics.add(task.takenCount, 0, 1)];
-  for (let key = take(); key !== undefined; key = take()) {
+  const take = (): Choice | undefined => task.choices[Atomics.add(task.takenCount, 0, 1)];
+  for (let choice = take(); choice !== undefined; choice = take()) {
     // oxlint-disable-next-line unicorn/require-post-message-target-origin -- This is no window.
-    parentPort?.postMessage(await reportOn(key, task));
-    // A day takes no turn of the event loop, and weak references hold their targets until the next one.
-    await new Promise((resolve) => setImmediate(resolve));
+    parentPort?.postMessage(await reportOn(choice, task));
   }
 }
 
-function keysOf(word: string): Key[] {
-  if (word === "named") return Object.keys(namedDays);
-  if (Object.hasOwn(namedDays, word)) return [word];
-  const range = /^(ordinary:|bad:)?(\d{1,15})(?:-(\d{1,15}))?$/;
-  const [, kind, first, last = first] = range.exec(word) ?? [];
+function choicesOf(word: string): Choice[] {
+  if (word === "named") return Object.keys(namedDays).flatMap(choicesOf);
+  const [, kind = "", first, last] = /^(ordinary:|bad:)?(\d{1,15})-(\d{1,15})$/.exec(word) ?? [];
   const length = Number(last) - Number(first) + 1;
-  if (!(length > 0)) throw new TypeError(`${word} is no seed, range or name of a day`);
-  const seeds = Array.from({ length }, (_, offset) => Number(first) + offset);
-  return kind === undefined ? seeds : seeds.map((seed) => `${kind}${seed}`);
+  if (length > 0) return sampleOf(length, Number(first), () => kind);
+  dayOf(word);
+  return [{ key: word, isSampled: false }];
 }
 
-function newKeys(count: number, kind: string | undefined): Key[] {
+function newChoices(count: number, kind: string | undefined): Choice[] {
   const first = Math.floor(Math.random() * 2 ** 31);
-  const kindAt = (offset: number): string => kind ?? (offset % 2 === 0 ? "ordinary" : "bad");
-  return Array.from({ length: count }, (_, offset) => `${kindAt(offset)}:${first + offset}`);
+  return sampleOf(count, first, (offset) => `${kind ?? (offset % 2 === 0 ? "ordinary" : "bad")}:`);
+}
+
+function sampleOf(length: number, first: number, prefixAt: (offset: number) => string): Choice[] {
+  return Array.from({ length }, (_, offset) => ({
+    key: `${prefixAt(offset)}${first + offset}`,
+    isSampled: true,
+  }));
 }
 
 function oneOf<Word extends string>(words: readonly Word[], given?: string): Word | undefined {
@@ -120,35 +109,51 @@ function countOf(text: string): number {
 
 /** Throws a `TypeError` if the arguments make no sense. */
 function parseCommandLine(): Task & { readonly jobCount: number } {
-  const text = { type: "string" } as const;
+  const [text, calibrate] = [{ type: "string" }, { type: "boolean" }] as const;
   const { values, positionals } = parseArgs({
     allowPositionals: true,
-    options: { new: text, kind: text, only: text, jobs: text, tree: text, release: text },
+    options: { new: text, kind: text, jobs: text, tree: text, release: text, calibrate },
   });
-  const keys = positionals.flatMap(keysOf);
+  const choices = positionals.flatMap(choicesOf);
   const kind = oneOf(["ordinary", "bad"], values.kind);
-  if (values.new !== undefined) keys.push(...newKeys(countOf(values.new), kind));
+  if (values.new !== undefined) choices.push(...newChoices(countOf(values.new), kind));
   else if (kind !== undefined) throw new TypeError("--kind needs --new");
-  if (keys.length === 0) throw new TypeError("say which days to play");
+  if (choices.length === 0) throw new TypeError("say which days to play");
+  const isCalibration = values.calibrate === true;
+  if (isCalibration && (values.release ?? values.tree) !== undefined) {
+    throw new TypeError("--calibrate always plays the last release");
+  }
   return {
-    keys,
+    choices,
+    isCalibration,
     takenCount: new Int32Array(new SharedArrayBuffer(4)),
-    isDescribed: keys.length === 1,
-    only: oneOf(subjectNames, values.only),
     release: oneOf(yardsticks, values.release),
-    jobCount: Math.min(keys.length, countOf(values.jobs ?? "1")),
+    jobCount: Math.min(choices.length, countOf(values.jobs ?? "1")),
   };
 }
 
-async function campaign({ jobCount, ...task }: ReturnType<typeof parseCommandLine>) {
-  const progress = new Progress("days", task.keys.length);
-  const harmed = new Map<string, Set<Key>>();
-  function onReport({ key, description, violations }: Report): void {
-    for (const line of description) progress.print(line);
-    for (const line of violations) {
-      progress.print(`day ${key}: ${line}`);
-      const name = line.slice(0, line.indexOf(":"));
-      harmed.set(name, (harmed.get(name) ?? new Set()).add(key));
+function wordFor({ isShared, score }: Candidate): string {
+  if (score === undefined) return isShared ? "shared" : "known";
+  return score.isConfirmed ? "harm" : "unconfirmed";
+}
+
+/** Plays the days on threads, and resolves with the checked days of each run. */
+async function playAll(task: Task, jobCount: number): Promise<Checked[][]> {
+  const progress = new Progress("days", task.choices.length);
+  const runs: Checked[][] = [];
+  function onReport(report: Report): void {
+    for (const line of report.description) progress.print(line);
+    for (const [run, checked] of report.runs.entries()) {
+      (runs[run] ??= []).push(checked);
+      const { key, wrongResults, candidates } = checked;
+      for (const { name, detail } of wrongResults) {
+        progress.print(`day ${key}: wrong: ${name}: ${detail}`);
+      }
+      for (const candidate of candidates) {
+        const word = wordFor(candidate);
+        if (task.isCalibration && word !== "harm") continue;
+        progress.print(`day ${key}: ${word}: ${describeCandidate(candidate)}`);
+      }
     }
     progress.advance();
   }
@@ -159,23 +164,41 @@ async function campaign({ jobCount, ...task }: ReturnType<typeof parseCommandLin
   });
   await Promise.all(threads);
   progress.end();
-  for (const [name, keys] of harmed) console.log(`${name} on ${keys.size}: ${[...keys].join(" ")}`);
-  const count = new Set([...harmed.values()].flatMap((keys) => [...keys])).size;
-  console.log(`${count} of ${task.keys.length} days show harm.`);
-  if (count > 0 && !task.isDescribed) console.log("To see one of them: npm run days -- DAY");
-  return count === 0 ? 0 : 1;
+  return runs;
+}
+
+function hasRunPassed(days: readonly Checked[]): boolean {
+  const { lines, failures } = conclude(days);
+  for (const line of [...lines, ...failures]) console.log(line);
+  if (failures.length > 0 && days.length > 1) console.log("To see a day: npm run days -- DAY");
+  return failures.length === 0;
+}
+
+function hasCalibrationPassed(runs: readonly (readonly Checked[])[]): boolean {
+  const conclusions = runs.map((days) => conclude(days));
+  for (const [run, { lines, failures }] of conclusions.entries()) {
+    console.log(`run ${run + 1}: ${[lines[0], ...failures].join(" ")}`);
+  }
+  const failedCount = conclusions.filter(({ failures }) => failures.length > 0).length;
+  console.log(`${runs.length - failedCount} of ${runs.length} runs have passed.`);
+  return failedCount <= chanceFailureCountMax;
 }
 
 async function main(): Promise<number> {
-  let task;
+  let commandLine;
   try {
-    task = parseCommandLine();
+    commandLine = parseCommandLine();
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
     console.error(`${error.message}\n\n${usage}`);
     return 2;
   }
-  return campaign(task);
+  const { jobCount, ...task } = commandLine;
+  // Without this line, a run that is killed could not be repeated.
+  if (task.choices.length > 1) console.log(`The last day is ${task.choices.at(-1)?.key}.`);
+  const runs = await playAll(task, jobCount);
+  const hasPassed = task.isCalibration ? hasCalibrationPassed(runs) : hasRunPassed(runs.flat());
+  return hasPassed ? 0 : 1;
 }
 
 if (isMainThread) process.exitCode = await main();

@@ -15,6 +15,8 @@ export interface Process {
   readonly drive: Drive;
   /** The position of a durable state machine. It outlasts the process. */
   readonly database: { index: number };
+  /** The indexes of the commands that this process has applied, and up to which index it has skipped them. */
+  readonly applied: { readonly indexes: Set<number>; skippedIndex: number };
   readonly links: Links;
   readonly draw: Draw;
 }
@@ -157,7 +159,8 @@ const noResult = new Uint8Array(0);
 type Machine = StateMachine<undefined, undefined>;
 
 /** `machine` as a database, whose only content is the index that it has applied. */
-function durable(machine: Machine, { database }: Process): Machine {
+function durable(machine: Machine, { database, applied }: Process): Machine {
+  applied.skippedIndex = database.index;
   return {
     ...machine,
     apply(entries) {
@@ -168,7 +171,10 @@ function durable(machine: Machine, { database }: Process): Machine {
       kind: "durable",
       appliedIndex: async () => database.index,
       pin: async () => ({ async *chunks() {}, release: () => Promise.resolve() }),
-      restore: async (_, index) => void (database.index = index),
+      async restore(_, index) {
+        database.index = index;
+        applied.skippedIndex = index;
+      },
     },
   };
 }
@@ -177,7 +183,8 @@ function durable(machine: Machine, { database }: Process): Machine {
  * A state machine that only takes time. It has no snapshots, so a restart replays the whole log. The time is
  * spent outside of `wrap`, as by a database that saves its sessions in one transaction with the commands.
  */
-function machineOf(day: Day, { loop, draw }: Process, wrap = (inner: Machine) => inner): Machine {
+function machineOf(day: Day, process: Process, wrap = (inner: Machine) => inner): Machine {
+  const { loop, draw, applied } = process;
   let slowMs = 0;
   const instant = wrap({
     apply(entries) {
@@ -189,6 +196,7 @@ function machineOf(day: Day, { loop, draw }: Process, wrap = (inner: Machine) =>
   return {
     apply(entries) {
       slowMs = 0;
+      for (const { index } of entries) applied.indexes.add(index);
       const results = instant.apply(entries);
       const costMs = jittered(day.callMs + day.commandMs * entries.length, draw);
       if (day.blocks === true) loop.block(costMs);

@@ -1,7 +1,7 @@
 import type { NodeId } from "@quorate/core";
 import type { Finding } from "@quorate/runtime";
 import { Draw } from "../../../sim/src/engine/draw.ts";
-import { type Call, makeCalls, type Stage } from "./callers.ts";
+import { type Call, makeCalls, probe, type Stage } from "./callers.ts";
 import { type Day, graceMsOf, idleWriteMsOf, type Phase } from "./day.ts";
 import { inflict, type Ordeal } from "./faults.ts";
 import { type Election, Group, type Stop } from "./group.ts";
@@ -44,6 +44,10 @@ export interface Course {
   readonly unrests: readonly Unrest[];
   readonly elections: readonly Election[];
   readonly sightings: readonly Sighting[];
+  /** What the members did not serve after the day, in words. */
+  readonly unserved: readonly string[];
+  /** The writes of the day that have succeeded, and that some member had not applied when it served the probe. */
+  readonly unapplied: readonly Call[];
 }
 
 /** How long leadership may take to return to a preferred member, or to be spread over hosts. */
@@ -82,17 +86,33 @@ class Player {
     for (const phase of day.phases) phases.push(await this.#playPhase(phase));
     // A finding or a handover can follow the load that has caused it.
     await time.sleep(3000);
+    const writes = calls.filter(({ isRead, position }) => !isRead && position !== undefined);
     return {
       phases,
       calls,
       incidents: this.#incidents,
       stalls: this.#stalls,
       ordeal: this.#ordeal,
-      stops: group.stops,
       unrests: this.#unrests,
-      elections: group.elections,
-      sightings: this.#sightings,
+      // These lists go on growing during the probe, which is no part of the day.
+      stops: [...group.stops],
+      elections: [...group.elections],
+      sightings: [...this.#sightings],
+      unserved: await probe(this.#stage),
+      unapplied: writes.filter((write) => !this.#isApplied(write)),
     };
+  }
+
+  /** The position of a store's write is a revision, which a later write would get again if this one were lost. */
+  #isApplied({ position = 0 }: Call): boolean {
+    const { day, group } = this.#stage;
+    const members = [...group.running.values()].filter(({ id }) => id <= group.callableCount);
+    return (
+      day.service === "store" ||
+      members.every(
+        ({ applied }) => position <= applied.skippedIndex || applied.indexes.has(position),
+      )
+    );
   }
 
   async #playPhase({ idleMs, loads, incident, fault }: Phase): Promise<Course["phases"][number]> {

@@ -14,6 +14,9 @@ export type Build = typeof present;
  */
 export const yardsticks: readonly string[] = ["0.6.0", "0.7.0", "0.8.0", releaseOf("last").version];
 
+/** The sum over all days is judged against these: the first release that can play every day, and the last. */
+export const sumYardsticks: readonly string[] = yardsticks.slice(2);
+
 /** The releases with which `day` is compared. No release before 0.8.0 has witnesses. */
 export function yardsticksOf(day: Day): readonly string[] {
   if (day.hasWitness === true) return yardsticks.slice(2);

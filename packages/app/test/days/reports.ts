@@ -46,11 +46,17 @@ export function isExplained(sighting: Sighting, ordeal: Ordeal | undefined): boo
   return accusedBy(sighting).every((id) => ordeal.culprits.includes(id));
 }
 
+/** A finding that calls a disk slow reports no narrow link, even if it happens to name the right member. */
+function namesThePart({ code, message }: Sighting, { kind }: Fault): boolean {
+  return code !== "member_slow" || message.includes("slow disk") === (kind === "slow-disk");
+}
+
 /** How `fault` was reported, if at all. A member that stops says why, and that report stands. */
 export function reportOf(fault: Fault, ordeal: Ordeal, course: Course): Report | undefined {
   if (course.stops.length > 0) return { code: "replica_failed", seconds: fault.forMs / 1000 };
   const reports = course.sightings
     .filter((one) => telling[fault.kind].includes(one.code) && isExplained(one, ordeal))
+    .filter((one) => namesThePart(one, fault))
     .filter(({ atMs }) => atMs <= ordeal.toMs + ordeal.catchUpMs)
     .map(({ code, seconds }) => {
       const untoldSeconds = code === "overloaded" ? overloadWarnedAfterSeconds - 1 : 0;

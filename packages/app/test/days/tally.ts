@@ -1,6 +1,6 @@
 import { at } from "@quorate/core";
 import type { Call } from "./callers.ts";
-import type { Day, Load } from "./day.ts";
+import { type Day, idleWriteMsOf, type Load } from "./day.ts";
 import type { Course, Span } from "./play.ts";
 
 /** What became of the calls of one load. Only `exemptCount` and `outageMs` count those that are exempt. */
@@ -20,10 +20,17 @@ export interface Tally {
   readonly outageMs: number;
   /** Whether a call has met the stall of a disk. The times are then a matter of chance. */
   readonly hasMetStall: boolean;
+  /** Whether a change of the leader explains all failures of the calls, or else their delay. */
+  readonly hasMetHandover: boolean;
 }
 
 /** The tallies of a day, by phase and load. */
 export type Tallies = readonly (readonly Tally[])[];
+
+/** The tally of one load. */
+export function tallyAt(tallies: Tallies, load: { phase: number; place: number }): Tally {
+  return at(at(tallies, load.phase), load.place);
+}
 
 /** Whether any part of `call` lies in one of `spans`. */
 export function meets({ beganMs, endedMs }: Call, spans: readonly Span[]): boolean {
@@ -46,12 +53,12 @@ export function talliesOf(day: Day, course: Course): Tallies {
   return day.phases.map(({ loads }, offset) =>
     loads.map((load, place) => {
       const calls = at(at(course.phases, offset).loads, place);
-      return tallyOf(calls, exemptionsOf(day, load, course), course.stalls);
+      return tallyOf(day, course, calls, exemptionsOf(day, load, course));
     }),
   );
 }
 
-function tallyOf(calls: readonly Call[], exempt: readonly Span[], stalls: readonly Span[]): Tally {
+function tallyOf(day: Day, course: Course, calls: readonly Call[], exempt: readonly Span[]): Tally {
   const judged = calls.filter((call) => !meets(call, exempt));
   const failures: Record<string, number> = {};
   const served: number[] = [];
@@ -72,8 +79,21 @@ function tallyOf(calls: readonly Call[], exempt: readonly Span[], stalls: readon
   const firstMs = Math.max(0, ...first.map(({ beganMs, endedMs }) => endedMs - beganMs));
   const meanMs = sumMs / Math.max(1, served.length);
   const times = { meanMs, longestMs, firstMs, outageMs: outageMsOf(calls) };
-  const hasMetStall = calls.some((call) => meets(call, stalls));
-  return { exemptCount, failures, served, failed, ...times, hasMetStall };
+  const hasMetStall = calls.some((call) => meets(call, course.stalls));
+  const handovers = handoversOf(day, course, calls[0]?.beganMs ?? 0);
+  const hasMetHandover =
+    failed.length > 0
+      ? judged.every((call) => call.failure === undefined || meets(call, handovers))
+      : judged.some((call) => meets(call, handovers));
+  return { exemptCount, failures, served, failed, ...times, hasMetStall, hasMetHandover };
+}
+
+/** The time around each change of the leader from `fromMs` on that no incident has caused. */
+function handoversOf(day: Day, { elections, incidents }: Course, fromMs: number): readonly Span[] {
+  const marginMs = 2000 + 4 * idleWriteMsOf(day);
+  return elections
+    .filter(({ atMs }) => !isIn(atMs, incidents) && atMs >= fromMs)
+    .map(({ atMs }) => ({ fromMs: atMs - marginMs, toMs: atMs + marginMs }));
 }
 
 function outageMsOf(calls: readonly Call[]): number {

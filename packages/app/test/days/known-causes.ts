@@ -1,0 +1,280 @@
+// The confirmed causes for which a day is worse than in a release. `docs/internals/ordinary-days.md` says how
+// to add one.
+import { type Day, idleWriteMsOf, type Load, type Phase } from "./day.ts";
+import { waitMsOf } from "./draw.ts";
+import {
+  bytesOf,
+  hasSlowCommands,
+  type KnownCause,
+  ofFault,
+  ofLoad,
+  ofTallies,
+  writesResume,
+} from "./suspect.ts";
+
+/** How many new days the frequencies were measured with. */
+const among = 300;
+
+/** The most bytes that one burst of `phase` has. */
+function burstBytesOf(phase: Phase | undefined): number {
+  const loads = phase?.loads ?? [];
+  return Math.max(0, ...loads.map((load) => (load.kind === "burst" ? load.count * load.bytes : 0)));
+}
+
+/** About how many bytes of `phase` are in flight at once if nothing holds them back. */
+function peakBytesOf(day: Day, { loads }: Phase): number {
+  const countOf = (load: Load): number => {
+    if (load.kind === "burst") return load.count;
+    if (load.kind === "loop") return load.callerCount;
+    return Math.min(load.count, (load.perSecond * 2 * waitMsOf(day)) / 1000);
+  };
+  return loads.reduce((sum, load) => sum + countOf(load) * load.bytes, 0);
+}
+
+/** The second tier plays the day of each cause, and fails unless it still raises an alarm that meets the cause. */
+export const knownCauses: readonly KnownCause[] = [
+  {
+    name: "first-burst",
+    cause:
+      "A leader lets in one mebibyte until it has measured the capacity, so the first megabytes take several " +
+      "round trips, and a part is refused if the timeout is short. We accept that price of admission.",
+    since: "0.7.0",
+    day: "6493",
+    frequency: { count: 0, among },
+    explains: ofLoad(({ day, phase, earlier, load, codes, failedShare, factor }) => {
+      const restart = earlier.findLastIndex(
+        ({ incident }) =>
+          incident?.at === "leader" || incident?.kind === "kill" || incident?.kind === "close",
+      );
+      const measuredBytes = Math.max(
+        0,
+        ...earlier.slice(restart + 1).map((one) => peakBytesOf(day, one)),
+      );
+      const isFirst = peakBytesOf(day, phase) > Math.max(2 ** 19, 2 * measuredBytes);
+      const isBounded = ["", "busy"].includes(codes) && failedShare <= 1 / 3 && factor <= 5;
+      return load.isRead !== true && isFirst && isBounded;
+    }),
+  },
+  {
+    name: "first-offer",
+    cause:
+      "A new leader holds back more than 64 KiB until the witness has offered its free space, so a burst " +
+      "right after the founding takes 0.2 s longer.",
+    since: "0.9.0",
+    day: "bad:102616243",
+    frequency: { count: 0, among },
+    explains: ofLoad(
+      ({ day, phase, earlier, codes, delayMs }) =>
+        day.hasWitness === true &&
+        earlier.length === 0 &&
+        phase.idleMs <= 300 &&
+        bytesOf(phase) > 2 ** 16 &&
+        codes === "" &&
+        delayMs <= 500,
+    ),
+  },
+  {
+    name: "first-apply",
+    cause:
+      "The first call of apply has one command, so the commands beside that one wait for a second call. " +
+      "They miss a timeout of three write times.",
+    since: "0.8.0",
+    day: "6040",
+    frequency: { count: 0, among },
+    explains: ofLoad(
+      ({ day, earlier, load, ours }) =>
+        earlier.length === 0 &&
+        day.callMs > 0 &&
+        load.timeoutMs <= 4 * idleWriteMsOf(day) + 10 &&
+        ours.failed.length > 0 &&
+        ours.failed.every((ordinal) => ordinal < 4),
+    ),
+  },
+  {
+    name: "behind-slow-commands",
+    cause:
+      "Commands that have waited for a slow command can share a call of apply with the next slow one, and " +
+      "so wait for two of them.",
+    since: "0.8.0",
+    day: "247576960",
+    frequency: { count: 0, among },
+    explains: ofLoad(
+      ({ day, phase, codes, delayMs }) =>
+        hasSlowCommands(phase) && codes === "" && delayMs <= 1.2 * (day.slowMs ?? 0),
+    ),
+  },
+  {
+    name: "after-slow-commands",
+    cause:
+      "After slow commands, a leader lets in few commands until a call of apply has been quick again. " +
+      "Meanwhile it refuses those with a timeout of a few write times.",
+    since: "0.7.0",
+    day: "ordinary:9000008",
+    frequency: { count: 0, among },
+    explains: ofLoad(
+      ({ day, earlier, load, codes, failedShare }) =>
+        hasSlowCommands(earlier.at(-1)) &&
+        load.timeoutMs < (day.slowMs ?? 0) &&
+        codes === "busy" &&
+        failedShare <= 0.1,
+    ),
+  },
+  {
+    name: "behind-large-commands",
+    cause:
+      "After a burst has been committed, its large commands can still fill a narrow link. The next calls " +
+      "at a follower wait behind them, and miss a short timeout.",
+    since: "0.8.0",
+    day: "247576449",
+    frequency: { count: 0, among },
+    explains: ofLoad(({ day, phase, earlier, load, ours, codes }) => {
+      const linkMs = burstBytesOf(earlier.at(-1)) / (125 * day.linkMbitPerSecond);
+      const latestMs =
+        (1000 * Math.max(...ours.failed)) / ("perSecond" in load ? load.perSecond : 0);
+      return (
+        day.memberCount > 1 &&
+        load.at !== "leader" &&
+        codes === "deadline_exceeded" &&
+        phase.idleMs + load.timeoutMs + latestMs <= linkMs
+      );
+    }),
+  },
+  {
+    name: "behind-a-new-segment",
+    cause:
+      "While the log fills its next file, an append can wait 40 ms for the disk. Calls with a timeout of " +
+      "that order then time out.",
+    since: "0.7.0",
+    day: "1858744631",
+    frequency: { count: 1, among },
+    explains: ofLoad(
+      ({ day, phase, earlier, load, codes, failedShare }) =>
+        bytesOf(...earlier, phase) > 2 ** 19 &&
+        load.timeoutMs <= 2 * idleWriteMsOf(day) + 2 * 40 &&
+        codes === "deadline_exceeded" &&
+        failedShare <= 0.1,
+    ),
+  },
+  {
+    name: "reads-behind-apply",
+    cause:
+      "A burst of costly commands is applied in longer calls than in 0.7.0, and a read waits for the call " +
+      "that is under way.",
+    since: "0.8.0",
+    day: "bad:811000023",
+    frequency: { count: 1, among },
+    explains: ofLoad(({ day, phase, load, codes, delayMs }) => {
+      const counts = phase.loads.map((one) => {
+        if (one.isRead === true || one.kind === "steady") return 0;
+        return one.kind === "loop" ? one.callerCount : one.count;
+      });
+      const workMs = day.service === "store" ? 0 : Math.max(...counts) * day.commandMs;
+      const waitMs = codes === "" ? delayMs : load.timeoutMs;
+      return load.isRead === true && workMs >= 200 && waitMs <= Math.min(workMs, 1500);
+    }),
+  },
+  {
+    name: "late-handover",
+    cause:
+      "The first slow syncs count as stalls, so a leader whose disk has become slow hands over after 16 s, " +
+      "and not after 11 s.",
+    since: "0.9.0",
+    day: "bad:102616305",
+    frequency: { count: 0, among },
+    explains: ofFault(
+      (fault, suspect) =>
+        fault.kind === "slow-disk" &&
+        fault.at === "leader" &&
+        suspect.alarm.name === "harmed-by-handover" &&
+        ofTallies(
+          suspect,
+          (ours, theirs) => ours.failed.length === 0 && ours.meanMs <= 3 * theirs.meanMs,
+        ),
+    ),
+  },
+  {
+    name: "returned-at-a-handover",
+    cause:
+      "Over a narrow link, a former leader sends commands back so late that later ones have gone to its " +
+      "successor. To keep their order, those few fail.",
+    since: "0.8.0",
+    day: "bad:102616359",
+    frequency: { count: 0, among },
+    explains: ofFault(
+      (fault, suspect) =>
+        fault.kind === "narrow" &&
+        suspect.alarm.name === "harmed-by-handover" &&
+        ofTallies(
+          suspect,
+          ({ failures, failed }) => failures["unavailable"] === failed.length && failed.length <= 5,
+        ),
+    ),
+  },
+  {
+    name: "narrow-host-link",
+    cause:
+      "On hosts, a load excuses a slow link for as long as that load lasts. So a leader stays behind one narrow " +
+      "link, where 0.7.0 hands over to the third host, and calls across that link go on failing.",
+    since: "0.8.0",
+    day: "bad:920511395",
+    frequency: { count: 1, among },
+    explains: ofFault(
+      (fault, suspect) =>
+        suspect.day.service === "hosts" &&
+        fault.kind === "narrow" &&
+        fault.peer !== "all" &&
+        ["more-calls-failed", "late-to-serve"].includes(suspect.alarm.name) &&
+        writesResume(fault, suspect),
+    ),
+  },
+  {
+    name: "narrow-member-warns",
+    cause:
+      "A member whose links are all narrow queues the large commands of its callers for so long that it warns " +
+      "of an overload, although they succeed. In 0.8.0, that queue usually drains before the warning is due.",
+    since: "0.9.0",
+    day: "bad:102616403",
+    frequency: { count: 0, among },
+    explains: ofFault(
+      (fault, { alarm }) =>
+        fault.kind === "narrow" &&
+        fault.peer === "all" &&
+        alarm.name === "overload-warned" &&
+        alarm.detail.includes("the bottleneck is the network"),
+    ),
+  },
+  {
+    name: "disk-at-the-threshold",
+    cause:
+      "A disk whose syncs take only 50 ms longer than the others is not reported, if the processes are " +
+      "throttled for as long.",
+    since: "0.8.0",
+    day: "bad:158678170",
+    frequency: { count: 0, among },
+    explains: ofFault(
+      (fault, { day, alarm }) =>
+        fault.kind === "slow-disk" &&
+        fault.syncMs - day.syncMs <= 100 - (day.quotaMs ?? 100) + 20 &&
+        alarm.name === "fault-unreported",
+    ),
+  },
+  {
+    name: "sole-full-disk",
+    cause:
+      "A sole member on a full disk frees less space from its own files than 0.7.0 does, so it refuses or " +
+      "delays more writes.",
+    since: "0.8.0",
+    day: "bad:740457236",
+    frequency: { count: 0, among },
+    explains: ofFault(
+      (fault, suspect) =>
+        fault.kind === "full-disk" &&
+        suspect.day.memberCount === 1 &&
+        ["call-failed", "much-slower", "more-calls-failed", "late-to-serve"].includes(
+          suspect.alarm.name,
+        ) &&
+        !suspect.alarm.detail.includes(" reads ") &&
+        writesResume(fault, suspect),
+    ),
+  },
+];
