@@ -7,7 +7,6 @@ import type { Day, Defect } from "./day.ts";
 import { dayOf } from "./keys.ts";
 import { play } from "./play.ts";
 import { type Build, releasedBuild, sumYardsticks, yardsticks } from "./releases.ts";
-import { replayOf } from "./replays.ts";
 import { conclude } from "./run.ts";
 import { summaryOf } from "./summary.ts";
 import { releasedVersion, versionOf } from "./version.ts";
@@ -81,14 +80,16 @@ interface Result {
 
 type Around = (call: () => Promise<Result>, clock: Clock) => Promise<Result>;
 
-/** `build` with a planted fault: each `propose` of a replica goes through `around`. */
-function withProposals(build: Build, around: Around): Build {
+/** `build` with a planted fault: the writes of a replica go through `around`, and its reads through `aroundReads`. */
+function withFault(build: Build, around: Around, aroundReads: Around = (call) => call()): Build {
   return {
     ...build,
     async openReplica(options: Parameters<Build["openReplica"]>[0]) {
       const replica = await build.openReplica(options);
       const propose = replica.propose.bind(replica);
+      const read = replica.read.bind(replica);
       return Object.assign(replica, {
+        read: (...args: Parameters<typeof read>) => aroundReads(() => read(...args), options.clock),
         propose: (...args: Parameters<typeof propose>) =>
           around(() => propose(...args), options.clock),
       });
@@ -96,24 +97,27 @@ function withProposals(build: Build, around: Around): Build {
   } as Build;
 }
 
-test("the sum finds writes that take 30 % longer, which no single day confirms", async () => {
+test("the sum finds calls that take 30 % longer, which no single day confirms", async () => {
   const name = at(sumYardsticks, 0);
-  const delayed = withProposals(await releasedBuild(name), async (call, clock) => {
+  const delay: Around = async (call, clock) => {
     const beganMs = clock.now();
     const result = await call();
     await new Promise<void>((resolve) => clock.setTimer(0.3 * (clock.now() - beganMs), resolve));
     return result;
-  });
-  const isPlain = ({ service, memberCount }: Day) => service === "replica" && memberCount === 1;
-  const keys = Array.from({ length: 120 }, (_, seed) => `ordinary:${seed}`);
-  // The release gets other seeds, or the delay would be the only difference.
-  const releases = { [name]: (day: Day) => releasedVersion(name)(replayOf(day, 100)) };
+  };
+  const delayed = withFault(await releasedBuild(name), delay, delay);
+  const isPlain = ({ service, memberCount }: Day) => service === "replica" && memberCount === 3;
+  const keys = Array.from({ length: 100 }, (_, seed) => `ordinary:${seed}`);
+  const releases = { [name]: releasedVersion(name) };
   const days = [];
   for (const key of keys.filter((each) => isPlain(dayOf(each)))) {
     const options = { judged: versionOf(delayed), releases, isSummed: true };
     days.push({ ...(await checkDay(dayOf(key), options)), key, isSampled: true });
   }
-  expect(conclude(days).failures).toEqual([expect.stringMatching(/^The sum .* time of writes/)]);
+  expect(conclude(days).failures).toEqual([
+    expect.stringMatching(/^The sum .* time of writes/),
+    expect.stringMatching(/^The sum .* time of reads/),
+  ]);
 });
 
 test("a write that has succeeded, and that no member has applied, is lost", async () => {
@@ -126,7 +130,7 @@ test("a write that has succeeded, and that no member has applied, is lost", asyn
   const day = { ...dayOf("short-timeouts-at-a-database"), phases };
   let index = 0;
   // The empty entry of the restarted leader takes the index that is promised here.
-  const lying = withProposals(await releasedBuild("0.8.0"), async (call, clock) => {
+  const lying = withFault(await releasedBuild("0.8.0"), async (call, clock) => {
     if (index > 0 && clock.now() < 9000) return { index: index + 1 };
     const result = await call();
     ({ index } = result);
@@ -139,7 +143,7 @@ test("a write that has succeeded, and that no member has applied, is lost", asyn
 
 test("a group that takes no write from some time on has a wrong result", async () => {
   const day = dayOf("short-timeouts-at-a-database");
-  const refusing = withProposals(await releasedBuild("0.8.0"), (call, clock) =>
+  const refusing = withFault(await releasedBuild("0.8.0"), (call, clock) =>
     clock.now() < 5000 ? call() : Promise.reject(new RaftError("busy", "the queue is stuck")),
   );
   expect((await versionOf(refusing)(day)).wrongResults).toEqual([
