@@ -84,6 +84,7 @@ export const knownCauses: readonly KnownCause[] = [
     explains: ofLoad(
       ({ day, earlier, load, ours }) =>
         earlier.length === 0 &&
+        day.service !== "store" &&
         day.callMs > 0 &&
         load.timeoutMs <= 4 * idleWriteMsOf(day) + 10 &&
         ours.failed.length > 0 &&
