@@ -4,7 +4,7 @@ import { type Day, describeFault, describeGroup, describeIncident, describeLoad 
 import { type Course, play } from "./play.ts";
 import { type Build, yardsticksOf } from "./releases.ts";
 import { describeRecovery, type Summary, summaryOf } from "./summary.ts";
-import { describeTally, exemptionsOf, meets } from "./tally.ts";
+import { describeTally, exemptionsOf, meets, tallyAt } from "./tally.ts";
 import { releasedVersion } from "./version.ts";
 
 /** How many failed calls of one load a report lists. */
@@ -31,7 +31,9 @@ export async function describeDay(build: Build, day: Day): Promise<string[]> {
     for (const [place, load] of loads.entries()) {
       lines.push(`  ${describeLoad(load)}`);
       for (const [name, { tallies }] of columns) {
-        lines.push(`    ${name.padEnd(7)}${describeTally(at(at(tallies, offset), place))}`);
+        lines.push(
+          `    ${name.padEnd(7)}${describeTally(tallyAt(tallies, { phase: offset, place }))}`,
+        );
       }
       const failed = at(played.loads, place).filter(
         (call) => call.failure !== undefined && !meets(call, exemptionsOf(day, load, course)),

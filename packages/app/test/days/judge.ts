@@ -58,7 +58,7 @@ export function isFlawless(day: Day, ours: Summary): boolean {
   if (ownAlarms.length > 0 || overloadWarnings.length > 0 || recovery !== undefined) return false;
   return day.phases.every((phase, offset) =>
     phase.loads.every((load, place) => {
-      const tally = at(at(tallies, offset), place);
+      const tally = tallyAt(tallies, { phase: offset, place });
       return !hasFailures(tally) && !isSlower({ day, phase }, load, tally, leastMsOf(day, load));
     }),
   );

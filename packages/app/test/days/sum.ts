@@ -2,7 +2,7 @@
 import { at } from "@quorate/core";
 import type { Day, Load } from "./day.ts";
 import type { Summary } from "./summary.ts";
-import type { Tally } from "./tally.ts";
+import { type Tally, tallyAt } from "./tally.ts";
 
 /** The values of a figure on one day, for the day or for each of its loads. More is worse. */
 type Figure = (day: Day, summary: Summary) => readonly (number | undefined)[];
@@ -10,7 +10,7 @@ type Figure = (day: Day, summary: Summary) => readonly (number | undefined)[];
 function ofLoads(valueOf: (load: Load, tally: Tally) => number | undefined): Figure {
   return ({ phases }, { tallies }) =>
     phases.flatMap(({ loads }, offset) =>
-      loads.map((load, place) => valueOf(load, at(at(tallies, offset), place))),
+      loads.map((load, place) => valueOf(load, tallyAt(tallies, { phase: offset, place }))),
     );
 }
 

@@ -3,7 +3,7 @@ import { seconds, type WrongResult } from "./alarm.ts";
 import type { Call } from "./callers.ts";
 import { type Day, describeLoad } from "./day.ts";
 import type { Course } from "./play.ts";
-import { describeTally, hasFailures, meets, type Tallies } from "./tally.ts";
+import { describeTally, hasFailures, meets, type Tallies, tallyAt } from "./tally.ts";
 
 /** The wrong results of `course`. Of each kind, the first one is enough. */
 export function wrongResultsOf(day: Day, course: Course, tallies: Tallies): WrongResult[] {
@@ -81,7 +81,7 @@ function notApplied({ unapplied: [write] }: Course): WrongResult | undefined {
 function missedDemand({ phases }: Day, tallies: Tallies): WrongResult | undefined {
   for (const [offset, { loads }] of phases.entries()) {
     for (const [place, load] of loads.entries()) {
-      const tally = at(at(tallies, offset), place);
+      const tally = tallyAt(tallies, { phase: offset, place });
       if (load.mustSucceed !== true || !hasFailures(tally)) continue;
       const detail = `phase ${offset + 1}, ${describeLoad(load)}: ${describeTally(tally)}`;
       return { name: "demand-missed", detail };
