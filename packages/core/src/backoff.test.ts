@@ -187,6 +187,17 @@ test("a leader that was slow to be elected checks its quorum after the configure
   expect(node.role).toBe("follower");
 });
 
+test("a leader that steps down before it has committed waits only the configured timeout, in its own term", () => {
+  const node = candidate(20);
+  node.step(vote(2, 1));
+  node.step(vote(3, 1));
+  pass(node, timeout + 1);
+  expect(node.role).toBe("follower");
+  expectTimeoutFrom(node, timeout);
+  node.campaign();
+  expectTimeoutFrom(node, 60);
+});
+
 test.each([
   ["keeps", 0, 27],
   ["gives up", 1, timeout],

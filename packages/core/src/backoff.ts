@@ -5,7 +5,8 @@
 //
 // A node learns that its disk has recovered only from the next sync. If all nodes waited after a failed
 // election, there would be none for long. So the best of the rivals in an election goes first: it waits only
-// the configured timeout, and the longer timeouts of the others leave it the time to win.
+// the configured timeout, and the longer timeouts of the others leave it the time to win. So does a leader
+// that steps down before it has committed, since the election of its term is over.
 //
 // Only the timer for campaigns grows. The wait for a silent leader, loyalty, leases and the quorum check go
 // by `options.electionTimeoutTicks`.
@@ -28,6 +29,7 @@ export const noBackoff: Backoff = {
   endedTerms: undefined,
   refusals: new Map(),
   rank: { term: none, isFirst: false, firstCount: 0 },
+  wonTerm: none,
 };
 
 /**
@@ -63,7 +65,9 @@ export function tickBackoff(state: RaftState): void {
     // A new leader may be deposed at once, by a candidate whose later term was still being synced. If the
     // nodes had forgotten by then how slow votes are, the same would happen to the next leader.
     if (backoff === noBackoff || !hasCommittedInTerm(state)) return;
-    state.backoff = backoff.rank === undefined ? { ...noBackoff, rank: undefined } : noBackoff;
+    const rank = backoff.rank && noBackoff.rank;
+    const isOld = backoff.wonTerm === undefined;
+    state.backoff = isOld ? { ...noBackoff, rank, wonTerm: undefined } : noBackoff;
     return;
   }
   const before = leastTimeoutOf(state);
@@ -113,6 +117,12 @@ export function noteCandidate(state: RaftState, isAhead: boolean): void {
   if (leastTimeoutOf(state) !== before) drawElectionTimeout(state);
 }
 
+/** This node has won the election of its term. */
+export function noteWon(state: RaftState): void {
+  const { backoff, term } = state;
+  if (backoff?.wonTerm !== undefined) state.backoff = { ...backoff, wonTerm: term };
+}
+
 /** Looks at a real vote, or at a request for one, for signs that the sender's disk is slow. */
 export function noteVote(state: RaftState, message: RequestVote | RequestVoteResponse): void {
   const { backoff } = state;
@@ -148,8 +158,9 @@ function leastTimeoutOf(state: RaftState): Ticks {
   return goesFirst(state) ? state.options.electionTimeoutTicks : slowTimeoutOf(state);
 }
 
-/** Whether this node is the best of the rivals in its term, and so does not use the longer timeout. */
+/** Whether this node has won its term, or is the best of its rivals, and so does not use the longer timeout. */
 function goesFirst({ backoff, term }: RaftState): boolean {
+  if (term !== none && backoff?.wonTerm === term) return true;
   return backoff?.rank?.isFirst === true && backoff.rank.term === term;
 }
 

@@ -153,6 +153,7 @@ const temporal: Record<string, Change> = {
   syncTicks: (state) => (state.backoff = { ...noBackoff, syncTicks: 1 }),
   endedTerms: (state) => (state.backoff = { ...noBackoff, endedTerms: { first: 1, last: 1 } }),
   refusals: (state) => (state.backoff = { ...noBackoff, refusals: new Map([[2, 1]]) }),
+  wonTerm: (state) => (state.backoff = { ...noBackoff, wonTerm: 1 }),
   rank: (state) =>
     (state.backoff = { ...noBackoff, rank: { term: 1, isFirst: true, firstCount: 1 } }),
   heartbeatElapsedTicks: (state) => (state.heartbeatElapsedTicks += 1),

@@ -303,11 +303,11 @@ function timeText(state: RaftState, name: Namer): string {
 
 function backoffText({ backoff }: RaftState, name: Namer): string {
   if (backoff === undefined) return "";
-  const { forVotesTicks, forSyncTicks, syncTicks, endedTerms, refusals, rank } = backoff;
+  const { forVotesTicks, forSyncTicks, syncTicks, endedTerms, refusals, rank, wonTerm } = backoff;
   const ended = `${endedTerms?.first ?? none}-${endedTerms?.last ?? none}`;
   const ticks = `${forVotesTicks}/${forSyncTicks}/${syncTicks}`;
   const ranked = rank === undefined ? "" : `${rank.term}-${rank.isFirst}-${rank.firstCount}`;
-  return `${ticks}/${ended}/${ranked}/${byName(refusals, name, (term) => `:${term}`)}`;
+  return `${ticks}/${ended}/${ranked}/${wonTerm ?? ""}/${byName(refusals, name, (term) => `:${term}`)}`;
 }
 
 /**

@@ -1,5 +1,5 @@
 import { assert } from "./assert.ts";
-import { drawElectionTimeout } from "./backoff.ts";
+import { drawElectionTimeout, noteWon } from "./backoff.ts";
 import { newEntry } from "./entry.ts";
 import { type NodeId, none, type Term, termMax } from "./ids.ts";
 import { newPeer, type Peer, type RaftState, type Role, type StepDownReason } from "./state.ts";
@@ -50,6 +50,7 @@ export function becomeCandidate(state: RaftState): void {
 /** Becomes leader of the current term, and appends the empty entry that will show what is committed (§8). */
 export function becomeLeader(state: RaftState): void {
   assert(state.role.kind === "candidate", "only a candidate wins an election");
+  noteWon(state);
   const { log } = state;
   const peers = new Map<NodeId, Peer>();
   for (const id of state.peers) peers.set(id, newPeer(log.lastIndex + 1, false));

@@ -159,6 +159,11 @@ export interface Backoff {
    * replays as it was recorded.
    */
   readonly rank: Rank | undefined;
+  /**
+   * The last term that this node has won, or `none`. Undefined in a node that continues from an image of
+   * 0.9.0 or older, for the same reason.
+   */
+  readonly wonTerm: Term | undefined;
 }
 
 /** How a node compares with the candidates that have asked for its vote. It is never changed. @internal */

@@ -24,7 +24,7 @@ export interface FlightFile {
 /** The first bytes of a file: "QFLIGHT" and a line feed. */
 const magic = Uint8Array.of(0x51, 0x46, 0x4c, 0x49, 0x47, 0x48, 0x54, 0x0a);
 /** The version of the format, which follows as one byte. Each version only adds to the one before. */
-const version = 3;
+const version = 4;
 const headBytes = magic.length + 1;
 
 /**

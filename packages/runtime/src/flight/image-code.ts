@@ -36,6 +36,8 @@ const doubtFlag = 16;
 const backoffFlag = 32;
 /** Added as well if the backoff has a rank, as it does in every record from version 3 on. */
 const rankFlag = 64;
+/** Added as well if the backoff has a `wonTerm`, as it does in every record from version 4 on. */
+const wonFlag = 128;
 
 /**
  * Writes all of `image`, starting with the index from which its log is described; only the lengths of
@@ -69,11 +71,12 @@ type OptionalParts = Pick<NodeImage, "stepDownReason" | "doubt" | "backoff">;
 
 function writeOptionalParts(stream: FlightWriter, parts: OptionalParts): void {
   const { stepDownReason, doubt, backoff } = parts;
-  const rank = backoff?.rank;
+  const { rank, wonTerm } = backoff ?? {};
   const flags =
     (doubt === undefined ? 0 : doubtFlag) +
     (backoff === undefined ? 0 : backoffFlag) +
-    (rank === undefined ? 0 : rankFlag);
+    (rank === undefined ? 0 : rankFlag) +
+    (wonTerm === undefined ? 0 : wonFlag);
   stream.number(reasons.indexOf(stepDownReason) + flags);
   if (doubt !== undefined) {
     writeId(stream, doubt.last);
@@ -96,6 +99,7 @@ function writeOptionalParts(stream: FlightWriter, parts: OptionalParts): void {
     stream.flag(rank.isFirst);
     stream.number(rank.firstCount);
   }
+  if (wonTerm !== undefined) stream.number(wonTerm);
 }
 
 function readOptionalParts(stream: FlightReader): OptionalParts {
@@ -103,7 +107,7 @@ function readOptionalParts(stream: FlightReader): OptionalParts {
   return {
     stepDownReason: reasons[number % doubtFlag],
     doubt: number % backoffFlag >= doubtFlag ? readDoubt(stream) : undefined,
-    backoff: number >= backoffFlag ? readBackoff(stream, number >= rankFlag) : undefined,
+    backoff: number >= backoffFlag ? readBackoff(stream, number) : undefined,
   };
 }
 
@@ -113,7 +117,7 @@ function readDoubt(stream: FlightReader): NodeImage["doubt"] {
   return { last, otherLogs };
 }
 
-function readBackoff(stream: FlightReader, hasRank: boolean): NodeImage["backoff"] {
+function readBackoff(stream: FlightReader, flags: number): NodeImage["backoff"] {
   const [forVotesTicks, forSyncTicks, syncTicks] = [
     stream.number(),
     stream.number(),
@@ -122,10 +126,12 @@ function readBackoff(stream: FlightReader, hasRank: boolean): NodeImage["backoff
   const [first, last] = [stream.number(), stream.number()];
   const endedTerms = first === none ? undefined : { first, last };
   const refusals = readMap(stream);
-  const rank = hasRank
-    ? { term: stream.number(), isFirst: stream.flag(), firstCount: stream.number() }
-    : undefined;
-  return { forVotesTicks, forSyncTicks, syncTicks, endedTerms, refusals, rank };
+  const rank =
+    flags >= rankFlag
+      ? { term: stream.number(), isFirst: stream.flag(), firstCount: stream.number() }
+      : undefined;
+  const wonTerm = flags >= wonFlag ? stream.number() : undefined;
+  return { forVotesTicks, forSyncTicks, syncTicks, endedTerms, refusals, rank, wonTerm };
 }
 
 /** The numeric fields, in the order in which they are written. */
