@@ -27,6 +27,7 @@ const mended: readonly (readonly [string, number | string])[] = [
   ["a witness that returns skips the leader's bad sector", "bad:811000016"],
   ["a member that was away catches up in a few slow calls of apply", "bad:97"],
   ["a member whose disk fills under a sparse segment soon takes writes again", "bad:71"],
+  ["a leader whose every sync has become slow hands over in time", "bad:102616305"],
   ["a steady load does not wait long behind a burst at another member", 1740],
   ["a slope from two commands does not hold back hundreds", 1805],
   ["a small command that meets a stall says nothing about a larger one", 3133],

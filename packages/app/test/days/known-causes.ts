@@ -175,25 +175,6 @@ export const knownCauses: readonly KnownCause[] = [
     }),
   },
   {
-    name: "late-handover",
-    cause:
-      "The first slow syncs count as stalls, so a leader whose disk has become slow hands over after 16 s, " +
-      "and not after 11 s.",
-    since: "0.9.0",
-    day: "bad:102616305",
-    frequency: { count: 0, among },
-    explains: ofFault(
-      (fault, suspect) =>
-        fault.kind === "slow-disk" &&
-        fault.at === "leader" &&
-        suspect.alarm.name === "harmed-by-handover" &&
-        ofTallies(
-          suspect,
-          (ours, theirs) => ours.failed.length === 0 && ours.meanMs <= 3 * theirs.meanMs,
-        ),
-    ),
-  },
-  {
     name: "returned-at-a-handover",
     cause:
       "Over a narrow link, a former leader sends commands back so late that later ones have gone to its " +

@@ -41,6 +41,13 @@ test("a stall weighs as much as it lasts, although it is only one measurement", 
 
 const stalling = [...Array.from({ length: 48 }, () => 2), 900, 300];
 
+test("slowness that begins late in a period counts from that period on", () => {
+  const late = [...Array.from({ length: 49 }, () => 2), 3000];
+  const figure = gaugeOf([[2], late, [3000], [3000]]).partFigure(4 * periodMs);
+  expect(figure.lowMs).toBeGreaterThan(50);
+  expect(figure.steadyMs).toBeUndefined();
+});
+
 test.each([
   ["steady slowness", [[2], [300], [300], [300], [300]], 300, 1],
   ["a stall in each period", [stalling, stalling, stalling], 2, 3],

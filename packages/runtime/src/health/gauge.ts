@@ -50,7 +50,7 @@ export const spanMsMin: number = 2 * periodMs;
 interface Period {
   readonly ms: number;
   /** The time without the stalls. If most measurements were long, that is no stall. */
-  readonly steadyMs: number;
+  steadyMs: number;
   readonly spanMs: number;
   readonly shortestMs: number;
   readonly sampleCount: number;
@@ -178,6 +178,9 @@ export class Gauge {
         shortestMs: open.quantile(0),
         sampleCount: open.count,
       };
+      const before = this.#periods.at(-1);
+      // A stall that lasts through a whole period is none. The slowness began in the period before.
+      if (before !== undefined && this.#stalledCount === open.count) before.steadyMs = before.ms;
       this.#periods = [...this.#periods, ended].slice(-keptCount);
       this.#usualMs = open.quantile(0.5);
       this.#open = undefined;
