@@ -4,6 +4,7 @@ import { longTest } from "../../../scripts/suite/effort.ts";
 import type { MemberWish } from "../src/api/member-wish.ts";
 import type { MembersView } from "../src/api/members-view.ts";
 import {
+  addLearner,
   change,
   changesOf,
   incarnationOf,
@@ -121,6 +122,56 @@ test("no change leaves a group without a majority that answers", async () => {
   expect(roles(rightly.value).voters).toEqual([1, 2]);
 });
 
+test.each([
+  ["a follower", 2, "closes"],
+  ["a follower", 2, "stays open"],
+  ["the leader", 1, "closes"],
+])("%s (%i) keeps its vote if another has just died, whose connection %s", async (_, id, fate) => {
+  const group = await led(3);
+  await group.run(3 * tickMs);
+  if (fate === "closes") group.hub.isolate(3);
+  else group.links.silence(3);
+  const removed = change(group.node(1), { kind: "remove", id }, { timeoutMs: 3000 });
+  await group.untilSettled([removed]);
+  expect([removed.code, removed.error.outcome]).toEqual(["unavailable", "not-applied"]);
+  expect(roles(group.node(1).replica.members.list()).voters).toEqual([1, 2, 3]);
+  await group.done(group.node(2).replica.propose(Uint8Array.of(1)));
+});
+
+test("a removal that waits for the answers of live voters does not give way", async () => {
+  const group = await led(5);
+  group.latencyMs = 20;
+  await group.run(3 * tickMs);
+  const first = change(group.node(1), { kind: "remove", id: 5 });
+  const second = change(group.node(1), { kind: "remove", id: 4 });
+  await group.untilSettled([first, second]);
+  expect([roles(first.value).voters, second.code]).toEqual([[1, 2, 3, 4], "change_pending"]);
+});
+
+test("a replacement of a learner ends with a learner", async () => {
+  const group = await led(3);
+  await addLearner(group, 4);
+  await join(group, 5);
+  const view = await group.done(
+    group.leader.replica.members.replace(4, { id: 5, address: "host-5" }),
+  );
+  expect(roles(view)).toEqual({ voters: [1, 2, 3], learners: [5] });
+});
+
+test("a replacement that is repeated after the old voter was removed says what to call", async () => {
+  const group = await led(3);
+  const wish: MemberWish = { kind: "replace", id: 3, by: { id: 4, address: "host-4" } };
+  const first = change(group.node(1), wish, { timeoutMs: 3000 });
+  await group.untilSettled([first]);
+  expect(first.code).toBe("catch_up_failed");
+  await group.done(group.node(1).replica.members.remove(3));
+  await join(group, 4);
+  const again = change(group.node(1), wish);
+  await group.untilSettled([again]);
+  expect(again.code).toBe("invalid_change");
+  expect(again.error.message).toContain("node 4 is a learner: if it is to vote, promote it");
+});
+
 test("a change that would leave no majority that answers gives way to another", async () => {
   const group = await led(3);
   group.hub.isolate(3);
@@ -180,14 +231,14 @@ test("the connection to the leader is lost: nobody knows what became of the chan
 test("a leader without a majority cannot tell what becomes of a change", async () => {
   const group = await led(3);
   group.links.silence(1);
-  const asked = change(group.node(1), { kind: "demote", id: 3 }, { timeoutMs: 500 });
+  const asked = change(group.node(1), addition, { timeoutMs: 500 });
   await group.untilSettled([asked]);
   expect(asked.code).toBe("deadline_exceeded");
   // It was appended, but nobody else ever saw it.
   await group.until(() => (newestLeader(group)?.id ?? 1) !== 1);
   group.links.loses = undefined;
   await group.until(() => group.node(1).raft.leader === newestLeader(group)?.id);
-  expect(roles(group.node(1).replica.members.list()).voters).toEqual([1, 2, 3]);
+  expect(roles(group.node(1).replica.members.list()).learners).toEqual([]);
 });
 
 test("a change that could not begin in time did nothing", async () => {
@@ -197,7 +248,7 @@ test("a change that could not begin in time did nothing", async () => {
   if (step === undefined) expect.fail("there is a step");
   group.links.silence(1);
   leader.raft.proposeChange(step.change);
-  const asked = change(leader, { kind: "demote", id: 2 }, { timeoutMs: 500 });
+  const asked = change(leader, addition, { timeoutMs: 500 });
   await group.untilSettled([asked]);
   expect(asked.code).toBe("unavailable");
   expect(asked.error.cause).toMatchObject({ code: "change_pending" });
@@ -224,11 +275,11 @@ test("a change is given up by its caller: before it begins, and in its midst", a
   expect(promoted.error.cause).toBe("enough");
 
   group.links.silence(1);
-  const demoted = change(leader, { kind: "demote", id: 3 }, { signal: midst.signal });
+  const removed = change(leader, { kind: "remove", id: 4 }, { signal: midst.signal });
   midst.abort("enough");
-  await group.untilSettled([demoted]);
-  expect(demoted.code).toBe("aborted");
-  expect(demoted.error.outcome).toBe("unknown");
+  await group.untilSettled([removed]);
+  expect(removed.code).toBe("aborted");
+  expect(removed.error.outcome).toBe("unknown");
 
   group.hub.isolate(2);
   await group.until(() => group.node(2).raft.leader === none);

@@ -118,6 +118,19 @@ test("the removal of a learner displaces the wait for its restore, and another a
   expect(add.code).toBe("catch_up_failed");
 });
 
+test("a replacement gives its learner a vote, although the old voter is removed during the restore", async () => {
+  const cluster = await compacted(3);
+  const end = await joiner(cluster, 4);
+  const { members } = cluster.leader.replica;
+  const { id } = at(cluster.followers, 0);
+  const replace = new Watched(members.replace(id, { id: 4, address: "" }));
+  await cluster.run(3000);
+  await cluster.done(members.remove(id));
+  end();
+  await cluster.until(() => replace.isSettled);
+  expect(replace.value.confState.voters).toEqual([1, 2, 3, 4].filter((each) => each !== id));
+});
+
 /** Starts to add node 4 to a group of three, and returns while that node restores. */
 async function adding(role: string, options: ChangeOptions = {}) {
   const cluster = await compacted(3);

@@ -59,8 +59,15 @@ function afterAdd(membership: Membership, member: NewMember, as: "voter" | "lear
 function afterReplace(membership: Membership, id: NodeId, by: NewMember): Goal {
   const { confState, table } = membership;
   if (by.id === id) throw invalid(`node ${id} cannot replace itself: ${remedy}`);
+  if (isRemoved(table, id)) {
+    if (confState.voters.includes(by.id)) return asItIs(confState);
+    // The group does not remember whether a removed node had a vote.
+    const advice = isMember(confState, by.id)
+      ? `and node ${by.id} is a learner: if it is to vote, promote it`
+      : `so add node ${by.id} instead`;
+    throw invalid(`node ${id}, which is to be replaced, was already removed, ${advice}`);
+  }
   if (!isMember(confState, id)) {
-    if (isRemoved(table, id) && isMember(confState, by.id)) return asItIs(confState);
     throw invalid(`node ${id}, which is to be replaced, is not a member`);
   }
   if (confState.voters.includes(by.id)) {

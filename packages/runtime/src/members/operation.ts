@@ -1,5 +1,6 @@
 import {
   isJoint,
+  isMember,
   type LogIndex,
   type NodeId,
   none,
@@ -18,7 +19,7 @@ import { type ChangeMembers, encodeChanged, encodeChangeMembers } from "./codec.
 import { checkUnchanged, planMembers, retelling } from "./plan.ts";
 import { type Precedence, precedenceOf } from "./precedence.ts";
 import { RestoreWait } from "./restore-wait.ts";
-import { memberOf } from "./table.ts";
+import { type Membership, memberOf } from "./table.ts";
 import type { MemberChangeReport, MemberChangeWait } from "../api/observations.ts";
 import type { CoreOf } from "../api/core.ts";
 
@@ -36,7 +37,7 @@ type UsedRooms = RoomsWith<
  * `turn`: the core accepts one change at a time, and none before it has committed an entry in its term.
  */
 type Waiting =
-  | { readonly kind: "turn" }
+  | { readonly kind: "turn"; readonly since: number }
   | { readonly kind: "catching-up"; readonly catchUp: CatchUp }
   | { readonly kind: "applied"; readonly index: LogIndex }
   /**
@@ -74,7 +75,9 @@ export class MemberOperation implements CallBody {
   readonly #electionTimeoutMs: number;
   readonly #term: Term;
   readonly #beganMs: number;
-  #waiting: Waiting = { kind: "turn" };
+  #waiting: Waiting;
+  /** What is left of a replacement once the old member is gone, which another change may bring about. */
+  #addition: MemberWish | undefined;
   /** How many entries were proposed, and whether the last of them changes nothing. */
   #proposedCount = 0;
   #isClosing = false;
@@ -101,6 +104,7 @@ export class MemberOperation implements CallBody {
     this.#electionTimeoutMs = rooms.options.electionTimeoutMs;
     this.#term = rooms.node.term;
     this.#beganMs = rooms.clock.now();
+    this.#waiting = { kind: "turn", since: this.#beganMs };
   }
 
   get isOver(): boolean {
@@ -178,10 +182,10 @@ export class MemberOperation implements CallBody {
   }
 
   #advance(): void {
+    let since = this.#rooms.clock.now();
     switch (this.#waiting.kind) {
       case "applied":
         if (this.#rooms.node.appliedIndex < this.#waiting.index) return;
-        this.#waiting = { kind: "turn" };
         break;
       case "catching-up": {
         const { catchUp } = this.#waiting;
@@ -201,19 +205,21 @@ export class MemberOperation implements CallBody {
         }
         this.#ready = catchUp.ids;
         this.#restoreWait = undefined;
-        this.#waiting = { kind: "turn" };
         break;
       }
       case "retired":
       case "over":
         return;
       case "turn":
+        since = this.#waiting.since;
         break;
     }
-    this.#takeTurn();
+    this.#waiting = { kind: "turn", since };
+    this.#takeTurn(since);
   }
 
-  #takeTurn(): void {
+  /** Takes the next step, which has been due `since` that time, if it can be taken. */
+  #takeTurn(since: number): void {
     const { node } = this.#rooms;
     if (node.confIndex > node.appliedIndex) {
       const detail = "the state is being restored, and what is known of the members with it";
@@ -221,20 +227,19 @@ export class MemberOperation implements CallBody {
       return;
     }
     const membership = this.#rooms.members.informed();
-    const { wish, ifIndex } = this.#asked;
     if (this.#proposedCount === 0) {
-      checkUnchanged(this.#rooms.members.changedIndex, ifIndex);
+      checkUnchanged(this.#rooms.members.changedIndex, this.#asked.ifIndex);
       const refusal = this.#rooms.calls.admission.refusal();
       if (refusal !== undefined) throw refusal;
     }
     // The leader leaves the joint configuration automatically.
     if (isJoint(membership.confState) && membership.confState.autoLeave) return;
-    const [step] = planMembers(membership, wish, none).steps;
+    const [step] = this.#plan(membership);
     if (step !== undefined) {
       this.#isClosing = false;
       const missing = step.catchUp.filter((id) => !this.#ready.includes(id));
       if (missing.length > 0) this.#catchUp(step);
-      else if (this.#isBorne(step) && this.#keepsEntries(step)) this.#propose(step.change);
+      else if (this.#isBorne(step, since) && this.#keepsEntries(step)) this.#propose(step.change);
       return;
     }
     const changed = encodeChanged({ membership, index: node.appliedIndex });
@@ -246,6 +251,17 @@ export class MemberOperation implements CallBody {
     } else {
       this.#waiting = { kind: "retired", changed };
     }
+  }
+
+  /** The steps that remain. Throws `invalid_change` if the change has become impossible. */
+  #plan(membership: Membership): readonly PlannedStep[] {
+    const { wish } = this.#asked;
+    if (wish.kind !== "replace") return planMembers(membership, wish, none).steps;
+    const rest = isMember(membership.confState, wish.id) ? wish : (this.#addition ?? wish);
+    const { steps, confState } = planMembers(membership, rest, none);
+    const as = confState.voters.includes(wish.by.id) ? "voter" : "learner";
+    this.#addition = { ...wish.by, kind: "add", as };
+    return steps;
   }
 
   #catchUp({ catchUp: ids }: PlannedStep): void {
@@ -277,7 +293,7 @@ export class MemberOperation implements CallBody {
     if (rules === undefined) return;
     const refusal = ids.map((id) => rules.checkWitness(id)).find((each) => each !== undefined);
     if (refusal !== undefined) throw refusal;
-    planMembers(this.#rooms.members.informed(), this.#asked.wish, none);
+    this.#plan(this.#rooms.members.informed());
   }
 
   /** Whether every entry is still on enough machines after `step`, although a witness may lack it. */
@@ -348,14 +364,28 @@ export class MemberOperation implements CallBody {
 
   /**
    * Whether a majority of the voters after `step` was recently heard from. Without one, the group could
-   * commit nothing more, not even to undo the change.
+   * commit nothing more, not even to undo the change. A voter that has just died still counts as heard from,
+   * so before a vote is taken away, that majority must also answer a question that was asked `since` then.
    */
-  #isBorne({ confState: { voters } }: PlannedStep): boolean {
+  #isBorne({ confState: { voters } }: PlannedStep, since: number): boolean {
+    const { node, peers } = this.#rooms;
     const { hears } = this.#look();
-    const silent = voters.filter((id) => id !== this.#rooms.node.id && !hears(id));
-    if (voters.length - silent.length >= quorum(voters.length)) return true;
-    const detail = `${silent.length} of ${voters.length} voters after it are silent: ${silent.join(", ")}`;
-    this.#postponement = new RaftError("unavailable", detail);
+    const others = voters.filter((id) => id !== node.id);
+    const spareCount = voters.length - quorum(voters.length);
+    const describe = (ids: readonly NodeId[], state: string): string =>
+      `${ids.length} of ${voters.length} voters after it ${state}: ${ids.join(", ")}`;
+    const silent = others.filter((id) => !hears(id));
+    if (silent.length > spareCount) {
+      this.#postponement = new RaftError("unavailable", describe(silent, "are silent"));
+      return false;
+    }
+    if (node.confState.voters.every((id) => voters.includes(id))) return true;
+    const awaited = others.filter(
+      (id) => peers.reports.poll(id, since) === undefined || !hears(id),
+    );
+    if (awaited.length <= spareCount) return true;
+    // This is no `unavailable`, since every such change waits here, and must not give way to another.
+    this.#postponement = new RaftError("leader_not_ready", describe(awaited, "have not answered"));
     return false;
   }
 

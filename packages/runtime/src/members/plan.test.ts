@@ -210,7 +210,12 @@ test.each<[string, MemberWish, string]>([
   [
     "a removed id to replace, by one that is not there",
     { kind: "replace", id: 9, by: { id: 8, address: "8" } },
-    "node 9, which is to be replaced, is not a member",
+    "node 9, which is to be replaced, was already removed, so add node 8 instead",
+  ],
+  [
+    "a removed id to replace, by a learner",
+    { kind: "replace", id: 9, by: { id: 4, address: "4" } },
+    "was already removed, and node 4 is a learner: if it is to vote, promote it",
   ],
   [
     "a node to replace itself, as if its disk were new",
