@@ -1,6 +1,7 @@
 import { MemoryDisk } from "@quorate/wal/testing";
 import { decodeBatch } from "@quorate/wire";
 import { expect, test } from "vitest";
+import { loadObserver, LoadRing } from "../src/observe/load.ts";
 import { Cluster, type ClusterOptions, type Member } from "./cluster.ts";
 import { Ledger } from "./ledger.ts";
 
@@ -141,6 +142,32 @@ test("snapshots are counted where they are taken, sent, received and restored, w
   for (const [, ms] of timed) expect(ms).toBeGreaterThanOrEqual(0);
   await cluster.close();
 });
+
+test.each([1, 3])(
+  "the load of a restarted member of %d has no writes of the past",
+  async (size) => {
+    const cluster = new Cluster(size);
+    await cluster.found();
+    await cluster.untilLed();
+    for (let count = 0; count < 5; count++) await cluster.write(cluster.leader, `c${count}`);
+    const away = cluster.followers[0] ?? cluster.leader;
+    await cluster.run(500);
+    const disk = await cluster.crash(away.id);
+    const missed = size > 1 ? ["missed", "missed too"] : [];
+    for (const text of missed) await cluster.write(cluster.leader, text);
+    let nowMs = 0;
+    const ring = new LoadRing(() => nowMs);
+    await cluster.start(away.id, disk, { observer: loadObserver(() => ring) });
+    await cluster.untilLed();
+    await cluster.run(5000);
+    nowMs = 1000;
+    await cluster.write(cluster.leader, "new");
+    await cluster.run(500);
+    nowMs = 2000;
+    expect(ring.since(0).map(({ appliedCount }) => appliedCount)).toEqual([0, 1]);
+    await cluster.close();
+  },
+);
 
 test("batches that a snapshot replaced do not count as committed", async () => {
   const cluster = new Cluster(3, small);

@@ -64,7 +64,10 @@ export interface MemberSilence {
 export interface LoadSample {
   /** When the second began, in milliseconds since 1970. Always a multiple of 1000. */
   readonly atMs: number;
-  /** How many entries the member applied. */
+  /**
+   * How many entries the member applied, without those that date from before its start: the ones
+   * that it replays from its log, and the ones that it missed while it was down.
+   */
   readonly appliedCount: number;
   /**
    * The median time until a write was answered, while the member led. `writeMsMax` is the longest

@@ -10,6 +10,8 @@ export interface PersistedBatch {
 /** Commands that were given to the state machine in one call. */
 export interface AppliedBatch {
   readonly entryCount: number;
+  /** How many of the commands date from before this replica started. @internal */
+  readonly backlogCount?: number;
   /** How long the call took, in milliseconds. */
   readonly ms: number;
 }

@@ -156,10 +156,11 @@ export class Inbox {
 
   /** Takes one of the two kinds of message that every write causes. Only a few rooms need to see them. */
   #onReplication(message: AppendEntries | AppendEntriesResponse): void {
-    const { witnesses, leadership } = this.#rooms;
+    const { witnesses, leadership, instrumentation } = this.#rooms;
     if (witnesses.own?.ignores(message) === true) return;
     const isAppend = message.kind === "append-entries" && message.entries.length > 0;
     if (!isAppend || !this.#isBehind()) this.#step(message);
+    if (message.kind === "append-entries") instrumentation?.onAppend(message.commitIndex);
     witnesses.onMessage(message);
     leadership.own.onMessage(message);
     this.#schedule?.onMessage?.(message);

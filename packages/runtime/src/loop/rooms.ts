@@ -94,7 +94,7 @@ export class Rooms {
     this.roleMonitor = new RoleMonitor(node);
     this.background = new BackgroundTasks(clock);
 
-    this.instrumentation = observer && new Instrumentation(observer, clock, warn);
+    this.instrumentation = observer && new Instrumentation(observer, clock, node.lastIndex, warn);
     this.sessions = new SessionSupport(options.stateMachine);
     this.keys = new KeyGuard(this);
     this.backups = new Backups(this);

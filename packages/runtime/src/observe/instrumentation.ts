@@ -18,8 +18,17 @@ export class Instrumentation {
   readonly monitor: ProposalMonitor<Proposal> | undefined;
   readonly #observer: ReplicaObserver;
   readonly #commits: CommitMonitor;
+  /** The entries up to this index were in the log at the start, or were committed without this replica. */
+  #backlogIndex: LogIndex;
+  #hasHadAppend = false;
 
-  constructor(observer: ReplicaObserver, clock: Clock, warn?: (error: unknown) => void) {
+  constructor(
+    observer: ReplicaObserver,
+    clock: Clock,
+    lastIndex: LogIndex,
+    warn?: (error: unknown) => void,
+  ) {
+    this.#backlogIndex = lastIndex;
     const guard = <Measured>(tell: (measured: Measured) => void) => guarded(clock, tell, warn);
     this.#onPersisted = guard((batch) => observer.onPersisted?.(batch));
     this.#onApplied = guard((batch) => observer.onApplied?.(batch));
@@ -52,6 +61,13 @@ export class Instrumentation {
     });
   }
 
+  /** An append has arrived from a leader with this commit index. The first one tells what this replica missed. */
+  onAppend(commitIndex: LogIndex): void {
+    if (this.#hasHadAppend) return;
+    this.#hasHadAppend = true;
+    this.#backlogIndex = Math.max(this.#backlogIndex, commitIndex);
+  }
+
   /** The state machine was restored from the snapshot that ends at `index`. */
   restored(index: LogIndex): void {
     this.#commits.restored(index);
@@ -74,10 +90,12 @@ export class Instrumentation {
     const index = entries.at(-1)?.index ?? none;
     this.monitor?.committed(index);
     this.#commits.committed(index);
+    const firstNew = entries.findIndex((entry) => entry.index > this.#backlogIndex);
+    const backlogCount = firstNew < 0 ? entries.length : firstNew;
     const results = stateMachine.apply(entries);
     const tell = (): void => {
       const ms = this.#clock.now() - begin;
-      this.#onApplied({ entryCount: entries.length, ms });
+      this.#onApplied({ entryCount: entries.length, backlogCount, ms });
     };
     if (!isPromiseLike(results)) {
       tell();

@@ -20,7 +20,7 @@ export function loadObserver(
       return other.onPersisted?.(batch);
     },
     onApplied: (batch) => {
-      load()?.countApplied(batch.entryCount);
+      load()?.countApplied(batch.entryCount - (batch.backlogCount ?? 0));
       return other.onApplied?.(batch);
     },
     onProposal: (stages) => {
