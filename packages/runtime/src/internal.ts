@@ -26,6 +26,7 @@ export { RequestTable } from "./calls/request-table.ts";
 export { noCompanion } from "./calls/companion-link.ts";
 export { backUpTo } from "./disk/backups.ts";
 export { instancesOf, type NextLoss, nextLoss, type InstanceWithRole } from "./explain/loss.ts";
+export { spareVoters } from "./base/majority.ts";
 export { isOneGroup } from "./explain/group.ts";
 export { repairWarning } from "./explain/repair.ts";
 export { sectionOfFinding } from "./explain/sections.ts";

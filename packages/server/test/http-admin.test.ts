@@ -238,6 +238,56 @@ test.each<[ErrorCode, number, string]>([
   expect(await errorOf(response)).toEqual({ status, code, message: "why", outcome });
 });
 
+test.each([
+  { away: [], silent: [], voters: [1, 2, 3, 4], says: undefined },
+  { away: [5], silent: [], voters: [1, 2, 3, 4], says: undefined },
+  {
+    away: [2],
+    silent: [],
+    voters: [1, 2, 3, 4],
+    says: "node 2, so these voters in fact tolerate no",
+  },
+  { away: [], silent: [2], voters: [1, 2, 3, 4, 5], says: "tolerate only 1 more failure" },
+  {
+    away: [2],
+    silent: [3],
+    voters: [1, 2, 3, 4],
+    says: "wait. Bring nodes 2, 3 back, or remove them",
+  },
+  {
+    away: [2, 3, 4],
+    silent: [],
+    voters: [1, 2, 3, 5],
+    says: /would wait\. Bring nodes 2, 3 back$/,
+  },
+])(
+  "a dry run warns of the voters that do not answer: %j",
+  async ({ away, silent, voters, says }) => {
+    const lists: number[][] = [away, silent];
+    const peers = [2, 3, 4, 5].map((id) => ({
+      id,
+      connected: !lists[0]?.includes(id),
+      heardAgoMs: lists[1]?.includes(id) ? 60_000 : 0,
+      forMs: 60_000,
+      lostReason: undefined,
+      stalledMs: 0,
+    }));
+    http.replica.state = { peers, confState: confStateOf([1, 2, 3, 4, 5]) };
+    const confState = confStateOf(voters);
+    const change = { transition: "auto", changes: [], context: new Uint8Array(0) } as const;
+    const step = { change, catchUp: [], joint: undefined, faultsToleratedJoint: undefined };
+    http.replica.plan = {
+      steps: [{ ...step, confState, faultsTolerated: 1, warnings: [] }],
+      confState,
+    };
+    const response = await post("/v1/members", { kind: "remove", id: 5, dryRun: true });
+    const warnings = says
+      ? [{ kind: "voters-unreachable", message: expect.stringMatching(says) as unknown }]
+      : [];
+    expect(await response.json()).toMatchObject({ steps: [{ warnings }] });
+  },
+);
+
 test("a dry run that fails certainly changed nothing", async () => {
   http.replica.failure = new RaftError("invalid_change", "why");
   const response = await post("/v1/members", { kind: "remove", id: 4, dryRun: true });

@@ -35,7 +35,14 @@ export interface StepAnswer {
    */
   readonly faultsToleratedJoint: number | null;
   readonly faultsTolerated: number;
-  readonly warnings: readonly PlanWarning[];
+  /**
+   * The warnings of the plan. The kind `voters-unreachable` says that the answering node cannot
+   * reach some of the voters in `confState`, which `faultsTolerated` does not take into account.
+   */
+  readonly warnings: readonly (
+    | PlanWarning
+    | { readonly kind: "voters-unreachable"; readonly message: string }
+  )[];
 }
 
 /** The plan for a change, as JSON. */

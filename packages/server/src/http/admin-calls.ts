@@ -7,6 +7,7 @@ import { checkRoot } from "@quorate/store";
 import { decodeChange, decodeSnapshotRequest, decodeTransfer } from "./admin-request.ts";
 import { errorAnswer, type HttpAnswer, jsonAnswer } from "./answer.ts";
 import { catchUp, type KvReplica } from "./kv-calls.ts";
+import { withUnreachableVoters } from "./unreachable-voters.ts";
 import type { Requester } from "./users.ts";
 
 /** The default timeout for taking a snapshot, in milliseconds. */
@@ -32,8 +33,10 @@ export async function changeMembers(
   const { wish, ifIndex, dryRun, timeoutMs = options.timeoutMs } = decodeChange(body);
   if (dryRun) {
     const { index } = replica.members.list();
-    const plan = replica.members.plan(wish, { ifIndex });
-    return jsonAnswer(200, planAnswer(plan, index), index);
+    const plan = planAnswer(replica.members.plan(wish, { ifIndex }), index);
+    const status = replica.status();
+    const steps = plan.steps.map((step) => withUnreachableVoters(step, status));
+    return jsonAnswer(200, { ...plan, steps }, index);
   }
   const { left } = await users.latest(request, { ...options, timeoutMs }, checkRoot);
   return answerWith(await replica.members.change(wish, { ...left, ifIndex }), replica);
