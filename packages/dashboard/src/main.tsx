@@ -2,6 +2,7 @@ import { render } from "preact";
 import { isLiveTab } from "./live/view.tsx";
 import { servedBy } from "./parts/served.ts";
 import { App } from "./shell/app.tsx";
+import { keepFocusNearby } from "./shell/focus.ts";
 import { Router } from "./shell/route.ts";
 
 const router = new Router(servedBy());
@@ -9,6 +10,7 @@ addEventListener("hashchange", () => router.follow());
 addEventListener("dragover", (event) => event.preventDefault());
 addEventListener("drop", (event) => take(event, event.dataTransfer));
 addEventListener("paste", (event) => take(event, event.clipboardData));
+keepFocusNearby();
 router.follow();
 render(<App router={router} />, document.body);
 

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { Cluster } from "../../cli/test/cluster.ts";
 import { startCommand } from "../../cli/test/command-process.ts";
 import { Load } from "../../cli/test/load.ts";
+import { runHere } from "../../cli/test/run-here.ts";
 import { expectAccessible, openPage } from "./browser.ts";
 import { overflows, press, sees, verdict } from "./live-page.ts";
 
@@ -143,4 +144,27 @@ test("the page and quorate status mark a witness, and say that a store takes non
   const status = startCommand(["status", "--endpoints", `${first.url},${second.url}`]);
   await status.exited;
   expect(status.stdout).toMatch(/since index \d+; node 3 is a witness\n/);
+});
+
+test("beside a dead voter, both dry runs of a removal warn, and the dialog says why it waits", async () => {
+  const cluster = await Cluster.start(3, ["--election-timeout-ticks", "40"]);
+  await cluster.settled();
+  const leader = await cluster.leader();
+  const [dead, live] = cluster.nodes.filter((node) => node !== leader);
+  if (dead === undefined || live === undefined) throw new Error("three nodes have two followers");
+  const page = await openPage(leader.url);
+  await dead.kill();
+  await verdict(page, new RegExp(`^Node ${dead.id} is down`));
+  const warning = `cannot reach node ${dead.id}, so these voters have no majority, and the change would wait`;
+  const command = ["member", "remove", String(live.id), "--dry-run", "--endpoints", leader.url];
+  expect((await runHere(command)).stdout).toContain(warning);
+
+  const dialog = page.getByRole("dialog");
+  await press(page, `Remove node ${live.id}…`);
+  await sees(dialog, warning);
+  await press(dialog, `Remove node ${live.id}`);
+  await sees(dialog, /has been changing the members \(remove\) .* is waiting: /);
+  await expectAccessible(page);
+  dead.start();
+  await sees(dialog, `Node ${live.id} was removed`);
 });

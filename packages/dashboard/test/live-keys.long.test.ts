@@ -1,9 +1,10 @@
-import type { Page } from "playwright-core";
+import type { Page, Route } from "playwright-core";
 import { expect, test } from "vitest";
 import { Cluster } from "../../cli/test/cluster.ts";
 import { until } from "../../node/test/until.ts";
+import { utf8Of } from "../src/live/keys/bytes.ts";
 import { expectAccessible, openPage } from "./browser.ts";
-import { overflows, press, sees, setHidden, streamsOf, verdict } from "./live-page.ts";
+import { focusIsIn, overflows, press, sees, setHidden, streamsOf, verdict } from "./live-page.ts";
 
 /** A store of one node. Keys and values are bytes, one in each character. */
 async function startStore() {
@@ -143,6 +144,7 @@ test("a write never replaces what the viewer has not seen, and the draft outlast
   await press(page, "Save");
   await sees(editor, "This key exists");
   await editor.getByLabel("Key", { exact: true }).fill(String.raw`new\xff`);
+  await editor.getByLabel("In the key").check();
   await save(page);
   expect(await store.has("new\xff", { value: "gr\xc3\xb6\xc3\x9fer\\n" })).toBe(true);
   expect(await store.has("config", { value: "newer" })).toBe(true);
@@ -207,4 +209,140 @@ test("a group that still uses format 1 is shown, and the page says why its keys 
   const page = await openPage(`${url}/#keys`, { expectedErrors: [/status of 501/] });
   await verdict(page, /Node 1 leads/);
   await sees(page, /still uses format 1.*upgrade node 1/);
+});
+
+test("a value that is JSON is replaced by one that is not only if the viewer says so", async () => {
+  const store = await startStore();
+  await store.put({ name: '"bob"' });
+  const page = await openPage(`${store.url}/#keys&key=name`);
+  const editor = page.locator(".editor");
+  const offer = async (text: string): Promise<void> => {
+    await page.getByLabel("New value").fill(text);
+    await press(page, "Save");
+    await sees(editor.getByRole("alert"), "is not JSON");
+  };
+  await press(page, "Edit");
+  await offer("alice");
+  expect(await store.has("name", { value: '"bob"' })).toBe(true);
+  await expectAccessible(page);
+  await save(page, "Save as a JSON string");
+  await sees(page.locator(".detail"), '"alice"');
+
+  await press(page, "Edit");
+  await page.getByLabel("New value").fill('{"a":1}');
+  await save(page);
+  await sees(page.locator(".detail"), '"a": 1');
+  await press(page, "Edit");
+  await offer('{"a":1,}');
+  expect(await editor.getByText("Save as a JSON string").count()).toBe(0);
+  await save(page, "Save as typed");
+  expect(await store.has("name", { value: '{"a":1,}' })).toBe(true);
+
+  // The value that counts is the one that is overwritten.
+  await store.put({ count: "1" });
+  await press(page, "New key");
+  await editor.getByLabel("Key", { exact: true }).fill("count");
+  await page.getByLabel("New value").fill("two");
+  await sees(editor, "is not JSON");
+  await press(page, "Save");
+  await press(page, "Overwrite it");
+  await sees(editor.getByRole("alert"), "is not JSON");
+  expect(await store.has("count", { value: "1" })).toBe(true);
+  await save(page, "Save as typed");
+  expect(await store.has("count", { value: "two" })).toBe(true);
+});
+
+test("keys are stored, shown and found as typed, unless the viewer chooses escapes", async () => {
+  const store = await startStore();
+  await store.put({ "\xff": "1" });
+  const page = await openPage(`${store.url}/#keys`);
+  const names = [
+    String.raw`\\host\share`,
+    String.raw`\xff`,
+    String.raw`bin\x64\app.exe`,
+    "⚠️ alerts",
+  ];
+  for (const name of names) {
+    await press(page, "New key");
+    await page.locator(".editor").getByLabel("Key", { exact: true }).fill(name);
+    await save(page);
+    expect(await store.has(utf8Of(name), { version: 1 }), name).toBe(true);
+  }
+  await sees(page, "5 keys");
+  expect(await listed(page)).toEqual([...names, String.raw`\xff`]);
+  const escaped = page.locator(".keys .escaped");
+  expect(await escaped.count()).toBe(1);
+
+  await page.getByLabel("Prefix").fill(String.raw`bin\x64`);
+  await sees(page, "1 key,");
+  expect(await listed(page)).toEqual([String.raw`bin\x64\app.exe`]);
+  await page.getByLabel("Prefix").fill(String.raw`\xff`);
+  await sees(page.locator(".keys"), String.raw`\xff`);
+  expect(await escaped.count()).toBe(0);
+  await page.getByLabel("In this field").check();
+  await escaped.waitFor();
+  await page.reload();
+  await escaped.waitFor();
+  expect(await page.getByLabel("In this field").isChecked()).toBe(true);
+});
+
+test("a write that fails after the viewer has gone to another tab is reported there", async () => {
+  const store = await startStore();
+  await store.put({ config: "first" });
+  const page = await openPage(`${store.url}/#keys&key=config`, { expectedErrors: [/net::ERR_/] });
+  const held: Route[] = [];
+  await page.route("**/v1/transaction", (route) => void held.push(route));
+  const leave = async (): Promise<Route> => {
+    await until("the write is sent", () => held.length > 0);
+    await page.evaluate(() => (location.hash = "#live"));
+    await page.locator(".members").waitFor();
+    return held.pop() ?? expect.unreachable();
+  };
+  const alert = page.getByRole("alert");
+  await press(page, "Edit");
+  await page.getByLabel("New value").fill("mine");
+  await press(page, "Save");
+  await (await leave()).abort();
+  await sees(alert, /Save config.*The outcome is unknown/);
+  await expectAccessible(page);
+
+  await page.goBack();
+  await store.put({ config: "theirs" });
+  await press(page, "Save");
+  await alert.waitFor({ state: "detached" });
+  await (await leave()).continue();
+  await sees(alert, /Save config.*is not saved/);
+  await press(alert, "Dismiss");
+  await alert.waitFor({ state: "detached" });
+
+  await page.goBack();
+  await press(page, "Discard draft");
+  await press(page, "Delete…");
+  await press(page.getByRole("dialog"), "Delete");
+  await (await leave()).abort();
+  await sees(alert, /Delete this key.*No answer came/);
+});
+
+test("the focus stays nearby when the button that had it disappears", async () => {
+  const store = await startStore();
+  await store.put({ "a/1": "x".repeat(20_000), "a/2": "", "a/3": "" });
+  const page = await openPage(`${store.url}/#keys`);
+  await page.getByRole("button", { name: "a/ 3 keys" }).click();
+  await sees(page, "a/1");
+  expect(await focusIsIn(page.locator(".split > .card"))).toBe(true);
+  await choose(page, "a/1");
+  await press(page, "Delete…");
+  await press(page.getByRole("dialog"), "Delete");
+  await sees(page, "This key has no value");
+  await press(page, "Close");
+  await page.locator("dialog").waitFor({ state: "detached" });
+  expect(await focusIsIn(page.locator(".detail"))).toBe(true);
+
+  await store.put({ "a/1": "x".repeat(20_000) });
+  await press(page, "Show more");
+  await sees(page.locator(".value"), /x{20000}/);
+  expect(await focusIsIn(page.locator(".detail"))).toBe(true);
+  await press(page, "Edit");
+  await save(page);
+  expect(await focusIsIn(page.locator(".side"))).toBe(true);
 });

@@ -40,3 +40,8 @@ export async function setHidden(page: Page, isHidden: boolean): Promise<void> {
     document.dispatchEvent(new Event("visibilitychange"));
   }, isHidden);
 }
+
+/** Whether `where`, or something in it, has the focus. */
+export function focusIsIn(where: Locator): Promise<boolean> {
+  return where.evaluate((element) => element.contains(document.activeElement));
+}

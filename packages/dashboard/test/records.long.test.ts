@@ -103,3 +103,35 @@ test("a seed of whole replicas runs in the worker", async () => {
     .waitFor();
   await expectAccessible(page);
 });
+
+test("Back and Forward tell two records of one name apart, also across a reload", async () => {
+  const { url } = await (await Cluster.start(1)).leader();
+  const files = await SecretFiles.create();
+  // Each record is longer than the one before.
+  const record = async (name: string): Promise<Buffer> => {
+    await quorate("put", name, "1", "--endpoints", url);
+    await runHere(["flight-record", "--endpoints", url, "--out", files.path(name)]);
+    return readFile(files.path(name));
+  };
+  const [first, second] = [await record("first"), await record("second")];
+  const page = await openPage(`${await servePage()}#open`);
+  await page.getByLabel("File", { exact: true }).waitFor();
+  const shows = (bytes: Uint8Array): Promise<void> =>
+    page.getByText(`After ${flightRun(bytes).outline().length} steps`).waitFor();
+  for (const bytes of [first, second]) {
+    await drop(page, "flight.qfr", bytes);
+    await shows(bytes);
+  }
+  await page.goBack();
+  await shows(first);
+  await page.goForward();
+  await shows(second);
+
+  await page.reload();
+  await page.getByText("drop it here again").waitFor();
+  await drop(page, "flight.qfr", second);
+  await shows(second);
+  await page.goBack();
+  await page.goBack();
+  await page.getByText("drop it here again").waitFor();
+});

@@ -1,10 +1,11 @@
 import type { LogIndex, MemberChange, NodeId } from "@quorate/core";
-import type { PlannedStep } from "@quorate/runtime";
+import type { Finding, PlannedStep } from "@quorate/runtime";
 import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
 import { call } from "./calls/call.ts";
 import { Dialog } from "./calls/dialog.tsx";
 import { counted, sentence } from "./calls/words.ts";
+import { visibleText } from "./keys/escapes.ts";
 
 /** A change of members, as `POST /v1/members` takes it. */
 interface MemberChangeBody {
@@ -37,12 +38,14 @@ const verbs = {
 
 interface ChangeProps {
   readonly wish: MemberChangeBody;
+  /** The group's present findings, some of which say what a change waits for. */
+  readonly findings: readonly Finding[];
   readonly onClose: () => void;
   readonly children: ComponentChildren;
 }
 
 /** Shows the dry run of a change, and then makes it, provided that the members are still the same. */
-export function ChangeDialog({ wish, onClose, children }: ChangeProps): VNode {
+export function ChangeDialog({ wish, findings, onClose, children }: ChangeProps): VNode {
   const [planned, setPlanned] = useState<{ wish: MemberChangeBody; plan: Plan } | undefined>(
     undefined,
   );
@@ -69,6 +72,9 @@ export function ChangeDialog({ wish, onClose, children }: ChangeProps): VNode {
       isDangerous={plan !== undefined && wish.kind === "remove"}
       runsAtOnce={wish.kind !== "add"}
       run={run}
+      waitReasons={findings
+        .filter(({ code, severity }) => code === "change_under_way" || severity === "error")
+        .map(({ message }) => visibleText(message))}
       onClose={onClose}
     >
       {children}
@@ -111,14 +117,14 @@ function Steps({ steps }: { readonly steps: readonly Step[] }): VNode {
 }
 
 /** Asks who the new member is, and goes on as for any change. */
-export function AddDialog({ onClose }: { readonly onClose: () => void }): VNode {
+export function AddDialog(props: Pick<ChangeProps, "findings" | "onClose">): VNode {
   const [wish, setWish] = useState<MemberChangeBody>({ kind: "add", id: 0, as: "voter" });
   const onInput =
     (change: (text: string) => Partial<MemberChangeBody>) =>
     (event: { currentTarget: { value: string } }) =>
       setWish({ ...wish, ...change(event.currentTarget.value) });
   return (
-    <ChangeDialog wish={wish} onClose={onClose}>
+    <ChangeDialog wish={wish} {...props}>
       <p>
         Start the node first, with <code>quorate serve --join</code> and an id that the group has
         never used.

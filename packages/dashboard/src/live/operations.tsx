@@ -37,10 +37,10 @@ export function OperationDialog(props: GroupProps & { readonly operation: Operat
     case "snapshot":
       return <SnapshotDialog {...props} />;
     case "add":
-      return <AddDialog onClose={onClose} />;
+      return <AddDialog findings={update.findings} onClose={onClose} />;
     default:
       return (
-        <ChangeDialog wish={operation} onClose={onClose}>
+        <ChangeDialog wish={operation} findings={update.findings} onClose={onClose}>
           {isForming && (
             <p class="notice warning">
               <strong>The group will undo this.</strong> {undone[operation.kind]}

@@ -1,5 +1,6 @@
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
+import { MissedFailures } from "../live/calls/dialog.tsx";
 import { isOfHosts } from "../live/source.ts";
 import { isLiveTab, LiveView } from "../live/view.tsx";
 import { servedBy } from "../parts/served.ts";
@@ -43,7 +44,10 @@ export function App({ router }: { readonly router: Router }): JSX.Element {
           ))}
         </nav>
       </header>
-      <main>{viewOf(route, router)}</main>
+      <main>
+        <MissedFailures />
+        {viewOf(route, router)}
+      </main>
     </>
   );
 }

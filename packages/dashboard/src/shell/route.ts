@@ -5,7 +5,7 @@ import type { servedBy } from "../parts/served.ts";
 import type { PlayerLocation } from "../player/player.ts";
 import type { Origin } from "../runs/run.ts";
 import { placeOf } from "./address.ts";
-import { type Opened, opened } from "./files.ts";
+import { fileBytesMax, opened } from "./files.ts";
 
 /** What the page shows. */
 export type Route =
@@ -25,8 +25,8 @@ export class Router {
   readonly hasGroup: boolean;
   /** What an address without a fragment shows, if there is a group. */
   readonly #home: LiveTab;
-  /** The last file that was too large for an address. */
-  #dropped: { readonly name: string; readonly origin: Origin } | undefined;
+  /** The files that were too large for an address, oldest first, by the id that the address has instead. */
+  readonly #dropped = new Map<string, { readonly origin: Origin; readonly bytes: number }>();
   /** Counts what was asked for, so that a slow file does not replace what came after it. */
   #turn = 0;
 
@@ -42,11 +42,16 @@ export class Router {
 
   /** Shows a file or a text of the visitor's, under a new address. */
   open(file: Blob, name: string): void {
+    // Names repeat, and the browser's history outlasts a reload, so the id is random.
+    const id = crypto.getRandomValues(new Uint32Array(1)).join();
+    const address = new URLSearchParams({ dropped: name, id });
     // Also what cannot be opened leaves the old address, or no link to that would lead back.
-    history.pushState(null, "", `#${new URLSearchParams({ dropped: name }).toString()}`);
+    history.pushState(null, "", `#${address.toString()}`);
     void this.#show(async () => {
       const turn = this.#turn;
-      const parameters = this.#parametersOf(await opened(file), name);
+      const what = await opened(file);
+      if (!(what instanceof URLSearchParams)) this.#keep(id, what, file.size);
+      const parameters = what instanceof URLSearchParams ? what : address;
       if (turn === this.#turn) history.replaceState(null, "", `#${parameters.toString()}`);
       return this.#routeOf(parameters);
     });
@@ -60,10 +65,14 @@ export class Router {
     if (turn === this.#turn) this.route.value = route;
   }
 
-  #parametersOf(what: Opened, name: string): URLSearchParams {
-    if (what instanceof URLSearchParams) return what;
-    this.#dropped = { name, origin: what };
-    return new URLSearchParams({ dropped: name });
+  /** Keeps a file, and as many of those before it as fit into `fileBytesMax` with it. */
+  #keep(id: string, origin: Origin, bytes: number): void {
+    this.#dropped.set(id, { origin, bytes });
+    let totalBytes = 0;
+    for (const [other, file] of [...this.#dropped].toReversed()) {
+      totalBytes += file.bytes;
+      if (totalBytes > fileBytesMax) this.#dropped.delete(other);
+    }
   }
 
   async #routeOf(parameters: URLSearchParams): Promise<Route> {
@@ -79,10 +88,11 @@ export class Router {
     if (has("file")) return this.#served(parameters);
     if (has("dropped")) {
       const name = parameters.get("dropped") ?? "";
-      if (this.#dropped?.name !== name) {
+      const file = this.#dropped.get(parameters.get("id") ?? "");
+      if (file === undefined) {
         throw new RangeError(`no address can hold ${name}: drop it here again`);
       }
-      return { kind: "run", parameters, place: await placeOf(parameters, this.#dropped.origin) };
+      return { kind: "run", parameters, place: await placeOf(parameters, file.origin) };
     }
     const namesRun = ["nodes", "story", "scenario", "seed"].some(has);
     if (this.hasGroup && !namesRun) return { kind: this.#home };

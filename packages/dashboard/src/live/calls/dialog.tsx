@@ -1,3 +1,4 @@
+import { signal as signalOf } from "@preact/signals";
 import type { ComponentChildren, VNode } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type CallError, callErrorOf } from "./call.ts";
@@ -14,9 +15,21 @@ export interface Attempt {
   readonly abort: () => void;
 }
 
-/** Keeps the state of a form's calls. A call goes on if the form disappears. */
-export function useAttempt(): Attempt {
+/** The last failure of each write whose form had disappeared, by the title of the write. */
+const missed = signalOf<ReadonlyMap<string, CallError>>(new Map());
+
+function dismiss(title: string | undefined): void {
+  missed.value = new Map([...missed.peek()].filter(([other]) => other !== title));
+}
+
+/**
+ * Keeps the state of a form's calls. A call goes on if the form disappears. A form that writes gives a
+ * `title`, under which `MissedFailures` then reports the failure.
+ */
+export function useAttempt(title?: string): Attempt {
   const running = useRef<AbortController | undefined>(undefined);
+  const isGone = useRef(false);
+  useLayoutEffect(() => () => void (isGone.current = true), []);
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<CallError | undefined>(undefined);
   const start: Attempt["start"] = (work) => {
@@ -24,8 +37,13 @@ export function useAttempt(): Attempt {
     running.current = new AbortController();
     setBusy(true);
     setError(undefined);
+    dismiss(title);
     void work(running.current.signal)
-      .catch((thrown: unknown) => setError(callErrorOf(thrown)))
+      .catch((thrown: unknown) => {
+        const failure = callErrorOf(thrown);
+        if (!isGone.current) setError(failure);
+        else if (title !== undefined) missed.value = new Map(missed.peek()).set(title, failure);
+      })
       .finally(() => {
         running.current = undefined;
         setBusy(false);
@@ -35,15 +53,38 @@ export function useAttempt(): Attempt {
 }
 
 /** Why a write failed, and whether it may have had an effect all the same. */
-export function Failure({ error }: { readonly error: CallError }): VNode {
+export function Failure(props: { readonly error: CallError; readonly title?: string }): VNode {
+  const { error, title } = props;
   return (
     <p role="alert" class="notice error">
+      {title !== undefined && (
+        <strong>
+          <bdi>{title}</bdi>:{" "}
+        </strong>
+      )}
       {sentence(error.message)}{" "}
       {error.outcome === "unknown" && (
         <strong>The outcome is unknown: this may have taken effect, or may yet. </strong>
       )}
-      <code>{error.code}</code>
+      <code>{error.code}</code>{" "}
+      {title !== undefined && (
+        <button type="button" class="small" onClick={() => dismiss(title)}>
+          Dismiss
+        </button>
+      )}
     </p>
+  );
+}
+
+/** The writes that failed after the viewer had left their forms. */
+export function MissedFailures(): VNode | null {
+  if (missed.value.size === 0) return null;
+  return (
+    <div class="stack missed">
+      {[...missed.value].map(([title, error]) => (
+        <Failure key={title} {...{ title, error }} />
+      ))}
+    </div>
   );
 }
 
@@ -56,6 +97,8 @@ interface DialogProps {
   readonly runsAtOnce?: boolean;
   /** Resolves with what was done, or with nothing if the dialog goes on. */
   readonly run: (signal: AbortSignal) => Promise<string | undefined>;
+  /** What holds `run` up, as far as that is known. Shown while the dialog waits. */
+  readonly waitReasons?: readonly string[];
   readonly onClose: () => void;
   readonly children: ComponentChildren;
 }
@@ -65,7 +108,7 @@ export function Dialog(props: DialogProps): VNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const closer = useRef<HTMLButtonElement>(null);
   const titleId = useId();
-  const { isBusy, error, start, abort } = useAttempt();
+  const { isBusy, error, start, abort } = useAttempt(props.title);
   const [done, setDone] = useState<string | undefined>(undefined);
   const submit = (): void => start(async (signal) => setDone(await props.run(signal)));
   useLayoutEffect(() => {
@@ -97,6 +140,7 @@ export function Dialog(props: DialogProps): VNode {
         )}
         {error && <Failure error={error} />}
         <p role="status">{isBusy ? "Waiting for the group…" : done}</p>
+        {isBusy && props.waitReasons?.map((reason) => <p class="muted">{reason}</p>)}
         <div class="row ends">
           <button type="button" ref={closer} onClick={leave}>
             {isBusy ? "Stop waiting" : (done ?? error) === undefined ? "Cancel" : "Close"}

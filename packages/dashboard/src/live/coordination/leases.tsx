@@ -6,7 +6,7 @@ import { call } from "../calls/call.ts";
 import { useAttempt } from "../calls/dialog.tsx";
 import { duration, sentence } from "../calls/words.ts";
 import { bytesIn, type BytesJson, keyLink } from "../keys/bytes.ts";
-import { spelledKey } from "../keys/escapes.ts";
+import { KeyText } from "../keys/spelling.tsx";
 import { useList } from "./lists.ts";
 import { Listed } from "./parts.tsx";
 
@@ -67,7 +67,7 @@ function LeaseRow({ lease: { id, ttlMs, leftMs } }: { readonly lease: LeaseStatu
             .map((key) => (
               <p>
                 <a href={keyLink(key)}>
-                  <bdi class="bytes">{spelledKey(key)}</bdi>
+                  <KeyText bytes={key} />
                 </a>
               </p>
             ))}

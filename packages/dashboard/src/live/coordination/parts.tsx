@@ -4,12 +4,12 @@ import type { CallError } from "../calls/call.ts";
 import { Pager } from "../calls/pager.tsx";
 import { dateAndTime, distance, sentence } from "../calls/words.ts";
 import { utf8Of } from "../keys/bytes.ts";
-import { spelledKey } from "../keys/escapes.ts";
+import { KeyText } from "../keys/spelling.tsx";
 import type { Followed, ListPage } from "./lists.ts";
 
 /** A name that a user has chosen. Nothing in it is invisible, or reorders what is around it. */
 export function Name({ name }: { readonly name: string }): VNode {
-  return <bdi class="name">{spelledKey(utf8Of(name))}</bdi>;
+  return <KeyText kind="name" bytes={utf8Of(name)} />;
 }
 
 /** The name of a process, which is `host:pid`. */

@@ -5,7 +5,7 @@ import { CallError } from "../calls/call.ts";
 import { Dialog } from "../calls/dialog.tsx";
 import type { Bytes } from "./bytes.ts";
 import { draft, draftOf, keepDraft } from "./draft.ts";
-import { spelledKey } from "./escapes.ts";
+import { KeyText } from "./spelling.tsx";
 import { type Entry, writeIf } from "./store.ts";
 import { Value } from "./value.tsx";
 
@@ -24,7 +24,7 @@ export function Detail({ name, entry, mayWrite }: DetailProps): VNode {
     <section class="card detail">
       <div class="row titled">
         <h2>
-          <bdi class="bytes">{spelledKey(name)}</bdi>
+          <KeyText bytes={name} />
         </h2>
         {mayWrite && entry && draft.value === undefined && (
           <>
@@ -94,8 +94,8 @@ function DeleteDialog(props: { readonly entry: Entry; readonly onClose: () => vo
   return (
     <Dialog title="Delete this key" action="Delete" isDangerous run={run} onClose={onClose}>
       <p>
-        <bdi class="bytes">{spelledKey(entry.key)}</bdi> is deleted, unless it has changed since
-        revision {formatCount(entry.modRevision)}.
+        <KeyText bytes={entry.key} /> is deleted, unless it has changed since revision{" "}
+        {formatCount(entry.modRevision)}.
       </p>
       {consequence !== undefined && <p class="notice warning">{consequence}</p>}
     </Dialog>

@@ -1,15 +1,10 @@
 import { type ReadonlySignal, signal } from "@preact/signals";
-import { type Bytes, utf8Of } from "./bytes.ts";
-import { plainText, spelledKey, spelledValue, unspelled } from "./escapes.ts";
+import { bytesOf, plainText, spelledValue, type Typed, typedKey } from "./escapes.ts";
 import type { Entry } from "./store.ts";
 
 /** A value that is being written. */
-export interface Draft {
-  /** Spelled. */
-  readonly key: string;
-  readonly text: string;
-  /** Whether `text` is spelled with escapes, and not plain. */
-  readonly isSpelled: boolean;
+export interface Draft extends Typed {
+  readonly key: Typed;
   /** What it began with; undefined for a new key. */
   readonly base: Entry | undefined;
 }
@@ -34,12 +29,7 @@ function askFirst(event: Event): void {
 export function draftOf(base: Entry): Draft {
   const plain = plainText(base.value);
   const text = plain ?? spelledValue(base.value);
-  return { key: spelledKey(base.key), text, isSpelled: plain === undefined, base };
-}
-
-/** The bytes that a draft stands for. */
-export function valueOf({ text, isSpelled }: Draft): Bytes {
-  return isSpelled ? unspelled(text) : utf8Of(text);
+  return { key: typedKey(base.key), text, isSpelled: plain === undefined, base };
 }
 
 /**
@@ -47,6 +37,6 @@ export function valueOf({ text, isSpelled }: Draft): Bytes {
  * if the bytes cannot be shown as plain text.
  */
 export function respelled(before: Draft): Draft | undefined {
-  const text = (before.isSpelled ? plainText : spelledValue)(valueOf(before));
+  const text = (before.isSpelled ? plainText : spelledValue)(bytesOf(before));
   return text === undefined ? undefined : { ...before, text, isSpelled: !before.isSpelled };
 }

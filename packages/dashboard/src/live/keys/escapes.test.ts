@@ -1,15 +1,8 @@
 import { expect, test } from "vitest";
 import { longTest } from "../../../../../scripts/suite/effort.ts";
 import { bytesIn, endOf, fieldIn, jsonOf, queryOf, utf8Of } from "./bytes.ts";
-import { draftOf, respelled, valueOf } from "./draft.ts";
-import {
-  hexDump,
-  indentedJson,
-  plainText,
-  spelledKey,
-  spelledValue,
-  unspelled,
-} from "./escapes.ts";
+import { draftOf, respelled } from "./draft.ts";
+import { bytesOf, hexDump, indentedJson, plainText, spelledValue, typedKey } from "./escapes.ts";
 
 const pieces = [
   ...[
@@ -34,8 +27,8 @@ const hostile = pieces.flatMap((a) => pieces.flatMap((b) => pieces.map((c) => a 
 
 test("every way to write bytes gives the same bytes back", () => {
   const ways = [
-    (bytes: string) => unspelled(spelledKey(bytes)),
-    (bytes: string) => unspelled(spelledValue(bytes)),
+    (bytes: string) => bytesOf(typedKey(bytes)),
+    (bytes: string) => bytesOf({ text: spelledValue(bytes), isSpelled: true }),
     (bytes: string) => bytesIn(jsonOf(bytes)),
     (bytes: string) => fieldIn(`#keys&${queryOf({ prefix: "p", key: bytes })}`, "key"),
   ];
@@ -46,16 +39,29 @@ longTest("a draft keeps its bytes in a text field, and when written the other wa
   const changed = hostile.filter((value) => {
     const draft = draftOf({ key: "k", value, createRevision: 1, modRevision: 1, version: 1 });
     const typed = { ...draft, text: draft.text.replaceAll(/\r\n?/g, "\n") };
-    return valueOf(typed) !== value || valueOf(respelled(typed) ?? typed) !== value;
+    return bytesOf(typed) !== value || bytesOf(respelled(typed) ?? typed) !== value;
   });
   expect(changed).toEqual([]);
 });
 
-test("spelledKey leaves text alone, and shows what would be invisible or misleading", () => {
-  expect(spelledKey(utf8Of("größe/日本 語/😀"))).toBe("größe/日本 語/😀");
-  expect(spelledKey(`${utf8Of(" a\u202e\u00a0\n\\")}\xff `)).toBe(
-    String.raw`\x20a\xe2\x80\xae\xc2\xa0\x0a\\\xff\x20`,
-  );
+test.each([
+  "größe/日本 語/😀",
+  "東京\u3000駅",
+  String.raw`bin\x64\\app.exe`,
+  "⚠\ufe0f alerts",
+  "👩\u200d🚀 1\ufe0f\u20e3 🏴\u{e0067}\u{e0062}\u{e0073}\u{e0063}\u{e0074}\u{e007f}",
+  "می\u200cخواهم",
+])("typedKey leaves %s alone", (text) => {
+  expect(typedKey(utf8Of(text))).toEqual({ text, isSpelled: false });
+});
+
+test("typedKey spells what would be invisible or misleading", () => {
+  expect(typedKey(`${utf8Of(" a\u202e\u00a0\n\\")}\xff `)).toEqual({
+    text: String.raw`\x20a\xe2\x80\xae\xc2\xa0\x0a\\\xff\x20`,
+    isSpelled: true,
+  });
+  const lookAlikes = ["a\ufe0f", "a\u200db", "é\u200b", "é\u202e", "é\u3000"];
+  expect(lookAlikes.filter((text) => !typedKey(utf8Of(text)).isSpelled)).toEqual([]);
 });
 
 test("plainText is only for what a text field keeps", () => {

@@ -1,7 +1,11 @@
 import { byteOf, type Bytes, hexOf, textOf, utf8Of } from "./bytes.ts";
 
-/** What would make two keys look alike, or reorder what is around it. */
-const hiddenInKey = /[\p{C}\p{Default_Ignorable_Code_Point}]|(?! )\p{Z}|^ | $/gu;
+/**
+ * What would make two keys look alike, or reorder what is around it. Joiners, variation selectors and tags
+ * stay after a character that is not ASCII, and in a keycap, since emoji and some scripts are written with them.
+ */
+const hiddenInKey =
+  /(?!(?<=\P{ASCII})[\p{Join_Control}\p{Variation_Selector}\u{e0020}-\u{e007f}]|\ufe0f\u20e3)[\p{C}\p{Default_Ignorable_Code_Point}]|(?![ \u3000])\p{Z}|^\s|\s$/gu;
 /** What a text field would change, or not show. Joiners stay, for emoji and scripts that need them. */
 const hiddenInValue = /(?![\n\t])[\p{Cc}\p{Bidi_Control}\u200b\u2028\u2029\ufeff]/gu;
 /** A backslash, what may be one character of several bytes, or a byte that is none. */
@@ -18,9 +22,27 @@ function spelled(bytes: Bytes, hidden: RegExp): string {
     .replaceAll(hidden, (character) => escapes(utf8Of(character)));
 }
 
-/** A key as one line, with `\xNN` for each byte that is no visible text, and `\\` for a backslash. */
-export function spelledKey(key: Bytes): string {
-  return spelled(key, hiddenInKey);
+/** Bytes as a field holds them. */
+export interface Typed {
+  readonly text: string;
+  /** Whether `text` is spelled with escapes, and not plain. */
+  readonly isSpelled: boolean;
+}
+
+/** The bytes that a field stands for. */
+export function bytesOf({ text, isSpelled }: Typed): Bytes {
+  return isSpelled ? unspelled(text) : utf8Of(text);
+}
+
+/**
+ * A key as one line. Visible text stays as it is. Any other key is spelled, with `\xNN` for each byte that is
+ * no visible text, and `\\` for a backslash.
+ */
+export function typedKey(key: Bytes): Typed {
+  const text = textOf(key);
+  return text?.search(hiddenInKey) === -1
+    ? { text, isSpelled: false }
+    : { text: spelled(key, hiddenInKey), isSpelled: true };
 }
 
 /**
@@ -37,7 +59,7 @@ export function visibleText(text: string): string {
 }
 
 /** The bytes that are spelled so. A backslash that begins no escape stands for itself. */
-export function unspelled(text: string): Bytes {
+function unspelled(text: string): Bytes {
   return utf8Of(text).replaceAll(/\\(?:\\|x([\da-fA-F]{2}))/g, (_, hex?: string) =>
     hex === undefined ? "\\" : byteOf(hex),
   );
@@ -49,17 +71,23 @@ export function plainText(value: Bytes): string | undefined {
   return text?.search(hiddenInValue) === -1 ? text : undefined;
 }
 
+/** Whether `value` is JSON, which is what `store.get` expects unless it is given another format. */
+export function isJson(value: Bytes): boolean {
+  try {
+    JSON.parse(textOf(value) ?? "");
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** How far JSON is indented at most, which keeps deep nesting from multiplying its size. */
 const depthMax = 16;
 
 /** `value` as indented JSON; undefined if it is none. Numbers, escapes and repeated names stay as written. */
 export function indentedJson(value: Bytes): string | undefined {
+  if (!isJson(value)) return undefined;
   const text = textOf(value) ?? "";
-  try {
-    JSON.parse(text);
-  } catch {
-    return undefined;
-  }
   let depth = 0;
   const line = (): string => `\n${"  ".repeat(Math.min(depth, depthMax))}`;
   return text

@@ -1,41 +1,53 @@
 import type { VNode } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { formatCount } from "../../parts/format.ts";
 import { useAttempt } from "../calls/dialog.tsx";
 import { Pager } from "../calls/pager.tsx";
 import { counted, sentence } from "../calls/words.ts";
 import type { Bytes } from "./bytes.ts";
-import { spelledKey, unspelled } from "./escapes.ts";
+import { bytesOf, type Typed, typedKey } from "./escapes.ts";
 import { after, type Row, startBefore, startOf } from "./folders.ts";
 import type { KeysView } from "./follow.ts";
+import { EscapesChoice, KeyText } from "./spelling.tsx";
 import type { KeysLocation } from "./store.ts";
 
-/** The field for the prefix, which is spelled like a key. */
+/** The field for the prefix, which is typed like a key. */
 export function PrefixField(props: {
   readonly prefix: Bytes;
   readonly onChange: (prefix: Bytes) => void;
 }): VNode {
   const { prefix, onChange } = props;
   // What is typed stays as it is, although its bytes might be spelled otherwise.
-  const [text, setText] = useState("");
+  const [typed, setTyped] = useState(() => typedKey(prefix));
   useLayoutEffect(() => {
-    if (unspelled(text) !== prefix) setText(spelledKey(prefix));
+    if (bytesOf(typed) !== prefix) setTyped(typedKey(prefix));
   }, [prefix]);
+  const change = (next: Typed): void => {
+    setTyped(next);
+    onChange(bytesOf(next));
+  };
+  const { text, isSpelled } = typed;
   return (
-    <input
-      type="search"
-      class="bytes"
-      aria-label="Prefix"
-      placeholder="Prefix; \xNN is a byte"
-      spellcheck={false}
-      autocapitalize="off"
-      maxLength={4096}
-      value={text}
-      onInput={({ currentTarget: { value } }) => {
-        setText(value);
-        onChange(unspelled(value));
-      }}
-    />
+    <>
+      <input
+        type="search"
+        class="bytes"
+        aria-label="Prefix"
+        placeholder="Prefix"
+        spellcheck={false}
+        autocapitalize="off"
+        maxLength={4096}
+        value={text}
+        onInput={({ currentTarget }) => change({ text: currentTarget.value, isSpelled })}
+      />
+      {(isSpelled || text.includes("\\")) && (
+        <EscapesChoice
+          field="this field"
+          isSpelled={isSpelled}
+          onToggle={() => change({ text, isSpelled: !isSpelled })}
+        />
+      )}
+    </>
   );
 }
 
@@ -49,19 +61,16 @@ interface ListProps {
 export function KeyList({ sight: { place, page }, chosen, go }: ListProps): VNode {
   const { rows, more, revision } = page;
   const { error, start } = useAttempt();
-  const crumbs = useRef<HTMLElement>(null);
   const last = more ? rows.at(-1) : undefined;
   const back = (): void => start(async (signal) => go({ from: await startBefore(place, signal) }));
   const open = (prefix: Bytes): void => {
-    // The button that has the focus is about to disappear.
-    crumbs.current?.focus();
     history.pushState(history.state, "", location.href);
     go({ prefix, from: "" });
   };
   const keyCount = rows.reduce((sum, { count }) => sum + count, 0);
   return (
     <>
-      <nav class="row crumbs" aria-label="Folders" ref={crumbs} tabIndex={-1}>
+      <nav class="row crumbs" aria-label="Folders">
         {foldersOf(place.prefix).map(([folder, name]) => (
           <button
             key={folder}
@@ -70,7 +79,7 @@ export function KeyList({ sight: { place, page }, chosen, go }: ListProps): VNod
             aria-current={folder === place.prefix}
             onClick={() => open(folder)}
           >
-            {folder === "" ? "All keys" : <bdi class="bytes">{spelledKey(name)}</bdi>}
+            {folder === "" ? "All keys" : <KeyText bytes={name} />}
           </button>
         ))}
       </nav>
@@ -124,14 +133,14 @@ function KeyRow({ row: { folder, entry, count }, chosen, go, open }: RowProps): 
     <li>
       {folder !== undefined && count > 1 ? (
         <button type="button" onClick={() => open(folder)}>
-          <bdi class="bytes folder">{spelledKey(folder)}</bdi>{" "}
+          <KeyText kind="bytes folder" bytes={folder} />{" "}
           <small class="muted">
             {counted(count, "key")} <span aria-hidden="true">›</span>
           </small>
         </button>
       ) : (
         <button type="button" aria-current={key === chosen} onClick={() => go({ key })}>
-          <bdi class="bytes">{spelledKey(key)}</bdi>{" "}
+          <KeyText bytes={key} />{" "}
           <small class="muted">
             {lease !== undefined && "leased, "}rev. {formatCount(modRevision)}
           </small>

@@ -8,7 +8,7 @@ import { type Bytes, fieldIn, queryOf } from "./bytes.ts";
 import { Detail } from "./detail.tsx";
 import { draft, keepDraft } from "./draft.ts";
 import { Editor } from "./editor.tsx";
-import { spelledKey } from "./escapes.ts";
+import { typedKey } from "./escapes.ts";
 import { follow, type KeysView } from "./follow.ts";
 import { KeyList, PrefixField } from "./list.tsx";
 import type { KeysLocation } from "./store.ts";
@@ -24,9 +24,8 @@ export function Keys({ mayWrite }: { readonly mayWrite: boolean }): VNode {
     if (shownKey !== "") side.current?.scrollIntoView({ block: "nearest" });
   }, [shownKey]);
   const begin = (): void =>
-    keepDraft({ key: spelledKey(place.prefix), text: "", isSpelled: false, base: undefined });
+    keepDraft({ key: typedKey(place.prefix), text: "", isSpelled: false, base: undefined });
   const end = (key?: Bytes): void => {
-    side.current?.focus();
     keepDraft(undefined);
     if (key !== undefined) go({ key });
   };
@@ -55,7 +54,7 @@ export function Keys({ mayWrite }: { readonly mayWrite: boolean }): VNode {
           <PrefixField prefix={place.prefix} onChange={(prefix) => go({ prefix, from: "" })} />
           {sight && <KeyList sight={sight} chosen={place.key} go={go} />}
         </section>
-        <div class="stack side" ref={side} tabIndex={-1}>
+        <div class="stack side" ref={side}>
           {mayWrite && draft.value && <Editor draft={draft.value} onEnd={end} />}
           {shownKey === "" ? (
             <p class="card muted">Choose a key to see its value, and to watch it change.</p>
