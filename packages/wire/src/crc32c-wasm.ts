@@ -47,7 +47,7 @@ declare const WebAssembly: {
 
 /**
  * Returns a `Checksum` that uses a copy of `tables`, which are those of `crc32c.ts`. Returns undefined where
- * WebAssembly with vectors is missing or forbidden.
+ * WebAssembly with vectors is missing or forbidden, or the address space is limited.
  */
 export function newWasmChecksum(tables: Int32Array): Checksum | undefined {
   const exports = instantiate();
@@ -103,11 +103,37 @@ function foldInto(
 }
 
 function instantiate(): Exports | undefined {
+  if (isAddressSpaceLimited()) return undefined;
   try {
     return new WebAssembly.Instance(new WebAssembly.Module(moduleBytes())).exports;
   } catch (error) {
     ignoreError(error);
     return undefined;
+  }
+}
+
+/** As much of Node.js as is used here. A browser has no `process`. */
+declare const process:
+  | { getBuiltinModule?(name: "node:fs"): { readFileSync(path: string, as: "latin1"): string } }
+  | undefined;
+
+/**
+ * Whether Linux limits the addresses of this process, as with `ulimit -v`. A runtime reserves up to 10 GiB of
+ * them for each memory of WebAssembly, and the application may need those, if only for `fetch`.
+ *
+ * This is no port, since any entry of the library, on any thread, may be the first to compute a checksum, and
+ * the answer changes no result.
+ */
+function isAddressSpaceLimited(): boolean {
+  if (typeof process === "undefined") return false;
+  try {
+    const limits = process
+      .getBuiltinModule?.("node:fs")
+      .readFileSync("/proc/self/limits", "latin1");
+    return /^Max address space\s+\d/m.test(limits ?? "");
+  } catch (error) {
+    ignoreError(error);
+    return false;
   }
 }
 
