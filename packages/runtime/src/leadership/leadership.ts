@@ -394,12 +394,12 @@ export class Leadership {
       this.history.setSlow(this.history.slow.filter(({ id }) => id !== node.leader));
     }
     const loss = lossOf(reason);
-    if (loss === undefined) return;
+    // A leader that a change of members has removed steps down without a handover, but has not failed.
+    if (loss === undefined || !node.confState.voters.includes(former.id)) return;
     if (loss === "slowness") this.history.onBlamed(former.id);
-    // A host's waits apply to all its groups, so a loss whose cause lies in this group alone is not recorded.
-    const isOfHost =
-      reason === undefined ? this.#rooms.network.isAway(former.id) : reason !== "state-machine";
-    if (options.hostHealth === undefined || isOfHost) waits.onLoss(former.id, loss, former.since);
+    // A host's waits apply to all its groups, whereas a state machine belongs to one.
+    if (reason === "state-machine" && options.hostHealth !== undefined) return;
+    waits.onLoss(former.id, loss, former.since);
   }
 
   /** Asks the rule whether this leader should hand over, and does so. */
