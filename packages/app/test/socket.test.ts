@@ -1,5 +1,5 @@
 // The socket of a member, from inside its process.
-import fs, { chmod, mkdir, readdir, stat, symlink } from "node:fs/promises";
+import fs, { chmod, mkdir, readdir, stat, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { connectStore } from "@quorate/client";
 import { connectInDirectory } from "@quorate/node";
@@ -15,8 +15,9 @@ import type { ApplicationMember } from "../src/start/here.ts";
 
 const patiently = { timeoutMs: 60_000 };
 
-async function open(dataDir: string): Promise<MemberStore> {
-  const store = await openStore({ discover: "local", dataDir, thread: false, onError: () => {} });
+async function open(dataDir: string, warnings: unknown[] = []): Promise<MemberStore> {
+  const onError = (error: unknown): void => void warnings.push(error);
+  const store = await openStore({ discover: "local", dataDir, thread: false, onError });
   onTestFinished(() => store.close());
   return store;
 }
@@ -54,19 +55,23 @@ longTest("a member gets its socket although its directory came late", async () =
   expect(pid).toBe(process.pid);
 });
 
-test("there is no socket in a folder that leads elsewhere", async () => {
+test("there is no socket in a folder that leads elsewhere, and the member says so", async () => {
   needs("POSIX files");
   const files = await SecretFiles.create();
   for (const name of ["data", "elsewhere"]) await mkdir(files.path(name));
   await symlink(files.path("elsewhere"), files.path("data/.sockets"));
-  await (await open(files.path("data"))).put("a", 1, patiently);
+  const warnings: unknown[] = [];
+  await (await open(files.path("data"), warnings)).put("a", 1, patiently);
+  expect(warnings.join()).toContain("scripts and commands cannot reach");
+  expect(warnings.join()).toContain('"quorate continue" cannot reach');
   expect(await readdir(files.path("elsewhere"))).toEqual([]);
 });
 
 test("a socket in a folder that others can write to is not trusted", async () => {
   needs("POSIX files");
   const dataDir = (await SecretFiles.create()).path("data");
-  await open(dataDir);
+  await mkdir(join(dataDir, ".sockets"), { recursive: true });
+  await writeFile(join(dataDir, ".sockets", "000000000-1-ab-00000000"), "");
   await chmod(join(dataDir, ".sockets"), 0o777);
   await expect(connectInDirectory(dataDir)).rejects.toThrow("its sockets are not trusted");
 });

@@ -1,6 +1,6 @@
 // The command against a real control socket, behind which the test plays the instance.
 import { once } from "node:events";
-import { chmod } from "node:fs/promises";
+import { chmod, mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { RaftError } from "@quorate/core";
 import { askInDirectory, connectInDirectory } from "@quorate/node";
@@ -29,7 +29,7 @@ async function waiting(given: Partial<ContinuationPlan> = {}) {
   const order = vi.fn<() => Promise<void>>(async () => {});
   const control = new ControlSocket(directory);
   onTestFinished(() => control.close());
-  await control.listen();
+  await control.listen(() => {});
   const status = () => ({ waitsFor: "a majority is gone" }) as FormingStatus;
   control.attach({ status, planContinuation: () => plan, continue: order });
   const words = ["continue", "--data-dir", directory];
@@ -96,9 +96,12 @@ test("stops waiting at its deadline, and a repeated order joins the one in force
 
 test("does not trust a socket that another user may have put there", async () => {
   needs("POSIX files");
-  const { directory, run } = await waiting();
+  const directory = testProcesses().directory();
+  await mkdir(join(directory, ".sockets"));
+  await writeFile(join(directory, ".sockets", "000000000-1-control-00000000"), "");
   await chmod(join(directory, ".sockets"), 0o777);
-  expect((await run("--yes")).stderr).toContain("its sockets are not trusted");
+  const { stderr } = await runHere(["continue", "--data-dir", directory, "--yes"]);
+  expect(stderr).toContain("its sockets are not trusted");
 });
 
 test.for(["continued\n", "continue", `continue${" ".repeat(64)}\n`])(

@@ -25,9 +25,11 @@ export function pretendToBeRoot({ failing = [] }: { failing?: readonly CallName[
     found instanceof fs.Stats ? Object.assign(found, { uid: uids.get(keyOf(found)) ?? 0 }) : found;
   const call = poolCalls.call.bind(poolCalls);
   const { lstat } = fs.promises;
+  const { lstatSync } = fs;
   const spies = [
     vi.spyOn(process, "getuid").mockReturnValue(0),
     vi.spyOn(fs.promises, "lstat").mockImplementation(async (path) => withOwner(await lstat(path))),
+    vi.spyOn(fs, "lstatSync").mockImplementation((...args) => withOwner(lstatSync(...args))),
     vi.spyOn(poolCalls, "call").mockImplementation((name, args, done) => {
       if (failing.includes(name)) return done(new Error("EPERM"), undefined);
       if (name === "lchown") return done(null, owners.set(String(args[0]), Number(args[1])));

@@ -20,7 +20,7 @@ const connectionCountMax = 1024;
 /**
  * The HTTP interface of a member at a socket in its data directory, for scripts and commands. It keeps no
  * process alive, and loads the server at the first request. If the directory cannot hold the socket, the
- * member does without, and a script is told that it finds none.
+ * member warns and does without, and a script is told that it finds none.
  *
  * A member has one if `defaultStore`, `schedule`, or `openStore` with `discover` has opened its store. The
  * application's thread serves it, so a script's calls wait while the application blocks.
@@ -44,7 +44,8 @@ export class MemberListener {
   constructor(options: AnyStoreOptions) {
     this.#options = options;
     this.#warn = warnThrough(options.onError);
-    void this.#scope.sleep(earlyMs, { keepAlive: false }).then(() => this.#listen());
+    // This attempt fails if the start is so slow that there is no directory yet.
+    void this.#scope.sleep(earlyMs, { keepAlive: false }).then(() => this.#listen(ignoreError));
   }
 
   /** Takes the place of `onError`. Until a member has opened, its warnings are all that it tells. */
@@ -58,7 +59,7 @@ export class MemberListener {
     this.#running = running;
     this.#dropServer();
     running.stopped.addEventListener("abort", () => void this.close());
-    await this.#listen();
+    await this.#listen(this.#warn);
   }
 
   /** Removes the socket, and ends its connections. Never rejects, and is safe to call again. */
@@ -70,14 +71,19 @@ export class MemberListener {
     await remove?.();
   }
 
-  async #listen(): Promise<void> {
+  async #listen(onFailure: (error: unknown) => void): Promise<void> {
     const { dataDir } = this.#options;
     if (!this.#scope.isRunning || dataDir === undefined) return;
+    const accept = (socket: Socket): void => this.#onConnection(socket);
     const listen = async (): Promise<() => Promise<void>> =>
-      listenInDirectory(dataDir, labelOf(this.#options), (socket) => this.#onConnection(socket));
-    // The early attempt fails if the start is so slow that there is no directory yet.
+      listenInDirectory(dataDir, labelOf(this.#options), accept, this.#warn);
     this.#listening = Promise.resolve(this.#listening).then(
-      (remove) => remove ?? listen().catch(ignoreError),
+      (remove) =>
+        remove ??
+        listen().catch((error: unknown) => {
+          onFailure(error);
+          return undefined;
+        }),
     );
     await this.#listening;
   }

@@ -3,18 +3,26 @@
 // Each instance of a group that forms itself also has a control socket there: see forming/control.ts.
 // A process that stands in for an instance has a third: see app/src/scripts/stand-in.ts.
 //
+// Kubernetes opens all files of a volume to a group, even beside a running member, and a pod may return as
+// another user. While the folder is open, a member lets nobody in, and a script trusts no socket there.
+// The member then repairs the folder.
+//
 // As with the lock, no name is used twice, so it is always safe to remove a socket that refuses. On Windows,
 // the file is empty, and only tells the name of a pipe.
 //
 // Scripts and commands of other versions read these names, so their form must stay as it is.
 import { randomBytes } from "node:crypto";
+import syncFs, { type Stats } from "node:fs";
 import fs from "node:fs/promises";
 import net from "node:net";
-import { join } from "node:path";
-import { messageOf, RaftError } from "@quorate/core";
+import { join, resolve as resolvePath } from "node:path";
+import { ignoreError, messageOf, punctuated, RaftError } from "@quorate/core";
+import { Scope } from "@quorate/runtime";
+import { GuestClock } from "../system/clock.ts";
 import { userId } from "../system/machine.ts";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
+import { unlessRefused } from "../system/unless-refused.ts";
 import { giveNewSocket, otherOwnerOf } from "./owner.ts";
 import { giveNewFolder, restrict } from "./private-files.ts";
 import { listenAtPath, openShortPath, type ShortPath } from "./socket-paths.ts";
@@ -28,6 +36,8 @@ export const controlLabel = "control";
 /** The time at which it was made, by which names are sorted; a process id; a label; and a random part. */
 const socketName = /^[0-9a-z]{9}-(\d{1,10})-([0-9a-f]{0,24}|control|standin)-[0-9a-f]{8}$/;
 const nameBytesMax = 54;
+/** How often a member checks that the folder is still private, in milliseconds. */
+const lookMs = 2000;
 const isWindows = (): boolean => process.platform === "win32";
 
 /** A connection to the socket of a member. */
@@ -43,17 +53,67 @@ export interface MemberSocket {
  * hexadecimal digits, or names its kind. The socket keeps no process alive. Resolves with the function
  * that removes it, which never rejects. Rejects if the directory cannot hold a socket, or cannot keep it from
  * other users.
+ *
+ * If the folder later ceases to be private, the socket is made anew. While that fails, `warn` is called once.
  */
 export async function listenInDirectory(
   directory: string,
   label: string,
   onConnection: (socket: net.Socket) => void,
+  warn: (error: RaftError) => void = ignoreError,
 ): Promise<() => Promise<void>> {
-  const folder = join(directory, socketsFolderName);
+  const absolute = resolvePath(directory);
   const time = Date.now().toString(36).padStart(9, "0");
-  const name = `${time}-${process.pid}-${label}-${randomBytes(4).toString("hex")}`;
-  const server = net.createServer({ allowHalfOpen: true }, onConnection);
-  await makePrivate(directory);
+  const listen = (): Promise<OwnSocket | RaftError> => {
+    const name = `${time}-${process.pid}-${label}-${randomBytes(4).toString("hex")}`;
+    return listenAt(absolute, name, onConnection).catch((error: unknown) =>
+      unreachable(absolute, label, error),
+    );
+  };
+  let own = await listen();
+  if (own instanceof RaftError) throw own;
+  const scope = new Scope(new GuestClock());
+  const keep = async (): Promise<void> => {
+    for (;;) {
+      await scope.sleep(lookMs, { keepAlive: false });
+      const former = own instanceof RaftError ? undefined : own;
+      if (scope.isRunning && (await former?.needsRepair()) === false) continue;
+      await former?.remove();
+      if (!scope.isRunning) return;
+      own = await listen();
+      if (own instanceof RaftError && former !== undefined) warn(own);
+    }
+  };
+  const keeping = keep();
+  return () => {
+    scope.stop();
+    return keeping;
+  };
+}
+
+/** A socket at which this process listens. Neither method rejects. */
+interface OwnSocket {
+  /** False if the folder is gone: whoever deletes a data directory must not find it filled again. */
+  needsRepair(): Promise<boolean>;
+  remove(): Promise<void>;
+}
+
+async function listenAt(
+  directory: string,
+  name: string,
+  onConnection: (socket: net.Socket) => void,
+): Promise<OwnSocket> {
+  const folder = join(directory, socketsFolderName);
+  const path = join(folder, name);
+  const made = await makePrivate(directory);
+  const isAsMade = (found: Stats): boolean => found.uid === made.uid && isClosed(found);
+  // While the folder was open, another user may have moved the socket out of it. These calls are synchronous
+  // so that a command also gets in when the thread pool is full.
+  const isGuarded = (): boolean => isAsMade(syncFs.lstatSync(folder)) && syncFs.existsSync(path);
+  const server = net.createServer({ allowHalfOpen: true }, (socket) => {
+    if (isWindows() || unlessRefused(isGuarded) === true) onConnection(socket);
+    else socket.destroy();
+  });
   const nearby = await addressesIn(folder);
   try {
     for (const other of await namesIn(folder)) {
@@ -61,18 +121,36 @@ export async function listenInDirectory(
       if (isGone) await fs.rm(join(folder, other), { force: true });
     }
     await listenAtPath(server, nearby.of(name));
-    if (isWindows()) await fs.writeFile(join(folder, name), "");
-    await giveNewSocket(join(folder, name));
+    if (isWindows()) await fs.writeFile(path, "");
+    await giveNewSocket(path);
   } catch (error) {
     server.close();
     throw error;
   } finally {
     await nearby.close();
   }
-  return async () => {
-    server.close();
-    await fs.rm(join(folder, name), { force: true }).catch(() => {});
+  return {
+    async needsRepair() {
+      const found = await fs.lstat(folder).catch(ignoreError);
+      if (found === undefined) return false;
+      return !isAsMade(found) || (await fs.lstat(path).catch(ignoreError)) === undefined;
+    },
+    async remove() {
+      server.close();
+      await fs.rm(path, { force: true }).catch(ignoreError);
+    },
   };
+}
+
+function unreachable(directory: string, label: string, cause: unknown): RaftError {
+  const who = label === controlLabel ? '"quorate continue"' : "scripts and commands";
+  const reason = cause instanceof RaftError ? cause.reason : messageOf(cause);
+  return new RaftError(
+    "storage_failed",
+    `${who} cannot reach this process through ${directory}: ${punctuated(reason)} Remove ` +
+      `${socketsFolderName} there, check that the file system keeps owners and modes, and restart the process`,
+    { cause },
+  );
 }
 
 /**
@@ -95,6 +173,7 @@ export async function connectInDirectory(
         break;
       }
       nearby ??= await addressesIn(folder);
+      if (await isPlanted(folder, name)) continue;
       try {
         return { socket: await connect(nearby.of(name)), pid: Number(pid), label };
       } catch (error) {
@@ -117,29 +196,46 @@ export async function connectInDirectory(
 async function isPrivate(folder: string): Promise<boolean> {
   if (isWindows()) return true;
   const found = await fs.lstat(folder);
-  return (
-    found.isDirectory() && (found.mode & 0o077) === 0 && [0, found.uid].includes(userId() ?? -1)
-  );
+  return isClosed(found) && [0, found.uid].includes(userId() ?? -1);
 }
 
-async function makePrivate(directory: string): Promise<void> {
+/** Whether another user has put `name` into `folder`, which was then open to that user. */
+async function isPlanted(folder: string, name: string): Promise<boolean> {
+  const { uid } = await fs.lstat(folder);
+  const found = await fs.lstat(join(folder, name)).catch(ignoreError);
+  return found !== undefined && ![0, uid].includes(found.uid);
+}
+
+/** Whether `found` is a folder that only its owner can use. Windows has no modes. */
+function isClosed(found: Stats): boolean {
+  return isWindows() || (found.isDirectory() && (found.mode & 0o077) === 0);
+}
+
+/** Creates or repairs the folder for sockets, and returns its owner and mode. */
+async function makePrivate(directory: string): Promise<Stats> {
   const folder = join(directory, socketsFolderName);
   const owner = await otherOwnerOf(directory);
+  const isOwn = ({ uid }: Stats): boolean => isWindows() || [userId(), owner?.uid].includes(uid);
+  const earlier = await fs.lstat(folder).catch(ignoreError);
+  if (earlier?.isDirectory() === true && !isOwn(earlier)) {
+    // Only its owner can change the mode of a folder, so that of another user is replaced. If it is private,
+    // its sockets may be in use, and it is removed only if there are none.
+    const names = isClosed(earlier) ? [] : await namesIn(folder);
+    for (const name of names) await fs.unlink(join(folder, name)).catch(ignoreError);
+    await fs.rmdir(folder).catch(ignoreError);
+  }
   try {
     await fs.mkdir(folder, { mode: 0o700 });
     if (owner !== undefined) await giveNewFolder(folder);
   } catch (error) {
     if (systemCode(error) !== "EEXIST") throw error;
   }
-  if (isWindows()) return;
   let found = await fs.lstat(folder);
-  const isOwn = found.isDirectory() && [userId(), owner?.uid].includes(found.uid);
-  // Kubernetes opens all files of a volume to a group, and a copy may have any mode.
-  if (isOwn && (found.mode & 0o077) !== 0) {
+  if (found.isDirectory() && isOwn(found) && !isClosed(found)) {
     await restrict(join(await fs.realpath(directory), socketsFolderName), found.uid);
     found = await fs.lstat(folder);
   }
-  if (isOwn && (found.mode & 0o077) === 0) return;
+  if (isOwn(found) && isClosed(found)) return found;
   throw new RaftError("storage_failed", `${folder} is not a directory of this user alone`);
 }
 

@@ -5,7 +5,7 @@
 // instance hangs up. Commands of other versions use this too, so words and fields may only be added.
 import type { Socket } from "node:net";
 import { resolve } from "node:path";
-import { ignoreError, isErrorCode, messageOf, RaftError } from "@quorate/core";
+import { isErrorCode, messageOf, RaftError } from "@quorate/core";
 import type { Instance } from "@quorate/forming";
 import { type ContinuationPlan, Scope, shortListOf } from "@quorate/runtime";
 import {
@@ -69,12 +69,11 @@ export class ControlSocket {
     this.directory = resolve(directory);
   }
 
-  /** Starts to listen. If the directory cannot hold a private socket, the instance runs without one. */
-  async listen(): Promise<void> {
-    const listening = listenInDirectory(this.directory, controlLabel, (socket) =>
-      this.#accept(socket),
-    );
-    this.#remove = await listening.catch(ignoreError);
+  /** Starts to listen. If the directory cannot hold a private socket, the instance warns, and runs without one. */
+  async listen(warn: (error: unknown) => void): Promise<void> {
+    const accept = (socket: Socket): void => this.#accept(socket);
+    const listening = listenInDirectory(this.directory, controlLabel, accept, warn);
+    await listening.then((remove) => (this.#remove = remove), warn);
   }
 
   /** Answers for `instance` from now on. */

@@ -199,7 +199,7 @@ export async function startInstance<Query, Answer>(
   const control = new ControlSocket(dataDir);
   try {
     const endpoint = await endpointOf(options, { discovery, tls, home });
-    await control.listen();
+    await control.listen(warnThrough(options.onError));
     const warning = await remainsWarning(dataDir, "instance", home.path);
     if (warning !== undefined) warnThrough(options.onError)(warning);
     return {
