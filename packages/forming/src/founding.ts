@@ -14,7 +14,7 @@ import { isOrderedIn, type Loss, withCommand } from "./rules/loss.ts";
 import { claimedOriginId, isClaimedAfter, newOriginId } from "./rules/origin.ts";
 import { objectionTo, type Seeker } from "./rules/seeker.ts";
 import type { Standing } from "./rules/standing.ts";
-import { type Founding, membersIn, type Wait, waitFor } from "./rules/view.ts";
+import { type Founding, membersIn, stallAdvice, type Wait, waitFor } from "./rules/view.ts";
 
 /** How long the user's `mayFound` may take, and how often a waiting proposer polls, in milliseconds. */
 const hookMs = 10_000;
@@ -227,8 +227,7 @@ function acceptanceOf(address: string): Wait {
   return waitFor(
     "founder",
     10_000,
-    `this instance has proposed a group, and waits for ${address} to accept that. If this lasts, ` +
-      "check whether the instances are short of CPU time, or their disks are slow",
+    `this instance has proposed a group, and waits for ${address} to accept that. ${stallAdvice}`,
   );
 }
 

@@ -119,3 +119,13 @@ test("a pause of the process during an apply is not blamed on the state machine"
   await applied;
   expect(cluster.errors).toEqual([]);
 });
+
+test("a link that loses large packets is one warning, however many groups use it", async () => {
+  const cluster = await Cluster.start(2);
+  await cluster.start(1, { network: { ...cluster.hub.network(1), isNarrow: () => true } });
+  await cluster.onAll((host) => host.shards("carts", { ...words, count: 2, copies: 2 }));
+  await cluster.run(5000);
+  expect(cluster.errors).toEqual([
+    expect.stringMatching(/^1 unavailable: Large packets from host 1 .* host 2.*MTU/),
+  ]);
+});

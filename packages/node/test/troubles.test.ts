@@ -94,6 +94,16 @@ test("the warnings about a witness have codes that say what is the case", async 
   expect(run({ witnesses: [2, 3] })).toEqual(saying(/^invalid_options: Nodes 2, 3 are witnesses/));
 });
 
+test("a link that loses large packets is told once", async () => {
+  const cluster = await Cluster.ready(3, slow);
+  const { run } = watched(cluster, cluster.leader);
+  const { replica } = cluster.leader;
+  const sound = replica.status();
+  const peers = sound.peers.map((peer) => ({ ...peer, isNarrow: true as const }));
+  vi.spyOn(replica, "status").mockReturnValue({ ...sound, peers });
+  expect(await run(5)).toEqual(saying(/^unavailable: Large packets .*Check the MTU/));
+});
+
 test("a save that keeps throwing is told once, and again only after it has worked", async () => {
   const cluster = new Cluster(1, { ...slow, snapshotEveryCount: 1 });
   const stateMachine = new Ledger();

@@ -10,6 +10,7 @@ export { idOf } from "./api/member-wish.ts";
 export {
   blockedPeerHint,
   errorOfPeer,
+  namesBlockedPeer,
   namesWrongRecipient,
   nodeWithOtherLog,
   noMemory,

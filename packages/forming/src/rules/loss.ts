@@ -20,6 +20,7 @@ import {
   failureAt,
   type Announcement,
   announcementsIn,
+  blockedIn,
   electionOf,
   foundingOf,
   hasMajority,
@@ -316,7 +317,7 @@ function explained(wait: Wait, own: Announcement, log: MemberAnnouncement, view:
   const group = `the group ${shortOrigin(origin)}`;
   const lost = isReplaced
     ? `${group} has been replaced by another, which this instance does not reach`
-    : `${group} has no leader: a majority of its voters is gone or cut off`;
+    : `${group} has no leader: a majority of its voters is gone or cut off${blockedIn(view)}`;
   const other = own.member && otherIn(view, origin);
   if (other?.member.leader !== undefined && other.member.isServing !== false) {
     return waitFor(

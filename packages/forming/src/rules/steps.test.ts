@@ -1,4 +1,5 @@
 import { at, RaftError } from "@quorate/core";
+import { blockedPeerHint } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -136,6 +137,15 @@ test.each<[string, Seeker, View]>([
   ["join y", seeker("a"), viewOf([b, c, led("x", younger), led("y", older)])],
 ])("an instance without a log (%#): %s", (expected, own, view) => {
   expect(textOf(stepOfSeeker(own, view))).toBe(expected);
+});
+
+test("the warning of a lost majority names a voter that accepts connections but is silent", () => {
+  const reasonAfter = (failure: string): unknown => {
+    const probe = { kind: "silent", address: "y", forMs: times.silentCandidate, failure } as const;
+    return Reflect.get(stepOfSeeker(seeker("a"), viewOf([member("x"), probe])), "reason");
+  };
+  expect(reasonAfter(`no answer; ${blockedPeerHint}`)).toMatch(/cut off\. y does not answer.*MTU/);
+  expect(reasonAfter("no connection")).toMatch(/cut off\. It does not continue/);
 });
 
 test("an instance without a log names the instance that has yet to open one", () => {

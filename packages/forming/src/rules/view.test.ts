@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { joinsIn, type ProbeResult } from "./view.ts";
+import { electionOf, foundingOf, joinsIn, type ProbeResult, unseenIn } from "./view.ts";
 
 function memberAt(address: string, leader: string): ProbeResult {
   const member = {
@@ -29,4 +29,20 @@ test("a leader that answers is asked before an address that another member gives
       ({ address }) => address,
     ),
   ).toEqual(["leader:7001", "former:7001"]);
+});
+
+test("a silent address suggests a blocked process or the MTU, unless it takes no connection", () => {
+  const reasonAfter = (last: { failure?: string }): string | undefined => {
+    const probes = [{ kind: "silent", address: "a:1", forMs: 5000, ...last } as const];
+    const view = { probes, undiscovered: undefined, stillMs: 0, isOwnListed: true };
+    return unseenIn({ ...view, unreached: ["a:1"] }, "no group is founded")?.reason;
+  };
+  expect(reasonAfter({})).toMatch(/may be blocked.*MTU/);
+  expect(reasonAfter({ failure: "no connection within 4000 ms" })).not.toMatch(/blocked|MTU/);
+});
+
+test("a group that stays without a leader, although its instances answer, suggests the MTU", () => {
+  for (const waitOf of [electionOf, foundingOf]) {
+    expect(waitOf("a".repeat(32)).reason).toContain("MTU");
+  }
 });

@@ -7,7 +7,7 @@ import {
   quorum,
   type RaftError,
 } from "@quorate/core";
-import { shortOrigin } from "@quorate/runtime";
+import { blockedPeerHint, namesBlockedPeer, shortOrigin } from "@quorate/runtime";
 import { times } from "./limits.ts";
 import { prevails } from "./origin.ts";
 import type { Group } from "./standing.ts";
@@ -234,13 +234,30 @@ export function silentIn(
   return probes.find(({ kind, forMs }) => kind === "silent" && forMs < ms);
 }
 
-/** Returns a further sentence that says how the last probe of `address` has failed, if it has. */
+/** Returns a further sentence that says how the last probe of `address` has failed, or why it may. */
 export function failureAt({ probes }: View, address: string): string {
   const probe = probes.find((each) => each.address === address);
   if (probe?.kind === "refused") return ". The last attempt to connect was refused";
-  const failure = probe?.kind === "silent" ? probe.failure : undefined;
-  return failure === undefined ? "" : `. The last attempt failed: ${failure}`;
+  if (probe?.kind !== "silent") return "";
+  // A probe that has its connection stays open for longer than a warning waits.
+  if (probe.failure === undefined) return `. If it accepts connections, ${blockedPeerHint}`;
+  return `. The last attempt failed: ${probe.failure}`;
 }
+
+/** Returns further sentences about a candidate that is silent although it may accept connections, if any. */
+export function blockedIn(view: View): string {
+  const blocked = view.probes.find(
+    (probe) =>
+      probe.kind === "silent" && (probe.failure === undefined || namesBlockedPeer(probe.failure)),
+  );
+  if (blocked === undefined) return "";
+  return `. ${blocked.address} does not answer${failureAt(view, blocked.address)}`;
+}
+
+/** What to check if instances answer probes, but make no progress together. */
+export const stallAdvice: string =
+  "If this lasts, check whether the instances are short of CPU time, their processes are blocked, their " +
+  "disks are slow or full, or large packets get lost between them because of a wrong MTU";
 
 /**
  * Returns the wait of an instance that cannot rule out a group which it does not see, or undefined if it can.
@@ -276,8 +293,7 @@ export function electionOf(origin: string): Wait {
     "electing",
     10_000,
     `the group ${shortOrigin(origin)} has yet to elect a leader, though a majority of its voters ` +
-      "answers. If this lasts, check whether the voters are short of CPU time, or their disks are slow " +
-      "or full",
+      `answers. ${stallAdvice}`,
   );
 }
 
@@ -286,8 +302,8 @@ export function foundingOf(origin: string): Wait {
   return waitFor(
     "unfinished",
     times.unfinished,
-    `the group ${shortOrigin(origin)} is starting, and has no leader yet. If this lasts, check ` +
-      "whether its instances are short of CPU time: another group is founded only if they are gone",
+    `the group ${shortOrigin(origin)} is starting, and has no leader yet. Another group is ` +
+      `founded only if its instances are gone. ${stallAdvice}`,
   );
 }
 

@@ -70,8 +70,8 @@ function warningCodeOf(
   if (code === "overloaded" && (overload?.forMs ?? 0) >= patienceMs) return "busy";
   const isDue =
     code === "apply_blocks" ||
-    // All groups share the pool, so the catalog speaks for them.
-    (code === "thread_pool_full" && name === undefined) ||
+    // All groups share the pool and the links, so the catalog speaks for them.
+    ((code === "thread_pool_full" || code === "packets_lost") && name === undefined) ||
     (code === "disk_stuck" && writingMs >= patienceMs) ||
     // `Watch` warns of a catalog without a leader.
     (electionCodes.includes(code) && leaderlessMs >= patienceMs && name !== undefined) ||

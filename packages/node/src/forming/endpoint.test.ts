@@ -24,5 +24,5 @@ test("a question that has reached a slow instance waits for its answer", async (
     endpoint.ask(endpoint.address, Uint8Array.of(seconds), 30_000);
 
   expect([...(await askFor(29))]).toEqual([29]);
-  await expect(askFor(30)).rejects.toMatchObject({ code: "deadline_exceeded" });
+  await expect(askFor(30)).rejects.toThrow(/^deadline_exceeded: .*may be blocked.*MTU/);
 });

@@ -2,7 +2,7 @@
 import type { LookupFunction, Socket } from "node:net";
 import { RaftError } from "@quorate/core";
 import { formingTimes, instanceMessageBytesMax } from "@quorate/forming";
-import { encodeAnswer, methods } from "@quorate/runtime";
+import { blockedPeerHint, encodeAnswer, methods } from "@quorate/runtime";
 import {
   decodeCall,
   decodeCallResult,
@@ -43,10 +43,10 @@ export function ask(
   const connectMs = Math.min(timeoutMs, formingTimes.connect);
   const dialed = dial(parseAddress(address), { tls, lookup, timeoutMs: connectMs });
   const { socket } = dialed;
-  const deadline = setTimeout(
-    () => socket.destroy(new Error(`no answer within ${Math.round(timeoutMs)} ms`)),
-    timeoutMs,
-  );
+  // Without a connection, the deadline of `dial` comes first.
+  const deadline = setTimeout(() => {
+    socket.destroy(new Error(`no answer within ${Math.round(timeoutMs)} ms; ${blockedPeerHint}`));
+  }, timeoutMs);
   socket.once("connect", () => clearTimeout(dialed.deadline));
   const reader = new FrameReader({ frameBytesMax: questionFrameBytesMax });
   let result: Uint8Array | RaftError | undefined;

@@ -38,11 +38,10 @@ export function dial(
     if (socket.connecting) deadline.refresh();
     next("connection");
   });
-  socket.once("connect", () => {
-    const hint = `; ${blockedPeerHint}`;
-    if (tls === undefined) next("welcome", hint);
-    else next("end of the TLS handshake", `${hint}; if it never ends, check the MTU on the way`);
-  });
-  socket.once("secureConnect", () => next("welcome"));
+  const hint = `; ${blockedPeerHint}`;
+  socket.once("connect", () =>
+    next(tls === undefined ? "welcome" : "end of the TLS handshake", hint),
+  );
+  socket.once("secureConnect", () => next("welcome", hint));
   return { socket, deadline };
 }

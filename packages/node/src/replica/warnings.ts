@@ -69,6 +69,7 @@ const rules: { readonly [Code in FindingCode]?: Rule } = {
   disk_stuck: { subject: "disk", code: "unavailable", afterCount: 5 },
   memory_low: { subject: "memory", code: "busy", afterCount: 2 },
   certificate_expires: { subject: "certificate", code: "unauthenticated", afterCount: 1 },
+  packets_lost: { subject: "packets", code: "unavailable", afterCount: 2 },
   no_majority: noLeader,
   log_behind: noLeader,
   votes_withheld: noLeader,

@@ -10,11 +10,11 @@ export const noMemory = "there is no memory for this command";
 /** How the reason begins if a command is refused because it would displace a recent idempotency key. */
 export const noKeySpace = "there is no space for another idempotency key or session";
 
-/**
- * Part of the reason for a failed attempt to connect, if the peer's system accepted the connection and
- * nothing answered. This is how a replica tells a blocked process from one that has ended.
- */
-export const blockedPeerHint = "the peer's process may be blocked";
+/** By these words, a replica tells a blocked process from one that has ended. */
+const blockedPeer = "the peer's process may be blocked";
+
+/** Part of the reason for a failed attempt, if the peer's system accepted the connection and nothing answered. */
+export const blockedPeerHint: string = `${blockedPeer}, or large packets may get lost on the way: check the MTU`;
 
 /** What a task is said to wait for while the state machine's `pin` hangs. */
 export const pinWait = "`pin` to return";
@@ -56,7 +56,7 @@ export function namesWrongRecipient(text: string): boolean {
 
 /** Whether the reason for a missing connection says that the peer's process still exists. */
 export function namesBlockedPeer(lostReason = ""): boolean {
-  return lostReason.includes(blockedPeerHint);
+  return lostReason.includes(blockedPeer);
 }
 
 /** The node that is refused for having lost its log, if that is the reason for a missing connection. */
