@@ -1,5 +1,5 @@
 import assert from "node:assert";
-import { closeSync, fsync, mkdirSync, openSync, readdirSync, rmSync } from "node:fs";
+import { accessSync, closeSync, fsync, mkdirSync, openSync, readdirSync, rmSync } from "node:fs";
 import { rename, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setImmediate } from "node:timers/promises";
@@ -41,7 +41,7 @@ export class DatabaseFiles {
 
   /** Keeps the present version readable. This copies nothing: it only begins a read transaction. */
   pin(): PinnedState {
-    const reader = new Database(this.#path());
+    const reader = new Database(this.#existingPath());
     reader.exec("BEGIN; SELECT count(*) FROM sqlite_schema");
     const pages = reader
       .prepare("SELECT data FROM generate_series(?, ?) CROSS JOIN sqlite_dbpage ON pgno = value")
@@ -100,7 +100,7 @@ export class DatabaseFiles {
   /** Makes checkpoints on another thread. Each is shorter, as it moves the writes made during the last. */
   async #checkpoint(): Promise<void> {
     if (this.#database === undefined) return;
-    const background = new AsyncDatabase(this.#path(), {});
+    const background = new AsyncDatabase(this.#existingPath(), {});
     try {
       await background.exec("PRAGMA fullfsync = ON");
       for (let round = 0; round < 4; round++) await background.exec("PRAGMA wal_checkpoint");
@@ -131,6 +131,12 @@ export class DatabaseFiles {
     for (const name of readdirSync(this.#folder)) {
       if (!name.startsWith(`${this.#number}.db`)) rmSync(join(this.#folder, name), { force: true });
     }
+  }
+
+  /** Throws if a file was deleted. SQLite would create an empty one, which would pass for the state. */
+  #existingPath(): string {
+    for (const ending of ["", "-wal"]) accessSync(this.#path() + ending);
+    return this.#path();
   }
 
   #path(number = this.#number): string {

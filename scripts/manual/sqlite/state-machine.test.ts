@@ -1,4 +1,4 @@
-import { readdirSync, statSync } from "node:fs";
+import { readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
@@ -130,6 +130,21 @@ test("the release of a pin makes the checkpoint that is due, and later commits m
   apply(machine, 3, [grow]);
   expect(statSync(join(folder, "0.db")).size).toBeGreaterThan(10e6);
 });
+
+test.for(["0.db", "0.db-wal"])(
+  "a pin throws if %s was deleted, and creates no file",
+  async (name) => {
+    const folder = testProcesses().directory();
+    const machine = open(folder);
+    apply(machine, 1, [create, insert(1)]);
+    const earlier = await machine.snapshots.pin();
+    rmSync(join(folder, name));
+    await expect(machine.snapshots.pin()).rejects.toThrow("ENOENT");
+    await expect(earlier.release()).rejects.toThrow("ENOENT");
+    expect(readdirSync(folder)).not.toContain(name);
+    expect(machine.query(["SELECT id FROM items"])).toEqual([{ id: 1 }]);
+  },
+);
 
 test("an interrupted restore leaves the old state, and a complete one only the new files", async () => {
   const folder = testProcesses().directory();

@@ -153,7 +153,8 @@ export interface DurableSnapshots {
   appliedIndex(): Promise<LogIndex>;
   /**
    * Pins the current state, so that it can be read while later commands are applied. Called between
-   * applies; none begins before it resolves. Several states can be pinned at once.
+   * applies; none begins before it resolves. Several states can be pinned at once. It must throw if
+   * the files of the state are gone, or a backup or another replica would get an empty state.
    */
   pin(): Promise<PinnedState>;
   /**
