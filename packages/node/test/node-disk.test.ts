@@ -76,6 +76,39 @@ test("NodeDisk tells that more files and bytes fit", async () => {
   expect(await disk.freeBytes()).toSatisfy((bytes: number) => bytes > 0 && bytes < Infinity);
 });
 
+const [ext4, fuse, mebi] = [0xef53, 0x65735546, 2 ** 20];
+
+test.for([
+  ["virtiofs", { type: fuse, bsize: mebi, frsize: 16_384 }, 16_384],
+  ["virtiofs, for a runtime without frsize", { type: fuse, bsize: mebi }, 4096],
+  ["another FUSE", { type: fuse, bsize: 131_072 }, 131_072],
+  ["a file system with large blocks", { type: ext4, bsize: mebi }, mebi],
+] as const)("NodeDisk knows the unit of free space on %s", async ([, sizes, unit]) => {
+  const statfs = vi.spyOn(fs, "statfs").mockImplementation((...args: unknown[]) => {
+    const answer = args.at(-1) as (error: null, stats: object) => void;
+    answer(null, { blocks: 100, bfree: 20, bavail: 10, ...sizes });
+  });
+  onTestFinished(() => statfs.mockRestore());
+  expect(await new NodeDisk("data").freeBytes()).toBe(10 * unit);
+});
+
+test.for(["new", "old"])("a %s directory opens although Deno forbids its parent", async (age) => {
+  const parent = await temporaryDirectory();
+  const path = join(parent, "data");
+  if (age === "old") await mkdir(path);
+  for (const name of ["stat", "open"] as const) {
+    const original = fs[name];
+    const spy = vi.spyOn(fs, name).mockImplementation((...args: unknown[]) => {
+      if (String(args[0]).startsWith(path)) return Reflect.apply(original, fs, args);
+      (args.at(-1) as (error: Error) => void)(
+        Object.assign(new Error("no"), { name: "NotCapable" }),
+      );
+    });
+    onTestFinished(() => spy.mockRestore());
+  }
+  expect(await (await openNodeDisk(path)).list()).toEqual([]);
+});
+
 test("NodeDisk takes plain names only", async () => {
   const disk = await openNodeDisk(await temporaryDirectory());
   for (const name of ["", ".", "..", "a/b", "../a", "/a", ".a", "a\0b", "a\\b", "n".repeat(201)]) {

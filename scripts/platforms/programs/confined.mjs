@@ -64,8 +64,26 @@ for (const [flag, name] of Object.entries({ "-d": "VmData", ...(isNode && { "-v"
   await check(within(20_000));
 }
 
+// The permissions that the manual names suffice, for a new data directory and for an old one.
+if (!isNode && !isBun) {
+  writeFileSync(
+    "on-disk.mjs",
+    `import { openStore } from "quorate";
+for (let count = 0; count < 2; count++) {
+  const store = await openStore({ dataDir: "own-data" });
+  console.log(await store.increment("key"));
+  await store.close();
+}`,
+  );
+  const allowed = ["--allow-read=own-data", "--allow-write=own-data", "--allow-env=QUORATE_*"];
+  await check([runtime[0], "run", "--no-prompt", ...allowed, "--allow-net", "on-disk.mjs"]);
+}
+
 if (isNode) {
   const known = (flag) => process.allowedNodeEnvironmentFlags.has(flag);
+  if (known("--permission-audit")) {
+    await check([...runtime, "--permission-audit", "two-stores.mjs"]);
+  }
   const allowed = resolve(mkdtempSync("data-"));
   const model = [
     known("--permission") ? "--permission" : "--experimental-permission",

@@ -1,6 +1,6 @@
 import fs from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { assert, ignoreError } from "@quorate/core";
+import { assert, ignoreError, isError } from "@quorate/core";
 import type { Disk, DiskFile } from "@quorate/runtime";
 import { type FileLinks, isPlainName, parseFileName, type SavedFile } from "@quorate/wal";
 import { isDeno } from "../system/host.ts";
@@ -18,6 +18,7 @@ import {
   ownCalls,
   poolCalls,
   poolWatch,
+  type ResultOf,
 } from "./file-calls.ts";
 import { listDirectory } from "./listing.ts";
 import { giveNewFile } from "./owner.ts";
@@ -55,10 +56,19 @@ export async function openDirectory(directory: string): Promise<NodeDisk> {
   // A name is durable once its parent directory is synced. The parent is synced even if the directory
   // already existed: an earlier run may have crashed between creating it and syncing.
   for (let made = path; ; made = dirname(made)) {
-    await syncDirectory(dirname(made), firstCreated === undefined);
+    await syncDirectory(dirname(made), firstCreated === undefined).catch(unlessConfined);
     if (firstCreated === undefined || made === firstCreated || made === dirname(made)) break;
   }
   return new NodeDisk(path);
+}
+
+/**
+ * Deno may be allowed nothing but the data directory. A log syncs that directory before it is used, and on the
+ * usual file systems of Linux, that makes the name of a new directory durable too.
+ */
+function unlessConfined(error: unknown): void {
+  const cause = isError(error) ? error.cause : undefined;
+  if (!isError(cause) || cause.name !== "NotCapable") throw error;
 }
 
 /**
@@ -128,7 +138,7 @@ export class NodeDisk implements Disk {
       dataCalls().call("statfs", [this.#directory], (error, stats) => {
         if (error || !(stats.blocks * stats.bsize > 0)) done(Infinity);
         // Whoever still writes when nothing is available may use the blocks that are kept for root.
-        else done((stats.bavail > 0 ? stats.bavail : stats.bfree) * stats.bsize);
+        else done((stats.bavail > 0 ? stats.bavail : stats.bfree) * blockBytesOf(stats));
       });
     });
   }
@@ -200,6 +210,18 @@ export async function saveRescued(
   const path = join(place, newRescueName(dataDir, log));
   await writeSnapshotFile(path, { openDisk: openDirectory, write, onNewFolder: giveNewFolder });
   return savedFileAt(path);
+}
+
+/** The number by which Linux tells FUSE, and so virtiofs. */
+const fuseType = 0x65735546;
+
+/**
+ * The unit in which `statfs` counts blocks. That is `frsize`, which older runtimes do not give. It equals
+ * `bsize` nearly everywhere, but virtiofs gives a mebibyte or more as `bsize`, and mostly counts in 4 KiB.
+ */
+function blockBytesOf({ type, bsize, frsize = 0 }: ResultOf<"statfs">): number {
+  if (frsize > 0) return frsize;
+  return type === fuseType && bsize >= 1024 * 1024 ? 4096 : bsize;
 }
 
 /** Renames or removes a file by `call`. `doing` is for `storageError`. */
@@ -438,15 +460,21 @@ export async function openDescriptor(
  * `recursive` of `node:fs` does so too, but tries for ever if the parent exists and takes no directories.
  */
 async function mkdir(path: string): Promise<string | undefined> {
-  const parent = dirname(path);
-  const above = parent === path || (await isDirectory(parent)) ? undefined : await mkdir(parent);
-  try {
-    await makePrivateFolder(path);
-    return above ?? path;
-  } catch (error) {
-    if (await isDirectory(path)) return above;
-    throw error;
-  }
+  // The parent is examined only if it is missing, since a sandbox may forbid all but `path`.
+  const make = (): Promise<string | undefined> =>
+    makePrivateFolder(path).then(
+      () => path,
+      async (error: unknown) => {
+        if (!(await isDirectory(path))) throw error;
+        return undefined;
+      },
+    );
+  return make().catch(async (error: unknown) => {
+    if (systemCode(error) !== "ENOENT" || dirname(path) === path) throw error;
+    const above = await mkdir(dirname(path));
+    const made = await make();
+    return above ?? made;
+  });
 }
 
 function isDirectory(path: string): Promise<boolean> {

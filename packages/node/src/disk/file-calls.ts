@@ -34,7 +34,7 @@ interface FileFunctions {
   fstat(fd: number): FileStats;
   stat(path: string): FileStats;
   lstat(path: string): FileStats;
-  statfs(path: string): Omit<fs.StatsFs, "frsize">;
+  statfs(path: string): Omit<fs.StatsFs, "frsize"> & { readonly frsize?: number };
   readdir(
     path: string,
     options: { withFileTypes: boolean },

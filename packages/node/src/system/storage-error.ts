@@ -51,8 +51,8 @@ const remedies: ReadonlyMap<string, string> = new Map([
   ["ENFILE", "Raise the system's limit on open files (fs.file-max on Linux)"],
   [
     "ERR_ACCESS_DENIED",
-    "A member must sync its files, which the permission model of Node.js forbids: run it without that " +
-      "model, or make this process a client with connectStore or QUORATE_ENDPOINTS",
+    "A member must sync its files, which Node.js forbids under --permission and --permission-audit: run it " +
+      "without these options, or make this process a client with connectStore or QUORATE_ENDPOINTS",
   ],
 ]);
 

@@ -57,7 +57,7 @@ function serveFiles(fs: typeof fileSystem, worker: typeof threads): void {
     isRegular: found.isFile?.(),
     ...fieldsOf(
       found,
-      "name size mtimeMs nlink dev ino mode uid gid type bsize blocks bfree bavail files ffree",
+      "name size mtimeMs nlink dev ino mode uid gid type bsize frsize blocks bfree bavail files ffree",
     ),
   });
   const entryOf = (found: Found | string): FileFacts | string =>

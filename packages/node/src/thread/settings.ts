@@ -9,7 +9,7 @@ import { environmentVariable } from "../system/variables.ts";
 
 /** The options that a thread gets in every runtime, and without which it does not start. */
 const required =
-  /^--((experimental-)?permission|allow-.+|dns-result-order|tls-m(in|ax)-.+|no-warnings)(=|$)/;
+  /^--((experimental-)?permission(-audit)?|allow-.+|dns-result-order|tls-m(in|ax)-.+|no-warnings)(=|$)/;
 
 /** A thread of Node.js inherits every other option that `NODE_OPTIONS` may contain, except these. */
 const withheld = [
@@ -106,7 +106,9 @@ export function startWorker(program: string, options: WorkerOptions): Worker {
 
 /** Returns the options for a thread under the permission model, whose warnings the process has printed. */
 function restricted(options: readonly string[]): string[] {
-  if (options.some((word) => word.endsWith("-permission"))) return [...options, "--no-warnings"];
+  if (options.some((word) => /-permission(-audit)?$/.test(word))) {
+    return [...options, "--no-warnings"];
+  }
   throw new Error("it can inherit permissions only from the command line or NODE_OPTIONS");
 }
 
