@@ -6,7 +6,12 @@ const loop = "packages/runtime/src/loop/loop.ts";
 const ofFinder = { level: "unit", tests: ["packages/wal/src/log/missing.test.ts"] } as const;
 const ofReplica = {
   level: "unit",
-  tests: ["packages/runtime/test/deleted-log.test.ts", "packages/runtime/test/file-watch.test.ts"],
+  tests: [
+    "packages/runtime/test/deleted-log.test.ts",
+    "packages/runtime/test/deleted-log-in-group.test.ts",
+    "packages/runtime/test/file-watch.test.ts",
+    "packages/runtime/test/mended-log.test.ts",
+  ],
 } as const;
 
 /** Bugs in how a replica notices that files of its log were deleted, and in how it then ends. */
@@ -42,7 +47,9 @@ export const deletionMutants: readonly Mutant[] = [
     id: "D19-own-removal-proves",
     property: "CRASH",
     ...ofFinder,
-    patches: [{ file: finder, find: " && after.needed.includes(lost)", replace: "" }],
+    patches: [
+      { file: finder, find: "const after = this.#files();", replace: "const after = before;" },
+    ],
     why: "A member stops because it has removed an old snapshot during the check.",
   },
   {
@@ -63,9 +70,22 @@ export const deletionMutants: readonly Mutant[] = [
     property: "DUR",
     ...ofReplica,
     patches: [
-      { file: loop, find: "if (this.rooms.fileWatch?.takes(error, fail) !== true) ", replace: "" },
+      { file: loop, find: "else fileWatch.onStorageFailed(fail);", replace: "else fail();" },
     ],
     why: "A busy member that needs a new segment fails at once, with the last copy of the data.",
+  },
+  {
+    id: "D19-acknowledges-while-mending",
+    property: "DUR",
+    ...ofReplica,
+    patches: [
+      {
+        file: "packages/runtime/src/disk/queue.ts",
+        find: "if (mending === undefined) this",
+        replace: "if (mending !== null) this",
+      },
+    ],
+    why: "A member acknowledges writes into a log that it knows no start would open.",
   },
   {
     id: "D19-lagging-majority-suffices",

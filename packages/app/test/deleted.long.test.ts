@@ -75,6 +75,20 @@ describe.concurrent("an application whose data directory is deleted", { timeout:
     await start().printed(/^quorate: log_lost: .* has no log.* was saved in /m, timeoutMs);
   });
 
+  test.for<[string, Way, string]>([
+    ["close", "lone", "0"],
+    ["close", "fixed", "1"],
+    ["close", "instance", "1"],
+    ["exit", "fixed", "1"],
+  ])(
+    "saves at a %s that follows at once: %s, thread %s",
+    async ([ENDING, way, thread], context) => {
+      const { start, newDirectory } = await newApplication(context, way, thread, 0);
+      const counts = await countsOf(start("patient", { ENDING }), newDirectory());
+      context.expect(counts).toEqual({ saved: 1, acknowledged: 1 });
+    },
+  );
+
   test.for(["0", "1"])(
     "stays, unready, while it cannot save: thread %s",
     async (thread, context) => {

@@ -149,13 +149,10 @@ export class Replicas<Query, Answer> {
   async close(): Promise<void> {
     const replica = this.member?.replica;
     // The instance has ended for another reason, so nobody else says what has become of the state.
-    if (replica?.fileWatch?.trouble?.isDeleted === true) {
-      replica.subscribe((event) => {
-        if (event.kind === "failed" && event.error instanceof RaftError) {
-          this.#options.warn(event.error);
-        }
-      });
-    }
+    replica?.subscribe((event) => {
+      if (event.kind !== "failed" || replica.fileWatch?.trouble?.isDeleted !== true) return;
+      if (event.error instanceof RaftError) this.#options.warn(event.error);
+    });
     await replica?.close();
     if (this.#facade.isAttached) this.#options.companion?.stop();
   }

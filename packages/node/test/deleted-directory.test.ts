@@ -7,8 +7,8 @@ import { openReplica, type Replica } from "@quorate/runtime";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { needs } from "../../../scripts/suite/needs.ts";
-import { DurableLedger, Ledger } from "../../runtime/test/ledger.ts";
-import { openNodeDisk } from "../src/disk/disk.ts";
+import { Ledger } from "../../runtime/test/ledger.ts";
+import { openNodeDisk, saveRescued } from "../src/disk/disk.ts";
 import { hostFolderName } from "../src/disk/host-directory.ts";
 import { startReplica } from "../src/forming/start-replica.ts";
 import { startHost } from "../src/host/start-host.ts";
@@ -103,16 +103,9 @@ const cases = [
     (path: string) => deleteAll(dirname(path)),
   ],
   ["a fixed member", "its segments", startFixed, (path: string) => deleteFiles(path, /\.wal$/)],
-  ["a fixed member", "its snapshot", startFixed, (path: string) => deleteFiles(path, /\.snap$/)],
   ["a replica of openReplica", "its directory", startBare, deleteAll],
   ["an instance", "its directory", startInstance, deleteAll],
   ["a copy on a host", "its directory", startCopy, deleteAll],
-  [
-    "a copy on a host",
-    "its snapshot",
-    startCopy,
-    (path: string) => deleteFiles(path, /group.*\.snap$/),
-  ],
 ] as const;
 
 test.for(sampled(cases, 1))(
@@ -130,6 +123,57 @@ test.for(sampled(cases, 1))(
     expect(await restored(path)).toEqual(["before", "after"]);
   },
 );
+
+longTest(
+  "a member that is closed just after a deletion saves into a private folder that git passes over",
+  async () => {
+    needs("POSIX files");
+    const place = await newPlace();
+    const member = await startFixed(place);
+    await member.propose("before", patient);
+    deleteAll(place.dataDir);
+    await member.close();
+    const [, path = ""] = savedIn.exec(place.warnings.join("\n")) ?? [];
+    const folder = dirname(path);
+    expect(fs.readdirSync(dirname(place.dataDir))).toEqual([basename(folder)]);
+    expect(fs.statSync(folder).mode & 0o777).toBe(0o700);
+    expect(fs.readFileSync(join(folder, ".gitignore"), "utf8")).toMatch(/^\*$/m);
+    expect(await restored(path)).toEqual(["before"]);
+  },
+);
+
+test("a save that fails leaves no folder", async () => {
+  const dataDir = await temporaryDirectory();
+  await expect(saveRescued(dataDir, () => Promise.reject(new Error("no way")))).rejects.toThrow(
+    "no way",
+  );
+  expect(fs.readdirSync(dataDir)).toEqual([]);
+});
+
+test.for(
+  sampled(
+    [
+      ["a fixed member", "is closed", startFixed],
+      ["an instance", "is closed", startInstance],
+      ["a fixed member", "writes", startFixed],
+      ["a copy on a host", "writes", startCopy],
+    ] as const,
+    1,
+  ),
+)("%s that loses its snapshot and %s warns, and takes a new one", async ([, action, start]) => {
+  needs("POSIX files");
+  const place = await newPlace();
+  const member = await start(place);
+  await member.propose("before", patient);
+  deleteFiles(place.dataDir, /\.snap$/);
+  await (action === "writes" ? member.propose("after", patient) : member.close());
+  await warned(place, /was deleted.* goes on/);
+  if (action === "writes") await member.propose("later", patient);
+  expect(member.status().failure).toBeUndefined();
+  expect(fs.readdirSync(place.dataDir, { recursive: true })).toContainEqual(
+    expect.stringMatching(/\b[\da-f]{16}\.snap$/),
+  );
+});
 
 longTest(
   "a host saves its idle groups too before it stops, and its next start names the files",
@@ -154,9 +198,9 @@ longTest(
 );
 
 /** A host with the groups "busy" and "idle", each of which has its name as its only command. */
-async function startTwoGroups(place: Place, busyMachine: Ledger | DurableLedger = new Ledger()) {
+async function startTwoGroups(place: Place, busyMachine = new Ledger()) {
   const host = await untilTestEnds(startHost(place.options));
-  const open = async (name: string, machine: Ledger | DurableLedger) => {
+  const open = async (name: string, machine: Ledger) => {
     const group = await host.replica(name, { stateMachine: () => machine, ...patient });
     await group.propose(name, patient);
     return group;
@@ -185,12 +229,13 @@ longTest("a host saves a group that the deletion reaches after the catalog", asy
 longTest("a state machine that hangs keeps no other group of its host from saving", async () => {
   needs("POSIX files");
   const place = await newPlace();
-  const machine = new DurableLedger();
+  const machine = new Ledger();
   const { busy } = await startTwoGroups(place, machine);
   let release = (): void => {};
   const released = new Promise<void>((resolve) => (release = resolve));
-  const pin = machine.snapshots.pin.bind(machine.snapshots);
-  vi.spyOn(machine.snapshots, "pin").mockImplementation(() => released.then(pin));
+  vi.spyOn(machine.snapshots, "save").mockImplementation(async function* save() {
+    yield released.then(() => new Uint8Array(0));
+  });
   try {
     deleteAll(place.dataDir);
     await busy.propose("after", patient);
@@ -218,6 +263,7 @@ longTest("a host that is closed while its groups save names their files", async 
 test.for([
   "3.rescued-20270104T091500Z-3fa1c2d4.snap",
   "3/3.rescued-20270104T091500Z-3fa1c2d4.snap",
+  "3.rescued-20270104T091500Z-3fa1c2d4/3.rescued-20270104T091500Z-3fa1c2d4.snap",
 ])(
   "a local process names the state that the holder of another folder has saved: %s",
   async (name) => {
@@ -259,7 +305,7 @@ longTest(
     deleteFiles(place.dataDir, /\.(wal|snap)$/);
     await member.propose("after", patient);
     const path = await warned(place, savedIn);
-    expect(dirname(path)).toBe(place.dataDir);
+    expect(dirname(dirname(path))).toBe(place.dataDir);
     await member.close();
     expect(backupFilesIn([{ name: basename(path), bytes: 1 }]).backups).toEqual([]);
 

@@ -9,13 +9,15 @@ export class DeletableDisk implements Disk {
   readonly opensTwice = true;
   /** The directory that the path leads to: this one, another one, or none. */
   atPath: DeletableDisk | undefined = this;
-  /** How `statLinks` answers: as it should, always with 0 names, with an error, or never. */
-  stat: "works" | "counts nothing" | "fails" | "hangs" = "works";
+  /** How `statLinks` answers: as it should, always with 0 names or with 1, with an error, or never. */
+  stat: "works" | "counts nothing" | "counts one" | "fails" | "hangs" = "works";
   statCount = 0;
   /** The disks to which a state was saved. */
   saved: MemoryDisk[] = [];
   /** What a save waits for before it begins. */
   turn: Promise<void> | undefined;
+  /** The free space that a save finds. */
+  saveCapacityBytes = Infinity;
   #saveCount = 0;
   readonly #memory = new MemoryDisk();
   readonly #inodes = new Map<string, number>();
@@ -39,7 +41,7 @@ export class DeletableDisk implements Disk {
   ): Promise<SavedFile> {
     await this.turn;
     onTurn();
-    const disk = new MemoryDisk();
+    const disk = new MemoryDisk({ capacityBytes: this.saveCapacityBytes });
     await write(disk);
     this.saved.push(disk);
     return {
@@ -102,7 +104,8 @@ export class DeletableDisk implements Disk {
         if (this.stat === "hangs") await new Promise(() => {});
         if (this.stat === "fails") throw new Error("ESTALE");
         const hasName = this.stat === "works" && [...this.#inodes.values()].includes(inode);
-        return isOpen ? { count: Number(hasName), inode: String(inode) } : undefined;
+        const count = Number(hasName || this.stat === "counts one");
+        return isOpen ? { count, inode: String(inode) } : undefined;
       },
     };
   }

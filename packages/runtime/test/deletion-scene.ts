@@ -65,6 +65,13 @@ export class Scene {
     return this.cluster.within(6000, () => ids.every(hasFailed));
   }
 
+  /** Starts node `id` again on its disk, with an empty ledger, and returns the commands that it then has. */
+  async restart(id: NodeId): Promise<readonly string[]> {
+    await this.cluster.stop(id);
+    const own = { disk: this.disk(id), stateMachine: new Ledger(), leadsAlone: true };
+    return this.cluster.read(await this.cluster.start(id, undefined, own));
+  }
+
   /** The commands in the one state that node `id` has saved. */
   async saved(id: NodeId): Promise<readonly string[]> {
     const { saved } = this.disk(id);
@@ -83,6 +90,10 @@ export const stateOf = ({ replica }: Member): string => replica.status().state;
 /** The member's findings, each as its severity and its code. */
 export const findingsOf = ({ replica }: Member): string[] =>
   explain(replica.status()).map(({ severity, code }) => `${severity} ${code}`);
+
+/** The name of the newest snapshot on the disk. */
+export const snapshotOf = ({ names }: DeletableDisk): string =>
+  names.findLast((name) => name.endsWith(".snap")) ?? "none";
 
 /** The names of the segments on the disk. */
 export const segmentsOf = ({ names }: DeletableDisk): string[] =>

@@ -24,15 +24,6 @@ describe("without proof, a member goes on", () => {
     expect(findingsOf(scene.cluster.node(1))).toEqual(["warning log_files_missing"]);
   });
 
-  test("and warns if only segments are gone that its snapshot covers", async () => {
-    const scene = await Scene.of(1);
-    await scene.writeFor(4000, 1, 1000);
-    await scene.cluster.done(scene.cluster.node(1).replica.snapshot());
-    scene.disk(1).delete(at(segmentsOf(scene.disk(1)), 0));
-    expect(await scene.writeFor(5000)).toHaveLength(25);
-    expect(findingsOf(scene.cluster.node(1))).toEqual(["warning log_files_missing"]);
-  });
-
   test.for(["counts nothing", "fails"] as const)("in silence, if stat %s", async (stat) => {
     const disk = Object.assign(new DeletableDisk(), { stat });
     const scene = await Scene.of(1, () => ({ disk }));
@@ -60,24 +51,11 @@ test("an idle group checks nothing, and a busy one once a second", async () => {
   expect(counts().every((count, place) => count - at(before, place) <= 5)).toBe(true);
 });
 
-test("no write waits for a check that hangs, and neither does close", async () => {
+test("no write waits for a check that hangs, and close waits for half a minute", async () => {
   const scene = await Scene.of(1);
+  const member = scene.cluster.node(1);
   scene.disk(1).stat = "hangs";
   expect(await scene.writeFor(5000)).toHaveLength(25);
-  await scene.cluster.close();
+  void member.replica.close();
+  await scene.cluster.within(31_000, () => stateOf(member) === "closed", 500);
 });
-
-test.for([0, 500, 990])(
-  "a replica that closes just after a deletion, %i ms after a write, sees nothing",
-  async (ms) => {
-    const scene = await Scene.of(1);
-    const member = scene.cluster.node(1);
-    await scene.cluster.write(member, "a");
-    await scene.cluster.run(ms);
-    scene.disk(1).delete();
-    expect(await scene.writeFor(800)).toHaveLength(4);
-    expect(findingsOf(member)).toEqual([]);
-    await scene.cluster.close();
-    expect([stateOf(member), scene.disk(1).saved]).toEqual(["closed", []]);
-  },
-);

@@ -1,4 +1,5 @@
 import fs from "node:fs";
+import { rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { assert, ignoreError, isError } from "@quorate/core";
 import type { Disk, DiskFile } from "@quorate/runtime";
@@ -20,6 +21,7 @@ import {
   poolWatch,
   type ResultOf,
 } from "./file-calls.ts";
+import { hideFromGit } from "./git-ignore.ts";
 import { listDirectory } from "./listing.ts";
 import { giveNewFile } from "./owner.ts";
 import {
@@ -29,7 +31,7 @@ import {
   restrictData,
 } from "./private-files.ts";
 import { SegmentFile } from "./segment-file.ts";
-import { newRescueName, savedFileAt, writeSnapshotFile } from "./snapshot-file.ts";
+import { newRescueName, isGone, rescuedFileIn, writeSnapshotFile } from "./snapshot-file.ts";
 
 /**
  * Opens `directory` as a disk, and creates it durably if it is missing. Regular files whose names start with
@@ -197,9 +199,9 @@ export class NodeDisk implements Disk {
 }
 
 /**
- * Does what `Disk.saveOutside` describes, for a log in `dataDir`, or for the `log` of a host. The file goes
- * beside that directory, unless the directory still exists: it may then be the root of the only volume that
- * outlasts the process.
+ * Does what `Disk.saveOutside` describes, for a log in `dataDir`, or for the `log` of a host. The file gets
+ * a new private folder, which git passes over. That goes beside the directory, unless the directory still
+ * exists: it may then be the root of the only volume that outlasts the process.
  */
 export async function saveRescued(
   dataDir: string,
@@ -207,9 +209,18 @@ export async function saveRescued(
   log?: string,
 ): Promise<SavedFile> {
   const place = (await isDirectory(dataDir)) ? dataDir : dirname(dataDir);
-  const path = join(place, newRescueName(dataDir, log));
-  await writeSnapshotFile(path, { openDisk: openDirectory, write, onNewFolder: giveNewFolder });
-  return savedFileAt(path);
+  const folder = join(place, newRescueName(dataDir, log));
+  const path = rescuedFileIn(folder);
+  const remove = (): Promise<void> => rm(folder, { recursive: true, force: true });
+  try {
+    await openDirectory(folder);
+    await hideFromGit(folder);
+    await writeSnapshotFile(path, { openDisk: openDirectory, write, onNewFolder: giveNewFolder });
+  } catch (error) {
+    await remove().catch(ignoreError);
+    throw error;
+  }
+  return { path, isGone: () => isGone(path), remove };
 }
 
 /** The number by which Linux tells FUSE, and so virtiofs. */

@@ -4,7 +4,7 @@ import { inSection, RaftError } from "@quorate/core";
 import { isRemnant, parseFileName } from "@quorate/wal";
 import { numberedFoldersIn } from "./data-directory.ts";
 import { namesOrNone } from "./listing.ts";
-import { isRescueName, isRescueNameOfFolder } from "./snapshot-file.ts";
+import { isGone, isRescueName, isRescueNameOfFolder, rescuedFileIn } from "./snapshot-file.ts";
 
 /** How many files a warning names. */
 const nameCountMax = 3;
@@ -42,8 +42,13 @@ export async function remainsWarning(
 async function rescuedStatesOf(dataDir: string, kind: "fixed" | "instance"): Promise<string[]> {
   const paths: string[] = [];
   const search = async (directory: string, isWanted: (name: string) => boolean): Promise<void> => {
-    const names = (await namesOrNone(directory)).filter((name) => isWanted(name));
-    paths.push(...names.map((name) => join(directory, name)));
+    for (const name of (await namesOrNone(directory)).filter((found) => isWanted(found))) {
+      // Release 0.9.0 has saved its files without a folder.
+      const path = name.endsWith(".snap")
+        ? join(directory, name)
+        : rescuedFileIn(join(directory, name));
+      if (!(await isGone(path))) paths.push(path);
+    }
   };
   for (const directory of [dataDir, dirname(dataDir)]) {
     await search(directory, (name) => isRescueName(dataDir, name));

@@ -3,7 +3,7 @@ import { mkdtemp, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { assert } from "@quorate/core";
 import type { Disk } from "@quorate/runtime";
-import { newestSnapshotName, type SavedFile } from "@quorate/wal";
+import { newestSnapshotName } from "@quorate/wal";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
 import { despiteReaders } from "./busy-files.ts";
@@ -46,32 +46,32 @@ export async function writeSnapshotFile<Result>(
   }
 }
 
-/** The file `path`, in which a state was rescued. */
-export function savedFileAt(path: string): SavedFile {
-  return {
-    path,
-    isGone: () =>
-      stat(path).then(
-        () => false,
-        (error: unknown) => systemCode(error) === "ENOENT" || systemCode(error) === "ENOTDIR",
-      ),
-    remove: () => rm(path, { force: true }),
-  };
+/** Whether there is certainly no file at `path`. */
+export function isGone(path: string): Promise<boolean> {
+  return stat(path).then(
+    () => false,
+    (error: unknown) => systemCode(error) === "ENOENT" || systemCode(error) === "ENOTDIR",
+  );
 }
 
 /**
- * Returns a new name for the state that is rescued from the deleted `dataDir`. On a host, `log` names the
- * directory of the copy. Neither a log nor a backup target takes such a name for one of its own.
+ * Returns a new name for the folder of the state that is rescued from the deleted `dataDir`. On a host, `log`
+ * names the directory of the copy.
  */
 export function newRescueName(dataDir: string, log?: string): string {
   const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, "");
   const parts = [...(log === undefined ? [] : [log]), time, randomBytes(4).toString("hex")];
-  return `${rescuePrefixOf(dataDir)}${parts.join("-")}.snap`;
+  return `${rescuePrefixOf(dataDir)}${parts.join("-")}`;
 }
 
-/** Whether `newRescueName` has made `name` for `dataDir`. */
+/** The file of the state in `folder`. Neither a log nor a backup target takes its name for one of its own. */
+export function rescuedFileIn(folder: string): string {
+  return join(folder, `${basename(folder)}.snap`);
+}
+
+/** Whether `name` is that of a state that was rescued from `dataDir`, or of its folder. */
 export function isRescueName(dataDir: string, name: string): boolean {
-  return name.startsWith(rescuePrefixOf(dataDir)) && name.endsWith(".snap");
+  return name.startsWith(rescuePrefixOf(dataDir));
 }
 
 /** Whether `newRescueName` has made `name` for any numbered folder of a data directory. */

@@ -229,6 +229,10 @@ export class ReplicaWarnings {
     if (event.kind === "peer-connected") this.#onConnected(event.peer);
     else if (event.kind === "removed") this.#end(replica.status());
     else if (event.kind === "failed") this.#end(replica.status(), event.error);
+    else if (event.kind === "snapshot-taken" && replica.fileWatch?.trouble?.isMended === true) {
+      // A replica that mends its log while it is being closed does not live until the next poll.
+      this.#poll(replica.status());
+    }
   }
 
   #onConnected(peer: NodeId): void {

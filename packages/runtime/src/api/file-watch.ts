@@ -6,8 +6,12 @@ export interface FileTrouble {
   /** The name of one of the files, and how many there are. */
   readonly name: string;
   readonly count: number;
-  /** Whether it is certain that a needed file was deleted. The replica then takes no part in its group. */
+  /** Whether the replica has given up its log, and takes no more part in its group. */
   readonly isDeleted: boolean;
+  /** Whether the replica mends its log, so that the log no longer needs the files. */
+  readonly isMended?: boolean | undefined;
+  /** Whether the replica cannot save its state, since the state machine has no snapshots of the kind `memory`. */
+  readonly savesNothing?: boolean | undefined;
   /** Why the last attempt to save the state has failed, if it has. */
   readonly saveFailure?: string | undefined;
   /** The file in which the state was saved, if it was. */
@@ -19,18 +23,19 @@ export interface FileWatch {
   /** Undefined while all is well. */
   readonly trouble: FileTrouble | undefined;
   /**
-   * Called once files are proved to be deleted. The replica waits for it before it makes sure that its saved
+   * Called once the replica has given up its log. The replica waits for it before it makes sure that its saved
    * state still exists, and fails. Must not reject.
    */
   onDeleted: (() => Promise<unknown>) | undefined;
   /**
-   * Examines the files now, for a caller that is about to discard the replica's state. If they were deleted,
-   * this resolves only when the replica has ended, which it does once its state is safe. Never rejects.
+   * Examines the files now, for a caller that is about to discard the replica's state. If they are missing,
+   * this resolves only when the log is mended, or the replica has ended, which it does once its state is safe.
+   * Never rejects.
    */
   check(): Promise<void>;
   /**
-   * Checks nothing more, since the replica is being closed, or its process is ending. If files were deleted, it
-   * returns a promise that resolves when the replica has ended, after a last attempt to save its state.
+   * Like `check`, for a replica that is being closed, or whose process is ending. Its next attempt to save its
+   * state is the last. Returns undefined if the replica has nothing to lose.
    */
   finish(): Promise<void> | undefined;
 }

@@ -312,6 +312,8 @@ export const statusShape: Shape<ReplicaStatus> = objectOf<ReplicaStatus>({
       name: text,
       count: whole,
       isDeleted: flag,
+      isMended: optional(flag),
+      savesNothing: optional(flag),
       saveFailure: optional(text),
       savedPath: optional(text),
     }),

@@ -61,26 +61,21 @@ export class Backups {
   }
 
   /**
-   * Like `write`, for a replica that has withdrawn from its group and takes no more snapshots. It writes what
-   * is applied here, and needs neither the other members nor the replica's own disk. A backup in progress is
-   * given up, since it may wait for those. `onProgress` is called after each piece of the state.
+   * Like `write`, for a replica with a state in memory that has withdrawn from its group and takes no more
+   * snapshots. It writes what is applied here, and needs neither the other members nor the replica's own disk.
+   * A backup in progress is given up, since it may wait for those. `onProgress` is awaited after each piece.
    */
-  async writeApplied(disk: Disk, onProgress: () => void): Promise<SnapshotTaken> {
+  async writeApplied(disk: Disk, onProgress: () => Promise<void>): Promise<SnapshotTaken> {
     this.#scope?.stop();
     if (this.#running !== undefined) await this.#untilEnded();
-    const { snapshots } = this.#rooms.options.stateMachine;
-    const hold = (): Promise<HeldState> =>
-      this.#inTurn(async () =>
-        snapshots?.kind === "durable" ? this.#pinNow(snapshots) : this.#view(),
-      );
-    return this.#run(disk, {}, hold, onProgress);
+    return this.#run(disk, {}, () => this.#inTurn(async () => this.#view()), onProgress);
   }
 
   async #run(
     disk: Disk,
     options: CallOptions,
     hold: (scope: Scope) => Promise<HeldState>,
-    onProgress?: () => void,
+    onProgress?: () => Promise<void>,
   ): Promise<SnapshotTaken> {
     const owner = { name: "the replica", signal: this.#closing };
     const scope = Scope.ofCall(this.#rooms.clock, options, timeoutMsDefault, owner);
@@ -137,7 +132,7 @@ export class Backups {
     disk: Disk,
     hold: (scope: Scope) => Promise<HeldState>,
     scope: Scope,
-    onProgress: (() => void) | undefined,
+    onProgress: (() => Promise<void>) | undefined,
   ): Promise<SnapshotTaken> {
     const { options, clock, node, log } = this.#rooms;
     const { clusterId } = options;
@@ -149,7 +144,7 @@ export class Backups {
       const pause = async (): Promise<void> => {
         await new Promise<void>((resolve) => clock.defer(resolve));
         this.#checkWanted(scope);
-        onProgress?.();
+        if (onProgress !== undefined) await onProgress();
       };
       const { snapshot, contentBytes } = await writeSnapshot(
         target,

@@ -1,51 +1,63 @@
-import { asError } from "@quorate/core";
+import { asError, none, orElse } from "@quorate/core";
 import type { MissingFileFinder, MissingFiles } from "@quorate/wal";
 import { fileCheckMs, type FileTrouble, type FileWatch } from "../api/file-watch.ts";
 import type { Timer } from "../api/ports.ts";
+import type { RoomsWith } from "../base/rooms.ts";
 import { Scope } from "../time/scope.ts";
 import { Rescue, type RescueRooms } from "./rescue.ts";
 
-/** How long a caller waits for a check, in milliseconds. */
+type UsedRooms = RescueRooms & RoomsWith<"members">;
+
+/** How long a check may take, and a snapshot that mends the log may make no progress, in milliseconds. */
 const patienceMs = 30_000;
-/** How many errors that wrap one another are searched for that of the system. */
-const causeCountMax = 4;
+/** For how long the status tells of a log that was mended, in milliseconds. */
+const mendedMs = 60_000;
 
 /**
- * Notices that somebody has deleted files of the log, and then begins the `Rescue`.
+ * Notices that somebody has deleted files of the log. It then mends the log, or else begins the `Rescue`.
  *
- * The files are checked a second after a write, so an idle replica checks nothing, and no write waits. A
- * routine check counts only if the one before it has missed files too. So a network file system may be wrong
- * for a moment, and a program may delete its directory just before it closes the replica, as tests do.
+ * The files are checked a second after a write, so an idle replica checks nothing, and no write waits for a
+ * check. A routine check counts only if the one before it has missed files too, and acts only on a proof. So
+ * a network file system may be wrong for a moment, and a directory may be moved.
  *
- * Only a replica that is about to lose its state anyway acts on a single check: one that a missing file is
- * about to stop, one that its instance is about to replace, and those of a host on which another log was
- * deleted. Such a host checks all its logs once a second, until a round finds no further deleted log. Only
- * then do its copies make sure that their saved files exist. So a deletion that pauses for more than a
- * second can still take a saved file, or the log of an idle copy.
+ * A replica that is about to lose its state anyway checks at once, and needs no proof: one that is being
+ * closed, one that an error of the disk is about to stop, one that its instance is about to replace, and those
+ * of a host on which another log was deleted. Such a host checks all its logs once a second, until a round
+ * finds no further deleted log. Only then do its copies make sure that their saved files exist. So a deletion
+ * that pauses for more than a second can still take a saved file.
+ *
+ * A log is mended if its open segments still exist. A new snapshot takes the place of the lost files, and a
+ * compaction removes the segments before it, since a start refuses a log with a hole. No segment is ever
+ * created again: a start would take it for the original.
  */
 export class LogFileWatch implements FileWatch {
   onDeleted: (() => Promise<unknown>) | undefined;
-  readonly #rooms: RescueRooms;
+  /** Present while the log is being mended. No write counts as durable until it resolves. */
+  mending: Promise<void> | undefined;
+  readonly #rooms: UsedRooms;
   readonly #finder: MissingFileFinder;
   readonly #scope: Scope;
   #timer: Timer | undefined;
   #isChecking = false;
-  /** Whether the latest routine check has missed files. */
+  /** Whether the latest check has missed files. */
   #hasMissed = false;
-  /** What two routine checks in a row have missed, without proof. */
+  /** What two routine checks in a row have missed. */
   #missing: FileTrouble | undefined;
+  #mended: { readonly trouble: FileTrouble; readonly until: number } | undefined;
   #rescue: Rescue | undefined;
-  /** Whether an error of the disk is about to stop the replica. */
-  #isFailing = false;
+  /** The check that follows an error of the disk. */
+  #failing: Promise<void> | undefined;
 
-  constructor(rooms: RescueRooms, finder: MissingFileFinder) {
+  constructor(rooms: UsedRooms, finder: MissingFileFinder) {
     this.#rooms = rooms;
     this.#finder = finder;
     this.#scope = new Scope(rooms.clock);
   }
 
   get trouble(): FileTrouble | undefined {
-    return this.#rescue?.trouble ?? this.#missing;
+    const mended = this.#mended;
+    const isRecent = mended !== undefined && this.#rooms.clock.now() < mended.until;
+    return this.#rescue?.trouble ?? this.#missing ?? (isRecent ? mended.trouble : undefined);
   }
 
   /** Whether the latest check has missed files. The replica must then not vouch for the data of its group. */
@@ -65,30 +77,33 @@ export class LogFileWatch implements FileWatch {
   }
 
   async check(): Promise<void> {
-    const missing = this.#isWatching
-      ? await this.#scope.within(patienceMs, this.#finder.find())
-      : undefined;
-    if (missing?.isProven === true) this.#beginRescue(missing);
+    await this.checkAtOnce();
     await this.#rescue?.ended;
   }
 
-  /**
-   * Takes over an error of the disk that is to stop the replica, if deleted files may be its cause: a busy log
-   * needs a new file before the routine check is due. Calls `fail` if nothing was deleted. Until then, the
-   * replica may go on, since a file that was not found leaves nothing in doubt that it has acknowledged.
-   */
-  takes(error: unknown, fail: () => void): boolean {
-    if (this.#rescue !== undefined) return true;
-    if (!this.#isWatching || !isAboutMissingFile(error)) return false;
-    if (this.#isFailing) return true;
-    this.#isFailing = true;
-    void this.#failUnlessDeleted(fail);
-    return true;
+  /** Resolves once the files are found, the log is mended, or the rescue has begun. Never rejects. */
+  async checkAtOnce(): Promise<void> {
+    await (this.#failing ?? this.mending);
+    const missing = await this.#findTwice();
+    if (missing?.isProven === true) await this.#onProof(missing);
+    else if (missing !== undefined && missing.role !== "covered") this.#beginRescue(missing);
+  }
+
+  /** The disk has failed. Withdraws the replica at once, and calls `fail` unless files are missing. */
+  onStorageFailed(fail: () => void): void {
+    if (this.#rescue !== undefined) return;
+    if (this.#hasNothingToLose) return fail();
+    this.#rooms.loop.withdraw();
+    this.#failing ??= this.#findTwice().then((missing) => {
+      if (missing !== undefined) this.#beginRescue(missing);
+      else if (this.#isWatching) this.#rooms.loop.resume(fail);
+    });
   }
 
   finish(): Promise<void> | undefined {
-    this.#stopChecks();
-    return this.#rescue?.finish();
+    if (this.#rescue !== undefined) return this.#rescue.finish();
+    if (this.#hasNothingToLose) return undefined;
+    return this.checkAtOnce().then(() => this.#rescue?.finish());
   }
 
   stop(): void {
@@ -100,14 +115,20 @@ export class LogFileWatch implements FileWatch {
     return this.#scope.isRunning;
   }
 
+  get #hasNothingToLose(): boolean {
+    return !this.#isWatching || this.#rooms.node.commitIndex === none;
+  }
+
   #stopChecks(): void {
     this.#scope.stop();
     this.#timer?.cancel();
   }
 
-  async #failUnlessDeleted(fail: () => void): Promise<void> {
-    await this.check();
-    if (this.#isWatching) this.#rooms.loop.resume(fail);
+  /** What is still missing at a second look. */
+  async #findTwice(): Promise<MissingFiles | undefined> {
+    const find = async (): Promise<MissingFiles | undefined> =>
+      this.#isWatching ? this.#scope.within(patienceMs, this.#finder.find()) : undefined;
+    return (await find()) && find();
   }
 
   async #checkRoutinely(): Promise<void> {
@@ -117,33 +138,68 @@ export class LogFileWatch implements FileWatch {
     this.#isChecking = false;
     this.#hasMissed = found !== undefined;
     if (!this.#isWatching) return;
-    if (missing?.isProven === true) return this.#beginRescue(missing);
-    this.#missing = missing && troubleOf(missing);
     if (this.#hasMissed) this.schedule();
+    if (missing?.isProven === true) await this.#onProof(missing);
+    else this.#missing = missing && this.#troubleOf(missing);
+  }
+
+  async #onProof(missing: MissingFiles): Promise<void> {
+    if (missing.role === "open") return this.#beginRescue(missing);
+    await (this.mending ??= this.#mend(missing).finally(() => (this.mending = undefined)));
+  }
+
+  /** Begins the rescue if the log cannot be mended, unless the files only served followers. Never rejects. */
+  async #mend(missing: MissingFiles): Promise<void> {
+    const { clock, snapshots } = this.#rooms;
+    const isNeeded = missing.role === "needed";
+    const trouble = { isMended: true, ...this.#troubleOf(missing) };
+    this.#hasMissed = true;
+    this.#missing ??= trouble;
+    if (isNeeded && !(await this.#takeSnapshot())) return this.#beginRescue(missing);
+    await this.#scope.within(patienceMs, snapshots.compactor.compactAll());
+    // The snapshot does not cover a segment with entries that are not applied yet.
+    const left = await this.#findTwice();
+    if (left !== undefined && (isNeeded || left.role !== "covered")) return this.#beginRescue(left);
+    this.#hasMissed = left !== undefined;
+    this.#missing = left && this.#troubleOf(left);
+    if (left === undefined) this.#mended = { trouble, until: clock.now() + mendedMs };
+    this.schedule();
+  }
+
+  /** Resolves with whether a new snapshot of the whole state is durable. */
+  async #takeSnapshot(): Promise<boolean> {
+    const { members, snapshots } = this.#rooms;
+    // Until the logs of the founders are known, only `Bootstrap` may rewrite the first snapshot.
+    if (this.#savesNothing || members.isFirst) return false;
+    const { snapshotter } = snapshots;
+    const taking = snapshotter.takeAnew().then(() => true, orElse(false));
+    for (;;) {
+      const before = snapshotter.progress?.writtenBytes;
+      const isTaken = await this.#scope.within(patienceMs, taking);
+      if (isTaken !== undefined) return isTaken;
+      if (snapshotter.progress?.writtenBytes === before) return false;
+    }
+  }
+
+  /** A state machine with files of its own may have lost them too, and then gives an empty state. */
+  get #savesNothing(): boolean {
+    const { isWitness, stateMachine } = this.#rooms.options;
+    return isWitness !== true && stateMachine.snapshots?.kind !== "memory";
+  }
+
+  #troubleOf({ names }: MissingFiles): FileTrouble {
+    const savesNothing = this.#savesNothing;
+    return { name: names[0] ?? "", count: names.length, isDeleted: false, savesNothing };
   }
 
   #beginRescue(missing: MissingFiles): void {
     if (!this.#isWatching) return;
     this.#stopChecks();
-    const rescue = new Rescue(this.#rooms, troubleOf(missing));
+    const trouble = { ...this.#troubleOf(missing), isDeleted: true };
+    const rescue = new Rescue(this.#rooms, trouble, missing.isProven);
     this.#rescue = rescue;
     rescue
       .run(async () => this.onDeleted?.())
       .catch((error: unknown) => this.#rooms.loop.fail(asError(error)));
   }
-}
-
-function troubleOf({ names, isProven }: MissingFiles): FileTrouble {
-  return { name: names[0] ?? "", count: names.length, isDeleted: isProven };
-}
-
-/** Whether `error` goes back to a file or a directory that the system has not found. */
-function isAboutMissingFile(error: unknown): boolean {
-  let cause = error;
-  for (let count = 0; count <= causeCountMax; count++) {
-    if (typeof cause !== "object" || cause === null) return false;
-    if (Reflect.get(cause, "code") === "ENOENT") return true;
-    cause = Reflect.get(cause, "cause");
-  }
-  return false;
 }

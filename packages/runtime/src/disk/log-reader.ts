@@ -19,7 +19,10 @@ import type { BackgroundTask } from "../api/background.ts";
 import { LogMeter } from "../state/log-meter.ts";
 import { LazyMap, LazySet } from "../time/lazy-collections.ts";
 
-type UsedRooms = RoomsWith<"network" | "state" | "snapshots" | "borrower", CoreOf<"disk">>;
+type UsedRooms = RoomsWith<
+  "network" | "state" | "snapshots" | "borrower" | "fileWatch",
+  CoreOf<"disk">
+>;
 
 /** Work for one follower or for the state machine that waits for the disk, in order. */
 interface Lane<Work> {
@@ -75,7 +78,8 @@ export const fetchCountMax = 8;
  * - If the log is compacted, segments go only between reads. A follower that needs them is sent a snapshot.
  * - If a snapshot replaces the log, the entries that waited are not applied, since it covers them.
  * - If the read fails, the appends that wait are lost, and the state machine's read is repeated at a tick.
- * - If it finds damage or a segment is gone, the replica stops, and its next start repairs the log.
+ * - If it finds damage, the replica stops, and its next start repairs the log.
+ * - If a segment was deleted, the log is mended without it, or else the replica stops.
  */
 export class LogReader {
   readonly #rooms: UsedRooms;
@@ -319,13 +323,18 @@ export class LogReader {
     index: LogIndex,
     borrowable: readonly Entry[],
   ): Promise<readonly Entry[] | undefined> {
-    const { log, background, borrower } = this.#rooms;
+    const { log, background, borrower, fileWatch } = this.#rooms;
     try {
       const read = await log.read(index);
       if (find(read ?? nothing, this.#failedIndex) !== undefined) this.#task.clear();
       return read;
     } catch (error) {
-      if (!isPassingDiskError(error)) throw error;
+      if (!isPassingDiskError(error)) {
+        if (fileWatch === undefined) throw error;
+        await fileWatch.checkAtOnce();
+        if (index <= log.base.index) return undefined;
+        throw error;
+      }
       this.#failedIndex = index;
       this.#task.fail(error);
       if (borrowable.length === 0 || !background.keepsFailing("read-log")) throw error;

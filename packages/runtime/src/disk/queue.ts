@@ -62,7 +62,12 @@ export class DiskQueue {
   #retry: Timer | undefined;
   #stopped = false;
   readonly #written = (): void => this.#onWritten();
-  readonly #afterWrite = (): void => this.#rooms.loop.resumeAtOnce(this.#written);
+  readonly #afterWrite = (): void => {
+    // Until the log is mended, no start could read this write.
+    const mending = this.#rooms.fileWatch?.mending;
+    if (mending === undefined) this.#rooms.loop.resumeAtOnce(this.#written);
+    else void mending.then(this.#afterWrite);
+  };
   readonly #afterRefusal = (error: unknown): void => {
     this.#rooms.loop.resumeAtOnce(() => this.#onRefused(error));
   };

@@ -1,5 +1,5 @@
 import { assert, messageOf, type NodeId, none, RaftError } from "@quorate/core";
-import type { SavedFile } from "@quorate/wal";
+import type { Disk, SavedFile } from "@quorate/wal";
 import { fileCheckMs, type FileTrouble } from "../api/file-watch.ts";
 import { spareVoters } from "../base/majority.ts";
 import type { RoomsWith } from "../base/rooms.ts";
@@ -22,6 +22,8 @@ const applyWaitMs = 1000;
 const saveMsMax = 3_600_000;
 /** How long `close` waits for a save that makes no progress, in milliseconds. */
 const closeWaitMs = 60_000;
+/** A save leaves this many bytes free for others that use the disk, or half of what it has found free. */
+const leftBytes = 256 * 1024 * 1024;
 /** An error may come from the user's code, and travels in every status. */
 const reasonLengthMax = 500;
 
@@ -32,6 +34,8 @@ const reasonLengthMax = 500;
  *                │       ▲           │ cannot        │ the file is gone                  ▲
  *                │       └── pause ◄─┴───────────────┘                                   │
  *                └─► asks the other voters ──► a majority has all ──► discards the file ─┘
+ *
+ * Only a state in memory is saved. With any other, the replica waits for that majority, or until it is closed.
  *
  * The save waits for no answer, since a call that times out meanwhile may end the program. The failure may end
  * the other members too, so it comes only when those have had the time to check their own files, and to save.
@@ -44,8 +48,8 @@ const reasonLengthMax = 500;
  * after three if the others could be a majority. The question makes each voter check its own files, and one
  * whose latest check has missed files refuses to answer.
  *
- * The file has a name that neither a log nor a backup target accepts. It goes into the data directory if
- * that still exists, since that may be the only lasting volume, and never into a temporary folder, which
+ * The file has a name that neither a log nor a backup target accepts. Its folder goes into the data directory
+ * if that still exists, since that may be the only lasting volume, and never into a temporary folder, which
  * could vanish with the process. A process that exits waits for the save only if the store has its own
  * thread, and only as long as it would wait for an instance to leave.
  */
@@ -54,6 +58,8 @@ export class Rescue {
   /** Resolves when the replica has ended, in whichever way. */
   readonly ended: Promise<void>;
   readonly #rooms: RescueRooms;
+  /** Whether it is certain that the files are gone, and not in a directory that was moved. */
+  readonly #isProven: boolean;
   readonly #scope: Scope;
   /** Of the saving and the asking. Whichever of them ends first stops it. */
   readonly #work: Scope;
@@ -63,8 +69,9 @@ export class Rescue {
   #progressAt = -Infinity;
   #isClosing = false;
 
-  constructor(rooms: RescueRooms, trouble: FileTrouble) {
+  constructor(rooms: RescueRooms, trouble: FileTrouble, isProven: boolean) {
     this.trouble = trouble;
+    this.#isProven = isProven;
     this.#rooms = rooms;
     this.#scope = new Scope(rooms.clock);
     this.#work = new Scope(rooms.clock);
@@ -102,7 +109,8 @@ export class Rescue {
 
   #fail(outcome: string): void {
     const { node, loop } = this.#rooms;
-    const what = `the file ${this.trouble.name} of the log of node ${node.id} was deleted`;
+    const fate = this.#isProven ? "deleted" : "deleted or moved";
+    const what = `the file ${this.trouble.name} of the log of node ${node.id} was ${fate}`;
     loop.resume(() => loop.fail(new RaftError("storage_failed", `${what}. ${outcome}`)));
   }
 
@@ -116,7 +124,11 @@ export class Rescue {
       this.#keepSaving(alongside).finally(stop),
     ]);
     if (saved !== undefined) return saved;
-    if (!isVouchedFor) return unsaved(this.trouble.saveFailure ?? "no attempt has ended");
+    if (!isVouchedFor) {
+      return this.trouble.savesNothing === true
+        ? "It was closed, and has saved nothing, since its state machine has no snapshots in memory"
+        : unsaved(this.trouble.saveFailure ?? "no attempt has ended");
+    }
     const discarding = Promise.resolve(this.#saving).then((file) => file?.remove());
     await this.#scope.within(fileCheckMs, allEnded([backups.stop(), discarding]));
     return "A majority of its group has the data, and runs without it";
@@ -149,17 +161,8 @@ export class Rescue {
     const lingerMs = this.#othersSuffice(() => true) ? askingMs : fileCheckMs;
     for (let attempt = 1; this.#work.isRunning; attempt++) {
       const isLast = this.#isClosing;
-      try {
-        const [file, outcome] = await this.#save();
-        await this.#work.pause("the other members", lingerMs);
-        await this.#work.wait("the other logs", alongside);
-        await this.#confirm(file);
-        return outcome;
-      } catch (error) {
-        if (!this.#work.isRunning) break;
-        const reason = error instanceof RaftError ? error.reason : messageOf(error);
-        this.trouble = { ...this.trouble, saveFailure: reason.slice(0, reasonLengthMax) };
-      }
+      const outcome = this.trouble.savesNothing ? undefined : await this.#try(lingerMs, alongside);
+      if (outcome !== undefined) return outcome;
       if (isLast) {
         // A majority may still answer.
         await this.#work.within<void>(lingerMs, () => () => {});
@@ -170,8 +173,24 @@ export class Rescue {
     return undefined;
   }
 
+  /** Makes one attempt for `#keepSaving`, and notes why it has failed, if it has. */
+  async #try(lingerMs: number, alongside: Promise<unknown>): Promise<string | undefined> {
+    try {
+      const [file, outcome] = await this.#save();
+      await this.#work.pause("the other members", lingerMs);
+      await this.#work.wait("the other logs", alongside);
+      await this.#confirm(file);
+      return outcome;
+    } catch (error) {
+      if (!this.#work.isRunning) return undefined;
+      const reason = error instanceof RaftError ? error.reason : messageOf(error);
+      this.trouble = { ...this.trouble, saveFailure: reason.slice(0, reasonLengthMax) };
+      return undefined;
+    }
+  }
+
   async #save(): Promise<[SavedFile, string]> {
-    const { options, clock, node, snapshots, backups } = this.#rooms;
+    const { options, clock, node, snapshots } = this.#rooms;
     assert(options.disk.saveOutside !== undefined, "only such a disk is watched");
     await this.#untilApplied();
     // Two calls of `save` must not overlap.
@@ -181,10 +200,7 @@ export class Rescue {
       this.#work.checkOpen();
     };
     this.#progressAt = Infinity;
-    this.#saving = options.disk.saveOutside(
-      (disk) => backups.writeApplied(disk, onProgress),
-      onProgress,
-    );
+    this.#saving = options.disk.saveOutside((disk) => this.#write(disk, onProgress), onProgress);
     const file = await this.#work.within(saveMsMax, this.#saving);
     onProgress();
     if (file === undefined) {
@@ -193,6 +209,17 @@ export class Rescue {
     const { appliedIndex, commitIndex } = node;
     const lack = appliedIndex < commitIndex ? `, of ${commitIndex} committed entries,` : "";
     return [file, `Its state up to entry ${appliedIndex}${lack} is saved in ${file.path}`];
+  }
+
+  /** Gives up before `disk` is full, unless no further attempt would follow. */
+  async #write(disk: Disk, onProgress: () => void): Promise<unknown> {
+    const freeBytes = async (): Promise<number> => (await disk.freeBytes?.()) ?? Infinity;
+    const bytesMin = Math.min(leftBytes, (await freeBytes()) / 2);
+    return this.#rooms.backups.writeApplied(disk, async () => {
+      onProgress();
+      if (this.#isClosing || (await freeBytes()) >= bytesMin) return;
+      throw new RaftError("disk_full", "the state would leave too little free space on the disk");
+    });
   }
 
   /** The deletion may still have been running when the file was made. */

@@ -97,6 +97,8 @@ export class ReplicaLoop {
    */
   #pumping: "hands out" | "flushes" | undefined;
   #closing: Promise<void> | undefined;
+  /** Whether `close` is waiting for the check of the files, or for the save that follows. */
+  #isFinishing = false;
   /** See `withdraw`. */
   #hasWithdrawn = false;
   /** The snapshot from which the state machine was just restored, until the core has been told. */
@@ -466,9 +468,8 @@ export class ReplicaLoop {
 
   /** Returns why a call with `options` cannot be accepted now, or undefined if it can. */
   refusalOf(options: ProposalOptions): RaftError | undefined {
-    const state = this.rooms.leadership.shutdown.isWaiting
-      ? ({ kind: "closed" } as const)
-      : this.#state;
+    const isClosing = this.#isFinishing || this.rooms.leadership.shutdown.isWaiting;
+    const state = isClosing ? ({ kind: "closed" } as const) : this.#state;
     const check = options?.isInternal === true ? checkNotAborted : checkCallOptions;
     return refusalIn(state) ?? check(options);
   }
@@ -476,10 +477,18 @@ export class ReplicaLoop {
   close(): Promise<void> {
     if (this.#closing !== undefined) return this.#closing;
     if (isOver(this.#state)) return this.#close();
-    const { options, fileWatch, leadership } = this.rooms;
-    const shutdown = fileWatch?.finish() ?? leadership.shutdown.begin(options.handOverTimeoutMs);
-    if (shutdown !== undefined) return (this.#closing = shutdown.then(() => this.#close()));
-    return this.#close();
+    const { options, leadership } = this.rooms;
+    const shutdown = leadership.shutdown.begin(options.handOverTimeoutMs);
+    if (shutdown !== undefined) return (this.#closing = shutdown.then(() => this.#finish()));
+    return this.#finish();
+  }
+
+  /** Closes the replica once it is clear that its state is not the last copy of the data. */
+  #finish(): Promise<void> {
+    const checking = isOver(this.#state) ? undefined : this.rooms.fileWatch?.finish();
+    if (checking === undefined) return this.#close();
+    this.#isFinishing = true;
+    return (this.#closing = checking.then(() => this.#close()));
   }
 
   async #close(): Promise<void> {
@@ -490,12 +499,12 @@ export class ReplicaLoop {
   }
 
   /**
-   * Takes the replica out of its group for good, because its log was deleted. It neither votes nor
+   * Takes the replica out of its group for good, because its log was deleted or has failed. It neither votes nor
    * acknowledges from now on, but keeps its state, and answers local reads until it fails or is closed. Other
    * calls wait as they do without a leader: an error might end the program before the state is saved.
    */
   withdraw(): void {
-    if (isOver(this.#state)) return;
+    if (isOver(this.#state) || this.#hasWithdrawn) return;
     this.#hasWithdrawn = true;
     this.#ticks.stop();
     withdrawRooms(this.rooms);
@@ -510,7 +519,9 @@ export class ReplicaLoop {
   /** Stops the replica because its disk has failed with `error`, and can no longer be trusted. */
   onStorageFailed(error: unknown): void {
     const fail = (): void => this.fail(failureOf("storage_failed", error));
-    if (this.rooms.fileWatch?.takes(error, fail) !== true) fail();
+    const { fileWatch } = this.rooms;
+    if (fileWatch === undefined) fail();
+    else fileWatch.onStorageFailed(fail);
   }
 
   /**

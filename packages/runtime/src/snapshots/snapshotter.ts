@@ -166,6 +166,12 @@ export class Snapshotter {
     });
   }
 
+  /** Like `take`, but never returns the latest snapshot, whose file may be gone. */
+  takeAnew(): Promise<StoredSnapshot> {
+    this.#isNeeded = true;
+    return this.take();
+  }
+
   /**
    * Takes a snapshot soon, regardless of the size of the log: for example because the latest one is
    * unreadable.

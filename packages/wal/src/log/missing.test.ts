@@ -6,6 +6,8 @@ import { MissingFileFinder } from "./missing.ts";
 /** A log with one open segment and one snapshot, in a directory whose answers a test chooses. */
 class Scene {
   needed = ["snapshot"];
+  /** The names of the open segments. */
+  open = ["segment"];
   listed = ["segment", "snapshot"];
   /** The names that can be opened, if they are not those that are listed. */
   openable: string[] | undefined;
@@ -27,7 +29,7 @@ class Scene {
       },
     } as unknown as Disk,
     () => ({
-      open: [{ name: "segment", file: fileWith(() => this.links) }],
+      open: this.open.map((name) => ({ name, file: fileWith(() => this.links) })),
       needed: this.needed,
       covered: [],
     }),
@@ -44,12 +46,20 @@ async function foundAfter(change: Partial<Scene>): Promise<unknown> {
   return Object.assign(scene, change).finder.find();
 }
 
-const unproven = { names: ["snapshot"], isProven: false };
+const unproven = { names: ["snapshot"], role: "needed", isProven: false };
 
 test("an open segment without a name is a proof, and so is a needed file that its directory lacks", async () => {
   const links = { count: 0, inode: "own" };
-  expect(await foundAfter({ links })).toEqual({ names: ["segment"], isProven: true });
+  expect(await foundAfter({ links })).toEqual({ names: ["segment"], role: "open", isProven: true });
   expect(await foundAfter({ listed: ["segment"] })).toEqual({ ...unproven, isProven: true });
+});
+
+test("the next segment matters more than a snapshot, even if it is said to have a name", async () => {
+  expect(await foundAfter({ open: ["segment", "next"], listed: ["segment"] })).toEqual({
+    names: ["next", "snapshot"],
+    role: "open",
+    isProven: true,
+  });
 });
 
 test("a file system that counts no names proves nothing", async () => {

@@ -16,7 +16,9 @@ export interface LogFiles {
 /** Files of a log that are not where they should be. */
 export interface MissingFiles {
   readonly names: readonly string[];
-  /** Whether it is certain that these files were deleted, and that the next start needs them. */
+  /** What the first of them is to the log. None of the others matters more. */
+  readonly role: keyof LogFiles;
+  /** Whether it is certain that the first of them is gone. */
   readonly isProven: boolean;
 }
 
@@ -25,7 +27,7 @@ export interface MissingFiles {
  * succeeding after that, so the log itself does not notice. There are two proofs:
  *
  * - An open segment has no name left.
- * - A needed file is not in the directory that has the very segment which is open.
+ * - A file is not in the directory that has the very segment which is open.
  *
  * Any other name that is missing proves nothing, since the log may be whole in a directory that was moved.
  *
@@ -59,12 +61,14 @@ export class MissingFileFinder {
       before.open.map(async ({ name, file }) => ({ name, links: await this.#linksOf(file) })),
     );
     const unlinked = open.filter(({ links }) => this.#countsNames && links?.count === 0);
-    if (unlinked.length > 0) return { names: unlinked.map(({ name }) => name), isProven: true };
+    if (unlinked.length > 0) {
+      return { names: unlinked.map(({ name }) => name), role: "open", isProven: true };
+    }
     const listed = await this.#disk.list().catch(namesAfter);
     if (listed === undefined) return undefined;
     const present = new Set(listed);
-    const absent = namesOf(before).filter((name) => !present.has(name));
-    const [lost] = absent.filter((name) => before.needed.includes(name));
+    const absent = new Set(namesOf(before).filter((name) => !present.has(name)));
+    const [lost] = absent;
     const [current] = open;
     const isGone =
       lost !== undefined &&
@@ -73,10 +77,10 @@ export class MissingFileFinder {
       (await this.#leadsTo(current.name, current.links));
     // The log may have removed a file itself meanwhile.
     const after = this.#files();
-    if (isGone && after.needed.includes(lost)) return { names: [lost], isProven: true };
-    const kept = new Set(namesOf(after));
-    const names = absent.filter((name) => kept.has(name));
-    return names.length === 0 ? undefined : { names, isProven: false };
+    const names = namesOf(after).filter((name) => absent.has(name));
+    const [first] = names;
+    if (first === undefined) return undefined;
+    return { names, role: roleOf(first, after), isProven: isGone && first === lost };
   }
 
   async #linksOf(file: DiskFile): Promise<FileLinks | undefined> {
@@ -105,6 +109,11 @@ export class MissingFileFinder {
 
 function namesOf({ open, needed, covered }: LogFiles): string[] {
   return [...open.map(({ name }) => name), ...needed, ...covered];
+}
+
+function roleOf(name: string, { needed, covered }: LogFiles): keyof LogFiles {
+  if (covered.includes(name)) return "covered";
+  return needed.includes(name) ? "needed" : "open";
 }
 
 /** A directory that is not found has no names. After any other error, nothing is known. */
