@@ -23,7 +23,7 @@ import { backupTimes } from "./limits.ts";
  * tried again.
  */
 export interface BackupTarget {
-  /** Returns the names and lengths of all files, in any order. */
+  /** Returns the names and lengths of all files, in any order. Rejects if it has got only a part of them. */
   list(): Promise<readonly { readonly name: string; readonly bytes: number }[]>;
   /** Returns `length` bytes of a file, from `offset` on. The range lies within the file, and is not empty. */
   read(name: string, offset: number, length: number): Promise<Uint8Array>;

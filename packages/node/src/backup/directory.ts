@@ -70,6 +70,7 @@ export class DirectoryTarget implements BackupTarget {
       const found = await this.#call((calls) =>
         called(calls, "stat", [path]).catch(unless("ENOENT")),
       );
+      if (found === undefined) files.push(...(await this.#brokenLink(name)));
       if (found === undefined || !found.isFile()) continue;
       changedAt.set(name, found.mtimeMs);
       if (!name.endsWith(".tmp")) files.push({ name, bytes: found.size });
@@ -130,6 +131,14 @@ export class DirectoryTarget implements BackupTarget {
     return this.#call((calls) =>
       called(calls, "unlink", [join(this.#directory, name)]).catch(unless("ENOENT")),
     );
+  }
+
+  /** Lists `name` if it is a link to a missing file. Reading it then fails, so it never counts as absent. */
+  async #brokenLink(name: string): Promise<{ name: string; bytes: number }[]> {
+    const link = await this.#call((calls) =>
+      called(calls, "lstat", [join(this.#directory, name)]).catch(unless("ENOENT")),
+    );
+    return link === undefined ? [] : [{ name, bytes: link.size }];
   }
 
   /** Gives the complete file `temporary` the name `name` as well, unless that is taken. */

@@ -18,6 +18,7 @@ export interface S3Client {
   readonly config: { readonly requestHandler: unknown };
   readonly listObjectsV2: Operation<{
     readonly Contents?: readonly { readonly Key?: string; readonly Size?: number }[];
+    readonly IsTruncated?: boolean;
     readonly NextContinuationToken?: string;
   }>;
   readonly getObject: Operation<{ readonly Body: { transformToByteArray(): Promise<Uint8Array> } }>;

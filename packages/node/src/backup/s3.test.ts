@@ -38,7 +38,8 @@ longTest("a bucket in which files have piled up for days is listed in a few requ
     const page = rest.slice(0, Number(MaxKeys));
     requestCount += 1;
     return {
-      Contents: page.map((Key) => ({ Key })),
+      Contents: page.map((Key) => ({ Key, Size: 1 })),
+      IsTruncated: rest.length > page.length,
       NextContinuationToken: rest.length > page.length ? page.at(-1) : undefined,
     };
   });
@@ -50,6 +51,23 @@ longTest("a bucket in which files have piled up for days is listed in a few requ
     expect(seeds).toHaveLength(2);
     expect(requestCount).toBeLessThanOrEqual(requestCountMax);
   }
+});
+
+const Contents = [{ Key: "shop/a.snap", Size: 1 }];
+
+test.each([
+  ["has no body", [{}]],
+  ["does not say that it has ended", [{ Contents }]],
+  ["is truncated, and has no token", [{ Contents, IsTruncated: true }]],
+  ["has no body on its second page", [{ Contents, NextContinuationToken: "a" }, {}]],
+  ["has a file without a name", [{ Contents: [{ Size: 1 }], IsTruncated: false }]],
+  ["has a file without a size", [{ Contents: [{ Key: "shop/a.snap" }], IsTruncated: false }]],
+])("a listing that %s fails, and the next one counts", async (_, pages) => {
+  const answers = [...pages, { Contents, IsTruncated: false }, { IsTruncated: false }];
+  const target = targetOf(() => answers.shift() ?? expect.unreachable());
+  await expect(target.list()).rejects.toThrow(/^storage_failed: .*listing is incomplete/);
+  expect(await target.list()).toEqual([{ name: "a.snap", bytes: 1 }]);
+  expect(await target.list()).toEqual([]);
 });
 
 test.each([

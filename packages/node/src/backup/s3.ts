@@ -185,11 +185,14 @@ export class S3Target implements BackupTarget {
     const { bucket: Bucket, prefix: Prefix } = this.#place;
     const request = { Bucket, Prefix, Delimiter: "/", ...from };
     const page = await this.#send((client, { options }) => client.listObjectsV2(request, options));
-    const files = (page.Contents ?? []).map(({ Key = "", Size = 0 }) => ({
-      name: Key.slice(Prefix.length),
-      bytes: Size,
-    }));
-    return { files, next: page.NextContinuationToken };
+    const { Contents = [], IsTruncated, NextContinuationToken: next } = page;
+    // The client takes any answer with status 200 for a listing, even one without a body.
+    if (!next && IsTruncated !== false) throw incomplete();
+    const files = Contents.map(({ Key, Size }) => {
+      if (Key === undefined || Size === undefined) throw incomplete();
+      return { name: Key.slice(Prefix.length), bytes: Size };
+    });
+    return { files, next };
   }
 
   /** Sends a request, and repeats it once if its refusal has shown what to change. */
@@ -212,7 +215,7 @@ export class S3Target implements BackupTarget {
     // The message may quote names that the user has chosen, in a path or in an ARN.
     const text = `${name} ${message}`.replaceAll(/\S*[:/]\S+/g, "");
     if (wantsChecksum.test(text)) return (this.#needsChecksums = true);
-    // The other style is never just tried: a service without it would answer as if the bucket were empty.
+    // The other style is never just tried: a service without it would ignore the name of the bucket.
     if (wantsHostStyle.test(text)) this.#isPathStyle ??= false;
     else if (remedies[name] !== credentials && name !== "AccessDenied") return false;
     // A client keeps its keys for ever if they state no expiry, so only a new one finds renewed keys.
@@ -249,6 +252,12 @@ function chosenPathStyle(): boolean | undefined {
   if (!text || booleanOf(text) !== undefined) return booleanOf(text);
   const reason = `QUORATE_BACKUP_PATH_STYLE must be 1, 0, true or false: got ${shown(text)}`;
   throw new RaftError("invalid_options", reason);
+}
+
+function incomplete(): Error {
+  return new Error(
+    "its listing is incomplete. If this lasts, check that the endpoint is a service with S3's ListObjectsV2",
+  );
 }
 
 async function joined(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
