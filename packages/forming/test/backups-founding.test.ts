@@ -1,7 +1,7 @@
 // @module-tag long
 import { at, presentationOf, viewOf } from "@quorate/core";
 import { crc32c, encodeUtf8 } from "@quorate/wire";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { claimNameOf, filesIn } from "../src/backup/layout.ts";
 import { backedUp, reasonsOf, saved } from "./backed-up.ts";
@@ -47,6 +47,25 @@ describe("founding", () => {
     expect(await world.read(one)).toBe("ab");
     expect(one?.events[0]).toMatchObject({ kind: "founded", backup: { name } });
     expect(reasonsOf(one)).toEqual([expect.stringContaining("from a backup that is 10 min old")]);
+  });
+
+  test("a restore whose first claim loses its answer does not call the target emptied", async () => {
+    const { world, target, options } = await afterGroup();
+    const bytes = target.files.get(at(target.backups, 0).name) ?? expect.unreachable();
+    target.files.clear();
+    target.files.set("shop.snap", bytes);
+    target.before = (method, name) =>
+      method === "read" && name === "shop.snap"
+        ? new Promise((go) => void world.clock.setTimer(300, go))
+        : undefined;
+    const create = target.create.bind(target);
+    // The client repeats the request, and finds the name taken by its first attempt.
+    vi.spyOn(target, "create").mockImplementationOnce((...given) =>
+      create(...given).then(() => false),
+    );
+    const [one] = await world.joined(1, options);
+    expect(await world.read(one)).toBe("ab");
+    expect(reasonsOf(one)).toEqual([expect.stringContaining("shop.snap")]);
   });
 
   test("only a target that no group has used shows a first start", async () => {

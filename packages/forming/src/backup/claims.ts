@@ -183,9 +183,10 @@ export class Claims {
     this.#hasWarnedOfUnrestored = true;
   }
 
-  #warnOfEmptied({ claims, backups }: Survey, { origin }: Wish): void {
+  #warnOfEmptied({ claims, backups }: Survey, { origin, isFromBackup }: Wish): void {
     const before = this.#before;
-    if (before?.origin !== origin || backups.length > 0) return;
+    // A restore's survey may be older than the claim of its own earlier attempt, whose answer was lost.
+    if (before?.origin !== origin || backups.length > 0 || isFromBackup === true) return;
     if (claims.length > 0 && !before.hadBackups) return;
     this.#before = undefined;
     this.#deps.warn(emptied());
