@@ -1,52 +1,10 @@
 // @module-tag long
 import { at, RaftError } from "@quorate/core";
-import { SeededRandom } from "@quorate/runtime/testing";
 import { CompactedError } from "@quorate/store";
 import { expect, test, vi } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
-import { Members } from "../../store/test/members.ts";
-import type { Store } from "../src/facade/store.ts";
-import { storeOn } from "../src/facade/view.ts";
 import type { Tenure } from "../src/locks/coordination.ts";
-
-/** Three members with a store each; `c` is that of the leader. */
-async function group() {
-  const members = await Members.ready();
-  const stores = [...members.followers, members.leader].map(({ id, store }) =>
-    storeOn(
-      {
-        clock: members.clock,
-        random: new SeededRandom(id),
-        encodeText: String,
-        decodeText: String,
-        newAbortController,
-        jobs: { process: `p${id}:7`, slotsOf: () => () => undefined, print() {} },
-      },
-      store,
-    ),
-  );
-  const [a, b, c] = [at(stores, 0), at(stores, 1), at(stores, 2)];
-  const done = <T>(call: Promise<T>): Promise<T> => members.done(call);
-  return { members, a, b, c, done, keyCount: () => done(c.count("_quorate/locks/")) };
-}
-
-let controllerCount = 0;
-
-function newAbortController(refresh?: () => void): AbortController {
-  controllerCount += 1;
-  const controller = new AbortController();
-  const get = (): boolean => {
-    refresh?.();
-    return Reflect.get(AbortSignal.prototype, "aborted", controller.signal);
-  };
-  Object.defineProperty(controller.signal, "aborted", { get });
-  return controller;
-}
-
-function cutOff(store: Store): () => void {
-  const renew = vi.spyOn(store.raw, "renew").mockRejectedValue(new RaftError("unavailable", ""));
-  return () => renew.mockRestore();
-}
+import { controllers, cutOff, group } from "./lock-group.ts";
 
 /** Work that ends when the test says so. */
 function works() {
@@ -95,11 +53,11 @@ test("take and release are two writes, and the lease goes when it is idle", asyn
 test("a lock makes no AbortSignal until its signal is read", async () => {
   const { a, done } = await group();
   await done(a.withLock("first", () => {}));
-  const madeBefore = controllerCount;
+  const madeBefore = controllers.count;
   const tenure = await done(a.withLock("second", (held) => held));
-  expect(controllerCount).toBe(madeBefore);
+  expect(controllers.count).toBe(madeBefore);
   expect(tenure.signal.reason).toMatchObject({ code: "aborted", reason: "it was released" });
-  expect(controllerCount).toBe(madeBefore + 1);
+  expect(controllers.count).toBe(madeBefore + 1);
 });
 
 test("a lock's signal is a property like any other", async () => {

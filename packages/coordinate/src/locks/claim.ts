@@ -7,7 +7,7 @@ import {
   RaftError,
   withUnknownOutcome,
 } from "@quorate/core";
-import type { AbortSignalLike, Scope } from "@quorate/runtime";
+import { type AbortSignalLike, backoffMs, retrying, type Scope } from "@quorate/runtime";
 import {
   type Activity,
   type Bytes,
@@ -19,10 +19,10 @@ import {
   type Revision,
 } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
-import { HeldBackError } from "../front/held-back.ts";
 import { partingMs, restoredError } from "../front/lease.ts";
 import { LazySignal } from "../front/lazy-signal.ts";
 import type { ClaimLease } from "./claim-lease.ts";
+import type { LateDeletes } from "./late-deletes.ts";
 import { backoff, changed, checkSignal, onAbort } from "./waits.ts";
 import type { Subject } from "./warnings.ts";
 
@@ -37,6 +37,12 @@ const unwatchedMs = 100;
  * the writes that run out of time, so this one outlasts the writes before it, without passing them.
  */
 const patientMs = 30_000;
+
+/** What all claims of a store share. */
+interface ClaimDeps {
+  readonly connection: Connection;
+  readonly lateDeletes: LateDeletes;
+}
 
 /**
  * One key on a shared lease: a place in the queue of a lock or an election, or a presence.
@@ -74,6 +80,7 @@ export class KeyClaim {
   /** Called, possibly more than once, when the claim has been released or lost. */
   onGone: (() => void) | undefined;
   readonly #connection: Connection;
+  readonly #lateDeletes: LateDeletes;
   readonly #shared: ClaimLease;
   readonly #unuse: () => void;
   /** The cleanups to run when the signal aborts. */
@@ -85,11 +92,17 @@ export class KeyClaim {
   #putting: Promise<unknown> | undefined;
   #releasing: Promise<void> | undefined;
 
-  constructor(connection: Connection, shared: ClaimLease, key: ByteString, subject: Subject) {
+  constructor(
+    { connection, lateDeletes }: ClaimDeps,
+    shared: ClaimLease,
+    key: ByteString,
+    subject: Subject,
+  ) {
     this.key = key;
     this.subject = subject;
     this.keys = [key];
     this.#connection = connection;
+    this.#lateDeletes = lateDeletes;
     this.#shared = shared;
     // Reading `lease.signal` checks the lease's age, so a paused process notices a loss before any
     // timer runs.
@@ -174,7 +187,7 @@ export class KeyClaim {
 
   /**
    * Aborts the signal, and deletes the key. If that takes longer than `partingMs`, the call
-   * resolves and the delete continues in the background. Never rejects.
+   * resolves and the delete continues in the background, also after the loss of the lease. Never rejects.
    */
   release(): Promise<void> {
     if (this.#releasing !== undefined) return this.#releasing;
@@ -254,43 +267,24 @@ export class KeyClaim {
       const earlier = this.#wasHeld ? this.#connection.writes.ended() : undefined;
       await this.#putting?.catch(ignoreError);
       if (this.#state === "absent") return;
-      const lost = this.#shared.lease.signal;
       // Each of these writes has a deadline.
       if (earlier !== undefined) await earlier;
-      try {
-        if (lost.reason instanceof HeldBackError) throw lost.reason;
-        const first = this.#delete();
-        await first.catch((failure: unknown) => {
-          ignoreError(failure);
-          return this.#connection.scope(lost).retry(() => this.#delete(), backoff, first);
-        });
-      } catch (error) {
-        if (error instanceof HeldBackError) await this.#deleteAbandoned();
-        else ignoreError(error);
+      let isDone = await this.#delete();
+      // A group that refuses a delete is in reach, so this one need not wait for those of other claims.
+      for (
+        let count = 1;
+        !isDone && this.#wasRefused && !this.#shared.lease.signal.aborted;
+        count++
+      ) {
+        const scope = this.#connection.scope(this.#shared.lease.signal);
+        await scope.sleep(backoffMs(count, backoff), { routine: retrying, keepAlive: false });
+        isDone = await this.#delete();
       }
+      if (!isDone) await this.#lateDeletes.repeat(() => this.#delete());
     } finally {
       this.#unuse();
       this.onGone?.();
     }
-  }
-
-  /**
-   * Deletes the keys of a lease that was given up early, as soon as the instance serves again. Waiters, and
-   * this process among them, would otherwise wait for the rest of its time to live.
-   */
-  async #deleteAbandoned(): Promise<void> {
-    const operand = this.#shared.lease.id;
-    // By then, a presence may have put the same key under another lease.
-    const deletes = this.keys.map((key) =>
-      transaction([{ key, target: "lease", is: "=", operand }], [{ kind: "delete", key }]),
-    );
-    const operation = this.#withGate(transaction([], deletes));
-    await this.#connection
-      .scope(this.#connection.platform.stopped)
-      .retry(() => this.#connection.write(operation, {}), {
-        shouldRetry: (error) => isTransient(error) && !hasCode(error, "lease_not_found"),
-        ...backoff,
-      });
   }
 
   /** Returns `remove`, together with a write of the gate if it may overtake a put. */
@@ -300,24 +294,40 @@ export class KeyClaim {
     return transaction([], [{ kind: "put", key: gate, value: "null", lease: lease.id }, remove]);
   }
 
-  async #delete(): Promise<void> {
+  /**
+   * Deletes the keys, and returns false if that must be tried again later. While the lease is renewed, that
+   * is so after any failure, since the key would otherwise block all waiters indefinitely.
+   */
+  async #delete(): Promise<boolean> {
     const connection = this.#connection;
-    const deletes = this.keys.map((key): Operation => ({ kind: "delete", key }));
-    const remove = deletes.length === 1 ? at(deletes, 0) : transaction([], deletes);
+    const remove = this.#removal();
     const operation = this.#withGate(remove);
     try {
       await connection.write(operation, this.#wasRefused ? { timeoutMs: patientMs } : {});
-    } catch (cause) {
-      this.#wasRefused = hasCode(cause, "busy");
-      if (hasCode(cause, "permission_denied")) this.keys.splice(1);
+      return true;
+    } catch (error) {
+      ignoreError(error);
+      this.#wasRefused = hasCode(error, "busy");
+      if (hasCode(error, "permission_denied")) this.keys.splice(1);
       // A group that is short of memory refuses the put of the gate, but still accepts deletes.
-      if (operation !== remove && hasCode(cause, "busy")) {
+      if (operation !== remove && this.#wasRefused) {
         await connection.write(remove, {}).catch(ignoreError);
       }
-      // Every failure is made transient, so that it is retried. Otherwise the key would block all
-      // waiters for as long as the lease is renewed.
-      throw new RaftError("unavailable", "the key is not deleted yet", { cause });
+      const isFinal = !isTransient(error) || hasCode(error, "lease_not_found");
+      return isFinal && this.#shared.lease.signal.aborted;
     }
+  }
+
+  /** Returns the operation that deletes the keys, and no other keys of the lease. */
+  #removal(): Operation {
+    const { id: operand, signal } = this.#shared.lease;
+    const deletes = this.keys.map((key): Operation => {
+      const remove: Operation = { kind: "delete", key };
+      // Once the lease is lost, a presence may put the same key under another lease.
+      if (!signal.aborted) return remove;
+      return transaction([{ key, target: "lease", is: "=", operand }], [remove]);
+    });
+    return deletes.length === 1 ? at(deletes, 0) : transaction([], deletes);
   }
 }
 

@@ -25,6 +25,7 @@ import { LazySignal } from "../front/lazy-signal.ts";
 import type { PlatformSignal } from "../front/platform.ts";
 import { ClaimLease } from "./claim-lease.ts";
 import { KeyClaim } from "./claim.ts";
+import { LateDeletes } from "./late-deletes.ts";
 import { Reaper } from "./reaper.ts";
 import { backoff, checkSignal, onAbort } from "./waits.ts";
 import { type ClaimProgress, type Subject, Warnings } from "./warnings.ts";
@@ -76,6 +77,7 @@ export class KeyClaims {
   readonly connection: Connection;
   /** Aborts when the store begins to close. */
   readonly closing: PlatformSignal;
+  readonly lateDeletes: LateDeletes;
   readonly reaper: Reaper;
   readonly warnings: Warnings;
   readonly #leases: LeasePool<ClaimLease>;
@@ -89,6 +91,8 @@ export class KeyClaims {
     const closer = connection.platform.newAbortController();
     this.connection = connection;
     this.closing = closer.signal;
+    const deleting = connection.scope(connection.platform.stopped);
+    this.lateDeletes = new LateDeletes(deleting);
     this.reaper = new Reaper(connection);
     this.warnings = new Warnings(connection.platform);
     this.#leases = new LeasePool(
@@ -102,6 +106,7 @@ export class KeyClaims {
       for (const wait of this.#waiting.all()) wait.abort(() => error);
       await connection.scope().within(windDownMs, allEnded(this.#working.all()));
       await this.#leases.revokeAll();
+      deleting.stop();
     });
     void this.reaper.sweepEarlierRuns(closer.signal);
   }
@@ -230,12 +235,7 @@ export class KeyClaims {
     checkSignal(this.closing);
     const scope = this.connection.scope(signal);
     const shared = await scope.wait("a lease", this.#leases.get(request.ttlMs, this.closing));
-    const claim = new KeyClaim(
-      this.connection,
-      shared,
-      request.keyFor(shared.lease.id),
-      request.subject,
-    );
+    const claim = new KeyClaim(this, shared, request.keyFor(shared.lease.id), request.subject);
     progress.claim = claim;
     const unlisten = claim.endWith(signal);
     try {
