@@ -1,5 +1,11 @@
 import { connectStore, type ConnectStoreOptions } from "@quorate/client";
-import { beforeClose, hooksOf, type Store } from "@quorate/coordinate";
+import {
+  announceDefault,
+  beforeClose,
+  hooksOf,
+  noteDefaultOpener,
+  type Store,
+} from "@quorate/coordinate";
 import { hasCode, RaftError } from "@quorate/core";
 import {
   captureContext,
@@ -139,6 +145,7 @@ function adopt(options: DefaultStoreOptions): void {
  * the environment variables are wrong, it throws instead of rejecting.
  */
 export function tryDefaultStore(): Promise<Store> {
+  noteDefaultOpener(defaultStore);
   if (shared.standIn !== undefined) return Promise.resolve(shared.standIn);
   if (shared.opening !== undefined) return shared.opening;
   prepareVariables();
@@ -155,7 +162,11 @@ export function tryDefaultStore(): Promise<Store> {
   const opening = shared.hooksContext?.(() => open(here, plan)) ?? open(here, plan);
   shared.opening = opening.then(
     (store) => {
-      beforeClose(store.raw, forget);
+      const withdraw = announceDefault(store);
+      beforeClose(store.raw, () => {
+        withdraw();
+        forget();
+      });
       return traced(store);
     },
     (error: unknown) => {

@@ -10,6 +10,7 @@ export {
   type StoreProgram,
 } from "./assembly/store.ts";
 export type { QuorateStore, Store } from "./facade/store.ts";
+export { announceDefault, DefaultFollower, noteDefaultOpener } from "./facade/default.ts";
 export { oversightOn } from "./facade/oversight.ts";
 export { storeStatusOf } from "./facade/status.ts";
 export { storeOn } from "./facade/view.ts";

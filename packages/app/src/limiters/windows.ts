@@ -1,5 +1,12 @@
 import { createHash } from "node:crypto";
-import { checkTolerance, hooksOf, invalid, type RateLimit, type Store } from "@quorate/coordinate";
+import {
+  checkTolerance,
+  DefaultFollower,
+  hooksOf,
+  invalid,
+  type RateLimit,
+  type Store,
+} from "@quorate/coordinate";
 import { ignoreError, inSection, RaftError, shown } from "@quorate/core";
 import { UnfakedClock } from "@quorate/node";
 import { allEnded } from "@quorate/runtime";
@@ -22,6 +29,9 @@ import { refundRateLimit } from "./refund.ts";
  *
  * An adapter also takes a key prefix of 1 to 512 bytes. A request waits for the store until its timeout. A
  * function that fails is called again at a later request.
+ *
+ * An adapter that is given `defaultStore` itself follows each default store that is opened later, as by the
+ * next test. It never opens one again that was closed after the adapter was made.
  */
 export type LimitSource = Store | PromiseLike<Store> | (() => Store | PromiseLike<Store>);
 
@@ -42,6 +52,8 @@ export interface VisitorWindow {
   /** How long the window still lasts, in milliseconds. */
   readonly leftMs: number;
 }
+
+type LimitedStore = Store & Partial<Pick<MemberStore, "replica">>;
 
 /** A count that no window reaches. A few times as much is still a safe integer. */
 export const countMax = 1e15;
@@ -76,6 +88,7 @@ export function segmentOf(name: unknown): string {
  */
 export class VisitorWindows {
   readonly #source: LimitSource;
+  readonly #follower: DefaultFollower;
   readonly #prefix: string;
   readonly #tolerance: number;
   readonly #breaker: Breaker;
@@ -86,14 +99,14 @@ export class VisitorWindows {
   /** Flags are enough here, and `Alerts` would add 2 kB to the bundle of an adapter. */
   readonly #hasWarned = { ofExactness: false, ofClash: false };
   #opening: Promise<Store> | undefined;
-  #store: (Store & Partial<Pick<MemberStore, "replica">>) | undefined;
+  #store: LimitedStore | undefined;
 
   readonly #target: Target = {
     probe: async () => {
       const { raw } = await this.#open();
       return raw.increment({ key: this.#bytesOf(""), by: 0, max: Number.MIN_SAFE_INTEGER });
     },
-    leaderlessMs: () => this.#store?.replica?.status().strain.leaderlessMs ?? 0,
+    leaderlessMs: () => this.#current()?.replica?.status().strain.leaderlessMs ?? 0,
   };
 
   /** Throws `invalid_argument`. */
@@ -109,6 +122,7 @@ export class VisitorWindows {
       );
     }
     this.#source = source;
+    this.#follower = new DefaultFollower(source);
     this.#prefix = prefix;
     this.#tolerance = tolerance;
     this.#breaker = breakers.get(source) ?? new Breaker(new UnfakedClock());
@@ -248,8 +262,9 @@ export class VisitorWindows {
 
   /** Makes a call that the hooks see as one. Once the store is open, they also see the breaker's refusals. */
   #observedCall<T>(name: string, path: string, work: (store: Store) => Promise<T>): Promise<T> {
-    return this.#store
-      ? hooksOf(this.#store).call(name, () => this.#call(path, work))
+    const known = this.#current();
+    return known
+      ? hooksOf(known).call(name, () => this.#call(path, work))
       : this.#call(path, (store) => hooksOf(store).call(name, () => work(store)));
   }
 
@@ -257,15 +272,24 @@ export class VisitorWindows {
     const correction = this.#corrections.get(path);
     return this.#breaker.call(this.#target, async () => {
       if (correction !== undefined) await correction;
-      return work(this.#store ?? (await this.#open()));
+      return work(this.#current() ?? (await this.#open()));
     });
+  }
+
+  /** Returns the store, if it has been opened. */
+  #current(): LimitedStore | undefined {
+    return (this.#store = this.#follower.current() ?? this.#store);
   }
 
   /** A function is called again only if it has failed. */
   #open(): Promise<Store> {
-    const source = this.#source;
+    const [source, known] = [this.#source, this.#current()];
+    if (known !== undefined) return Promise.resolve(known);
     this.#opening ??= Promise.resolve()
-      .then(() => (typeof source === "function" ? source() : source))
+      .then(() => {
+        this.#follower.checkCall();
+        return typeof source === "function" ? source() : source;
+      })
       .then((store) => {
         if (typeof store?.rateLimit !== "function") throw noStore(store);
         return (this.#store = store);

@@ -1,4 +1,10 @@
-import { disposable, type Disposes, invalid, type Store } from "@quorate/coordinate";
+import {
+  announceDefault,
+  disposable,
+  type Disposes,
+  invalid,
+  type Store,
+} from "@quorate/coordinate";
 import { ignoreError, isError, RaftError, shownForNumber } from "@quorate/core";
 import type { Warn } from "@quorate/node";
 import { shared } from "../shared.ts";
@@ -273,7 +279,9 @@ function standIn(store: Store): () => void {
   }
   const { warn, onForming, hooks, hooksContext } = shared;
   shared.standIn = store;
+  const withdraw = announceDefault(store);
   return () => {
+    withdraw();
     forgetJobs();
     Object.assign(shared, { standIn: undefined, warn, onForming, hooks, hooksContext });
   };

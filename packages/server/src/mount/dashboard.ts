@@ -48,7 +48,8 @@ export interface Dashboard {
  * Creates a request handler that serves the dashboard of a store or a host, and that you can mount
  * under any path. Every path with `/readyz` that reaches the handler answers 200 or 503 to anybody,
  * and gives no reason. `store` may be a promise. If it is a function, such as `defaultStore`, it is
- * called at the first request. Throws `invalid_options` if an argument is wrong.
+ * called at the first request. With `defaultStore`, the handler also follows each default store that is
+ * opened later, and never opens a closed one again. Throws `invalid_options` if an argument is wrong.
  *
  * The handler serves no snapshots, flight records or metrics. It refuses a browser's requests on
  * behalf of another origin, so a login by cookie needs no CSRF token. In Express, it also works after

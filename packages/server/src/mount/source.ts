@@ -1,6 +1,6 @@
 import { ApiError } from "@quorate/client";
 import { networkScope, type Relay, relayOf } from "@quorate/client/internal";
-import type { Store } from "@quorate/coordinate";
+import { DefaultFollower, type Store } from "@quorate/coordinate";
 import { messageOf, orElse, RaftError } from "@quorate/core";
 import type { Host } from "@quorate/host";
 import type { Warn } from "@quorate/node";
@@ -24,6 +24,7 @@ const readyMs = 2000;
 /** The store or the host of a mounted page, which may still be opening. */
 export class MountedStore {
   readonly #source: StoreSource;
+  readonly #follower: DefaultFollower;
   readonly #warn: Warn;
   #opening: Promise<AnyStore | ApiError> | undefined;
   #hostRelay: Relay | undefined;
@@ -36,6 +37,7 @@ export class MountedStore {
       throw notAStore();
     }
     this.#source = source;
+    this.#follower = new DefaultFollower(source);
     this.#warn = warn;
     if (typeof source !== "function") this.#opening = this.#open();
   }
@@ -87,6 +89,8 @@ export class MountedStore {
   }
 
   async #store(): Promise<AnyStore> {
+    const current = this.#follower.current();
+    if (current !== undefined) this.#opening = Promise.resolve(current);
     const opening = (this.#opening ??= this.#open());
     const store = await networkScope().within(openingMs, opening);
     if (store === undefined) throw new ApiError("unavailable", "the store is still opening");
@@ -99,6 +103,7 @@ export class MountedStore {
   async #open(): Promise<AnyStore | ApiError> {
     try {
       const source = this.#source;
+      this.#follower.checkCall();
       const store = await (typeof source === "function" ? source() : source);
       if (!isShown(store)) throw notAStore();
       return store;
