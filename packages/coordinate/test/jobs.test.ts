@@ -184,6 +184,58 @@ test("a process that has failed still runs the job in time if no other does", as
   ]);
 });
 
+test.for([
+  ["before the slot", 2.9],
+  ["after the first attempt", 3.1],
+] as const)("no attempt waits for a process that has crashed %s", async ([, second]) => {
+  const options = { ttlMs: 60_000, retries: 2, retryDelayMs: 800, onError() {} };
+  const { start, runs, until } = await world(options, () => Promise.reject(new Error("down")));
+  start(0, "3000");
+  const other = Object.assign(start(0, "3000"), { callMs: 20 });
+  await until(second);
+  other.isCut = true;
+  await until(6.4);
+  expect(runs.map((run) => run.at)).toEqual([3000, 3800, 4600, 6000]);
+});
+
+test("no slot is skipped for a process that has crashed", async () => {
+  const options = { ttlMs: 60_000, retries: 1, retryDelayMs: 0, overlap: "skip" } as const;
+  const all: JobWorld = await world({ onError() {}, ...options }, async () => {
+    await new Promise<void>((end) => void all.members.clock.setTimer(400, end));
+    throw new Error("down");
+  });
+  all.start();
+  const other = all.start();
+  await all.until(0.9);
+  other.isCut = true;
+  await all.until(3.9);
+  expect(all.seconds()).toEqual([1, 1, 2, 2, 3, 3]);
+});
+
+test("a process that answers gets the head start, although its clock is behind", async () => {
+  const { runs, until, processes } = await withBroken(2, new Set([0]), {});
+  for (const other of processes.slice(1)) other.aheadMs = -300;
+  await until(4.9);
+  expect(runs.map(({ by }) => by)).toEqual([0, 1, 1, 1]);
+});
+
+test("a retry waits for the answers of a group that has just become slow", async () => {
+  const options = { ttlMs: 60_000, retries: 1, retryDelayMs: 100 };
+  const { runs, until, processes } = await withBroken(2, new Set([0]), options);
+  await until(0.9);
+  for (const [by, one] of processes.entries()) one.callMs = 200 + 100 * by;
+  await until(2.5);
+  expect(runs.filter(({ slot }) => slot === 1000).map(({ by }) => by)).toEqual([0, 1]);
+});
+
+test("a manual run goes to a process that has not just failed", async () => {
+  const { members, runs, until, open } = await withBroken(2, new Set([0]), {});
+  await until(1.2);
+  await members.done(open().store.runJob("é/job"));
+  await until(1.9);
+  expect(runs.map(({ by }) => by)).toEqual([0, 1]);
+});
+
 test.for([{ overlap: "skip" }, { overlap: "wait", lateMsMax: 1000 }] as const)(
   "the head start for retries costs no slot, with %j",
   async (given) => {

@@ -62,7 +62,8 @@ export interface JobOptions {
    * A process whose run has failed or was lost gives the others a head start of up to half a
    * second, until it has succeeded or ten later attempts have ended. So one broken process among
    * sound ones takes at most about one attempt in eleven. It still runs the job if no other process
-   * does.
+   * does. Only a process that answers gets the head start, so one that has crashed delays nothing
+   * beyond the time that an answer takes.
    *
    * @default 0
    */

@@ -391,13 +391,14 @@ export class JobParticipant {
     const job = this.#job;
     const headStart = this.#headStart;
     const staying = others.filter(({ isLeaving }) => isLeaving !== true);
-    headStart.update(state, staying);
+    const [{ rollCall }, { revision }] = [decider, this.#cache];
+    const contest = { state, own, others: staying, rollCall, revision, now, time };
+    headStart.update(contest);
     const failed = state.open.filter(({ outcome }) => outcome !== "running");
     const since = (claim: SlotClaim): number => this.#failedAt?.get(idOf(claim)) ?? now;
-    const dueAt = (claim: SlotClaim): number => {
-      const at = since(claim) + job.retryDelayMs;
-      return at + headStart.retryMs(state, Math.floor(time + at - now));
-    };
+    const retriable = failed.filter(
+      (claim) => !headStart.holdsRetry(contest, claim, since(claim) + job.retryDelayMs),
+    );
     this.#failedAt =
       failed.length > 0 ? new Map(failed.map((one) => [idOf(one), since(one)])) : undefined;
     const move = decider.decide({
@@ -407,15 +408,14 @@ export class JobParticipant {
       lease: own.lease,
       others: staying,
       living: new Set([own, ...others].map(({ lease }) => lease)),
-      retriable: failed.filter((claim) => dueAt(claim) <= now),
-      revision: this.#cache.revision,
+      retriable,
+      revision,
       now,
       time,
     });
-    this.wakeAt = Math.min(decider.wakeAt, ...failed.map(dueAt).filter((at) => at > now));
-    if (move === undefined || !headStart.holds(state, move, now, time)) return move;
-    this.wakeAt = Math.min(this.wakeAt, headStart.endsAt);
-    return undefined;
+    const isHeld = move !== undefined && headStart.holdsMove(contest, move);
+    this.wakeAt = Math.min(decider.wakeAt, headStart.wakeAt);
+    return isHeld ? undefined : move;
   }
 
   #wakeFor({ state, others, time }: Situation): void {

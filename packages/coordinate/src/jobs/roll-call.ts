@@ -87,6 +87,15 @@ export class RollCall {
     this.#poll = { revision, stage: "asking", at: now, callMs: 0 };
   }
 
+  /**
+   * Asks the others to write their heartbeats, but begins no poll, so nobody is presumed dead. Returns the
+   * revision that their answers exceed. A question that is still on its way serves this purpose too.
+   */
+  ping(revision: Revision): Revision {
+    if (this.#poll?.stage !== "asking") this.asks = revision;
+    return this.asks;
+  }
+
   /** Discards the answers. */
   forget(): void {
     this.#poll = undefined;
