@@ -7,6 +7,7 @@ import { linksResolve, pathsExist } from "./tidy/links.ts";
 import { manifestsAgree } from "./tidy/manifests.ts";
 import { noneOnlyTested } from "./tidy/only-tested.ts";
 import {
+  callTimeoutInOnePlace,
   coreNeverWaits,
   errorsOfAnyRealm,
   machineAskedInOnePlace,
@@ -34,6 +35,7 @@ const fileRules: readonly FileRule[] = [
   mathByMembers,
   errorsOfAnyRealm,
   machineAskedInOnePlace,
+  callTimeoutInOnePlace,
   noErrorDropped,
   quotesLimited,
   messagesClean,

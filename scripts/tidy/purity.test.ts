@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import {
+  callTimeoutInOnePlace,
   coreNeverWaits,
   errorsOfAnyRealm,
   machineAskedInOnePlace,
@@ -46,4 +47,9 @@ test("machineAskedInOnePlace refuses the functions of node:os, but not its const
   const findingsOf = (text: string) => machineAskedInOnePlace({ path, text });
   expect(findingsOf('import { cpus } from "node:os";')).toMatchObject([{ line: 1 }]);
   expect(findingsOf('import { constants } from "node:os";')).toEqual([]);
+});
+
+test("callTimeoutInOnePlace refuses the default timeout as a literal, but not other times", () => {
+  const text = "a = callTimeoutMs ?? 5000;\nf(defaultMs = 5_000);\nconst idleMs = 5000;";
+  expect(callTimeoutInOnePlace({ path, text })).toMatchObject([{ line: 1 }, { line: 2 }]);
 });

@@ -60,3 +60,13 @@ export function machineAskedInOnePlace(file: SourceText): readonly Finding[] {
     return [{ path: file.path, line: at + 1, rule: "machine-asked-in-one-place", message }];
   });
 }
+
+/** The default timeout of a call is written once, so that the layers which pass a call on agree about it. */
+export function callTimeoutInOnePlace(file: SourceText): readonly Finding[] {
+  if (!isShipped(file) || file.path.startsWith("packages/sim/")) return [];
+  return file.text.split("\n").flatMap((text, at) => {
+    if (!/\b(callTimeoutMs|defaultMs) (=|\?\?) 5_?000\b/.test(text)) return [];
+    const message = "use defaultCallTimeoutMs of the runtime";
+    return [{ path: file.path, line: at + 1, rule: "call-timeout-in-one-place", message }];
+  });
+}

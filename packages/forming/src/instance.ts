@@ -2,6 +2,7 @@ import { asError, assert, hasCode, inSection, RaftError } from "@quorate/core";
 import {
   allEnded,
   type ContinuationPlan,
+  defaultCallTimeoutMs,
   type FormingEvent,
   type FormingStatus,
   guarded,
@@ -97,7 +98,7 @@ export class Instance<Query, Answer> {
 
   /** Starts the instance. Throws `invalid_options` if an option is wrong. */
   constructor(given: InstanceOptions<Query, Answer>) {
-    const { clock, random, endpoint, warn, callTimeoutMs = 5000 } = given;
+    const { clock, random, endpoint, warn, callTimeoutMs = defaultCallTimeoutMs } = given;
     const { policy, zone, host, onForming } = (this.#settings = validateInstanceOptions(given));
     // The state file shares its directory with the log.
     const options = { ...given, disk: guardedDisk(given.disk) };

@@ -93,6 +93,7 @@ export { retryingTimeoutMsOf, setCallTimeout } from "./options/call-timeout.ts";
 export {
   checkCallOptions,
   checkTerm,
+  defaultCallTimeoutMs,
   notLeaderOf,
   onRepeat,
   type ProposalOptions,

@@ -20,6 +20,7 @@ import {
   type CallOptions,
   type ChangeOptions,
   checkCallOptions,
+  defaultCallTimeoutMs,
   type MemberPlan,
   type MembersView,
   type MemberWish,
@@ -106,7 +107,11 @@ export function servedOptions(sent: SentOptions, { signal }: ServedCall): AnyOpt
  * Returns the options with which to serve a write, whose time has run since the application made it.
  * Throws `unavailable` if none is left: its caller may rely on a lease that lasts only so long.
  */
-export function writeOptions(sent: SentOptions, call: ServedCall, defaultMs = 5000): AnyOptions {
+export function writeOptions(
+  sent: SentOptions,
+  call: ServedCall,
+  defaultMs: number = defaultCallTimeoutMs,
+): AnyOptions {
   const { timeoutMs = defaultMs } = sent ?? {};
   // Writes share an entry, and its deadline, if their timeouts differ by no more than this.
   if (call.ageMs <= timeoutMs / 100) return servedOptions(sent, call);

@@ -1,6 +1,7 @@
 import { RaftError } from "@quorate/core";
 import {
   type AbortSignalLike,
+  defaultCallTimeoutMs,
   leftShareMin,
   overloadError,
   StopSignal,
@@ -129,7 +130,11 @@ export class StoreServer {
   }
 
   /** Throws `busy` for a write that the calls before it have left too little time. */
-  #writeOptions(sent: SentOptions, call: ServedCall, defaultMs = 5000): AnyOptions {
+  #writeOptions(
+    sent: SentOptions,
+    call: ServedCall,
+    defaultMs: number = defaultCallTimeoutMs,
+  ): AnyOptions {
     const isLate = call.ageMs > (sent?.timeoutMs ?? defaultMs) * (1 - leftShareMin);
     this.#isShedding = isLate && (this.#isShedding || this.#link.servingCount >= crowdCount);
     if (this.#isShedding) throw (this.#overload ??= overloadError());

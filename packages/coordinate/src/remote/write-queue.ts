@@ -1,4 +1,10 @@
-import { type CallOptions, CallQueue, type Clock, Scope } from "@quorate/runtime";
+import {
+  type CallOptions,
+  CallQueue,
+  type Clock,
+  defaultCallTimeoutMs,
+  Scope,
+} from "@quorate/runtime";
 import { copyOf } from "../link/packing.ts";
 import type { SentOptions } from "./protocol.ts";
 
@@ -40,7 +46,7 @@ export class WriteQueue {
     onOverload: (refusingMs?: number) => void,
   ) {
     this.#clock = clock;
-    this.#callTimeoutMs = callTimeoutMs ?? 5000;
+    this.#callTimeoutMs = callTimeoutMs ?? defaultCallTimeoutMs;
     this.#queue = new CallQueue(clock, {
       onOverload: (refusingMs) => {
         if (refusingMs === undefined) this.#overloadedAt = clock.now();

@@ -9,6 +9,7 @@ import {
   CallQueue,
   checkCallOptions,
   checkTerm,
+  defaultCallTimeoutMs,
   type Disk,
   Events,
   lastEventsOfLeader,
@@ -264,7 +265,7 @@ export class Handle implements Replica<unknown, unknown> {
     options: CallOptions,
     spentMs = 0,
   ): Promise<Result> {
-    const timeoutMs = options.timeoutMs ?? this.#deps.limits.callTimeoutMs ?? 5000;
+    const timeoutMs = options.timeoutMs ?? this.#deps.limits.callTimeoutMs ?? defaultCallTimeoutMs;
     const search = new Search(this.#deps, call, Math.max(0, timeoutMs - spentMs), options);
     this.#searches.add(search);
     if (kind !== undefined) this.#pending[kind] += 1;

@@ -25,6 +25,9 @@ export interface ProposalOptions extends CallOptions, TermOption {
   readonly [onRepeat]?: ((loss: RaftError) => void) | undefined;
 }
 
+/** The timeout of a call if neither the call nor an option gives one, in milliseconds. */
+export const defaultCallTimeoutMs = 5000;
+
 /** The longest timeout of a call, in milliseconds: the limit of timers on every platform. */
 export const callTimeoutMsMax = 0x7fff_ffff;
 

@@ -9,7 +9,7 @@ import {
 import { addressFlaw, clusterIdFlaw } from "@quorate/wire";
 import type { Mended, Missing } from "../api/repair.ts";
 import { isSignal } from "./abort-signal.ts";
-import { callTimeoutMsMax } from "./call.ts";
+import { callTimeoutMsMax, defaultCallTimeoutMs } from "./call.ts";
 import { atLeast, atLeastOne, refuse, within } from "./check.ts";
 import {
   type CompleteLeadershipOptions,
@@ -360,13 +360,8 @@ export function validateWithoutNetwork<Query, Answer>(
     clock: options.clock,
     random: options.random,
     tickMs,
-    callTimeoutMs: within(1, callTimeoutMsMax, "callTimeoutMs", options.callTimeoutMs ?? 5000),
-    memberTimeoutMs: within(
-      1,
-      callTimeoutMsMax,
-      "memberTimeoutMs",
-      options.memberTimeoutMs ?? 60_000,
-    ),
+    callTimeoutMs: timeoutOf("callTimeoutMs", options.callTimeoutMs ?? defaultCallTimeoutMs),
+    memberTimeoutMs: timeoutOf("memberTimeoutMs", options.memberTimeoutMs ?? 60_000),
     retryMs: within(1, 60_000, "retryMs", options.retryMs ?? 20),
     diskFullRetryMs: within(1, 3_600_000, "diskFullRetryMs", options.diskFullRetryMs ?? 1000),
     proposalCountMax: atLeastOne("proposalCountMax", options.proposalCountMax ?? 65_536),
@@ -400,6 +395,10 @@ export function validateWithoutNetwork<Query, Answer>(
     tickCatchUpMax,
     ...validateLeadershipOptions(options, raft, timing),
   };
+}
+
+function timeoutOf(name: string, ms: number): number {
+  return within(1, callTimeoutMsMax, name, ms);
 }
 
 /** The options that concern the log on disk. */

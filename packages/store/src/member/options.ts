@@ -1,5 +1,5 @@
 import { expected, RaftError, shown } from "@quorate/core";
-import type { Clock } from "@quorate/runtime";
+import { type Clock, defaultCallTimeoutMs } from "@quorate/runtime";
 import type { Application } from "../group/departure.ts";
 import type { Uptime } from "../leases/clocks.ts";
 import { type HistoryLimits, storeFormat } from "../model/limits.ts";
@@ -88,7 +88,13 @@ export interface CompleteMemberOptions extends StoreTuning {
 
 /** Fills in the defaults. Throws `invalid_options`. */
 export function completeOptions(options: StoreMemberOptions): CompleteMemberOptions {
-  const { clock, uptime, formatMax = storeFormat, history = {}, callTimeoutMs = 5000 } = options;
+  const {
+    clock,
+    uptime,
+    formatMax = storeFormat,
+    history = {},
+    callTimeoutMs = defaultCallTimeoutMs,
+  } = options;
   if (typeof history !== "object" || history === null) {
     const message = `history must be an object, such as { countMax: 1000 }: got ${shown(history)}`;
     throw new RaftError("invalid_options", message);
