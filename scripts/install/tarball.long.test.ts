@@ -16,7 +16,7 @@ import { at, parseJson, textsOf } from "../json.ts";
 import { manualPages } from "../manual/blocks.ts";
 import { testProcesses } from "../processes/of-test.ts";
 import { needs } from "../suite/needs.ts";
-import { shippedLinksResolve } from "../tidy/links.ts";
+import { linksResolve } from "../tidy/links.ts";
 import { root } from "../tree.ts";
 import { gitIgnores } from "./git-ignores.ts";
 import { newProject, pack } from "./project.ts";
@@ -129,13 +129,13 @@ describe("a project that installs the tarball of quorate", () => {
     expect(pages.filter((page) => !existsSync(join(folder, "node_modules", page)))).toEqual([]);
   });
 
-  test("can see every picture, and follow all links but the README's, without the repository", () => {
+  test("can see every picture, and follow every link, without the repository", () => {
     const pages = readdirSync(installed, { recursive: true, encoding: "utf8" })
       .filter((path) => path.endsWith(".md"))
       .map((path) => path.replaceAll("\\", "/"))
       .map((path) => ({ path, text: readFileSync(join(installed, path), "utf8") }));
     expect(pages.map(({ path }) => path)).toContain("docs/guides/deploy.md");
-    expect(shippedLinksResolve(pages, (path) => existsSync(join(installed, path)))).toEqual([]);
+    expect(linksResolve(pages, (path) => existsSync(join(installed, path)))).toEqual([]);
   });
 
   test("gets the licences of what is bundled, also of what that depends on", () => {

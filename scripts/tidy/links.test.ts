@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { linksResolve, pathsExist, shippedLinksResolve } from "./links.ts";
+import { linksResolve, pathsExist } from "./links.ts";
 
 const other = [
   "# Set-up",
@@ -81,14 +81,4 @@ test("pathsExist reads the floor plan, and no other code", () => {
   const text = '"log/": "holds the log (`docs/gone.md`)."';
   const files = ["floor-plan", "rooms"].map((name) => ({ path: `scripts/tidy/${name}.ts`, text }));
   expect(pathsExist(files, () => false)).toMatchObject([{ path: "scripts/tidy/floor-plan.ts" }]);
-});
-
-test("in the package, only the README may link to what is not shipped, but not to a picture", () => {
-  const text = '[a](a.md#b)\n![c](c.svg)\n<img src="d.png">\n![e](shipped.png)';
-  const linesFound = (path: string): readonly unknown[] =>
-    shippedLinksResolve([{ path, text }], (file) => file.endsWith("shipped.png")).map(
-      ({ line }) => line,
-    );
-  expect(linesFound("README.md")).toEqual([2, 3]);
-  expect(linesFound("docs/README.md")).toEqual([1, 2, 3]);
 });

@@ -7,7 +7,6 @@ import type { Finding, SourceText } from "./source.ts";
 export function linksResolve(
   files: readonly SourceText[],
   exists: (path: string) => boolean = isInRepository,
-  isExempt: (page: string, target: string) => boolean = () => false,
 ): readonly Finding[] {
   const pages = files.filter(({ path }) => path.endsWith(".md"));
   const byPage = new Map(pages.map(({ path, text }) => [path, headingsIn(text)]));
@@ -23,21 +22,9 @@ export function linksResolve(
   return pages.flatMap(({ path, text }) =>
     linksIn(text).flatMap(({ line, target }) => {
       const problem = problemWith(path, target);
-      if (problem === undefined || isExempt(path, target)) return [];
+      if (problem === undefined) return [];
       return [{ path, line, rule: "links-resolve", message: `${target} ${problem}` }];
     }),
-  );
-}
-
-/** The pages of the package need no other files. Only the README may link to others, but not show them. */
-export function shippedLinksResolve(
-  pages: readonly SourceText[],
-  isInPackage: (path: string) => boolean,
-): readonly Finding[] {
-  return linksResolve(
-    pages,
-    isInPackage,
-    (page, target) => page === "README.md" && !/\.(gif|jpe?g|png|svg|webp)$/.test(target),
   );
 }
 
