@@ -14,7 +14,8 @@ export const minio: CondaPackage = {
   program: "minio",
   variable: "MINIO_BIN",
 };
-const clientVersion = "3.1194.0";
+/** The version of the client that the tests use, and that users are told to install. */
+export const clientVersion = "3.1194.0";
 
 /** A running MinIO with one empty bucket. */
 export interface Minio {

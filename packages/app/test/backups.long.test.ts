@@ -1,5 +1,7 @@
 // Services with a backup target, whose instances all end together and lose their directories.
+import { once } from "node:events";
 import { copyFile, readdir, rename, symlink, writeFile } from "node:fs/promises";
+import { createServer } from "node:http";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
@@ -176,8 +178,27 @@ describe.concurrent("an application", { timeout: 360_000 }, () => {
       ...confined,
       QUORATE_BACKUP: "s3://bucket/prefix",
     });
-    await failing?.says(/invalid_options: .*npm install @aws-sdk\/client-s3/);
+    await failing?.says(/invalid_options: .*npm install --save-exact @aws-sdk\/client-s3/);
     context.expect([waiting?.origins, failing?.origins]).toEqual([[], []]);
+  });
+
+  test("founds nothing while its bucket answers listings without a body", async (context) => {
+    const { launch, target, directory } = await newService(context, "no target");
+    const modules = join(await installedClient(), "node_modules");
+    await symlink(modules, join(directory, "node_modules"), "junction");
+    const methods = new Set<string | undefined>();
+    const bucket = createServer(({ method }, response) => {
+      methods.add(method);
+      response.end();
+    });
+    context.onTestFinished(() => bucket.close().closeAllConnections());
+    const [port] = await freePorts(1);
+    await once(bucket.listen(port, "127.0.0.1"), "listening");
+    const confined = confinedTo(`http://127.0.0.1:${port}`, target);
+    const [app] = await launch(1, { ...alone, ...confined, QUORATE_BACKUP: "s3://bucket/shop" });
+    await app?.says(/^warned unavailable .*no group is founded/m);
+    context.expect(app?.process.output).toContain("its listing is incomplete");
+    context.expect([app?.origins, [...methods]]).toEqual([[], ["GET"]]);
   });
 
   test.for(["1", "0"])(

@@ -1,15 +1,16 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { readdir, utimes, writeFile } from "node:fs/promises";
+import { readdir, symlink, utimes, writeFile } from "node:fs/promises";
 import { createServer, request as send } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { assert } from "@quorate/core";
 import type { BackupTarget } from "@quorate/forming";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
-import { installedClient, startMinio } from "../../../scripts/processes/minio.ts";
+import { clientVersion, installedClient, startMinio } from "../../../scripts/processes/minio.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { longTest } from "../../../scripts/suite/effort.ts";
+import { needs } from "../../../scripts/suite/needs.ts";
 import { MemoryTarget } from "../../forming/test/memory-target.ts";
 import { simulatedTarget } from "../../sim/test/running-ports.ts";
 import { loadS3Library } from "../src/backup/s3-library.ts";
@@ -112,6 +113,15 @@ test("a directory that is missing, or is a file, is not taken for an empty one",
   await expect(targetOf(path).list()).rejects.toThrow("Name a directory");
 });
 
+test("a directory with a link to a missing backup is not taken for an empty one", async () => {
+  needs("POSIX files");
+  const directory = testProcesses().directory();
+  await symlink(join(directory, "unmounted", "shop.snap"), join(directory, "shop.snap"));
+  const target = targetOf(directory);
+  expect(await target.list()).toMatchObject([{ name: "shop.snap" }]);
+  await expect(target.read("shop.snap", 0, 1)).rejects.toThrow("mount its volume");
+});
+
 test.each([
   ["", 'got ""'],
   [3, "got 3"],
@@ -121,7 +131,7 @@ test.each([
   ["s3:/bucket", "like s3://bucket/prefix"],
   ["s3://key:hidden@bucket", /got one with credentials or a query, which belong in variables$/],
   ["s3://bucket?key=hidden", /got one with credentials or a query, which belong in variables$/],
-  ["s3://bucket/prefix", 'run "npm install @aws-sdk/client-s3"'],
+  ["s3://bucket/prefix", `run "npm install --save-exact @aws-sdk/client-s3@${clientVersion}"`],
 ])("the option %j is refused", (backup, words) => {
   expect(() => backupTargetOf(backup)).toThrow(words);
 });

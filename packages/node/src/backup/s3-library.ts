@@ -32,6 +32,8 @@ export interface S3Library {
 }
 
 const packageName = "@aws-sdk/client-s3";
+/** The version that the tests use. Later ones may need a newer Node.js than this library does. */
+const testedVersion = "3.1194.0";
 
 /**
  * Loads the package as the program at `programPath` would, or else a module in the current directory. Throws
@@ -57,7 +59,7 @@ export function loadS3Library(programPath: string | undefined): S3Library {
   throw new RaftError(
     "invalid_options",
     `backups to s3:// need the package ${packageName}, which is not installed beside this program or in ` +
-      `its directory: run "npm install ${packageName}"`,
+      `its directory: run "npm install --save-exact ${packageName}@${testedVersion}"`,
   );
 }
 
