@@ -220,12 +220,16 @@ test("a process that answers gets the head start, although its clock is behind",
 });
 
 test("a retry waits for the answers of a group that has just become slow", async () => {
-  const options = { ttlMs: 60_000, retries: 1, retryDelayMs: 100 };
-  const { runs, until, processes } = await withBroken(2, new Set([0]), options);
-  await until(0.9);
+  const options = { ttlMs: 60_000, retries: 1, retryDelayMs: 100, onError() {} };
+  let fail: ((error: Error) => void) | undefined;
+  const failing = new Promise((_, reject) => (fail = reject));
+  const { start, runs, until } = await world(options, () => failing);
+  const processes = [0, 20].map((callMs) => Object.assign(start(0, "@1000"), { callMs }));
+  await until(1.5);
   for (const [by, one] of processes.entries()) one.callMs = 200 + 100 * by;
-  await until(2.5);
-  expect(runs.filter(({ slot }) => slot === 1000).map(({ by }) => by)).toEqual([0, 1]);
+  fail?.(new Error("no database"));
+  await until(3);
+  expect(runs.map(({ by }) => by)).toEqual([0, 1]);
 });
 
 test("a manual run goes to a process that has not just failed", async () => {
