@@ -1,43 +1,33 @@
 import { shortened } from "@quorate/core";
-import { checkLength, fieldOf } from "../values/plain.ts";
-import { type Draft, type DraftBoundary, PlainTraps, type Target, targetOf } from "./draft.ts";
+import { checkLength, fieldOf, isObject } from "../values/plain.ts";
+import { arrayTarget, Draft } from "./draft.ts";
+import { forEachPair, hasKey, keysIn, type Pairs, valueAt, withPair } from "./pairs.ts";
+
+/** With more written items than this, a draft copies the whole array, which takes far less memory per item. */
+const writtenCountMax = 65_536;
 
 /**
- * The draft of an array, which is also the handler of its proxy. It has no holes, since a snapshot would fill
- * them: what was never written is `undefined`.
+ * The draft of an array, with the traps of its proxy. It has no holes, since a snapshot would fill them: what
+ * was never written is `undefined`. It holds objects of the state themselves, so that moving them needs no drafts.
  */
-export class ArrayDraft extends PlainTraps implements Draft, ProxyHandler<Target> {
-  readonly face: object;
-  readonly #base: unknown[];
-  readonly #boundary: DraftBoundary;
+export class ArrayDraft extends Draft<unknown[]> implements ProxyHandler<object> {
+  readonly face: object = new Proxy(arrayTarget, this);
   /** The items are the first `#keptCount` of the base, with `#written` over them, and then `#tail`. */
-  #keptCount: number;
-  readonly #written = new Map<number, unknown>();
-  #tail: unknown[] = [];
+  #keptCount = this.base.length;
+  #written: Pairs;
+  #tail: unknown[] | undefined;
 
-  constructor(base: unknown[], boundary: DraftBoundary) {
-    super();
-    this.#base = base;
-    this.#boundary = boundary;
-    this.#keptCount = base.length;
-    this.face = new Proxy(targetOf(base), this);
-  }
-
-  get #length(): number {
-    return this.#keptCount + this.#tail.length;
-  }
-
-  get(target: Target, key: string | symbol): unknown {
-    if (key === "length") return this.#length;
+  get(_: object, key: string | symbol): unknown {
+    if (key === "length") return this.#length();
     const index = indexOf(key);
-    if (index !== undefined) return this.#boundary.show(this.#itemAt(index), index);
+    if (index !== undefined) return this.#show(this.#itemAt(index), index);
     if (key === "shift" || key === "unshift" || key === "splice") {
       return (...args: unknown[]) => this.#move(key, args);
     }
-    return key === "__proto__" ? undefined : Reflect.get(target.before, key);
+    return key === "__proto__" ? undefined : Reflect.get(this.base, key);
   }
 
-  set(_: Target, key: string | symbol, value: unknown): boolean {
+  set(_: object, key: string | symbol, value: unknown): boolean {
     if (key === "length") {
       this.#resize(Number(value));
       return true;
@@ -46,79 +36,116 @@ export class ArrayDraft extends PlainTraps implements Draft, ProxyHandler<Target
     if (index === undefined) {
       throw new TypeError(`an array in the state has no field ${shortened(String(key))}`);
     }
-    if (index >= this.#length) this.#resize(index + 1);
-    if (index < this.#keptCount) this.#written.set(index, this.#boundary.hold(value));
-    else this.#tail[index - this.#keptCount] = this.#boundary.hold(value);
+    if (index >= this.#length()) this.#resize(index + 1);
+    const held = this.#hold(value);
+    if (index < this.#keptCount) this.#written = withPair(this.#written, index, held);
+    else if (this.#tail !== undefined) this.#tail[index - this.#keptCount] = held;
+    if (this.#written instanceof Map && this.#written.size > writtenCountMax) this.#detach();
     return true;
   }
 
-  has(target: Target, key: string | symbol): boolean {
+  has(_: object, key: string | symbol): boolean {
     const index = indexOf(key);
-    return index === undefined ? key in target.before : index < this.#length;
+    return index === undefined ? key in this.base : index < this.#length();
   }
 
-  deleteProperty(target: Target, key: string | symbol): boolean {
-    if ((indexOf(key) ?? Infinity) < this.#length) this.set(target, key, undefined);
+  deleteProperty(target: object, key: string | symbol): boolean {
+    if ((indexOf(key) ?? Infinity) < this.#length()) this.set(target, key, undefined);
     return key !== "length";
   }
 
   ownKeys(): string[] {
-    return [...Array.from({ length: this.#length }, (_, index) => String(index)), "length"];
+    return [...Array.from({ length: this.#length() }, (_, index) => String(index)), "length"];
   }
 
-  getOwnPropertyDescriptor(target: Target, key: string | symbol): PropertyDescriptor | undefined {
-    if (key === "length") return { value: this.#length, writable: true };
-    return (indexOf(key) ?? Infinity) < this.#length ? fieldOf(this.get(target, key)) : undefined;
+  getOwnPropertyDescriptor(target: object, key: string | symbol): PropertyDescriptor | undefined {
+    if (key === "length") return { value: this.#length(), writable: true };
+    return (indexOf(key) ?? Infinity) < this.#length() ? fieldOf(this.get(target, key)) : undefined;
   }
 
   changedKeys(): readonly unknown[] | "all" {
-    if (this.#keptCount < this.#base.length) return "all";
-    return [...this.#written.keys(), ...this.#tail.map((_, at) => this.#keptCount + at)];
+    if (this.#keptCount < this.base.length) return "all";
+    return [...keysIn(this.#written), ...(this.#tail ?? []).map((_, at) => this.#keptCount + at)];
   }
 
-  prepare(adopt: (value: unknown) => unknown): unknown {
-    checkLength(this.#length);
-    for (const [index, value] of this.#written) {
-      if (index < this.#keptCount) this.#written.set(index, adopt(value));
-      else this.#written.delete(index);
-    }
-    this.#tail = this.#tail.map((value) => adopt(value));
-    return [this.#keptCount, this.#written, this.#tail];
+  prepare(adopt: (value: unknown) => unknown): void {
+    checkLength(this.#length());
+    const prepared = (value: unknown): unknown => (this.#isOfState(value) ? value : adopt(value));
+    this.#forEachWritten((value, index) => withPair(this.#written, index, prepared(value)));
+    this.#tail?.forEach((value, at, tail) => (tail[at] = prepared(value)));
+  }
+
+  describe(description: unknown[]): void {
+    description.push(this.#keptCount, this.#tail);
+    this.#forEachWritten((value, index) => description.push(index, value));
   }
 
   commit(): void {
-    const base = this.#base;
-    for (const [index, value] of this.#written) base[index] = value;
+    const { base } = this;
+    this.#forEachWritten((value, index) => (base[index] = value));
     let length = this.#keptCount;
-    for (const value of this.#tail) base[length++] = value;
+    for (const value of this.#tail ?? []) base[length++] = value;
     base.length = length;
   }
 
+  #length(): number {
+    return this.#keptCount + (this.#tail?.length ?? 0);
+  }
+
   #itemAt(index: number): unknown {
-    if (index >= this.#keptCount) return this.#tail[index - this.#keptCount];
-    return this.#written.has(index) ? this.#written.get(index) : this.#base[index];
+    if (index >= this.#keptCount) return this.#tail?.[index - this.#keptCount];
+    return hasKey(this.#written, index) ? valueAt(this.#written, index) : this.base[index];
+  }
+
+  /** Leaves out the written items that a shorter length has cut off. */
+  #forEachWritten(visit: (value: unknown, index: number) => void): void {
+    forEachPair(this.#written, (value, key) => {
+      if (Number(key) < this.#keptCount) visit(value, Number(key));
+    });
+  }
+
+  /** What to hold for `value`, which the command is writing. */
+  #hold(value: unknown): unknown {
+    if (!isObject(value)) return value;
+    const base = this.owner.baseOf(value);
+    if (base === undefined) this.owner.added.add(value);
+    return base ?? value;
+  }
+
+  #isOfState(held: unknown): boolean {
+    return isObject(held) && !this.owner.added.has(held);
+  }
+
+  #show(held: unknown, index: number): unknown {
+    return this.#isOfState(held) ? this.owner.show(held, this, index) : held;
   }
 
   #resize(length: number): void {
     checkLength(length);
     this.#keptCount = Math.min(this.#keptCount, length);
-    while (this.#length < length) this.#tail.push(undefined);
-    this.#tail.length = length - this.#keptCount;
+    // The first `push` to an empty array would make room for 17 items.
+    const tail = (this.#tail ??= [undefined]);
+    while (this.#length() < length) tail.push(undefined);
+    tail.length = length - this.#keptCount;
+  }
+
+  /** Moves all items into the tail, and returns that. */
+  #detach(): unknown[] {
+    if (this.#keptCount === 0) return (this.#tail ??= []);
+    const kept = this.base.slice(0, this.#keptCount);
+    this.#forEachWritten((value, index) => (kept[index] = value));
+    this.#keptCount = 0;
+    this.#written = undefined;
+    return (this.#tail = this.#tail === undefined ? kept : kept.concat(this.#tail));
   }
 
   /** Through the proxy, these methods would make a draft of every item that they move. */
   #move(method: "shift" | "unshift" | "splice", args: readonly unknown[]): unknown {
-    if (this.#keptCount > 0) {
-      const kept = this.#base.slice(0, this.#keptCount);
-      for (const [index, value] of this.#written) if (index < kept.length) kept[index] = value;
-      this.#tail = kept.concat(this.#tail);
-      this.#keptCount = 0;
-    }
-    const boundary = this.#boundary;
-    if (method === "shift") return boundary.show(this.#tail.shift(), 0);
-    const held = args.map((value) => boundary.hold(value));
-    const result: unknown = Reflect.apply(this.#tail[method], this.#tail, held);
-    return Array.isArray(result) ? result.map((value, at) => boundary.show(value, at)) : result;
+    const tail = this.#detach();
+    if (method === "shift") return this.#show(tail.shift(), 0);
+    const held = args.map((value) => this.#hold(value));
+    const result: unknown = Reflect.apply(tail[method], tail, held);
+    return Array.isArray(result) ? result.map((value, at) => this.#show(value, at)) : result;
   }
 }
 

@@ -1,20 +1,14 @@
-import { PlainTraps, type Target, targetOf } from "./draft.ts";
-import type { Overlay } from "./overlay.ts";
-
-/** Something that behaves like the map or set `base` with the changes in `overlay`. */
-export function collectionFace(overlay: Overlay, base: object): object {
-  return new Proxy(targetOf(base), new CollectionTraps(overlay));
-}
+import { Overlay } from "./overlay.ts";
 
 /** A method of maps or sets, which is given the overlay, its face, and then its arguments. */
 type Method = (overlay: Overlay, face: object, first: unknown, second: unknown) => unknown;
 
 function* entries(overlay: Overlay): Generator<[unknown, unknown]> {
-  for (const key of overlay.keys()) yield [key, overlay.get(key)];
+  for (const key of overlay.keys()) yield [key, overlay.read(key)];
 }
 
 function* values(overlay: Overlay): Generator {
-  for (const key of overlay.keys()) yield overlay.get(key);
+  for (const key of overlay.keys()) yield overlay.read(key);
 }
 
 /** A generator ends when a loop leaves it early; the iterator of a collection does not. */
@@ -29,33 +23,33 @@ function call(callback: unknown, self: unknown, args: readonly unknown[]): unkno
 
 const methods = new Map<string | symbol, Method>(
   Object.entries<Method>({
-    has: (overlay, _, key) => overlay.has(key),
-    get: (overlay, _, key) => overlay.get(key),
-    delete: (overlay, _, key) => overlay.delete(key),
+    has: (overlay, _, key) => overlay.contains(key),
+    get: (overlay, _, key) => overlay.read(key),
+    delete: (overlay, _, key) => overlay.remove(key),
     keys: (overlay) => lasting(overlay.keys()),
     values: (overlay) => lasting(values(overlay)),
     entries: (overlay) => lasting(entries(overlay)),
     set(overlay, face, key, value) {
-      overlay.set(key, value);
+      overlay.write(key, value);
       return face;
     },
     add(overlay, face, key) {
-      if (!overlay.has(key)) overlay.set(key, key === 0 ? 0 : key);
+      if (!overlay.contains(key)) overlay.write(key, key === 0 ? 0 : key);
       return face;
     },
     clear(overlay) {
-      for (const key of overlay.keys()) overlay.delete(key);
+      for (const key of overlay.keys()) overlay.remove(key);
     },
     forEach(overlay, face, callback, self) {
       for (const [key, value] of entries(overlay)) call(callback, self, [value, key, face]);
     },
     getOrInsert(overlay, _, key, value) {
-      if (!overlay.has(key)) overlay.set(key, value);
-      return overlay.get(key);
+      if (!overlay.contains(key)) overlay.write(key, value);
+      return overlay.read(key);
     },
     getOrInsertComputed(overlay, _, key, compute) {
-      if (!overlay.has(key)) overlay.set(key, call(compute, undefined, [key]));
-      return overlay.get(key);
+      if (!overlay.contains(key)) overlay.write(key, call(compute, undefined, [key]));
+      return overlay.read(key);
     },
   }),
 ).set(Symbol.iterator, (overlay, face) =>
@@ -66,29 +60,37 @@ const methods = new Map<string | symbol, Method>(
 const ofWholeSets =
   /^(union|intersection|difference|symmetricDifference|is(Sub|Super)setOf|isDisjointFrom)$/;
 
-class CollectionTraps extends PlainTraps implements ProxyHandler<Target> {
-  readonly #overlay: Overlay;
+/** The draft of a map or a set, with the traps of its proxy. */
+export class CollectionDraft extends Overlay implements ProxyHandler<object> {
+  /** How many more keys it has than its base. */
+  #growth = 0;
 
-  constructor(overlay: Overlay) {
-    super();
-    this.#overlay = overlay;
+  override write(key: unknown, value: unknown): void {
+    const isNew = !this.contains(key);
+    super.write(key, value);
+    if (isNew) this.#growth += 1;
   }
 
-  get({ before }: Target, key: string | symbol, face: object): unknown {
-    const overlay = this.#overlay;
-    if (key === "size") return overlay.size;
-    const native: unknown = Reflect.get(before, key);
+  override remove(key: unknown): boolean {
+    const wasThere = super.remove(key);
+    if (wasThere) this.#growth -= 1;
+    return wasThere;
+  }
+
+  get(_: object, key: string | symbol, face: object): unknown {
+    const native: unknown = Reflect.get(this.base, key);
+    if (key === "size") return Number(native) + this.#growth;
     if (native === undefined) return undefined;
     const method = methods.get(key);
     if (method !== undefined) {
-      return (first: unknown, second: unknown) => method(overlay, face, first, second);
+      return (first: unknown, second: unknown) => method(this, face, first, second);
     }
     if (typeof key === "symbol" || !ofWholeSets.test(key)) return native;
-    return (other: unknown) => call(native, new Set(overlay.keys()), [other]);
+    return (other: unknown) => call(native, new Set(this.keys()), [other]);
   }
 
-  has({ before }: Target, key: string | symbol): boolean {
-    return key in before;
+  has(_: object, key: string | symbol): boolean {
+    return key in this.base;
   }
 
   ownKeys(): string[] {

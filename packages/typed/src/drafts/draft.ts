@@ -1,28 +1,15 @@
+// One command may visit every object of the state, and each visit keeps its draft until the command ends. So a
+// draft is a single object, which is also the handler of its proxy, and gets its lists only when it is written.
 import { copyOf, shallowCopyOf } from "../values/plain.ts";
 
-/** One object of the state as a command sees it. Changes stay here until `commit`. */
-export interface Draft {
-  /** What the command gets instead of the object. */
-  readonly face: object;
-  /** The keys that were written or deleted; `all` if the change is not one of single keys. */
-  changedKeys(): readonly unknown[] | "all";
-  /** Replaces each written value with what `adopt` makes of it, and describes the changes as data. */
-  prepare(adopt: (value: unknown) => unknown): unknown;
-  /** Makes the changes in the object itself. Does not throw. */
-  commit(): void;
-}
-
-/** Translates between what a draft holds and what a command sees. */
-export interface DraftBoundary {
-  /** What the command gets for `value`, which it has found under `key`. */
-  show(value: unknown, key: unknown): unknown;
-  /** What to hold for `value`, which the command is writing. */
-  hold(value: unknown): unknown;
-}
-
-/** The target of a proxy. `console.log` goes past the traps: in the object itself, it would miss changes. */
-export interface Target {
-  readonly before: object;
+/** What a draft needs of its transaction. */
+export interface DraftOwner {
+  /** What the command gets for `value`, which is part of the state, and which `parent` has under `key`. */
+  show(value: unknown, parent: Draft, key: unknown): unknown;
+  /** The object of the state for which `face` stands, if it does. */
+  baseOf(face: object): object | undefined;
+  /** The objects of the command's own that it has put into arrays. */
+  readonly added: Set<object>;
 }
 
 const inspect = Symbol.for("nodejs.util.inspect.custom");
@@ -32,11 +19,11 @@ function printed(this: object, depth: number | null): unknown {
   return Number.isFinite(depth) ? shallowCopyOf(this) : copyOf(this);
 }
 
-/** The target for a proxy of `before`. */
-export function targetOf(before: object): Target {
-  const target = { before, [inspect]: printed };
-  return Array.isArray(before) ? Object.assign([], target) : target;
-}
+/** The target of most proxies. `console.log` goes past the traps: in the object itself, it would miss changes. */
+export const objectTarget: object = { [inspect]: printed };
+
+/** The target of the proxies of arrays, which `Array.isArray` must recognize. */
+export const arrayTarget: object = Object.assign([], objectTarget);
 
 function refuse(): never {
   throw new TypeError(
@@ -44,10 +31,62 @@ function refuse(): never {
   );
 }
 
-/** What all proxies of the state share. They refuse what a snapshot would lose. */
-export class PlainTraps {
-  getPrototypeOf({ before }: Target): object | null {
-    return Reflect.getPrototypeOf(before);
+/** During `draftBehind`, the draft whose proxy was asked, or null until one is. */
+let asked: Draft | null | undefined;
+
+/** The draft whose proxy `face` is, if any. A trap tells that, since a map would need an entry for each. */
+export function draftBehind(face: object): Draft | undefined {
+  asked = null;
+  Reflect.isExtensible(face);
+  return takeAsked(face);
+}
+
+function takeAsked(face: object): Draft | undefined {
+  const draft = asked;
+  asked = undefined;
+  return draft?.face === face ? draft : undefined;
+}
+
+/**
+ * One object of the state as a command sees it. Changes stay here until `commit`. Its traps refuse what a
+ * snapshot would lose.
+ */
+export abstract class Draft<Base extends object = object> implements ProxyHandler<object> {
+  readonly owner: DraftOwner;
+  readonly base: Base;
+  /** The way by which the command first reached the object. */
+  readonly parent: Draft | undefined;
+  readonly key: unknown;
+  /** What the command gets instead of the object. */
+  abstract readonly face: object;
+
+  constructor(owner: DraftOwner, base: Base, parent: Draft | undefined, key: unknown) {
+    this.owner = owner;
+    this.base = base;
+    this.parent = parent;
+    this.key = key;
+  }
+
+  /** The keys that were written or deleted; `all` if the change is not one of single keys. */
+  abstract changedKeys(): readonly unknown[] | "all";
+
+  /** Replaces each value that the command has written with what `adopt` makes of it. */
+  abstract prepare(adopt: (value: unknown) => unknown): void;
+
+  /** Appends the prepared changes to `description`, as data. */
+  abstract describe(description: unknown[]): void;
+
+  /** Makes the changes in the object itself. Does not throw. */
+  abstract commit(): void;
+
+  getPrototypeOf(): object | null {
+    return Reflect.getPrototypeOf(this.base);
+  }
+
+  isExtensible(): boolean {
+    // oxlint-disable-next-line typescript/no-this-alias -- see `draftBehind`
+    if (asked === null) asked = this;
+    return true;
   }
 
   defineProperty(): boolean {

@@ -1,51 +1,39 @@
 import { emptyOf, fieldOf, notPlain, put } from "../values/plain.ts";
-import { PlainTraps, type Target, targetOf } from "./draft.ts";
-import type { Overlay } from "./overlay.ts";
+import { Overlay } from "./overlay.ts";
 
-/** Something that behaves like the object `base` with the changes in `overlay`. */
-export function objectFace(overlay: Overlay, base: object): object {
-  return new Proxy(targetOf(base), new ObjectTraps(overlay));
-}
-
-class ObjectTraps extends PlainTraps implements ProxyHandler<Target> {
-  readonly #overlay: Overlay;
-
-  constructor(overlay: Overlay) {
-    super();
-    this.#overlay = overlay;
-  }
-
-  get({ before }: Target, key: string | symbol): unknown {
-    const value = this.#overlay.get(key);
-    if (value !== undefined || this.#overlay.has(key) || !inherits(before, key)) return value;
+/** The draft of an object, with the traps of its proxy. */
+export class ObjectDraft extends Overlay implements ProxyHandler<object> {
+  get(_: object, key: string | symbol): unknown {
+    const value = this.read(key);
+    if (value !== undefined || this.contains(key) || !inherits(this.base, key)) return value;
     return Reflect.get(Object.prototype, key);
   }
 
-  set(_: Target, key: string | symbol, value: unknown): boolean {
+  set(_: object, key: string | symbol, value: unknown): boolean {
     if (typeof key === "symbol") throw notPlain("a symbol");
-    this.#overlay.set(key, value);
+    this.write(key, value);
     return true;
   }
 
-  has({ before }: Target, key: string | symbol): boolean {
-    return this.#overlay.has(key) || inherits(before, key);
+  has(_: object, key: string | symbol): boolean {
+    return this.contains(key) || inherits(this.base, key);
   }
 
-  deleteProperty(_: Target, key: string | symbol): boolean {
-    this.#overlay.delete(key);
+  deleteProperty(_: object, key: string | symbol): boolean {
+    this.remove(key);
     return true;
   }
 
-  ownKeys({ before }: Target): string[] {
-    if (this.#overlay.changedKeys().length === 0) return Object.keys(before);
+  ownKeys(): string[] {
+    if (this.changedKeys().length === 0) return Object.keys(this.base);
     // An object puts keys that look like indexes first.
     const ordered = emptyOf("dictionary");
-    for (const key of this.#overlay.keys()) put(ordered, key, undefined);
+    for (const key of this.keys()) put(ordered, key, undefined);
     return Object.keys(ordered);
   }
 
-  getOwnPropertyDescriptor(_: Target, key: string | symbol): PropertyDescriptor | undefined {
-    return this.#overlay.has(key) ? fieldOf(this.#overlay.get(key)) : undefined;
+  getOwnPropertyDescriptor(_: object, key: string | symbol): PropertyDescriptor | undefined {
+    return this.contains(key) ? fieldOf(this.read(key)) : undefined;
   }
 }
 

@@ -1,90 +1,85 @@
 import { checkKey, put } from "../values/plain.ts";
-import type { Draft, DraftBoundary } from "./draft.ts";
+import { Draft, objectTarget } from "./draft.ts";
+import { forEachPair, hasKey, keysIn, type Pairs, removeKey, valueAt, withPair } from "./pairs.ts";
+
+/** Stands for the value of a deleted key in a description. */
+const gone = Symbol("deleted");
 
 /** The draft of an object, a map or a set: changes of single keys, which cost the same at any size. */
-export class Overlay implements Draft {
-  readonly face: object;
-  readonly #base: object;
-  readonly #boundary: DraftBoundary;
+export abstract class Overlay extends Draft {
+  readonly face: object = new Proxy(objectTarget, this);
   /** Keys of the base that have lost their place. One that is written again comes last. */
-  #deleted: Set<unknown> | undefined;
-  #written: Map<unknown, unknown> | undefined;
-  /** The written keys that follow those of the base. */
-  #appended: Set<unknown> | undefined;
+  #deleted: Pairs;
+  /** The values as the command gave them, until `prepare`. */
+  #written: Pairs;
 
-  constructor(
-    base: object,
-    boundary: DraftBoundary,
-    faceOf: (overlay: Overlay, base: object) => object,
-  ) {
-    this.#base = base;
-    this.#boundary = boundary;
-    this.face = faceOf(this, base);
+  contains(key: unknown): boolean {
+    return hasKey(this.#written, key) || this.isInPlace(key);
   }
 
-  get size(): number {
-    const size = isCollection(this.#base) ? this.#base.size : Object.keys(this.#base).length;
-    return size - (this.#deleted?.size ?? 0) + (this.#appended?.size ?? 0);
-  }
-
-  has(key: unknown): boolean {
-    return this.#written?.has(key) === true || this.#isInPlace(key);
-  }
-
-  get(key: unknown): unknown {
-    if (this.#written?.has(key) === true) return this.#boundary.show(this.#written.get(key), key);
-    if (!this.#isInPlace(key)) return undefined;
-    const base = this.#base;
+  read(key: unknown): unknown {
+    if (hasKey(this.#written, key)) return valueAt(this.#written, key);
+    if (!this.isInPlace(key)) return undefined;
+    const { base } = this;
     if (base instanceof Set) return key;
-    return this.#boundary.show(
-      base instanceof Map ? base.get(key) : Reflect.get(base, String(key)),
-      key,
-    );
+    const value: unknown = base instanceof Map ? base.get(key) : Reflect.get(base, String(key));
+    return this.owner.show(value, this, key);
   }
 
-  set(key: unknown, value: unknown): void {
+  write(key: unknown, value: unknown): void {
     checkKey(key);
-    if (!this.#isInPlace(key)) (this.#appended ??= new Set()).add(key);
-    (this.#written ??= new Map()).set(key, this.#boundary.hold(value));
+    this.#written = withPair(this.#written ?? this.newPairs(), key, value);
   }
 
-  delete(key: unknown): boolean {
-    this.#written?.delete(key);
-    if (!this.#isInPlace(key)) return this.#appended?.delete(key) === true;
-    (this.#deleted ??= new Set()).add(key);
+  remove(key: unknown): boolean {
+    const wasWritten = removeKey(this.#written, key);
+    if (!this.isInPlace(key)) return wasWritten;
+    this.#deleted = withPair(this.#deleted ?? this.newPairs(), key, gone);
     return true;
   }
 
   /** In the order in which they were added. Like that of a `Map`, it sees what changes meanwhile. */
   *keys(): Generator {
-    for (const key of isCollection(this.#base) ? this.#base.keys() : Object.keys(this.#base)) {
-      if (this.#deleted?.has(key) !== true) yield key;
+    for (const key of isCollection(this.base) ? this.base.keys() : Object.keys(this.base)) {
+      if (!hasKey(this.#deleted, key)) yield key;
     }
-    yield* this.#appended ?? [];
+    for (const key of keysIn(this.#written)) if (!this.isInPlace(key)) yield key;
   }
 
   changedKeys(): readonly unknown[] {
-    if (this.#deleted === undefined) return [...(this.#written?.keys() ?? [])];
-    return [...new Set([...this.#deleted, ...(this.#written?.keys() ?? [])])];
+    const keys: unknown[] = [];
+    forEachPair(this.#deleted, (_, key) => keys.push(key));
+    forEachPair(this.#written, (_, key) => hasKey(this.#deleted, key) || keys.push(key));
+    return keys;
   }
 
-  prepare(adopt: (value: unknown) => unknown): unknown {
-    this.#written?.forEach((value, key, written) => written.set(key, adopt(value)));
-    return [this.#deleted, this.#written];
+  prepare(adopt: (value: unknown) => unknown): void {
+    forEachPair(this.#written, (value, key) => withPair(this.#written, key, adopt(value)));
+  }
+
+  describe(description: unknown[]): void {
+    for (const pairs of [this.#deleted, this.#written]) {
+      forEachPair(pairs, (value, key) => description.push(key, value));
+    }
   }
 
   commit(): void {
-    const base = this.#base;
-    for (const key of this.#deleted ?? []) {
-      if (isCollection(base)) base.delete(key);
-      else Reflect.deleteProperty(base, String(key));
-    }
-    this.#written?.forEach((value, key) => put(base, key, value));
+    const { base } = this;
+    forEachPair(this.#deleted, (_, key) =>
+      isCollection(base) ? base.delete(key) : Reflect.deleteProperty(base, String(key)),
+    );
+    forEachPair(this.#written, (value, key) => put(base, key, value));
   }
 
-  #isInPlace(key: unknown): boolean {
-    if (this.#deleted?.has(key) === true) return false;
-    const base = this.#base;
+  /** What holds the first change. The keys of a collection need a map, since they can be `NaN` or -0. */
+  protected newPairs(): Pairs {
+    return isCollection(this.base) ? new Map() : undefined;
+  }
+
+  /** Whether the base has `key`, and the key has kept its place. */
+  protected isInPlace(key: unknown): boolean {
+    if (hasKey(this.#deleted, key)) return false;
+    const { base } = this;
     return isCollection(base) ? base.has(key) : typeof key === "string" && Object.hasOwn(base, key);
   }
 }

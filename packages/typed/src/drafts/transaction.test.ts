@@ -129,6 +129,32 @@ test("a Transaction says where it has written, and not where it has read", () =>
   expect(paths).toEqual([["list", 1], ["queue"], ["map", 7, "n"]]);
 });
 
+test("a Transaction keeps the order of more changes than it lists in an array", () => {
+  const [state, model] = [
+    { k3: 0, k1: 0 },
+    { k3: 0, k1: 0 },
+  ];
+  const work = (object: Fields): void => {
+    for (let n = 0; n < 100; n++) {
+      if (n % 3 === 0) Reflect.deleteProperty(object, `k${n % 7}`);
+      object[`k${n % 40}`] = n;
+    }
+  };
+  change(state, work);
+  work(model);
+  expect(Object.entries(state)).toEqual(Object.entries(model));
+});
+
+test("a Transaction copies a result with the changes that were made for it", () => {
+  const state = { list: [{ n: 2 }, { n: 1 }] };
+  const [plain, changed] = [new Transaction(state), new Transaction(state)];
+  const { list } = plain.state as typeof state;
+  const [items, first] = plain.copy([list, list[0]]) as [object[], object];
+  expect([items, first === items[0], first === state.list[0]]).toEqual([state.list, true, false]);
+  (changed.state as typeof state).list.pop();
+  expect(changed.copy(changed.state)).toEqual({ list: [{ n: 2 }] });
+});
+
 test("a Transaction takes __proto__ for a key like any other", () => {
   const state: Record<string, Fields> = {};
   change(state, (draft) => ((draft["__proto__"] ??= {})["isAdmin"] = true));

@@ -160,8 +160,8 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
     this.registry.uses.set(name, index);
     if (this.#definition.migrations.has(name)) this.registry.migrations.add(name);
     const transaction = this.#state.begin();
-    const { bytes, changes } = this.#attempt(format, run, transaction, args);
-    if (changes === undefined) return bytes;
+    const { bytes, isPrepared } = this.#attempt(format, run, transaction, args);
+    if (!isPrepared) return bytes;
     const paths = this.#listeners.size > 0 ? transaction.paths() : undefined;
     this.#state.commit(transaction);
     if (paths === undefined) return bytes;
@@ -200,12 +200,13 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
     run: StateFunction,
     transaction: Transaction,
     args: readonly unknown[],
-  ): { readonly bytes: Uint8Array; readonly changes: unknown } {
+  ): { readonly bytes: Uint8Array; readonly isPrepared: boolean } {
     try {
       const bytes = format.encodeReturned(run(transaction.state, args));
-      return { bytes, changes: transaction.prepare() };
+      transaction.prepare();
+      return { bytes, isPrepared: true };
     } catch (error) {
-      return { bytes: format.encodeThrown(error, this.#definition.errors), changes: undefined };
+      return { bytes: format.encodeThrown(error, this.#definition.errors), isPrepared: false };
     }
   }
 
@@ -214,9 +215,10 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
     if (run === undefined) {
       throw new RaftError("invalid_argument", `this replica has no query ${shortened(name)}`);
     }
-    if (encodesErrors !== true) return copyOf(run(this.#view().state, args));
+    const view = this.#view();
+    if (encodesErrors !== true) return view.copy(run(view.state, args));
     try {
-      return [copyOf(run(this.#view().state, args))];
+      return [view.copy(run(view.state, args))];
     } catch (error) {
       if (error instanceof RaftError) throw error;
       return [undefined, encodeThrown(error, this.#definition.errors)];
@@ -227,8 +229,12 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
     const format = this.#formats.of("command", command);
     const { name = "" } = format.decodeCommand(command);
     const run = this.#commandOf(name);
-    const attempt = (): unknown =>
-      this.#attempt(format, run, this.#state.begin(), format.decodeCommand(command).args);
+    const attempt = (): unknown => {
+      const transaction = this.#state.begin();
+      const { args } = format.decodeCommand(command);
+      const { bytes, isPrepared } = this.#attempt(format, run, transaction, args);
+      return [bytes, isPrepared && transaction.describe()];
+    };
     let isRepeatable = true;
     const source = this.#platform.findImpurity(() => {
       isRepeatable = isSame(attempt(), attempt());

@@ -46,7 +46,8 @@ export class DataEncoder {
       return;
     }
     if (this.#hasBegun(object) || this.#earlierContents?.has(object) === true) return;
-    (this.#earlierContents ??= new WeakMap()).set(object, contentsOf(object, kind));
+    // A command may change every object at once, and the copy of a list has no spare room.
+    (this.#earlierContents ??= new WeakMap()).set(object, contentsOf(object, kind).slice());
   }
 
   /** The next values: at least `bytesMin` bytes, unless they are the last. Empty after those. */

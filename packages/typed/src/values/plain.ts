@@ -133,32 +133,45 @@ export function shallowCopyOf(value: object): object {
   return copy;
 }
 
+/** What the caller of `copyOf` may add to it. */
+interface CopyHooks {
+  /** Is told of the value, and of every key and value in the objects that are copied. */
+  readonly onItem?: (item: unknown) => void;
+  /** What takes the place of `object` without being copied, if anything. */
+  readonly substituteOf?: (object: object) => object | undefined;
+  /** What is copied instead of `object`, if anything. */
+  readonly originalOf?: (object: object) => object | undefined;
+}
+
 /**
- * A deep copy, in which an object that occurs twice still does. `copies` says what takes the place of certain
- * objects, and receives the others. `onItem` is told of `value`, and of every key and value in the objects
- * that are copied. Throws for what is not plain data. No depth overflows the stack.
+ * A deep copy, in which an object that occurs twice still does. `copies` has the copies that exist already,
+ * and receives the others. Throws for what is not plain data. No depth overflows the stack.
  */
 export function copyOf(
   value: unknown,
   copies: Map<object, object> = new Map(),
-  onItem?: (item: unknown) => void,
+  hooks?: CopyHooks,
 ): unknown {
-  const waiting: [object, unknown[]][] = [];
+  /** The objects whose copies are still empty. */
+  const waiting: object[] = [];
   const begin = (item: unknown): unknown => {
     if (typeof item === "function" || typeof item === "symbol") throw notPlain(`a ${typeof item}`);
-    onItem?.(item);
+    hooks?.onItem?.(item);
     if (!isObject(item)) return item;
-    let copy = copies.get(item);
+    const original = hooks?.originalOf?.(item) ?? item;
+    let copy = hooks?.substituteOf?.(item) ?? copies.get(original);
     if (copy === undefined) {
-      const kind = kindOf(item);
-      copy = shellOf(item, kind);
-      copies.set(item, copy);
-      waiting.push([copy, contentsOf(item, kind)]);
+      copy = shellOf(original, kindOf(original));
+      copies.set(original, copy);
+      waiting.push(original);
     }
     return copy;
   };
   const copy = begin(value);
-  for (const [target, contents] of waiting) fill(target, contents.map(begin));
+  for (const original of waiting) {
+    const target = copies.get(original);
+    if (target !== undefined) fill(target, contentsOf(original, kindOf(target)).map(begin));
+  }
   return copy;
 }
 
@@ -166,7 +179,8 @@ export function copyOf(
 export function isSame(first: unknown, second: unknown): boolean {
   const partners = new Map<object, object>();
   const waiting: [unknown, unknown][] = [[first, second]];
-  for (const [a, b] of waiting) {
+  for (let pair; (pair = waiting.pop()) !== undefined;) {
+    const [a, b] = pair;
     if (Object.is(a, b)) continue;
     if (!isObject(a) || !isObject(b)) return false;
     if (partners.get(a) === b) continue;
@@ -175,9 +189,12 @@ export function isSame(first: unknown, second: unknown): boolean {
     partners.set(a, b);
     if (kind === "date" && !Object.is(Number(a), Number(b))) return false;
     if (a instanceof Uint8Array && b instanceof Uint8Array && !sameBytes(a, b)) return false;
-    const [these, those] = [contentsOf(a, kind), contentsOf(b, kind)];
+    const these = Array.isArray(a) ? itemsOf(a) : contentsOf(a, kind);
+    const those = Array.isArray(b) ? itemsOf(b) : contentsOf(b, kind);
     if (these.length !== those.length) return false;
-    these.forEach((item, at) => waiting.push([item, those[at]]));
+    for (let at = 0; at < these.length; at++) {
+      if (!Object.is(these[at], those[at])) waiting.push([these[at], those[at]]);
+    }
   }
   return true;
 }
