@@ -102,6 +102,20 @@ longTest("a reader that is slow holds up no other, and keeps only so much", asyn
   expect((await keysOf(slow, 4096 + 256 - length)).at(-1)).toBe("k4351");
 });
 
+longTest("unread watches make room for one that is read, and then miss nothing", async () => {
+  const node = await served();
+  const { raw } = await connected([node.url]);
+  const ranges = numbers(24).map((n) => ({ key: "k", end: `l${n}` }));
+  const unread = await Promise.all(ranges.map((range) => raw.watch(range)));
+  const read = await raw.watch(prefixRange("k"));
+  const reading = keysOf(read, 4);
+  const keys = numbers(4).map((n) => `k${n}`);
+  const value = "x".repeat(2 ** 20);
+  for (const key of keys) await node.member.write({ kind: "put", key, value });
+  expect(await reading).toEqual(keys);
+  for (const watch of unread) expect(await keysOf(watch, 4)).toEqual(keys);
+});
+
 longTest(
   "with nodes of 0.2.0 everything takes its own request, and lists go by revision",
   async () => {

@@ -1,6 +1,7 @@
 // What waits between an application and its member, when one of them is faster than the other.
 import { Session } from "node:inspector/promises";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { expected } from "@quorate/core";
 import { openReplica } from "@quorate/runtime";
 import type { KeyValue, Operation, RawWatch } from "@quorate/store";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
@@ -251,4 +252,39 @@ describe("a watch", () => {
       await group.done(follow(last, 300));
     },
   );
+
+  test("that nobody reads makes room for one that is read, and then goes on from the history", async () => {
+    const { group, member, far, fill } = await setUp(4 * mebi);
+    const open = (end: string) => group.done(member.watch({ key: "k", end }));
+    const unread = await Promise.all(times(40, (at) => open(`l${at}`)));
+    const reading = follow(await open("l"), 20);
+    const copy = await fill(1, "").then(() => spyOnCopies(far));
+    onTestFinished(() => copy.mockRestore());
+    await fill(19, new Uint8Array(5000));
+    await group.done(reading);
+    copy.mockClear();
+    for (const watch of unread) await group.done(follow(watch, 20));
+    expect(copy).toHaveBeenCalled();
+  });
+
+  longTest("ends as compacted if other readers leave no room for a large revision", async () => {
+    const { group, member, fill } = await setUp(4 * mebi);
+    await fill(1000, "");
+    const open = (end: string) => group.done(member.watch({ key: "k", end }));
+    /** The number of changes in the first batch that has any, or the code of the error. */
+    const outcomeOf = async (watch: RawWatch): Promise<unknown> => {
+      const batch = await watch.next().catch((error: unknown) => expected(error).code);
+      return typeof batch === "string" ? batch : batch?.changes.length || outcomeOf(watch);
+    };
+    const different = await Promise.all(times(10, (at) => open(`l${at}`)));
+    const outcomes = Promise.all([...different, await open("k00")].map(outcomeOf));
+    await group.done(member.write({ kind: "delete", key: "k", end: "l" }));
+    expect(new Set(await group.done(outcomes))).toEqual(new Set([1000, "compacted", 1]));
+    for (const watch of different) watch.close();
+    await fill(1000, "");
+    const same = await Promise.all(times(10, () => open("l")));
+    const shared = Promise.all(same.map(outcomeOf));
+    await group.done(member.write({ kind: "delete", key: "k", end: "l" }));
+    expect(await group.done(shared)).toEqual(times(10, () => 1000));
+  });
 });

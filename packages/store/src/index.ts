@@ -140,3 +140,5 @@ export type { FormatStatus } from "@quorate/runtime";
 export type { StoreStatus } from "./model/status.ts";
 export { guardRead, mayRead } from "./state/guard.ts";
 export type { View } from "./state/view.ts";
+export { changeBytesOf, WatchBudget } from "./watches/budget.ts";
+export { WatchQueue } from "./watches/queue.ts";

@@ -4,6 +4,7 @@ import { guarded, simulated } from "./catchers.ts";
 const calls = "packages/store/src/member/calls.ts";
 const tracker = "packages/coordinate/src/mirror/tracker.ts";
 const home = "packages/store/src/member/context.ts";
+const queue = "packages/store/src/watches/queue.ts";
 const watcher = "packages/store/src/watches/watcher.ts";
 
 /** Bugs in the store's watches. */
@@ -30,9 +31,9 @@ export const watchMutants: readonly Mutant[] = [
     ...simulated,
     patches: [
       {
-        file: watcher,
-        find: "isFull && entry.modRevision !== this.changes.at(-1)?.entry.modRevision",
-        replace: "isFull",
+        file: queue,
+        find: "count > 0 && next !== taken && ",
+        replace: "count > 0 && ",
       },
     ],
     why: "A full batch ends in the middle of a revision.",
@@ -149,7 +150,7 @@ export const watchMutants: readonly Mutant[] = [
     id: "K17-progress-ahead-of-the-queue",
     property: "LIN",
     ...simulated,
-    patches: [{ file: watcher, find: " && this.#queue.changes.length === 0;", replace: ";" }],
+    patches: [{ file: watcher, find: " && this.#queue.first === Infinity;", replace: ";" }],
     why: "Progress names revisions whose changes still wait for the reader.",
   },
   {
@@ -157,7 +158,11 @@ export const watchMutants: readonly Mutant[] = [
     property: "LIN",
     ...simulated,
     patches: [
-      { file: watcher, find: "revision: modRevision - 1,", replace: "revision: view.revision," },
+      {
+        file: watcher,
+        find: "found, modRevision - 1, false",
+        replace: "found, view.revision, false",
+      },
     ],
     why: "A batch from the history names the newest revision, although more is to come.",
   },
@@ -176,8 +181,8 @@ export const watchMutants: readonly Mutant[] = [
     patches: [
       {
         file: watcher,
-        find: "queueCountMax)) this.#overflow(change);",
-        replace: "queueCountMax)) return;",
+        find: "!this.#mayGrow()) this.stopListening();",
+        replace: "!this.#mayGrow()) return;",
       },
     ],
     why: "What does not fit into the queue is dropped.",
@@ -198,8 +203,8 @@ export const watchMutants: readonly Mutant[] = [
     patches: [
       {
         file: watcher,
-        find: "this.#shown(change), this.#deps.queueCountMax",
-        replace: "this.#shown(change), Infinity",
+        find: "if (!this.#queue.isFull) return true;",
+        replace: "return true;",
       },
     ],
     why: "The changes for a slow reader pile up without a limit.",

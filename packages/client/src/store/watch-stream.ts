@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { asError, RaftError } from "@quorate/core";
+import { changeBytesOf } from "@quorate/store";
 import { ApiError } from "../api/error.ts";
 import { keyRangeFields } from "../api/store/key-range.ts";
 import { targetOf } from "../api/store/query-fields.ts";
@@ -10,7 +11,7 @@ import { type ClientRequest, lacksResource } from "../calls/request.ts";
 import type { ClientRequests } from "../calls/requests.ts";
 import { Timeout } from "../calls/timeout.ts";
 import { EventReader, type WatchEvent } from "./event-reader.ts";
-import { bytesOf, type HttpWatch, type Subscription } from "./watch.ts";
+import type { HttpWatch, Subscription } from "./watch.ts";
 
 /** Refusals that another attempt would not change. A watch outlasts all others. */
 const lasting = new Set([
@@ -160,7 +161,7 @@ export class WatchStream {
     const subscription = this.#subscriptions.get(place);
     if (subscription !== undefined) subscription.watch.receive(subscription, event);
     else if (change !== undefined) {
-      this.#unwantedBytes += bytesOf(change);
+      this.#unwantedBytes += changeBytesOf(change);
       if (this.isWasteful) this.#deps.onChange();
     }
   }

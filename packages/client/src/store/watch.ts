@@ -1,20 +1,24 @@
 import { RaftError } from "@quorate/core";
-import type { RawChange, RawWatch, Revision, WatchBatch, WatchRequest } from "@quorate/store";
+import {
+  CompactedError,
+  type RawWatch,
+  type Revision,
+  type WatchBatch,
+  type WatchBudget,
+  WatchQueue,
+  type WatchRequest,
+} from "@quorate/store";
 import { ApiError } from "../api/error.ts";
 import { encodeWatchList, type ListedWatch } from "../api/store/watch-list.ts";
 import { storeErrorOf } from "./errors.ts";
 import type { WatchEvent } from "./event-reader.ts";
 
-/** With so many changes or bytes waiting for its reader, a watch takes no further revision. */
+/** With so many changes waiting for its reader, a watch takes no further revision. */
 const queueCountMax = 4096;
-const queueBytesMax = 4 * 1024 * 1024;
-/** With so many bytes waiting in all watches of a store, only those with an empty queue take one. */
-const queuedBytesMax = 64 * 1024 * 1024;
 
 /** What a watch needs of its store. */
 export interface WatchDeps {
-  /** The bytes in the queues of all its watches. */
-  queuedBytes: number;
+  readonly budget: WatchBudget;
   /** No stream has `watch`, and one should. */
   want(watch: HttpWatch): void;
   /** A stream has caught up, or has lost a watch. */
@@ -39,8 +43,8 @@ export interface Subscription {
 
 /**
  * A watch that any number of streams serve, one after the other. While it moves, it is in two of them, and
- * takes each change from the one that is first. When its queue is full, it leaves its stream, and later
- * continues from the history: so a slow reader holds up nobody, as on a member.
+ * takes each change from the one that is first. When its queue is full or is evicted, it leaves its stream,
+ * and later continues from the history: so a slow reader holds up nobody, as on a member.
  */
 export class HttpWatch implements RawWatch {
   /** About how many bytes it takes in a request. */
@@ -56,10 +60,9 @@ export class HttpWatch implements RawWatch {
   /** All changes up to the first revision have been returned, and up to the second received. */
   #told: Revision;
   #received: Revision;
-  #queue: RawChange[] = [];
-  #queueBytes = 0;
-  /** The first changes of the next revision, whose others have not arrived yet. */
-  #partial: RawChange[] = [];
+  readonly #queue: WatchQueue;
+  /** How many changes of the next revision are in the queue, while its others have not arrived yet. */
+  #partialCount = 0;
   #isCurrent = false;
   #isToldCurrent = false;
   #isPaused = false;
@@ -79,7 +82,9 @@ export class HttpWatch implements RawWatch {
     };
     this.#told = Math.max(0, from - 1);
     this.#received = this.#told;
-    this.requestBytes = encodeWatchList([this.rest]).length + 32;
+    this.#queue = new WatchQueue(deps.budget, this.#request, queueCountMax, () =>
+      this.#fallBehind(),
+    );
     this.beginning = new Promise((resolve, reject) => {
       this.#begin = (error) => {
         this.#begin = undefined;
@@ -87,10 +92,11 @@ export class HttpWatch implements RawWatch {
         else reject(error);
       };
     });
+    this.requestBytes = encodeWatchList([this.rest]).length + 32;
   }
 
   get revision(): Revision {
-    return this.#queue.length === 0 && this.#end === undefined ? this.#received : this.#told;
+    return !this.#hasChanges() && this.#end === undefined ? this.#received : this.#told;
   }
 
   get hasBegun(): boolean {
@@ -104,9 +110,9 @@ export class HttpWatch implements RawWatch {
 
   /** What a further stream should send. Compaction is no reason to fail while an older one serves it. */
   get rest(): ListedWatch {
-    const from = this.#received > 0 ? this.#received + 1 : this.#request.from;
+    const from = this.#received > 0 || this.hasBegun ? this.#received + 1 : this.#request.from;
     const orLater = this.#subscriptions.length > 0;
-    return { request: { ...this.#request, from }, count: this.#partial.length, orLater };
+    return { request: { ...this.#request, from }, count: this.#partialCount, orLater };
   }
 
   async next(): Promise<WatchBatch | undefined> {
@@ -114,16 +120,20 @@ export class HttpWatch implements RawWatch {
       throw new RaftError("invalid_argument", "a watch has one reader at a time");
     }
     this.#isReading = true;
+    this.#queue.beginRead();
     try {
-      while (this.#queue.length === 0) {
+      while (!this.#hasChanges()) {
+        if (this.#end !== undefined) this.#queue.close();
         if (this.#end === "closed") return undefined;
         if (this.#end !== undefined) throw storeErrorOf(this.#end);
         if (this.#isCurrent && !this.#isToldCurrent) break;
+        this.#resume();
         await new Promise<void>((resolve) => (this.#wake = resolve));
       }
       return this.#take();
     } finally {
       this.#isReading = false;
+      this.#queue.endRead();
     }
   }
 
@@ -134,7 +144,7 @@ export class HttpWatch implements RawWatch {
   /** Ends the watch at once, with an error or without. */
   stop(end: Error | "closed"): void {
     this.#fail(end);
-    this.#emptyQueue();
+    this.#queue.close();
   }
 
   /** Joins a stream that has asked for `rest`. */
@@ -193,55 +203,58 @@ export class HttpWatch implements RawWatch {
 
   #apply({ position: { revision, count }, change, isCurrent }: WatchEvent): void {
     const isNew = change !== undefined && change.entry.modRevision > this.#received;
-    if (isNew && (count === 0 || count > this.#partial.length)) {
-      if (this.#partial.length === 0 && this.#isFull()) {
-        this.#isPaused = true;
-        this.#isCurrent = false;
-        this.#keep(() => false);
-        return;
+    if (isNew && (count === 0 || count > this.#partialCount)) {
+      const isFull = this.#queue.isFull || this.#deps.budget.isExceeded;
+      if (isFull && this.#queue.endsBefore(change.entry.modRevision)) return this.#pause();
+      this.#partialCount += 1;
+      if (!this.#queue.add(change)) {
+        return this.stop(new CompactedError(change.entry.modRevision + 1));
       }
-      this.#partial.push(change);
+      if (this.#isPaused) return;
     }
     if (revision < this.#received) return;
-    if (count === 0 && revision > this.#received) this.#enqueue();
+    if (count === 0 && revision > this.#received) {
+      this.#told = this.revision;
+      this.#partialCount = 0;
+    }
     this.#received = revision;
     // Every stream begins as not current, which is no news.
     if (count === 0 && (isNew || isCurrent)) this.#isCurrent = isCurrent;
-    if (this.#queue.length > 0 || this.#isCurrent !== this.#isToldCurrent) this.#wake?.();
+    if (this.#hasChanges() || this.#isCurrent !== this.#isToldCurrent) this.#wake?.();
   }
 
-  #isFull(): boolean {
-    if (this.#queue.length >= queueCountMax || this.#queueBytes >= queueBytesMax) return true;
-    return this.#queue.length > 0 && this.#deps.queuedBytes >= queuedBytesMax;
+  /** Whether a whole revision waits for the reader. */
+  #hasChanges(): boolean {
+    return this.#queue.first <= this.#received;
   }
 
-  /** The revision in progress is complete. */
-  #enqueue(): void {
+  #pause(): void {
+    this.#isPaused = true;
+    this.#isCurrent = false;
+    this.#keep(() => false);
+  }
+
+  #resume(): void {
+    if (!this.#isPaused) return;
+    this.#isPaused = false;
+    this.#review();
+  }
+
+  /** Gives up all changes that wait. If the reader returns, a new stream has to bring them again. */
+  #fallBehind(): void {
     this.#told = this.revision;
-    for (const change of this.#partial.splice(0)) {
-      const bytes = bytesOf(change);
-      this.#queue.push(change);
-      this.#queueBytes += bytes;
-      this.#deps.queuedBytes += bytes;
-    }
+    this.#received = this.#told;
+    this.#partialCount = 0;
+    this.#queue.clear();
+    this.#pause();
   }
 
   #take(): WatchBatch {
-    const batch = { changes: this.#queue, revision: this.#received, isCurrent: this.#isCurrent };
+    const batch = this.#queue.takeBatch(this.#received, this.#isCurrent);
     this.#told = batch.revision;
     this.#isToldCurrent = batch.isCurrent;
-    this.#emptyQueue();
-    if (this.#isPaused) {
-      this.#isPaused = false;
-      this.#review();
-    }
+    if (!this.#hasChanges()) this.#resume();
     return batch;
-  }
-
-  #emptyQueue(): void {
-    this.#deps.queuedBytes -= this.#queueBytes;
-    this.#queueBytes = 0;
-    this.#queue = [];
   }
 
   /** Ends the watch after the changes that it has. */
@@ -249,7 +262,7 @@ export class HttpWatch implements RawWatch {
     if (this.#end !== undefined) return;
     this.#told = this.revision;
     this.#end = end;
-    this.#partial = [];
+    if (!this.#hasChanges()) this.#queue.close();
     this.#keep(() => false);
     this.#deps.forget(this);
     // On a member, such a watch begins, and its reader is told.
@@ -257,9 +270,4 @@ export class HttpWatch implements RawWatch {
     this.#begin?.(end === "closed" || isCompacted ? undefined : end);
     this.#wake?.();
   }
-}
-
-/** About how much memory `change` takes. */
-export function bytesOf({ entry, previous }: RawChange): number {
-  return 128 + entry.key.length + entry.value.length + (previous?.value.length ?? 0);
 }

@@ -4,7 +4,7 @@
 // connection for each batch of new watches.
 import { RaftError } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
-import type { RawWatch, WatchRequest } from "@quorate/store";
+import { type RawWatch, WatchBudget, type WatchRequest } from "@quorate/store";
 import { ApiError } from "../api/error.ts";
 import { type AttemptOptions, bodyBytesUsual, OldServers } from "../calls/request.ts";
 import type { ClientRequests } from "../calls/requests.ts";
@@ -15,6 +15,8 @@ import { HttpWatch, type WatchDeps } from "./watch.ts";
 
 /** How many watches a client may have. */
 const watchCountMax = 50_000;
+/** How much memory the changes of all its watches may take, in bytes. */
+const budgetBytesMax = 64 * 1024 * 1024;
 /** How many streams that are less than half full are kept, and how many while watches are moving. */
 const streamCountUsual = 4;
 const streamCountMax = 8;
@@ -36,7 +38,7 @@ const pauseMs = 250;
 export class ClientWatches implements WatchDeps, StreamDeps {
   readonly requests: ClientRequests;
   readonly silenceMs: number;
-  queuedBytes = 0;
+  readonly budget: WatchBudget = new WatchBudget(() => budgetBytesMax);
   readonly #all = new Set<HttpWatch>();
   /** The watches that wait for a stream. */
   readonly #wanted = new Set<HttpWatch>();
@@ -73,6 +75,7 @@ export class ClientWatches implements WatchDeps, StreamDeps {
     const timeout = new Timeout(timeoutMs, giveUp);
     const unlisten = options.signal && whenAborted(options.signal, giveUp);
     this.#all.add(watch);
+    this.budget.watchCount = this.#all.size;
     this.want(watch);
     try {
       await watch.beginning;
@@ -97,6 +100,7 @@ export class ClientWatches implements WatchDeps, StreamDeps {
 
   forget(watch: HttpWatch): void {
     this.#all.delete(watch);
+    this.budget.watchCount = this.#all.size;
     this.#wanted.delete(watch);
   }
 

@@ -71,15 +71,21 @@ export class RangeFollower {
     if (watch === undefined) return undefined;
     let failure: unknown;
     try {
-      for (let batch; (batch = await watch.next()) !== undefined && this.#watch === watch;) {
-        apply(batch);
-      }
+      while (await this.#applyNext(watch, apply));
     } catch (error) {
       failure = error;
     }
     if (this.#watch !== watch) return undefined;
     this.stop();
     return { error: failure };
+  }
+
+  /** Returns whether the watch goes on. In a loop, a variable would keep each batch until the next. */
+  async #applyNext(watch: RawWatch, apply: (batch: WatchBatch) => void): Promise<boolean> {
+    const batch = await watch.next();
+    if (batch === undefined || this.#watch !== watch) return false;
+    apply(batch);
+    return true;
   }
 
   /** Closes the watch, or abandons the load that is in progress. */

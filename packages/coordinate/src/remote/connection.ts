@@ -8,7 +8,7 @@ import {
   lastEventsOfLeader,
   type ReplicaStatus,
 } from "@quorate/runtime";
-import { Activities, type Activity, blankAdmin, StoreMember } from "@quorate/store";
+import { Activities, type Activity, blankAdmin, StoreMember, WatchBudget } from "@quorate/store";
 import type { RunningMember } from "../assembly/store.ts";
 import type { Aborter, ExitStage, StorePlatform } from "../front/platform.ts";
 import type { Link, Remote } from "../link/link.ts";
@@ -233,6 +233,7 @@ export class MemberConnection<Request> {
             release();
           };
         },
+        watchBudget: new WatchBudget(() => Infinity),
         watchRevisions: () => facts.recent("watchRevisions"),
         onCollected,
       },

@@ -11,6 +11,8 @@ import {
   storedValueBytesMax,
   type StoreReadOptions,
   type WatchBatch,
+  type WatchBudget,
+  WatchQueue,
   type WatchRequest,
 } from "@quorate/store";
 import type { Remote } from "../link/link.ts";
@@ -34,6 +36,8 @@ export interface RemoteStoreDeps {
   readonly reads: SharedReads;
   readonly writes: WriteQueue;
   readonly commandBytesMax: number;
+  /** Lets watches share the copies of large revisions. The member has counted them in its own budget. */
+  readonly watchBudget: WatchBudget;
   newHandle(): Handle;
   /** Keeps the process alive until the returned function is called. */
   hold(): () => void;
@@ -143,6 +147,8 @@ class RemoteWatch implements RawWatch {
   readonly #deps: RemoteStoreDeps;
   readonly #handle: Handle;
   readonly #release: (() => void) | undefined;
+  /** Each batch passes through it, and so takes the changes that another watch already has. */
+  readonly #queue: WatchQueue;
   #revision: Revision;
   #batchCount = 0;
   /** Resolves the pending `next`, if there is one. */
@@ -152,6 +158,7 @@ class RemoteWatch implements RawWatch {
   constructor(deps: RemoteStoreDeps, handle: Handle, request: WatchRequest, revision: Revision) {
     this.#deps = deps;
     this.#handle = handle;
+    this.#queue = new WatchQueue(deps.watchBudget, { ...request }, Infinity);
     this.#revision = revision;
     this.#release = request.isBackground === true ? undefined : deps.hold();
   }
@@ -172,12 +179,13 @@ class RemoteWatch implements RawWatch {
         throw new RaftError("invalid_argument", "a watch has one reader at a time");
       }
       this.#resolve = resolve;
+      this.#queue.beginRead();
       const onBatch = (batch: WatchBatch | undefined): void => {
         if (this.#end !== undefined || batch === undefined) return this.close();
         this.#resolve = undefined;
         this.#batchCount += 1;
         this.#revision = batch.revision;
-        resolve(batch);
+        resolve(this.#queue.pass(batch));
       };
       this.#deps.remote.waitFor("nextChanges", [this.#handle]).then(onBatch, (error: unknown) => {
         reject(asError(error));
@@ -195,6 +203,7 @@ class RemoteWatch implements RawWatch {
     this.#end = { error };
     this.#resolve?.(undefined);
     this.#resolve = undefined;
+    this.#queue.close();
     this.#release?.();
     this.#deps.remote.tell("drop", [this.#handle]);
   }

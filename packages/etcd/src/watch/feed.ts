@@ -56,13 +56,7 @@ export class Feed {
   /** Runs until the watch ends. Rejects with what ends the whole stream. */
   async run(sender: WatchSender<WatchResponse>): Promise<void> {
     try {
-      for (let batch = await this.#watch.next(); batch; batch = await this.#watch.next()) {
-        if (!this.isOpen) return;
-        if (batch.changes.length === 0 || this.terms.isMute) continue;
-        this.newest = batch.revision;
-        this.isQuiet = false;
-        await sender.send(this.#responsesOf(batch));
-      }
+      while (await this.#sendNext(sender));
     } catch (error) {
       if (!this.isOpen) return;
       const why =
@@ -74,7 +68,9 @@ export class Feed {
           : { cancelReason: reasonOf(statusOf(error)) };
       this.close();
       // Without a revision, since the client has not had all events up to the current one.
-      await sender.send([responseOf(this.#node.header(0), this.id, { canceled: true, ...why })]);
+      await sender.send([
+        () => responseOf(this.#node.header(0), this.id, { canceled: true, ...why }),
+      ]);
     }
   }
 
@@ -83,14 +79,26 @@ export class Feed {
     this.#watch.close();
   }
 
-  *#responsesOf(batch: WatchBatch): Generator<WatchResponse, undefined> {
+  /** Returns whether the watch goes on. In a loop, a variable would keep each batch until the next. */
+  async #sendNext(sender: WatchSender<WatchResponse>): Promise<boolean> {
+    const batch = await this.#watch.next();
+    if (batch === undefined || !this.isOpen) return false;
+    if (batch.changes.length === 0 || this.terms.isMute) return true;
+    this.newest = batch.revision;
+    this.isQuiet = false;
+    await sender.send(this.#responsesOf(batch));
+    return true;
+  }
+
+  *#responsesOf(batch: WatchBatch): Generator<() => WatchResponse, undefined> {
     const node = this.#node;
     const bytesMax = Math.min(responseBytesMax, node.limits.requestBytesMax);
     const { fragment, compactedRevision } = this.terms;
     for (const { changes, revision, isFragment } of piecesOf(batch, bytesMax, fragment)) {
-      const events = changes.map((change) => eventOf(change, compactedRevision));
-      const fields = { events, fragment: isFragment };
-      yield responseOf(node.header(revision), this.id, fields);
+      yield () => {
+        const events = changes.map((change) => eventOf(change, compactedRevision));
+        return responseOf(node.header(revision), this.id, { events, fragment: isFragment });
+      };
     }
   }
 }
@@ -125,7 +133,7 @@ function* piecesOf(
       while (revisionAt(end - 1) === revisionAt(end)) end += 1;
     }
     yield {
-      changes: changes.slice(start, end),
+      changes: end - start === changes.length ? changes : changes.slice(start, end),
       revision: end === changes.length ? revision : revisionAt(end - 1),
       isFragment: revisionAt(end - 1) === revisionAt(end),
     };

@@ -54,7 +54,7 @@ export class Progress {
           responses.push(responseOf(node.header(revision), feed.id));
         }
       }
-      await this.#sender.send(responses);
+      await this.#sender.send(responses.map((response) => () => response));
     }
   }
 
@@ -83,9 +83,9 @@ export class Progress {
   #answer(asked: Revision): Promise<void> | undefined {
     const revision = commonRevision(this.#feeds.values(), asked);
     if (revision === "behind") return undefined;
-    return this.#sender.send(
-      revision === "none" ? [] : [responseOf(this.#node.header(revision), noWatch)],
-    );
+    if (revision === "none") return this.#sender.send([]);
+    const response = responseOf(this.#node.header(revision), noWatch);
+    return this.#sender.send([() => response]);
   }
 }
 

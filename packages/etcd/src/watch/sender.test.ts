@@ -8,12 +8,11 @@ test("WatchSender keeps the order, and makes a message only when the one before 
   const sender = new WatchSender<string>({
     send: () => new Promise((resolve) => rooms.push(resolve)),
   });
-  function* making(...messages: string[]): Generator<string> {
-    for (const message of messages) {
+  const making = (...messages: string[]) =>
+    messages.map((message) => () => {
       made.push(message);
-      yield message;
-    }
-  }
+      return message;
+    });
   const sent = Promise.all([sender.send(making("a", "b")), sender.send(making("c"))]);
   for (const expected of ["a", "ab", "abc"]) {
     await nextTurn();

@@ -148,6 +148,7 @@ export class WatchStream {
   }
 
   #tell(id: bigint, fields: Partial<WatchResponse>, revision?: Revision): Promise<void> {
-    return this.#sender.send([responseOf(this.#node.header(revision), id, fields)]);
+    const response = responseOf(this.#node.header(revision), id, fields);
+    return this.#sender.send([() => response]);
   }
 }

@@ -59,6 +59,8 @@ export class MemberContext {
     const view = () => (this.#former === undefined ? this.machine.view : undefined);
     this.watches = new WatchHub(view, this.pace, watchQueueCountMax);
     this.watches.hold = () => options.application?.activities.hold("waiting");
+    this.watches.memoryBytes = () =>
+      Math.min(this.parts?.group.memoryBytesMax ?? Infinity, options.objectBytesMax);
     this.turns = new TurnQueues(clock);
     const observer = this.#observer(times, keyTimes);
     this.machine = new StoreMachine(new TimeSlicer(sliceEffort, clock), observer);

@@ -7,7 +7,6 @@ import { type LeaseId, noLease, type Revision } from "../model/keys.ts";
 import type { StoreReadOptions } from "../model/raw-store.ts";
 import type { StoreStatus } from "../model/status.ts";
 import type { View } from "../state/view.ts";
-import { WatchBacklogBudget } from "../watches/backlog.ts";
 import { type GuardedStore, StoreCalls } from "./calls.ts";
 import { MemberContext } from "./context.ts";
 import { completeOptions, type StoreMemberOptions } from "./options.ts";
@@ -146,11 +145,8 @@ export function serveOtherThread(member: StoreMember, whenRoom: (then: () => voi
     context?.parts !== undefined,
     "a member that serves another thread has started on this one",
   );
-  const { options, parts } = context;
   context.pace.gate = whenRoom;
-  context.watches.backlogs = new WatchBacklogBudget(options.clock, () =>
-    Math.min(parts.group.memoryBytesMax, options.objectBytesMax),
-  );
+  context.watches.backlogClock = context.options.clock;
 }
 
 /** Resolves with the memory of a `CounterTable` that `member` keeps up to date, if it can have one. */

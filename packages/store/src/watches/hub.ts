@@ -1,16 +1,21 @@
 import { RaftError } from "@quorate/core";
+import type { Clock } from "@quorate/runtime";
 import type { ByteString } from "../model/bytes.ts";
 import type { Revision } from "../model/keys.ts";
 import type { RawWatch, WatchRequest } from "../model/raw-store.ts";
 import type { Change } from "../state/version.ts";
 import type { View } from "../state/view.ts";
 import type { TimeSlicer } from "../tree/work.ts";
-import type { WatchBacklogBudget } from "./backlog.ts";
+import { WatchBudget } from "./budget.ts";
 import { RangeIndex } from "./range-index.ts";
 import { SharedChange, Watcher, type WatcherDeps } from "./watcher.ts";
 
 /** How many watches a member serves. */
 const watchCountMax = 1_000_000;
+
+/** The part of a member's memory that its watches may take, and the most bytes. */
+const budgetShare = 1 / 8;
+const budgetBytesMax = 256 * 1024 * 1024;
 
 /**
  * The watches of one member. The cost of a change depends on the number of watches that it
@@ -23,7 +28,12 @@ export class WatchHub implements WatcherDeps {
   revision: Revision = 0;
   readonly pace: TimeSlicer;
   readonly queueCountMax: number;
-  backlogs: WatchBacklogBudget | undefined;
+  readonly budget: WatchBudget = new WatchBudget(() =>
+    Math.min(this.memoryBytes() * budgetShare, budgetBytesMax),
+  );
+  backlogClock: Clock | undefined;
+  /** How much memory the member may take, in bytes. */
+  memoryBytes: () => number = () => Infinity;
   /** Keeps the process alive until the function that it returns is called. */
   hold: (() => (() => void) | undefined) | undefined;
   readonly #view: () => View | undefined;
@@ -59,6 +69,7 @@ export class WatchHub implements WatcherDeps {
     }
     const watcher = new Watcher(this, ++this.#serial, { ...request }, after, review);
     this.#all.add(watcher);
+    this.budget.watchCount = this.count;
     if (request.isBackground !== true) {
       this.#holding.add(watcher);
       this.#release ??= this.hold?.();
@@ -86,6 +97,7 @@ export class WatchHub implements WatcherDeps {
     this.unlisten(watcher);
     this.#joining.delete(watcher);
     this.#all.delete(watcher);
+    this.budget.watchCount = this.count;
     this.#holding.delete(watcher);
     if (this.#holding.size > 0) return;
     this.#release?.();

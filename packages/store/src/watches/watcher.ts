@@ -1,11 +1,20 @@
 import { RaftError } from "@quorate/core";
-import { endOf, type KeyValue, type Revision } from "../model/keys.ts";
+import type { Clock, Timer } from "@quorate/runtime";
+import { CompactedError } from "../model/compacted-error.ts";
+import { endOf, type Revision } from "../model/keys.ts";
 import type { RawChange, RawWatch, WatchBatch, WatchRequest } from "../model/raw-store.ts";
 import { type Change, previousOf, type Version } from "../state/version.ts";
 import { compactedError, hasChangesAfter, positionOf, type View } from "../state/view.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
-import { WatchBacklog, type WatchBacklogBudget } from "./backlog.ts";
+import type { WatchBudget } from "./budget.ts";
+import { WatchQueue } from "./queue.ts";
 import type { Ranged } from "./range-index.ts";
+
+/**
+ * For how long a queue may stay longer than a batch while nothing is taken from it, in milliseconds. Its watch
+ * then continues from the history.
+ */
+const unreadMsMax = 10_000;
 
 /** What a watcher needs of its member. */
 export interface WatcherDeps {
@@ -14,8 +23,12 @@ export interface WatcherDeps {
   readonly pace: TimeSlicer;
   /** A batch that has this many changes takes no further revision. */
   readonly queueCountMax: number;
-  /** Present if the readers are on another thread. */
-  readonly backlogs: WatchBacklogBudget | undefined;
+  readonly budget: WatchBudget;
+  /**
+   * Present if the readers are on another thread. The member does not wait for those, and a burst can outlast
+   * the history. So their queues may grow beyond a batch, for a time that this clock measures.
+   */
+  readonly backlogClock: Clock | undefined;
   /**
    * Starts offering changes to `watcher` as soon as the state is not being changed, and passes a
    * view with all earlier changes to its `onListening`.
@@ -29,7 +42,7 @@ export interface WatcherDeps {
  * One watch, which is in one of three states:
  *
  * - Listening: changes are put into its queue as they happen. The watch stops listening when the
- *   queue is full and no backlog takes it, or when a snapshot arrives.
+ *   queue may not grow or is evicted, or when a snapshot arrives.
  * - Not listening: once the reader has emptied the queue, the watch listens again, and reads what
  *   it has missed from the history.
  * - Ended: the watch was closed or has failed, from either other state.
@@ -43,9 +56,11 @@ export class Watcher implements RawWatch, Ranged {
   readonly #review: (() => void) | undefined;
   /** Everything up to here was returned, or not asked for. */
   #told: Revision;
-  #queue = new Queue();
-  /** The front of the queue, if that has overflowed. While it has any changes, so does `#queue`. */
-  #backlog: WatchBacklog | undefined;
+  readonly #queue: WatchQueue;
+  /** Holds what the last search of the history has found, until the reader is done with that. */
+  #found: WatchQueue | undefined;
+  /** Runs while the queue is longer than a batch. */
+  #backlogTimer: Timer | undefined;
   /** The queue has the changes after `#heardAfter` up to `#heardUntil`: infinite while it listens. */
   #heardAfter: Revision;
   #heardUntil: Revision;
@@ -73,13 +88,16 @@ export class Watcher implements RawWatch, Ranged {
     this.#deps = deps;
     this.#request = request;
     this.#review = review;
+    this.#queue = new WatchQueue(deps.budget, request, deps.queueCountMax, () =>
+      this.#fallBehind(),
+    );
     this.#told = after;
     this.#heardAfter = after;
     this.#heardUntil = after;
   }
 
   get revision(): Revision {
-    const isIdle = this.#told >= this.#heardAfter && this.#queue.changes.length === 0;
+    const isIdle = this.#told >= this.#heardAfter && this.#queue.first === Infinity;
     return isIdle && this.#end === undefined ? this.#heard : this.#told;
   }
 
@@ -93,8 +111,11 @@ export class Watcher implements RawWatch, Ranged {
       throw new RaftError("invalid_argument", "a watch has one reader at a time");
     }
     this.#isReading = true;
+    this.#queue.beginRead();
     try {
       while (this.#end === undefined) {
+        this.#found?.close();
+        this.#found = undefined;
         const batch = this.#view === undefined ? this.#take() : await this.#catchUp(this.#view);
         if (this.#end !== undefined) break;
         if (batch !== undefined) {
@@ -114,6 +135,7 @@ export class Watcher implements RawWatch, Ranged {
       throw this.#end;
     } finally {
       this.#isReading = false;
+      this.#queue.endRead();
     }
   }
 
@@ -127,6 +149,8 @@ export class Watcher implements RawWatch, Ranged {
     this.#told = this.revision;
     this.#end = end;
     this.#clear();
+    this.#queue.close();
+    this.#found?.close();
     this.#view = undefined;
     this.#deps.forget(this);
     this.wake();
@@ -147,9 +171,12 @@ export class Watcher implements RawWatch, Ranged {
 
   /** Called when a key in the watch's range has changed. */
   offer(change: SharedChange): void {
+    // To make room for this very change, another watch may have evicted this one.
+    if (this.#heardUntil < Infinity) return;
     if (change.after.modRevision <= this.#told || !this.#wants(change)) return;
-    if (this.#queue.changes.length === 0) this.#told = this.revision;
-    if (!this.#queue.add(this.#shown(change), this.#deps.queueCountMax)) this.#overflow(change);
+    if (this.#queue.first === Infinity) this.#told = this.revision;
+    if (this.#queue.endsBefore(change.after.modRevision) && !this.#mayGrow()) this.stopListening();
+    else this.#add(this.#queue, change);
   }
 
   /** Stops the offering of changes to this watch. */
@@ -165,15 +192,28 @@ export class Watcher implements RawWatch, Ranged {
     this.#wake = undefined;
   }
 
-  /** Moves the full queue into the backlog, so that `change` begins the next, or else stops listening. */
-  #overflow(change: SharedChange): void {
-    const { backlogs } = this.#deps;
-    const { changes, memoryBytes } = this.#queue;
-    const batch = { changes, revision: change.after.modRevision - 1, isCurrent: false };
-    this.#backlog ??= backlogs && new WatchBacklog(backlogs, () => this.#fallBehind());
-    if (this.#backlog?.push(batch, memoryBytes) !== true) return this.stopListening();
-    this.#queue = new Queue();
-    this.#queue.add(this.#shown(change), Infinity);
+  /** Whether the queue, which has changes, may take a further revision. */
+  #mayGrow(): boolean {
+    if (this.#deps.budget.isExceeded) return false;
+    if (!this.#queue.isFull) return true;
+    this.#awaitReader();
+    return this.#backlogTimer !== undefined;
+  }
+
+  #awaitReader(): void {
+    if (this.#backlogTimer !== undefined) return;
+    this.#backlogTimer = this.#deps.backlogClock?.setTimer(unreadMsMax, () => this.#fallBehind());
+    this.#backlogTimer?.keepAlive?.(false);
+  }
+
+  #cancelTimer(): void {
+    this.#backlogTimer?.cancel();
+    this.#backlogTimer = undefined;
+  }
+
+  /** Adds `change` to `queue`, or ends the watch if there is no memory for its revision. */
+  #add(queue: WatchQueue, change: SharedChange): void {
+    if (!queue.add(this.#shown(change))) this.end(new CompactedError(change.after.modRevision + 1));
   }
 
   /** Gives up all changes that wait. If the reader returns, it has to find them in the history. */
@@ -184,8 +224,8 @@ export class Watcher implements RawWatch, Ranged {
   }
 
   #clear(): void {
-    this.#queue = new Queue();
-    this.#backlog?.clear();
+    this.#queue.clear();
+    this.#cancelTimer();
   }
 
   /** Throws, and ends the watch where it is, if it fails its review. */
@@ -202,19 +242,16 @@ export class Watcher implements RawWatch, Ranged {
   /** The complete revisions in the queue; undefined if it is not their turn, or there is nothing to say. */
   #take(): WatchBatch | undefined {
     if (this.#told < this.#heardAfter) return undefined;
-    const earlier = this.#backlog?.shift();
-    if (earlier !== undefined) return earlier;
     const revision = this.#heard;
-    const { changes } = this.#queue;
     const isCurrent = this.#heardUntil === Infinity;
-    const isEmpty = (changes[0]?.entry.modRevision ?? Infinity) > revision;
-    if (isEmpty) {
+    if (this.#queue.first > revision) {
       return isCurrent && !this.#isCurrent ? { changes: [], revision, isCurrent } : undefined;
     }
-    const count = changes.findLastIndex(({ entry }) => entry.modRevision <= revision) + 1;
-    this.#queue = new Queue();
-    for (const later of changes.splice(count)) this.#queue.add(later, Infinity);
-    return { changes, revision, isCurrent };
+    const hadBacklog = this.#backlogTimer !== undefined;
+    const batch = this.#queue.takeBatch(revision, isCurrent);
+    this.#cancelTimer();
+    if (hadBacklog && this.#queue.isFull) this.#awaitReader();
+    return batch;
   }
 
   async #catchUp(view: View): Promise<WatchBatch | undefined> {
@@ -226,22 +263,30 @@ export class Watcher implements RawWatch, Ranged {
 
   *#search(view: View): Work<WatchBatch> {
     const { history } = view;
-    const { pace: slicer, queueCountMax } = this.#deps;
-    const found = new Queue();
-    const { changes } = found;
+    const { pace: slicer, queueCountMax, budget } = this.#deps;
+    const found = (this.#found = new WatchQueue(budget, this.#request, queueCountMax));
+    found.beginRead();
     // After a snapshot, all watches search at once, and most have missed nothing.
     const hasMissed = yield* view.versions.mayHaveChanged(this.#request, this.#told, slicer);
     const start = hasMissed ? positionOf(view, this.#told + 1) : history.end;
-    for (let position = start; position < history.end; position++) {
+    for (let position = start; position < history.end && !this.#end; position++) {
       const change = new SharedChange(history.at(position));
       const { key, modRevision } = change.after;
       const isWanted = key >= this.from && key < this.to && this.#wants(change);
-      if (isWanted && !found.add(this.#shown(change), queueCountMax)) {
-        return { changes, revision: modRevision - 1, isCurrent: false };
+      if (isWanted && found.endsBefore(modRevision) && (found.fillsBatch || budget.isExceeded)) {
+        return this.#takeFound(found, modRevision - 1, false);
       }
+      if (isWanted) this.#add(found, change);
       if (slicer.spend(isWanted ? 2 : 0.25)) yield;
     }
-    return { changes, revision: view.revision, isCurrent: view.revision >= this.#deps.revision };
+    return this.#takeFound(found, view.revision, view.revision >= this.#deps.revision);
+  }
+
+  /** What does not fit into the batch is left to the next search. */
+  #takeFound(found: WatchQueue, revision: Revision, isCurrent: boolean): WatchBatch {
+    const batch = found.takeBatch(revision, isCurrent);
+    found.clear();
+    return batch;
   }
 
   #wants(change: SharedChange): boolean {
@@ -250,39 +295,12 @@ export class Watcher implements RawWatch, Ranged {
   }
 
   #shown(change: SharedChange): RawChange {
-    const previous = this.#request.previous === true ? change.previous : undefined;
-    return { kind: kindOf(change), entry: change.entry, previous };
+    return this.#request.previous === true ? change.withPrevious() : change.plain();
   }
 }
 
 function kindOf({ after }: SharedChange): RawChange["kind"] {
   return after.version === 0 ? "delete" : "put";
-}
-
-/** The memory of a change beside its key and its values, in bytes. */
-const changeBytes = 160;
-
-/** With so many bytes, a batch takes no further revision. */
-const queueBytesMax = 4 * 1024 * 1024;
-
-/** Changes that wait for their reader. Their bytes may be shared with other watchers. */
-class Queue {
-  readonly changes: RawChange[] = [];
-  #bytes = 0;
-
-  get memoryBytes(): number {
-    return this.#bytes + changeBytes * this.changes.length;
-  }
-
-  /** Returns false if there is no room. There always is for the rest of a revision. */
-  add(change: RawChange, countMax: number): boolean {
-    const { entry, previous } = change;
-    const isFull = this.changes.length >= countMax || this.#bytes >= queueBytesMax;
-    if (isFull && entry.modRevision !== this.changes.at(-1)?.entry.modRevision) return false;
-    this.changes.push(change);
-    this.#bytes += entry.key.length + entry.value.length + (previous?.value.length ?? 0);
-    return true;
-  }
 }
 
 /**
@@ -292,19 +310,24 @@ class Queue {
 export class SharedChange {
   readonly after: Version;
   readonly #change: Change;
-  #entry: KeyValue | undefined;
-  #previous: KeyValue | undefined;
+  #plain: RawChange | undefined;
+  #withPrevious: RawChange | undefined;
 
   constructor(change: Change) {
     this.after = change.after;
     this.#change = change;
   }
 
-  get entry(): KeyValue {
-    return (this.#entry ??= this.after.toEntry());
+  plain(): RawChange {
+    return (this.#plain ??= {
+      kind: kindOf(this),
+      entry: this.after.toEntry(),
+      previous: undefined,
+    });
   }
 
-  get previous(): KeyValue | undefined {
-    return (this.#previous ??= previousOf(this.#change)?.toEntry());
+  withPrevious(): RawChange {
+    const { kind, entry } = this.plain();
+    return (this.#withPrevious ??= { kind, entry, previous: previousOf(this.#change)?.toEntry() });
   }
 }
