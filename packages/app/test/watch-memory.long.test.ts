@@ -7,7 +7,7 @@ async function measure(way: string): Promise<{ mebibytes: number; counts: number
   const args = [way, testProcesses().directory(), ...(await freeAddresses(1))];
   const line = await testProcesses()
     .node(["--expose-gc", script, ...args])
-    .firstLine();
+    .printed(/^(\{.*\})\n/m);
   return JSON.parse(line) as { mebibytes: number; counts: number[] };
 }
 

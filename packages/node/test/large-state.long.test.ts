@@ -16,5 +16,7 @@ test.each([
 ])("one call reads or changes %s that take a third of the heap", async (shape, sum) => {
   const path = fileURLToPath(new URL("whole-state-child.mjs", import.meta.url));
   const args = [await temporaryDirectory(), ...(await freeAddresses(1)), shape];
-  expect(await startProgram(path, args, ["--max-old-space-size=128"]).firstLine()).toBe(sum);
+  const child = startProgram(path, args, ["--max-old-space-size=128"]);
+  // On a busy machine, warnings come first.
+  expect(await child.printed(/^(\d+)\n/m)).toBe(sum);
 });
