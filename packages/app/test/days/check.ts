@@ -75,7 +75,7 @@ async function compare(day: Day, options: CheckOptions): Promise<Verdict> {
   for (const [release, version] of Object.entries(releases)) {
     const isInSum = isSummed === true && sumYardsticks.includes(release);
     if (!isInSum && isFlawless(day, ours)) continue;
-    const theirs = await replaysOf(day, version, release)(0);
+    const theirs = await playOn(version, release, day, 0);
     if (isInSum) differences[release] = differencesOf(day, ours, theirs);
     for (const alarm of judge(day, ours, theirs)) {
       const isShared = judgeAgain(alarm, day, theirs, ours).length > 0;
@@ -122,12 +122,15 @@ async function replay(
 /** Each replay is played once, however many alarms ask for it. */
 function replaysOf(day: Day, version: Version, name: string): (number: number) => Promise<Summary> {
   const summaries: Promise<Summary>[] = [];
-  return (number) =>
-    (summaries[number] ??= version(replayOf(day, number)).catch((cause: unknown) => {
-      throw new Error(`${name} cannot play ${number === 0 ? "the day" : `replay ${number}`}`, {
-        cause,
-      });
-    }));
+  return (number) => (summaries[number] ??= playOn(version, name, day, number));
+}
+
+/** Plays a replay of `day`, or the day itself if `number` is 0. An error names the version. */
+function playOn(version: Version, name: string, day: Day, number: number): Promise<Summary> {
+  return version(replayOf(day, number)).catch((cause: unknown) => {
+    const what = number === 0 ? "the day" : `replay ${number}`;
+    throw new Error(`${name} cannot play ${what}`, { cause });
+  });
 }
 
 function yardstickVersionsOf(day: Day): Record<string, Version> {
