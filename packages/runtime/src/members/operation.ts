@@ -408,7 +408,7 @@ export class MemberOperation implements CallBody {
     const waiting = this.#waiting;
     switch (waiting.kind) {
       case "turn":
-        return { kind: "turn", reason: this.#postponement?.message };
+        return { kind: "turn", reason: this.#postponement?.reason };
       case "catching-up": {
         const { ids } = waiting.catchUp;
         const reason = this.#restoreWait?.describe() ?? waiting.catchUp.describe(this.#look());

@@ -301,7 +301,7 @@ test("PlanWarning has words for people", () => {
   const { steps } = planMembers(group, { kind: "remove", id: 1 }, 1);
   expect(steps[0]?.warnings.map(({ message }) => message)).toEqual([
     "the failure of one voter stops the group",
-    "2 voters tolerate no more failures than 1 do",
+    "2 voters tolerate no more failures than 1 would",
     "node 1, the leader, hands leadership over",
   ]);
   const lone: Membership = { confState: confStateOf([1]), table: emptyMemberTable };

@@ -187,7 +187,7 @@ function textOf(
         ? "during the change, the failure of one voter stops the group"
         : "the failure of one voter stops the group";
     case "even-voters":
-      return `${length} voters tolerate no more failures than ${length - 1} do`;
+      return `${length} voters tolerate no more failures than ${length - 1} would`;
     case "leader-leaves":
       return `node ${leader}, the leader, hands leadership over`;
     default:
