@@ -241,6 +241,22 @@ export const knownCauses: readonly KnownCause[] = [
     ),
   },
   {
+    name: "link-within-the-throttling",
+    cause:
+      "If all processes are throttled, their pauses explain a round trip of up to four times that length. " +
+      "So a narrow link that adds no more is not reported.",
+    since: "0.8.0",
+    day: "bad:391837973",
+    frequency: { count: 1, among },
+    explains: ofFault((fault, { day, alarm }) => {
+      if (fault.kind !== "narrow" || alarm.name !== "fault-unreported") return false;
+      const loads = day.phases.find((phase) => phase.fault === fault)?.loads ?? [];
+      const bytes = Math.max(...loads.map((load) => load.bytes));
+      const tripMs = day.roundTripMs + bytes / (125 * fault.linkMbitPerSecond);
+      return tripMs <= 4 * (100 - (day.quotaMs ?? 100));
+    }),
+  },
+  {
     name: "sole-full-disk",
     cause:
       "A sole member on a full disk frees less space from its own files than 0.7.0 does, so it refuses or " +
