@@ -151,10 +151,14 @@ test("every plan leads to what is wanted, by steps that the core takes and that 
         }
         expect(sameConfState(present.confState, step.confState)).toBe(true);
         expect(step.faultsTolerated).toBe(toleratedByTrial(step.confState));
-        // Whoever plans again, goes on with what is left.
-        expect(changesOf(planMembers(present, wish, leader))).toEqual(
-          changesOf(rest).slice(number + 1),
-        );
+        const planAgain = (): MemberPlan => planMembers(present, wish, leader);
+        const hasReplacedLearner =
+          wish.kind === "replace" &&
+          isRemoved(present.table, wish.id) &&
+          present.confState.learners.includes(wish.by.id);
+        // Whoever plans again goes on with what is left, unless the role of a removed node decides that.
+        if (hasReplacedLearner) expect(planAgain).toThrow("if it is to vote, promote it");
+        else expect(changesOf(planAgain())).toEqual(changesOf(rest).slice(number + 1));
       }
       expect(sameConfState(present.confState, rest.confState)).toBe(true);
       checkEnd(wish, present);
