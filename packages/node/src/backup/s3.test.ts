@@ -70,6 +70,14 @@ test.each([
   expect(await target.list()).toEqual([]);
 });
 
+test("a listing counts although the marker of a folder has no size, as with S3Proxy", async () => {
+  const target = targetOf(() => ({
+    Contents: [{ Key: "shop/" }, ...Contents],
+    IsTruncated: false,
+  }));
+  expect(await target.list()).toContainEqual({ name: "a.snap", bytes: 1 });
+});
+
 test.each([
   ["https://store.example", "", "Use virtual-hosted style", [true, false]],
   ["https://store.example", "", "No access to arn:aws:s3:::virtual-hosts", [true]],

@@ -188,7 +188,8 @@ export class S3Target implements BackupTarget {
     const { Contents = [], IsTruncated, NextContinuationToken: next } = page;
     // The client takes any answer with status 200 for a listing, even one without a body.
     if (!next && IsTruncated !== false) throw incomplete();
-    const files = Contents.map(({ Key, Size }) => {
+    // Some services give no size for the empty object that marks a folder.
+    const files = Contents.map(({ Key, Size = Key?.endsWith("/") === true ? 0 : undefined }) => {
       if (Key === undefined || Size === undefined) throw incomplete();
       return { name: Key.slice(Prefix.length), bytes: Size };
     });
