@@ -60,6 +60,30 @@ test("nobody gets in while the folder is open to others", async () => {
   expect(await textOf(net.connect(link)).catch(() => "")).toBe("");
 });
 
+longTest(
+  "a socket that was open to others is replaced, although its folder is private again",
+  async () => {
+    const directory = await temporaryDirectory();
+    const { folder } = await memberIn(directory);
+    const [name = ""] = fs.readdirSync(folder);
+    // While the folder was open, the socket was moved out of it. Then another listener has repaired the folder.
+    const moved = join(directory, "s");
+    fs.renameSync(join(folder, name), moved);
+    fs.writeFileSync(join(folder, name), "");
+    expect(await textOf(net.connect(moved)).catch(() => "")).toBe("");
+    await untilReached(directory);
+  },
+);
+
+longTest("a socket whose mode was changed is replaced", async () => {
+  const directory = await temporaryDirectory();
+  const { folder } = await memberIn(directory);
+  const path = join(folder, fs.readdirSync(folder).join());
+  fs.chmodSync(path, fs.statSync(path).mode ^ 0o020);
+  await untilReached(directory);
+  expect(fs.existsSync(path)).toBe(false);
+});
+
 test.for([0o770, 0o700])(
   "a member replaces the folder that another user has left with the mode %d",
   async (mode) => {

@@ -107,9 +107,14 @@ async function listenAt(
   const path = join(folder, name);
   const made = await makePrivate(directory);
   const isAsMade = (found: Stats): boolean => found.uid === made.uid && isClosed(found);
-  // While the folder was open, another user may have moved the socket out of it. These calls are synchronous
-  // so that a command also gets in when the thread pool is full.
-  const isGuarded = (): boolean => isAsMade(syncFs.lstatSync(folder)) && syncFs.existsSync(path);
+  // Another listener may repair the folder before this one has seen it open. By then, another user may have
+  // got hold of the socket, or put a file in its place, so the socket must be unchanged as well.
+  let madeSocket: Stats | undefined;
+  const isSame = (found: Stats): boolean =>
+    (["mode", "uid", "gid"] as const).every((key) => found[key] === (madeSocket ?? found)[key]);
+  // These calls are synchronous so that a command also gets in when the thread pool is full.
+  const isGuarded = (): boolean =>
+    isAsMade(syncFs.lstatSync(folder)) && isSame(syncFs.lstatSync(path));
   const server = net.createServer({ allowHalfOpen: true }, (socket) => {
     if (isWindows() || unlessRefused(isGuarded) === true) onConnection(socket);
     else socket.destroy();
@@ -123,6 +128,7 @@ async function listenAt(
     await listenAtPath(server, nearby.of(name));
     if (isWindows()) await fs.writeFile(path, "");
     await giveNewSocket(path);
+    madeSocket = await fs.lstat(path);
   } catch (error) {
     server.close();
     throw error;
@@ -133,7 +139,7 @@ async function listenAt(
     async needsRepair() {
       const found = await fs.lstat(folder).catch(ignoreError);
       if (found === undefined) return false;
-      return !isAsMade(found) || (await fs.lstat(path).catch(ignoreError)) === undefined;
+      return !isAsMade(found) || (await fs.lstat(path).then(isSame, ignoreError)) !== true;
     },
     async remove() {
       server.close();
