@@ -48,6 +48,13 @@ test("slowness that begins late in a period counts from that period on", () => {
   expect(figure.steadyMs).toBeUndefined();
 });
 
+test("a lone stall in an idle period does not turn the stalls before it into steady slowness", () => {
+  const gauge = gaugeOf([[2], stalling]);
+  gauge.add(1500, 2.5 * periodMs);
+  for (const [step, ms] of stalling.entries()) gauge.add(ms, 3 * periodMs + 100 * step);
+  expect(gauge.partFigure(4 * periodMs).steadyMs).toBe(2);
+});
+
 test.each([
   ["steady slowness", [[2], [300], [300], [300], [300]], 300, 1],
   ["a stall in each period", [stalling, stalling, stalling], 2, 3],

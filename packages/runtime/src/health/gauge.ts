@@ -179,8 +179,10 @@ export class Gauge {
         sampleCount: open.count,
       };
       const before = this.#periods.at(-1);
-      // A stall that lasts through a whole period is none. The slowness began in the period before.
-      if (before !== undefined && this.#stalledCount === open.count) before.steadyMs = before.ms;
+      // A stall that fills a period is none. The slowness began in the period before. Under a light load,
+      // the only measurement of a period may have met a short stall, so their time counts too.
+      const isFilled = this.#stalledCount === open.count && open.count * ms >= periodMs / 2;
+      if (before !== undefined && isFilled) before.steadyMs = before.ms;
       this.#periods = [...this.#periods, ended].slice(-keptCount);
       this.#usualMs = open.quantile(0.5);
       this.#open = undefined;
