@@ -190,6 +190,9 @@ export interface ReplicaMembers {
    * machine. The new node starts as a learner; once it has caught up, a single change adds it and removes
    * the old one, so there is never a voter too many or too few. It may have the address of the old one, and
    * inherits its priority unless it has its own.
+   *
+   * If the old member was removed before this call, and the new one has no vote, the call rejects with
+   * `invalid_change`. That is also so when you repeat the finished replacement of a learner.
    */
   replace(id: NodeId, by: NewMember, options?: ChangeOptions): Promise<MembersView>;
 
