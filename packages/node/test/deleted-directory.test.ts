@@ -175,6 +175,35 @@ test.for(
   );
 });
 
+test.for(
+  sampled(
+    [
+      ["a copy on a host", startCopy],
+      ["an instance", startInstance],
+    ] as const,
+    1,
+  ),
+)("%s writes nothing into an empty next segment that was deleted", async ([, start]) => {
+  needs("POSIX files");
+  const place = await newPlace();
+  const member = await start(place);
+  const commands = ["a".repeat(9000), "b", "c".repeat(9000)] as const;
+  const paths = (): string[] =>
+    fs
+      .readdirSync(place.dataDir, { recursive: true, encoding: "utf8" })
+      .filter((name) => name.endsWith("02.wal") && !name.includes("catalog"))
+      .map((name) => join(place.dataDir, name));
+  await member.propose(commands[0], patient);
+  await until("the next segment exists", () => paths().length === 1);
+  await member.propose(commands[1], patient);
+  const [path = ""] = paths();
+  fs.rmSync(path);
+  await member.propose(commands[2], patient);
+  expect(fs.readFileSync(path, "latin1")).toContain("c".repeat(100));
+  await member.close();
+  expect(place.warnings.join("\n")).not.toContain("storage_failed");
+});
+
 longTest(
   "a host saves its idle groups too before it stops, and its next start names the files",
   async () => {

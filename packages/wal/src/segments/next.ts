@@ -1,10 +1,10 @@
-import { AssertionError, type Entry, ignoreError, isDiskFull } from "@quorate/core";
+import { AssertionError, type Entry, ignoreError, isDiskFull, orElse } from "@quorate/core";
 import type { Disk, DiskFile } from "../files/disk.ts";
 import { ignorePassingDiskError, isPassingDiskError } from "../files/failure.ts";
 import type { WalIdentity } from "../files/header.ts";
 import type { Lifecycle } from "../files/lifecycle.ts";
 import { temporaryName } from "../files/name.ts";
-import type { Leftovers } from "../files/removal.ts";
+import { isGone, type Leftovers } from "../files/removal.ts";
 import { closeUnneeded } from "../files/with-file.ts";
 import { batchBytesIn } from "./batch.ts";
 import { createSegment, hasRoom, reuseSegment, type Segment, usedBytesOf } from "./file.ts";
@@ -138,6 +138,12 @@ export class NextSegment {
     makesDo: boolean,
   ): Promise<OpenSegment> {
     if (this.#spare.kind === "preparing") await this.#spare.done;
+    const { ready } = this;
+    if (ready?.file.statLinks !== undefined && (await this.#isDeleted(ready))) {
+      // It has never had a batch, so another file may take its name.
+      await this.#orFail(closeUnneeded(ready.file), "closing");
+      this.#spare = { kind: "none" };
+    }
     this.#deps.lifecycle.check();
     const spare = this.#spare.kind === "ready" ? this.#spare.next : undefined;
     if (
@@ -269,6 +275,13 @@ export class NextSegment {
     const bytesMin = this.#areSyncsSlow ? firstChunkBytes : 0;
     const usedBytes = Math.max(bytesMin, usedBytesOf(segments) + waitingBytes);
     return nextLength(limited, usedBytes, this.#isShortOfRoom);
+  }
+
+  /** Whether somebody has certainly deleted the spare, as a cleaner of old files does in a quiet log. */
+  async #isDeleted({ segment, file }: OpenSegment): Promise<boolean> {
+    // Not every file system counts names, so the listing decides. The `stat` keeps it from being a cached one.
+    if ((await file.statLinks?.().catch(ignoreError)) === undefined) return false;
+    return await isGone(this.#deps.disk, segment.name).catch(orElse(false));
   }
 
   /** Goes on with the spare `segment`: only a longer one had no room. */
