@@ -11,11 +11,6 @@ describe("the only member", () => {
   test.for<[string, (disk: DeletableDisk) => string[]]>([
     ["its directory", () => []],
     ["its open segment", (disk) => segmentsOf(disk).slice(1, 2)],
-    ["its next segment", (disk) => segmentsOf(disk).slice(2)],
-    [
-      "its snapshot and its next segment",
-      (disk) => [snapshotOf(disk), ...segmentsOf(disk).slice(2)],
-    ],
   ])("saves all that it has acknowledged, and fails, if it loses %s", async ([, choose]) => {
     const scene = await Scene.of(1);
     const earlier = await scene.writeFor(4000, 1, 1000);

@@ -1,5 +1,5 @@
-// A replica whose open segments still exist replaces other deleted files with a new snapshot.
-import { at } from "@quorate/core";
+// A replica whose open segment still exists replaces other deleted files with a new snapshot.
+import { at, RaftError } from "@quorate/core";
 import { explain } from "@quorate/runtime";
 import { expect, test, vi } from "vitest";
 import type { DeletableDisk } from "./deletable-disk.ts";
@@ -43,6 +43,70 @@ test("a member closes the hole that a covered segment has left", async () => {
   scene.disk(1).delete(at(segmentsOf(scene.disk(1)), 1));
   const later = await scene.writeFor(4000);
   expect(await scene.restart(1)).toEqual([...earlier, ...later]);
+});
+
+test.for(["writes", "is closed"])(
+  "a member that cannot close a hole saves its state when it %s",
+  async (action) => {
+    const [scene] = await filled();
+    const [{ cluster }, disk] = [scene, scene.disk(1)];
+    await cluster.done(cluster.node(1).replica.snapshot());
+    await cluster.run(3000);
+    vi.spyOn(disk, "remove").mockRejectedValue(new RaftError("storage_failed", "EBUSY"));
+    disk.delete(at(segmentsOf(disk), 1));
+    if (action === "writes") await scene.untilProof(1);
+    else await cluster.done(cluster.node(1).replica.close());
+    await scene.untilFailed(1);
+    expect(await scene.saved(1)).toEqual(scene.ledger(1).commands);
+  },
+);
+
+test("a member takes no hole for closed while the removal before it hangs", async () => {
+  const [scene] = await filled();
+  const [{ cluster }, disk] = [scene, scene.disk(1)];
+  const { replica } = cluster.node(1);
+  await cluster.done(replica.snapshot());
+  await cluster.run(3000);
+  const slow = new Promise<void>((done) => cluster.clock.setTimer(40_000, done));
+  const remove = disk.remove.bind(disk);
+  vi.spyOn(disk, "remove").mockImplementation((name) => slow.then(() => remove(name)));
+  disk.delete(at(segmentsOf(disk), 1));
+  await scene.writeFor(2600);
+  await cluster.within(31_000, () => replica.fileWatch?.trouble?.isDeleted === true, 500);
+  await cluster.run(20_000, 500);
+  expect(await scene.saved(1)).toEqual(scene.ledger(1).commands);
+});
+
+test("a witness that may not drop its log goes on without its snapshot and its oldest segment", async () => {
+  const witness: object = { witness: true, stateMachine: undefined };
+  const scene = await Scene.of(3, (id) => (id === 3 ? witness : {}));
+  const disk = scene.disk(3);
+  await scene.cluster.stop(2);
+  await scene.writeFor(6000, 1, 3000);
+  expect(segmentsOf(disk).length).toBeGreaterThan(2);
+  disk.delete(snapshotOf(disk), at(segmentsOf(disk), 0));
+  expect(await scene.writeFor(5000)).toHaveLength(25);
+  await scene.cluster.stop(3);
+  await scene.cluster.start(3, undefined, { disk, ...witness });
+  await scene.cluster.write(scene.cluster.node(1), "after");
+});
+
+test.for([
+  ["does not need it yet", 0],
+  ["needs it for the next write", 12_000],
+] as const)("a member goes on if it loses its empty next segment, and %s", async ([, length]) => {
+  const scene = await Scene.of(1);
+  const disk = scene.disk(1);
+  const earlier = await scene.writeFor(4000, 1, 1000);
+  await scene.cluster.run(3000);
+  expect(segmentsOf(disk)).toHaveLength(3);
+  disk.delete(snapshotOf(disk), at(segmentsOf(disk), 0), at(segmentsOf(disk), 2));
+  const later = await scene.writeFor(200, 1, length);
+  await scene.cluster.run(3000);
+  later.push(...(await scene.writeFor(2000, 1, 3000)));
+  expect(later).toHaveLength(11);
+  expect(await scene.restart(1)).toEqual(["before", ...earlier, ...later]);
+  expect(disk.saved).toEqual([]);
 });
 
 test("an idle member mends its log when it is closed", async () => {
@@ -119,3 +183,23 @@ test("a member withdraws if a lost segment has entries that it has not applied",
   expect(stateOf(cluster.node(1))).toBe("failed");
   expect(segmentsOf(scene.disk(1)).filter((name) => lost.includes(name))).toEqual([]);
 });
+
+test.for(["fails", "hangs"])(
+  "a member does not take its log for mended because the next check %s",
+  async (fault) => {
+    const scene = await Scene.of(3);
+    const [{ cluster }, disk] = [scene, scene.disk(1)];
+    await cluster.stop(2, 3);
+    await scene.writeFor(800, 1, 20_000);
+    await cluster.run(3000);
+    cluster.node(1).replica.subscribe(({ kind }) => {
+      if (kind !== "snapshot-taken") return;
+      if (fault === "hangs") disk.stat = "hangs";
+      else vi.spyOn(disk, "list").mockRejectedValue(new RaftError("storage_failed", "EMFILE"));
+    });
+    disk.delete(at(segmentsOf(disk), 1));
+    void cluster.node(1).replica.fileWatch?.check();
+    await cluster.run(70_000, 500);
+    expect(stateOf(cluster.node(1))).toBe("failed");
+  },
+);

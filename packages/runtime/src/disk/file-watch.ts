@@ -26,9 +26,9 @@ const mendedMs = 60_000;
  * finds no further deleted log. Only then do its copies make sure that their saved files exist. So a deletion
  * that pauses for more than a second can still take a saved file.
  *
- * A log is mended if its open segments still exist. A new snapshot takes the place of the lost files, and a
- * compaction removes the segments before it, since a start refuses a log with a hole. No segment is ever
- * created again: a start would take it for the original.
+ * A log is mended if its open segment still exists. A new snapshot takes the place of the lost files, and a
+ * compaction removes the segments before it, since a start refuses a log with a hole. No segment that has had
+ * a batch is ever created again: a start would take it for the original.
  */
 export class LogFileWatch implements FileWatch {
   onDeleted: (() => Promise<unknown>) | undefined;
@@ -86,7 +86,7 @@ export class LogFileWatch implements FileWatch {
     await (this.#failing ?? this.mending);
     const missing = await this.#findTwice();
     if (missing?.isProven === true) await this.#onProof(missing);
-    else if (missing !== undefined && missing.role !== "covered") this.#beginRescue(missing);
+    else if (missing?.isStartable === false) this.#beginRescue(missing);
   }
 
   /** The disk has failed. Withdraws the replica at once, and calls `fail` unless files are missing. */
@@ -124,10 +124,12 @@ export class LogFileWatch implements FileWatch {
     this.#timer?.cancel();
   }
 
-  /** What is still missing at a second look. */
+  /** What is still missing at a second look. A look that takes too long leaves things as they were known. */
   async #findTwice(): Promise<MissingFiles | undefined> {
-    const find = async (): Promise<MissingFiles | undefined> =>
-      this.#isWatching ? this.#scope.within(patienceMs, this.#finder.find()) : undefined;
+    const find = async (): Promise<MissingFiles | undefined> => {
+      if (!this.#isWatching) return undefined;
+      return (await this.#scope.within(patienceMs, this.#finder.find())) ?? this.#finder.known();
+    };
     return (await find()) && find();
   }
 
@@ -148,18 +150,19 @@ export class LogFileWatch implements FileWatch {
     await (this.mending ??= this.#mend(missing).finally(() => (this.mending = undefined)));
   }
 
-  /** Begins the rescue if the log cannot be mended, unless the files only served followers. Never rejects. */
+  /** Begins the rescue unless a start can open the log afterwards. Never rejects. */
   async #mend(missing: MissingFiles): Promise<void> {
     const { clock, snapshots } = this.#rooms;
-    const isNeeded = missing.role === "needed";
     const trouble = { isMended: true, ...this.#troubleOf(missing) };
     this.#hasMissed = true;
     this.#missing ??= trouble;
-    if (isNeeded && !(await this.#takeSnapshot())) return this.#beginRescue(missing);
+    if (missing.role === "needed" && !(await this.#takeSnapshot())) {
+      return this.#beginRescue(missing);
+    }
     await this.#scope.within(patienceMs, snapshots.compactor.compactAll());
-    // The snapshot does not cover a segment with entries that are not applied yet.
+    // No snapshot covers entries that are not applied. A compaction may fail, or be forbidden to a witness.
     const left = await this.#findTwice();
-    if (left !== undefined && (isNeeded || left.role !== "covered")) return this.#beginRescue(left);
+    if (left?.isStartable === false) return this.#beginRescue(left);
     this.#hasMissed = left !== undefined;
     this.#missing = left && this.#troubleOf(left);
     if (left === undefined) this.#mended = { trouble, until: clock.now() + mendedMs };

@@ -6,8 +6,8 @@ import { MissingFileFinder } from "./missing.ts";
 /** A log with one open segment and one snapshot, in a directory whose answers a test chooses. */
 class Scene {
   needed = ["snapshot"];
-  /** The names of the open segments. */
-  open = ["segment"];
+  covered: string[] = [];
+  isCompacting = false;
   listed = ["segment", "snapshot"];
   /** The names that can be opened, if they are not those that are listed. */
   openable: string[] | undefined;
@@ -29,9 +29,10 @@ class Scene {
       },
     } as unknown as Disk,
     () => ({
-      open: this.open.map((name) => ({ name, file: fileWith(() => this.links) })),
+      open: { name: "segment", file: fileWith(() => this.links) },
       needed: this.needed,
-      covered: [],
+      covered: this.covered,
+      isCompacting: this.isCompacting,
     }),
   );
 }
@@ -46,21 +47,35 @@ async function foundAfter(change: Partial<Scene>): Promise<unknown> {
   return Object.assign(scene, change).finder.find();
 }
 
-const unproven = { names: ["snapshot"], role: "needed", isProven: false };
+const unproven = { names: ["snapshot"], role: "needed", isStartable: false, isProven: false };
 
 test("an open segment without a name is a proof, and so is a needed file that its directory lacks", async () => {
   const links = { count: 0, inode: "own" };
-  expect(await foundAfter({ links })).toEqual({ names: ["segment"], role: "open", isProven: true });
+  expect(await foundAfter({ links })).toEqual({
+    names: ["segment"],
+    role: "open",
+    isStartable: false,
+    isProven: true,
+  });
   expect(await foundAfter({ listed: ["segment"] })).toEqual({ ...unproven, isProven: true });
 });
 
-test("the next segment matters more than a snapshot, even if it is said to have a name", async () => {
-  expect(await foundAfter({ open: ["segment", "next"], listed: ["segment"] })).toEqual({
-    names: ["next", "snapshot"],
-    role: "open",
-    isProven: true,
-  });
-});
+test.for<[string[], boolean, object | undefined]>([
+  [["3"], false, { names: ["1", "2"], isStartable: true }],
+  [["1", "3"], false, { names: ["2"], isStartable: false }],
+  [["2"], false, { names: ["1", "3"], isStartable: false }],
+  [["2", "3"], true, undefined],
+  [["3"], true, { names: ["2"], isStartable: true }],
+  [["1", "3"], true, { names: ["2"], isStartable: false }],
+])(
+  "a start does without covered segments unless they leave a hole: %j are left, compacting is %s",
+  async ([left, isCompacting, expected]) => {
+    const listed = ["segment", "snapshot", ...left];
+    expect(await foundAfter({ covered: ["1", "2", "3"], listed, isCompacting })).toEqual(
+      expected && { role: "covered", isProven: true, ...expected },
+    );
+  },
+);
 
 test("a file system that counts no names proves nothing", async () => {
   const scene = Object.assign(new Scene(), { links: { count: 0, inode: "own" } });

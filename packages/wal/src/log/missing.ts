@@ -5,19 +5,23 @@ import { openStored, withFile } from "../files/with-file.ts";
 
 /** The files that a log counts on at one moment. */
 export interface LogFiles {
-  /** The segment that takes the batches, and the one that is prepared for the next ones. */
-  readonly open: readonly { readonly name: string; readonly file: DiskFile }[];
+  /** The segment that takes the batches. The empty one after it does not count, since no start needs it. */
+  readonly open: { readonly name: string; readonly file: DiskFile } | undefined;
   /** The other files that a start needs: the newest snapshot, and the segments that it does not cover. */
   readonly needed: readonly string[];
-  /** The segments that the snapshot covers, which only serve followers. */
+  /** The segments that the snapshot covers, oldest first. They only serve followers. */
   readonly covered: readonly string[];
+  /** Whether the first of those may be gone by right: a compaction removes it before the log forgets it. */
+  readonly isCompacting: boolean;
 }
 
 /** Files of a log that are not where they should be. */
 export interface MissingFiles {
   readonly names: readonly string[];
   /** What the first of them is to the log. None of the others matters more. */
-  readonly role: keyof LogFiles;
+  readonly role: "open" | "needed" | "covered";
+  /** Whether a start would still open the log: the files are all covered, and leave no hole between segments. */
+  readonly isStartable: boolean;
   /** Whether it is certain that the first of them is gone. */
   readonly isProven: boolean;
 }
@@ -26,7 +30,7 @@ export interface MissingFiles {
  * Finds out whether somebody has deleted files of a log that is in use. Writes to an open file go on
  * succeeding after that, so the log itself does not notice. There are two proofs:
  *
- * - An open segment has no name left.
+ * - The open segment has no name left.
  * - A file is not in the directory that has the very segment which is open.
  *
  * Any other name that is missing proves nothing, since the log may be whole in a directory that was moved.
@@ -39,6 +43,8 @@ export class MissingFileFinder {
   readonly #files: () => LogFiles;
   /** Whether a file was seen to have a name. Some file systems report 0 names for every file. */
   #countsNames = false;
+  /** The names that the latest conclusive check has not found. */
+  #absent: ReadonlySet<string> = new Set();
 
   constructor(disk: Disk, files: () => LogFiles) {
     this.#disk = disk;
@@ -47,40 +53,42 @@ export class MissingFileFinder {
 
   /** Learns whether the file system counts the names of files. Call this while the log is known to be whole. */
   async calibrate(): Promise<void> {
-    const [first] = this.#files().open;
-    if (first !== undefined) await this.#linksOf(first.file);
+    const { open } = this.#files();
+    if (open !== undefined) await this.#linksOf(open.file);
   }
 
   /**
-   * Resolves with undefined if nothing is missing, or if the disk does not tell. May run alongside any call of
-   * the log, and never rejects.
+   * Resolves with undefined if nothing is missing, and with `known` if the disk does not tell. May run alongside
+   * any call of the log, and never rejects.
    */
   async find(): Promise<MissingFiles | undefined> {
     const before = this.#files();
-    const open = await Promise.all(
-      before.open.map(async ({ name, file }) => ({ name, links: await this.#linksOf(file) })),
-    );
-    const unlinked = open.filter(({ links }) => this.#countsNames && links?.count === 0);
-    if (unlinked.length > 0) {
-      return { names: unlinked.map(({ name }) => name), role: "open", isProven: true };
+    const { open } = before;
+    const links = open && (await this.#linksOf(open.file));
+    if (open !== undefined && this.#countsNames && links?.count === 0) {
+      this.#absent = new Set([open.name]);
+      return { names: [open.name], role: "open", isStartable: false, isProven: true };
     }
     const listed = await this.#disk.list().catch(namesAfter);
-    if (listed === undefined) return undefined;
+    if (listed === undefined) return this.known();
     const present = new Set(listed);
     const absent = new Set(namesOf(before).filter((name) => !present.has(name)));
-    const [lost] = absent;
-    const [current] = open;
+    this.#absent = absent;
+    const lost = missingOf(before, absent)?.names[0];
     const isGone =
       lost !== undefined &&
-      current?.links !== undefined &&
+      open !== undefined &&
+      links !== undefined &&
       (await this.#lacks(lost)) &&
-      (await this.#leadsTo(current.name, current.links));
+      (await this.#leadsTo(open.name, links));
     // The log may have removed a file itself meanwhile.
     const after = this.#files();
-    const names = namesOf(after).filter((name) => absent.has(name));
-    const [first] = names;
-    if (first === undefined) return undefined;
-    return { names, role: roleOf(first, after), isProven: isGone && first === lost };
+    return missingOf(after, absent, isGone ? lost : undefined);
+  }
+
+  /** What the latest conclusive check has missed, as far as the log still counts on it. This proves nothing. */
+  known(): MissingFiles | undefined {
+    return missingOf(this.#files(), this.#absent);
   }
 
   async #linksOf(file: DiskFile): Promise<FileLinks | undefined> {
@@ -108,12 +116,32 @@ export class MissingFileFinder {
 }
 
 function namesOf({ open, needed, covered }: LogFiles): string[] {
-  return [...open.map(({ name }) => name), ...needed, ...covered];
+  return [...(open === undefined ? [] : [open.name]), ...needed, ...covered];
 }
 
-function roleOf(name: string, { needed, covered }: LogFiles): keyof LogFiles {
-  if (covered.includes(name)) return "covered";
-  return needed.includes(name) ? "needed" : "open";
+/** What it means for `files` that those in `absent` were not found, and that `proven` is certainly gone. */
+function missingOf(
+  files: LogFiles,
+  absent: ReadonlySet<string>,
+  proven?: string,
+): MissingFiles | undefined {
+  const { needed, covered } = files;
+  const removed = files.isCompacting ? covered[0] : undefined;
+  const names = namesOf(files).filter((name) => absent.has(name) && name !== removed);
+  const [first] = names;
+  if (first === undefined) return undefined;
+  const isProven = first === proven;
+  if (!covered.includes(first)) {
+    return {
+      names,
+      role: needed.includes(first) ? "needed" : "open",
+      isStartable: false,
+      isProven,
+    };
+  }
+  const lastPlace = covered.findLastIndex((name) => absent.has(name));
+  const isStartable = covered.slice(0, lastPlace).every((name) => absent.has(name));
+  return { names, role: "covered", isStartable, isProven };
 }
 
 /** A directory that is not found has no names. After any other error, nothing is known. */

@@ -184,17 +184,18 @@ export class Wal {
   /** The files that the log counts on at this moment, given the name of its newest snapshot. @internal */
   files(snapshotName: string | undefined): LogFiles {
     const [segments, file, next] = [this.#segments, this.#file, this.#next.ready];
-    const open = next === undefined ? [] : [{ name: next.segment.name, file: next.file }];
     const names = segments.map(({ name }) => name);
-    if (file !== undefined) open.unshift({ name: names.pop() ?? "", file });
+    // A new log, and one that is just moving on, has its open file in the next segment.
+    const upcoming = next && { name: next.segment.name, file: next.file };
+    const open = file === undefined ? upcoming : { name: names.pop() ?? "", file };
     const index = this.#snapshotIndex();
     const firstNeeded = segments.findIndex((_, place) => !isCovered(segments, place, index));
     const coveredCount = Math.max(0, firstNeeded);
     return {
       open,
       needed: [...(snapshotName === undefined ? [] : [snapshotName]), ...names.slice(coveredCount)],
-      // A compaction removes the first segment before the log forgets it.
-      covered: names.slice(this.#isCompacting ? 1 : 0, coveredCount),
+      covered: names.slice(0, coveredCount),
+      isCompacting: this.#isCompacting,
     };
   }
 
