@@ -1,5 +1,5 @@
 import { shortened } from "@quorate/core";
-import { checkLength, fieldOf, isObject } from "../values/plain.ts";
+import { checkLength, fieldOf } from "../values/plain.ts";
 import { arrayTarget, Draft } from "./draft.ts";
 import { forEachPair, hasKey, keysIn, type Pairs, valueAt, withPair } from "./pairs.ts";
 
@@ -8,7 +8,7 @@ const writtenCountMax = 65_536;
 
 /**
  * The draft of an array, with the traps of its proxy. It has no holes, since a snapshot would fill them: what
- * was never written is `undefined`. It holds objects of the state themselves, so that moving them needs no drafts.
+ * was never written is `undefined`.
  */
 export class ArrayDraft extends Draft<unknown[]> implements ProxyHandler<object> {
   readonly face: object = new Proxy(arrayTarget, this);
@@ -20,7 +20,7 @@ export class ArrayDraft extends Draft<unknown[]> implements ProxyHandler<object>
   get(_: object, key: string | symbol): unknown {
     if (key === "length") return this.#length();
     const index = indexOf(key);
-    if (index !== undefined) return this.#show(this.#itemAt(index), index);
+    if (index !== undefined) return this.owner.show(this.#itemAt(index), this, index);
     if (key === "shift" || key === "unshift" || key === "splice") {
       return (...args: unknown[]) => this.#move(key, args);
     }
@@ -37,7 +37,7 @@ export class ArrayDraft extends Draft<unknown[]> implements ProxyHandler<object>
       throw new TypeError(`an array in the state has no field ${shortened(String(key))}`);
     }
     if (index >= this.#length()) this.#resize(index + 1);
-    const held = this.#hold(value);
+    const held = this.owner.hold(value);
     if (index < this.#keptCount) this.#written = withPair(this.#written, index, held);
     else if (this.#tail !== undefined) this.#tail[index - this.#keptCount] = held;
     if (this.#written instanceof Map && this.#written.size > writtenCountMax) this.#detach();
@@ -70,9 +70,8 @@ export class ArrayDraft extends Draft<unknown[]> implements ProxyHandler<object>
 
   prepare(adopt: (value: unknown) => unknown): void {
     checkLength(this.#length());
-    const prepared = (value: unknown): unknown => (this.#isOfState(value) ? value : adopt(value));
-    this.#forEachWritten((value, index) => withPair(this.#written, index, prepared(value)));
-    this.#tail?.forEach((value, at, tail) => (tail[at] = prepared(value)));
+    this.#forEachWritten((value, index) => withPair(this.#written, index, adopt(value)));
+    this.#tail?.forEach((value, at, tail) => (tail[at] = adopt(value)));
   }
 
   describe(description: unknown[]): void {
@@ -104,22 +103,6 @@ export class ArrayDraft extends Draft<unknown[]> implements ProxyHandler<object>
     });
   }
 
-  /** What to hold for `value`, which the command is writing. */
-  #hold(value: unknown): unknown {
-    if (!isObject(value)) return value;
-    const base = this.owner.baseOf(value);
-    if (base === undefined) this.owner.added.add(value);
-    return base ?? value;
-  }
-
-  #isOfState(held: unknown): boolean {
-    return isObject(held) && !this.owner.added.has(held);
-  }
-
-  #show(held: unknown, index: number): unknown {
-    return this.#isOfState(held) ? this.owner.show(held, this, index) : held;
-  }
-
   #resize(length: number): void {
     checkLength(length);
     this.#keptCount = Math.min(this.#keptCount, length);
@@ -142,10 +125,12 @@ export class ArrayDraft extends Draft<unknown[]> implements ProxyHandler<object>
   /** Through the proxy, these methods would make a draft of every item that they move. */
   #move(method: "shift" | "unshift" | "splice", args: readonly unknown[]): unknown {
     const tail = this.#detach();
-    if (method === "shift") return this.#show(tail.shift(), 0);
-    const held = args.map((value) => this.#hold(value));
+    if (method === "shift") return this.owner.show(tail.shift(), this, 0);
+    const held = args.map((value) => this.owner.hold(value));
     const result: unknown = Reflect.apply(tail[method], tail, held);
-    return Array.isArray(result) ? result.map((value, at) => this.#show(value, at)) : result;
+    return Array.isArray(result)
+      ? result.map((value, at) => this.owner.show(value, this, at))
+      : result;
   }
 }
 

@@ -4,12 +4,10 @@ import { copyOf, shallowCopyOf } from "../values/plain.ts";
 
 /** What a draft needs of its transaction. */
 export interface DraftOwner {
-  /** What the command gets for `value`, which is part of the state, and which `parent` has under `key`. */
+  /** What the command gets for `value`, which `parent` has under `key`. It is never an object of the state. */
   show(value: unknown, parent: Draft, key: unknown): unknown;
-  /** The object of the state for which `face` stands, if it does. */
-  baseOf(face: object): object | undefined;
-  /** The objects of the command's own that it has put into arrays. */
-  readonly added: Set<object>;
+  /** What to hold for `value`, which the command is writing. */
+  hold(value: unknown): unknown;
 }
 
 const inspect = Symbol.for("nodejs.util.inspect.custom");

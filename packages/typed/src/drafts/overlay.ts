@@ -10,7 +10,6 @@ export abstract class Overlay extends Draft {
   readonly face: object = new Proxy(objectTarget, this);
   /** Keys of the base that have lost their place. One that is written again comes last. */
   #deleted: Pairs;
-  /** The values as the command gave them, until `prepare`. */
   #written: Pairs;
 
   contains(key: unknown): boolean {
@@ -18,7 +17,7 @@ export abstract class Overlay extends Draft {
   }
 
   read(key: unknown): unknown {
-    if (hasKey(this.#written, key)) return valueAt(this.#written, key);
+    if (hasKey(this.#written, key)) return this.owner.show(valueAt(this.#written, key), this, key);
     if (!this.isInPlace(key)) return undefined;
     const { base } = this;
     if (base instanceof Set) return key;
@@ -28,7 +27,7 @@ export abstract class Overlay extends Draft {
 
   write(key: unknown, value: unknown): void {
     checkKey(key);
-    this.#written = withPair(this.#written ?? this.newPairs(), key, value);
+    this.#written = withPair(this.#written ?? this.newPairs(), key, this.owner.hold(value));
   }
 
   remove(key: unknown): boolean {

@@ -198,3 +198,36 @@ test("a Transaction has iterators that go on after a loop has left them", () => 
     }
   });
 });
+
+test("a draft that outlives its Transaction cannot change the state", () => {
+  const state = { old: { n: 0 }, map: new Map<number, { n: number }>(), moved: { n: 0 } };
+  const kept: (typeof state)[] = [];
+  change(state, (draft) => {
+    draft.moved = draft.old;
+    draft.map.set(1, { n: 0 });
+    kept.push(draft);
+  });
+  const before = text(state);
+  for (const { moved, map } of kept) for (const item of [moved, ...map.values()]) item.n += 1;
+  expect(text(state)).toBe(before);
+});
+
+test("a Transaction keeps an object of the state that a getter returns, and makes no copy", () => {
+  const state: Fields = { old: {} };
+  change(state, (draft) => {
+    draft["moved"] = draft["old"];
+    draft["added"] = {
+      get item() {
+        return draft["moved"];
+      },
+    };
+  });
+  expect((state["added"] as Fields)["item"]).toBe(state["old"]);
+});
+
+test("a Transaction names the first of two faults, as replicas of earlier versions do", () => {
+  const faulty = { set: new Set([{}]), pattern: /a/ };
+  expect(() => change({}, (draft) => Object.assign(draft, { faulty }))).toThrow("members of a Set");
+  const long = { list: Object.assign([], { length: 2 ** 30 }), pattern: /a/ };
+  expect(() => change({}, (draft) => Object.assign(draft, { long }))).toThrow(RangeError);
+});

@@ -25,24 +25,23 @@ export class Transaction implements DraftOwner {
   #drafts: Map<object, Draft> | undefined;
   /** For the faces that are no proxies, their objects. */
   #leafBases: Map<object, object> | undefined;
-  #added: Set<object> | undefined;
+  /** The function's own objects that it has put into the state, with the copies that `prepare` makes. */
+  #added: Map<object, object | undefined> | undefined;
   #changed: Draft[] = [];
 
   constructor(state: object) {
     this.state = this.#faceOf(state, undefined, undefined);
   }
 
-  get added(): Set<object> {
-    return (this.#added ??= new Set());
-  }
-
   show(value: unknown, parent: Draft, key: unknown): unknown {
-    return isObject(value) ? this.#faceOf(value, parent, key) : value;
+    return this.#isOfState(value) ? this.#faceOf(value, parent, key) : value;
   }
 
-  baseOf(face: object): object | undefined {
-    const draft = draftBehind(face);
-    return draft?.owner === this ? draft.base : this.#leafBases?.get(face);
+  hold(value: unknown): unknown {
+    if (!isObject(value)) return value;
+    const base = this.#baseOf(value);
+    if (base === undefined) (this.#added ??= new Map()).set(value, undefined);
+    return base ?? value;
   }
 
   /** Ends work that has no effect, and returns a copy of its `result`. Throws if that is not plain data. */
@@ -50,7 +49,7 @@ export class Transaction implements DraftOwner {
     if (!isObject(result) || this.#findChanged().length > 0) return copyOf(result);
     // Through the proxies, the copy would make a draft of every object in it.
     this.#drafts = undefined;
-    return copyOf(result, new Map(), { originalOf: (face) => this.baseOf(face) });
+    return copyOf(result, new Map(), { originalOf: (face) => this.#baseOf(face) });
   }
 
   /** Ends the work, and copies the objects that it has added. Throws if any is not plain data. */
@@ -59,9 +58,10 @@ export class Transaction implements DraftOwner {
       const hasLength = typeof item === "string" || item instanceof Uint8Array;
       this.writtenBytes += itemBytes + (hasLength ? item.length : 0);
     };
-    const copies = new Map<object, object>();
-    const hooks = { onItem, substituteOf: (face: object) => this.baseOf(face) };
-    const adopt = (value: unknown): unknown => copyOf(value, copies, hooks);
+    const copies = this.#added ?? new Map<object, object>();
+    const hooks = { onItem, substituteOf: (face: object) => this.#baseOf(face) };
+    const adopt = (value: unknown): unknown =>
+      this.#isOfState(value) ? value : copyOf(value, copies, hooks);
     this.#changed = this.#findChanged(onItem);
     for (const draft of this.#changed) draft.prepare(adopt);
     this.#drafts = undefined;
@@ -99,6 +99,17 @@ export class Transaction implements DraftOwner {
       before?.(draft.base);
       draft.commit();
     }
+  }
+
+  /** Whether `held`, which a draft or its base has, is an object of the state. */
+  #isOfState(held: unknown): held is object {
+    return isObject(held) && this.#added?.has(held) !== true;
+  }
+
+  /** The object of the state for which `face` stands, if it does. */
+  #baseOf(face: object): object | undefined {
+    const draft = draftBehind(face);
+    return draft?.owner === this ? draft.base : this.#leafBases?.get(face);
   }
 
   #findChanged(onKey?: (key: unknown) => void): Draft[] {

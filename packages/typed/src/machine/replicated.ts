@@ -45,7 +45,8 @@ export type StateChange<Commands> =
         readonly result: ResultOf<Commands[Name]>;
         /**
          * The paths that the command has written or deleted, each as the keys through which the
-         * command reached it.
+         * command reached it. An array has a single path if the command has removed or shifted
+         * items, or has overwritten more than 65,536.
          */
         readonly paths: readonly StatePath[];
       };

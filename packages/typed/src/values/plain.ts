@@ -149,7 +149,7 @@ interface CopyHooks {
  */
 export function copyOf(
   value: unknown,
-  copies: Map<object, object> = new Map(),
+  copies: Map<object, object | undefined> = new Map(),
   hooks?: CopyHooks,
 ): unknown {
   /** The objects whose copies are still empty. */
@@ -161,7 +161,11 @@ export function copyOf(
     const original = hooks?.originalOf?.(item) ?? item;
     let copy = hooks?.substituteOf?.(item) ?? copies.get(original);
     if (copy === undefined) {
-      copy = shellOf(original, kindOf(original));
+      const kind = kindOf(original);
+      // Which of two faults is found first decides the result of a command, so no version may change that.
+      if (Array.isArray(original)) checkLength(original.length);
+      else if (isCollection(original, kind)) for (const key of original.keys()) checkKey(key);
+      copy = shellOf(original, kind);
       copies.set(original, copy);
       waiting.push(original);
     }
