@@ -150,6 +150,8 @@ export class HttpWatch implements RawWatch {
   /** Joins a stream that has asked for `rest`. */
   subscribe(cancel: () => void): Subscription {
     const subscription = { watch: this, after: undefined, hasCaughtUp: false, cancel };
+    // It may have been evicted while it was waiting for this stream.
+    this.#isPaused = false;
     this.#subscriptions = [...this.#subscriptions, subscription];
     return subscription;
   }
