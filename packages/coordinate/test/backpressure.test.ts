@@ -288,3 +288,36 @@ describe("a watch", () => {
     expect(await group.done(shared)).toEqual(times(10, () => 1000));
   });
 });
+
+longTest("locks and mirrors work while the budget of watches is exceeded", async () => {
+  const { group, store, member, fill } = await setUp(4 * mebi);
+  const open = (key: string, end: string) => group.done(member.watch({ key, end }));
+  const nextChanges = async (watch: RawWatch): Promise<void> => {
+    while ((await watch.next())?.changes.length === 0);
+  };
+  await fill(300, "1");
+  const mirror = await group.done(store.mirror("k"));
+  // Each of these readers keeps its batch, which cannot be evicted.
+  const keepers = await Promise.all(times(10, (at) => open("b", `c${at}`)));
+  const kept = Promise.all(keepers.map(nextChanges));
+  await group.done(member.write({ kind: "put", key: "big", value: new Uint8Array(200_000) }));
+  await group.done(kept);
+
+  const held = await group.done(store.lock("job"));
+  const waiting = store.lock("job");
+  await group.run(100);
+  await group.done(held.release());
+  const { signal } = await group.done(waiting);
+  await group.done(member.write({ kind: "put", key: "k0", value: "2" }));
+  await group.run(100);
+  expect([mirror.size, mirror.get("0")]).toEqual([300, 2]);
+
+  // The mirror's watch ends as this one does, so the mirror loads its keys again.
+  const refusal = nextChanges(await open("k", "l")).catch(expected);
+  await group.run(100);
+  await group.done(member.write({ kind: "delete", key: "k", end: "l" }));
+  expect((await group.done(refusal))?.message).toMatch(/^compacted: the memory for watches/);
+  await group.done(member.write({ kind: "put", key: "k1", value: "3" }));
+  await group.run(100);
+  expect([mirror.size, mirror.get("1"), signal.aborted]).toEqual([1, 3, false]);
+});

@@ -33,7 +33,9 @@ export function storeErrorOf(cause: unknown): unknown {
 
 function translate(cause: ApiError): RaftError {
   const { code, message, compactedRevision, wasRestored } = cause;
-  if (compactedRevision !== undefined) return new CompactedError(compactedRevision, wasRestored);
+  if (compactedRevision !== undefined) {
+    return new CompactedError(compactedRevision, wasRestored, message);
+  }
   const outcome = verdicts.has(code) ? "not-applied" : cause.outcome;
   if (code === "unknown_path") {
     const advice = `${message}: the node is too old for this call, so upgrade it`;

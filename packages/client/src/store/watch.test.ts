@@ -1,5 +1,6 @@
-import { noLease, type RawChange, WatchBudget } from "@quorate/store";
+import { CompactedError, noLease, type RawChange, WatchBudget } from "@quorate/store";
 import { expect, test } from "vitest";
+import { apiErrorOf } from "../api/error.ts";
 import type { WatchEvent } from "./event-reader.ts";
 import { HttpWatch } from "./watch.ts";
 
@@ -43,4 +44,28 @@ test("a watch that is evicted while it waits for a stream skips nothing", async 
   stream(watch, [...puts(2, 2), ...puts(3, 3), progress(3)]);
   const batch = await watch.next();
   expect(batch?.changes.map(({ entry }) => entry.modRevision)).toEqual([2, 2, 3, 3, 3]);
+});
+
+test("watches that end give back exactly what they have taken of the budget", async () => {
+  const { budget, open } = setUp();
+  const [read, unread, partial, refused] = [open(), open(), open(), open()];
+  stream(read, [...puts(2, 1), ...puts(3, 400)]);
+  await read.next();
+  stream(unread, [...puts(2, 1), ...puts(3, 400)]);
+  stream(partial, puts(3, 400).slice(0, 100));
+  const refusal = refused.next();
+  stream(refused, puts(4, 300));
+  await expect(refusal).rejects.toThrow("compacted: the memory for watches has no room");
+  for (const watch of [read, unread, partial]) watch.close();
+  budget.count(16 * 1024);
+  expect([budget.isExceeded, budget.unread.size]).toEqual([false, 0]);
+  budget.count(1);
+  expect(budget.isExceeded).toBe(true);
+});
+
+test("a watch that its server ends as compacted gives the server's reason", async () => {
+  const watch = setUp().open();
+  const error = new CompactedError(3, false, "memory is short");
+  watch.unsubscribe(stream(watch, []), apiErrorOf(error, "read"));
+  await expect(watch.next()).rejects.toMatchObject({ reason: error.reason, compactedRevision: 3 });
 });

@@ -1,6 +1,5 @@
 import { RaftError } from "@quorate/core";
 import {
-  CompactedError,
   type RawWatch,
   type Revision,
   type WatchBatch,
@@ -209,9 +208,8 @@ export class HttpWatch implements RawWatch {
       const isFull = this.#queue.isFull || this.#deps.budget.isExceeded;
       if (isFull && this.#queue.endsBefore(change.entry.modRevision)) return this.#pause();
       this.#partialCount += 1;
-      if (!this.#queue.add(change)) {
-        return this.stop(new CompactedError(change.entry.modRevision + 1));
-      }
+      const refusal = this.#queue.add(change);
+      if (refusal !== undefined) return this.stop(refusal);
       if (this.#isPaused) return;
     }
     if (revision < this.#received) return;

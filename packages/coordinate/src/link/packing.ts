@@ -298,7 +298,10 @@ type ErrorFields = { readonly cause?: unknown } & (
       readonly subcode: Subcode | undefined;
       readonly presentation: Presentation | undefined;
     } & Pick<RaftError, "code" | "reason" | "leader" | "outcome">)
-  | ({ readonly kind: "compacted" } & Pick<CompactedError, "compactedRevision" | "wasRestored">)
+  | ({ readonly kind: "compacted" } & Pick<
+      CompactedError,
+      "compactedRevision" | "wasRestored" | "reason"
+    >)
   | { readonly kind: "access"; readonly flaw: AccessErrorCode }
   /** `own` has the other fields with primitive values, such as the `code` of a system error. */
   | ({ readonly kind: "other"; readonly own: object } & Pick<Error, "name" | "message" | "stack">)
@@ -320,8 +323,8 @@ function fieldsOf(error: Error, causeCount = 0): ErrorFields {
 function ownFieldsOf(error: Error): ErrorFields {
   if (error instanceof AccessError) return { kind: "access", flaw: error.flaw };
   if (error instanceof CompactedError) {
-    const { compactedRevision, wasRestored } = error;
-    return { kind: "compacted", compactedRevision, wasRestored };
+    const { compactedRevision, wasRestored, reason } = error;
+    return { kind: "compacted", compactedRevision, wasRestored, reason };
   }
   if (error instanceof RaftError) {
     const { code, reason, leader, outcome } = error;
@@ -338,7 +341,7 @@ function errorOf(fields: ErrorFields): Error {
   const options = cause === undefined ? {} : { cause: isFields(cause) ? errorOf(cause) : cause };
   if (fields.kind === "access") return new AccessError(fields.flaw);
   if (fields.kind === "compacted") {
-    return new CompactedError(fields.compactedRevision, fields.wasRestored);
+    return new CompactedError(fields.compactedRevision, fields.wasRestored, fields.reason);
   }
   if (fields.kind === "raft") {
     const { code, reason, leader, outcome, subcode, presentation } = fields;

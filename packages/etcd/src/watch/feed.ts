@@ -63,7 +63,11 @@ export class Feed {
         error instanceof CompactedError
           ? {
               compactRevision: BigInt(error.compactedRevision),
-              cancelReason: error.wasRestored ? error.reason : "",
+              // For an ordinary compaction, etcd gives no reason.
+              cancelReason:
+                error.reason === new CompactedError(error.compactedRevision).reason
+                  ? ""
+                  : error.reason,
             }
           : { cancelReason: reasonOf(statusOf(error)) };
       this.close();

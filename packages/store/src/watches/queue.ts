@@ -1,3 +1,4 @@
+import { CompactedError } from "../model/compacted-error.ts";
 import type { Revision } from "../model/keys.ts";
 import type { RawChange, WatchBatch, WatchRequest } from "../model/raw-store.ts";
 import { batchBytesMax, changeBytesOf, type SharedRevision, type WatchBudget } from "./budget.ts";
@@ -71,11 +72,11 @@ export class WatchQueue {
   }
 
   /**
-   * Adds the next change, which may evict any unread queue, even this one. Returns false if the budget has no
-   * room for so large a revision. The watch must then end.
+   * Adds the next change, which may evict any unread queue, even this one. If the budget has no room for so
+   * large a revision, it returns the error with which the watch must end.
    */
-  add(change: RawChange): boolean {
-    if (this.#isClosed) return true;
+  add(change: RawChange): CompactedError | undefined {
+    if (this.#isClosed) return undefined;
     const budget = this.#budget;
     const bytes = changeBytesOf(change);
     if (this.#count === 0 || this.#last !== change.entry.modRevision) {
@@ -97,10 +98,14 @@ export class WatchQueue {
     }
     // A queue that nobody waits for stops growing instead, so a burst does not evict readers that keep going.
     const needsRoom = this.#isAwaited || this.#lastBytes >= sharedBytesMin;
-    if (!needsRoom || budget.makeRoom() || this.#count === 0) return true;
-    if (this.#lastCount <= grantedCountMax && this.#lastBytes <= batchBytesMax) return true;
+    if (!needsRoom || budget.makeRoom() || this.#count === 0) return undefined;
+    if (this.#lastCount <= grantedCountMax && this.#lastBytes <= batchBytesMax) return undefined;
     const item = this.#lastItem();
-    return item !== undefined && isShared(item) && budget.isLargest(item);
+    if (item !== undefined && isShared(item) && budget.isLargest(item)) return undefined;
+    const reason =
+      `the memory for watches has no room for the many changes of revision ${this.#last}: ` +
+      "read the current keys, and continue from their revision";
+    return new CompactedError(this.#last + 1, false, reason);
   }
 
   /** The reader is done with its last batch, and waits for the next. So the queue is not evicted. */

@@ -1,6 +1,5 @@
 import { RaftError } from "@quorate/core";
 import type { Clock, Timer } from "@quorate/runtime";
-import { CompactedError } from "../model/compacted-error.ts";
 import { endOf, type Revision } from "../model/keys.ts";
 import type { RawChange, RawWatch, WatchBatch, WatchRequest } from "../model/raw-store.ts";
 import { type Change, previousOf, type Version } from "../state/version.ts";
@@ -213,7 +212,8 @@ export class Watcher implements RawWatch, Ranged {
 
   /** Adds `change` to `queue`, or ends the watch if there is no memory for its revision. */
   #add(queue: WatchQueue, change: SharedChange): void {
-    if (!queue.add(this.#shown(change))) this.end(new CompactedError(change.after.modRevision + 1));
+    const refusal = queue.add(this.#shown(change));
+    if (refusal !== undefined) this.end(refusal);
   }
 
   /** Gives up all changes that wait. If the reader returns, it has to find them in the history. */
