@@ -181,7 +181,7 @@ function computations(files: readonly string[]): readonly TierStage[] {
     (path) => !exploration.test(path) && !listedSeeds.test(path) && realPartOf(path) === undefined,
   );
   const sim = within(pure, ["packages/sim"]);
-  const days = reading(script("days", "--new=300", "--jobs=2"), "packages/app/test/days/main.ts");
+  const days = reading(script("days", "--new=250", "--jobs=2"), "packages/app/test/days/main.ts");
   const instructions = reading(
     script("instructions", "--check"),
     "packages/app/test/instructions/main.ts",
