@@ -18,6 +18,7 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   },
   "client/src/store/watches.ts": {
     "Watches of a client": "watchCountMax",
+    "Memory for the changes of a client's watches": "budgetBytesMax",
   },
   "coordinate/src/front/update-queue.ts": {
     "Waiting calls of `update` for one key": "updateCountMax",
@@ -120,6 +121,10 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   },
   "store/src/watches/hub.ts": {
     "Watches of a member": "watchCountMax",
+    "Memory for the changes of a member's watches": "budgetBytesMax",
+  },
+  "store/src/watches/queue.ts": {
+    "Changes of a revision that a watch gets even beyond that memory": "grantedCountMax",
   },
   "typed/src/machine/result.ts": {
     "Result of a command of typed state": "resultBytesMax",
