@@ -1,0 +1,107 @@
+// The known causes of the service `slowness`.
+import { drawSlownessPlan, type SlowEpisode } from "../../src/whole/slowness/plan.ts";
+import { type KnownCause, numberIn } from "./sort.ts";
+
+/** How many new seeds the frequencies were measured with. */
+const searched = 79;
+
+/** A part of `knownCauses`. */
+export const slownessCauses: readonly KnownCause[] = [
+  {
+    service: "slowness",
+    cause:
+      "A late event loop lengthens the syncs that its process times. While a load excuses the loop of a " +
+      "leader, that leader can be reported for a slow disk, and not for its processor.",
+    seeds: [154_729_639_342],
+    frequency: { count: 0, among: searched },
+    stall: "wrongly-reported",
+    isMetBy: whileSlow(
+      ({ fault, on, ms = 300 }, what) =>
+        fault === "late-loop" &&
+        (on === "leader" || on === "each-leader") &&
+        numberIn(what, /"cause":"disk","ms":(\d+),.* which is the right member/) <= 2 * ms,
+    ),
+  },
+  {
+    service: "slowness",
+    cause:
+      "A leader that loses packets returns forwarded commands late when it hands over. If a later command " +
+      "has reached its successor by then, they fail as unavailable, so that the order is kept.",
+    seeds: [154_729_639_345],
+    frequency: { count: 0, among: searched },
+    stall: "not-serving",
+    isMetBy: whileSlow(({ fault, on, chosenBy }, what) => {
+      const handoverMs = numberIn(what, /leads \S+ after (\d+) ms$/);
+      const firstMs = numberIn(what, /\(write failed unavailable\), first .*? after (\d+) ms/);
+      return (
+        fault === "packet-loss" &&
+        (on === "leader" || chosenBy !== undefined) &&
+        firstMs >= handoverMs - 2000 &&
+        numberIn(what, /, last after (\d+) ms/) <= handoverMs
+      );
+    }),
+  },
+  {
+    service: "slowness",
+    cause:
+      "If a leader that a transfer has chosen turns slow, it hands over to the best voter, which need not be " +
+      "on the host that the placement names. The placement then moves the leadership a second time.",
+    seeds: [461_484_296_198],
+    frequency: { count: 1, among: searched },
+    stall: "leader-not-kept",
+    isMetBy: whileSlow(({ chosenBy }, what) => {
+      const [first, second, ...rest] = movesIn(what).filter(({ reason }) => reason !== "requested");
+      const victim = numberIn(what, / at \[(\d+)/);
+      return (
+        chosenBy === "transfer" &&
+        first?.isForSlowness === true &&
+        second?.reason === "placement" &&
+        second.to !== victim &&
+        rest.length === 0
+      );
+    }),
+  },
+  {
+    service: "slowness",
+    cause:
+      "The placement may return a group to a host 2 s after that host has handed it over for slowness. If no " +
+      "leader does better, that adds to the two handovers in ten minutes that the group allows itself.",
+    seeds: [461_484_296_202],
+    frequency: { count: 1, among: searched },
+    stall: "leader-not-kept",
+    isMetBy: whileSlow((_, what) => {
+      const moves = movesIn(what);
+      const own = moves.filter(({ isForSlowness }) => isForSlowness);
+      return (
+        what.startsWith("the leader changes more than 2 times") &&
+        own.every(({ ms }, place) => (own[place + 2]?.ms ?? Infinity) - ms >= 600_000) &&
+        moves.every(
+          ({ isForSlowness, reason }, place) =>
+            isForSlowness || (reason === "placement" && moves[place - 1]?.isForSlowness === true),
+        )
+      );
+    }),
+  },
+];
+
+/** Gives `test` the episode that has failed for a seed of `slowness`. */
+function whileSlow(test: (episode: SlowEpisode, what: string) => boolean): KnownCause["isMetBy"] {
+  return (seed, what) =>
+    drawSlownessPlan(seed).episodes.some(
+      (one) => what.includes(JSON.stringify(one)) && test(one, what),
+    );
+}
+
+/** The changes of the leader that a failure of `slowness` names. */
+function movesIn(
+  what: string,
+): readonly { to: number; reason: string; isForSlowness: boolean; ms: number }[] {
+  return [...what.matchAll(/n(\d+) leads \((\S+)\) after (\d+) ms/g)].map(
+    ([, to, reason = "", ms]) => ({
+      to: Number(to),
+      reason,
+      isForSlowness: /^(slow|event-loop-lag|state-machine|disk-stuck)$/.test(reason),
+      ms: Number(ms),
+    }),
+  );
+}
