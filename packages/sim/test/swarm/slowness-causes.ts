@@ -1,9 +1,13 @@
 // The known causes of the service `slowness`.
-import { drawSlownessPlan, type SlowEpisode } from "../../src/whole/slowness/plan.ts";
+import {
+  drawSlownessPlan,
+  type SlowEpisode,
+  type SlownessPlan,
+} from "../../src/whole/slowness/plan.ts";
 import { type KnownCause, numberIn } from "./sort.ts";
 
 /** How many new seeds the frequencies were measured with. */
-const searched = 79;
+const searched = 137;
 
 /** A part of `knownCauses`. */
 export const slownessCauses: readonly KnownCause[] = [
@@ -67,7 +71,7 @@ export const slownessCauses: readonly KnownCause[] = [
       "The placement may return a group to a host 2 s after that host has handed it over for slowness. If no " +
       "leader does better, that adds to the two handovers in ten minutes that the group allows itself.",
     seeds: [461_484_296_202],
-    frequency: { count: 1, among: searched },
+    frequency: { count: 2, among: searched },
     stall: "leader-not-kept",
     isMetBy: whileSlow((_, what) => {
       const moves = movesIn(what);
@@ -82,14 +86,60 @@ export const slownessCauses: readonly KnownCause[] = [
       );
     }),
   },
+  {
+    service: "slowness",
+    cause:
+      "A voter gets the leadership for its priority only if it has acknowledged all that was committed a tick " +
+      "ago. A distant voter never has while writes follow each other closely, so its priority has no effect.",
+    seeds: [625_042_713_849],
+    frequency: { count: 0, among: searched },
+    stall: "leader-not-chosen",
+    isMetBy: whileSlow(
+      ({ fault, on, chosenBy }, what, { callEveryMs }) =>
+        fault === "distance" &&
+        on === "follower" &&
+        chosenBy === "priority" &&
+        // With fewer writes, a pause of a round trip soon lets the voter catch up.
+        callEveryMs === 200 &&
+        what.startsWith("a near voter leads") &&
+        movesIn(what).length === 0,
+    ),
+  },
+  {
+    service: "slowness",
+    cause:
+      "If the leader's host has shut down, a host without a copy sends a read to any other copy. If that copy " +
+      "is far behind in applying, the read waits there for half of its timeout before it goes to the new leader.",
+    seeds: [1_031_310_761_319],
+    frequency: { count: 1, among: searched },
+    stall: "not-serving",
+    isMetBy: whileSlow(({ fault }, what, { runs }) => {
+      const late =
+        /\(read answered\), first a read at n\d+ without a replica .* success in (\d+) ms/;
+      const ms = numberIn(what, late);
+      const [move, ...rest] = movesIn(what);
+      // The host looks at a read every 250 ms, and its next write tells it who leads.
+      return (
+        runs === "hosts" &&
+        /^(replay|hung-apply|hung-disk)$/.test(fault) &&
+        ms >= 2500 &&
+        ms <= 2800 &&
+        move?.reason === "shutting-down" &&
+        rest.length === 0 &&
+        numberIn(what, /, last after (\d+) ms/) <= move.ms + 2000
+      );
+    }),
+  },
 ];
 
-/** Gives `test` the episode that has failed for a seed of `slowness`. */
-function whileSlow(test: (episode: SlowEpisode, what: string) => boolean): KnownCause["isMetBy"] {
-  return (seed, what) =>
-    drawSlownessPlan(seed).episodes.some(
-      (one) => what.includes(JSON.stringify(one)) && test(one, what),
-    );
+/** Gives `test` the episode that has failed for a seed of `slowness`, and the plan of that seed. */
+function whileSlow(
+  test: (episode: SlowEpisode, what: string, plan: SlownessPlan) => boolean,
+): KnownCause["isMetBy"] {
+  return (seed, what) => {
+    const plan = drawSlownessPlan(seed);
+    return plan.episodes.some((one) => what.includes(JSON.stringify(one)) && test(one, what, plan));
+  };
 }
 
 /** The changes of the leader that a failure of `slowness` names. */

@@ -102,7 +102,9 @@ export class SlownessChecker {
     const [first] = bad;
     if (first === undefined) return;
     const { call, node, at, ending } = first;
-    const which = `a ${call.kind} at n${node} ${this.#when(at / usPerMs)}`;
+    const hasReplica = this.#driver.testbed.replicaOn(node) !== undefined;
+    const where = `n${node}${hasReplica ? "" : " without a replica"}`;
+    const which = `a ${call.kind} at ${where} ${this.#when(at / usPerMs)}`;
     const how = `${ending.code ?? "success"} in ${msOf(first)} ms`;
     const last = this.#when((bad.at(-1) ?? first).at / usPerMs);
     const what = `${bad.length} calls fail or are late (${describeEndings(bad)})`;
