@@ -29,6 +29,22 @@ export const slownessCauses: readonly KnownCause[] = [
   {
     service: "slowness",
     cause:
+      "For its first 15 s, a late event loop counts as stalls that chance may explain. The syncs that it " +
+      "lengthens can count as more stalls, so a follower is at first reported for a slow disk.",
+    seeds: [453_423_306_171],
+    frequency: { count: 1, among: searched },
+    stall: "wrongly-reported",
+    isMetBy: whileSlow(
+      ({ fault, on, ms = 300 }, what) =>
+        fault === "late-loop" &&
+        on === "follower" &&
+        numberIn(what, /"cause":"disk","ms":(\d+),/) <= 2 * ms &&
+        numberIn(what, /after (\d+) ms, which is the right member/) <= 20_000,
+    ),
+  },
+  {
+    service: "slowness",
+    cause:
       "A leader that loses packets returns forwarded commands late when it hands over. If a later command " +
       "has reached its successor by then, they fail as unavailable, so that the order is kept.",
     seeds: [154_729_639_345],
