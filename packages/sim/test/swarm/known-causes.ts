@@ -63,6 +63,25 @@ export const knownCauses: readonly KnownCause[] = [
   {
     service: "overload",
     cause:
+      "With round trips of 300 ms, a follower opens its window so slowly that a burst on a narrow link comes to " +
+      "count as an overload. The last commands of the burst are refused, although they would finish in time.",
+    seeds: [774_326_823_923],
+    frequency: { count: 1, among: searched.overload },
+    stall: "write-not-applied",
+    isMetBy: underLoad(
+      (plan, { load, factor, at }, what) =>
+        plan.linkBytesPerSecond > 0 &&
+        plan.roundTripMs === 300 &&
+        load === "burst" &&
+        factor === 1 &&
+        at === "follower" &&
+        what.includes("(write failed busy)") &&
+        numberIn(what, /^(\d+) of/) <= numberIn(what, /^\d+ of (\d+)/) / 5,
+    ),
+  },
+  {
+    service: "overload",
+    cause:
       "Hosts use only 0.6 to 0.75 of a narrow link with round trips of 300 ms, if a follower floods it.",
     seeds: [4149, 306_974_622_453],
     frequency: { count: 1, among: searched.overload },
