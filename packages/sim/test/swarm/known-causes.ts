@@ -113,6 +113,26 @@ export const knownCauses: readonly KnownCause[] = [
   {
     service: "overload",
     cause:
+      "On a throttled disk, the first batches of a slight overload can take equally long whatever their size. " +
+      "The leader takes that for a fixed delay, and lets in more than the disk writes within the timeout.",
+    seeds: [661_094_476_566],
+    frequency: { count: 1, among: searched.overload },
+    stall: "outcomes-not-known",
+    isMetBy: underLoad((plan, { factor }, what) => {
+      const workMs = numberIn(what, /at most (\d+) ms of work in the log/);
+      const applied = numberIn(what, /unknown for (\d+) successes after 0 ms/);
+      return (
+        plan.diskBytesPerSecond > 0 &&
+        factor === 1.3 &&
+        workMs > 5000 &&
+        workMs <= 7500 &&
+        numberIn(what, /^(\d+) outcomes/) <= applied / 5
+      );
+    }),
+  },
+  {
+    service: "overload",
+    cause:
       "If each call of apply suddenly takes 300 ms, a follower takes that for the cost of its commands, and " +
       "applies two at a time until it measures again after 16 calls. Its reads time out behind that backlog.",
     seeds: [952_828_950_907, 306_974_622_511],
