@@ -11,7 +11,7 @@ import { type KnownCause, numberIn } from "./sort.ts";
 import { witnessCauses } from "./witness-causes.ts";
 
 /** How many new seeds of each service the frequencies were measured with. */
-const searched = { overload: 370, stateMachines: 594 };
+const searched = { overload: 559, stateMachines: 882 };
 
 /** The second tier runs the seeds of each cause, and fails unless they meet that cause and no other. */
 export const knownCauses: readonly KnownCause[] = [
@@ -101,7 +101,7 @@ export const knownCauses: readonly KnownCause[] = [
       "Under overload, a throttled disk gets about three batches a second. If a sync takes 100 ms, that " +
       "leaves only 0.7 of its capacity for commands.",
     seeds: [306_974_622_413],
-    frequency: { count: 3, among: searched.overload },
+    frequency: { count: 5, among: searched.overload },
     stall: "capacity-not-used",
     isMetBy: underLoad(
       (plan, _, what) =>
@@ -185,7 +185,7 @@ export const knownCauses: readonly KnownCause[] = [
       "After apply has hung on all members, they remember that long call for 45 s. If the leader's state " +
       "machine stalls in that time, no follower seems faster, so the leader stays, and writes fail.",
     seeds: [567_052_313_696, 567_052_313_716, 555_473_909_801],
-    frequency: { count: 0, among: searched.stateMachines },
+    frequency: { count: 1, among: searched.stateMachines },
     stall: "not-serving",
     isMetBy(seed, what) {
       const [first, second] = drawMachinesPlan(seed, seed % 3 === 0).episodes;

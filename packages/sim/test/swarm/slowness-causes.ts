@@ -7,7 +7,7 @@ import {
 import { type KnownCause, numberIn } from "./sort.ts";
 
 /** How many new seeds the frequencies were measured with. */
-const searched = 137;
+const searched = 245;
 
 /** A part of `knownCauses`. */
 export const slownessCauses: readonly KnownCause[] = [
@@ -17,7 +17,7 @@ export const slownessCauses: readonly KnownCause[] = [
       "A late event loop lengthens the syncs that its process times. While a load excuses the loop of a " +
       "leader, that leader can be reported for a slow disk, and not for its processor.",
     seeds: [154_729_639_342],
-    frequency: { count: 0, among: searched },
+    frequency: { count: 3, among: searched },
     stall: "wrongly-reported",
     isMetBy: whileSlow(
       ({ fault, on, ms = 300 }, what) =>
@@ -48,7 +48,7 @@ export const slownessCauses: readonly KnownCause[] = [
       "A leader that loses packets returns forwarded commands late when it hands over. If a later command " +
       "has reached its successor by then, they fail as unavailable, so that the order is kept.",
     seeds: [154_729_639_345],
-    frequency: { count: 0, among: searched },
+    frequency: { count: 2, among: searched },
     stall: "not-serving",
     isMetBy: whileSlow(({ fault, on, chosenBy }, what) => {
       const handoverMs = numberIn(what, /leads \S+ after (\d+) ms$/);
@@ -87,7 +87,7 @@ export const slownessCauses: readonly KnownCause[] = [
       "The placement may return a group to a host 2 s after that host has handed it over for slowness. If no " +
       "leader does better, that adds to the two handovers in ten minutes that the group allows itself.",
     seeds: [461_484_296_202],
-    frequency: { count: 2, among: searched },
+    frequency: { count: 3, among: searched },
     stall: "leader-not-kept",
     isMetBy: whileSlow((_, what) => {
       const moves = movesIn(what);
@@ -108,7 +108,7 @@ export const slownessCauses: readonly KnownCause[] = [
       "A voter gets the leadership for its priority only if it has acknowledged all that was committed a tick " +
       "ago. A distant voter never has while writes follow each other closely, so its priority has no effect.",
     seeds: [625_042_713_849],
-    frequency: { count: 0, among: searched },
+    frequency: { count: 1, among: searched },
     stall: "leader-not-chosen",
     isMetBy: whileSlow(
       ({ fault, on, chosenBy }, what, { callEveryMs }) =>

@@ -4,7 +4,7 @@ import { drawWitnessPlan, hasFloods, wholePlanOf } from "../../src/whole/witness
 import { type KnownCause, numberIn } from "./sort.ts";
 
 /** How many new seeds the frequencies were measured with. */
-const searched = 2075;
+const searched = 2367;
 
 /** A part of `knownCauses`. */
 export const witnessCauses: readonly KnownCause[] = [
@@ -14,7 +14,7 @@ export const witnessCauses: readonly KnownCause[] = [
       "A witness that offers less than 128 KiB sets no limit, even if it is about to drop its log. If a " +
       "member fails just then, the uncommitted commands can fill its disk.",
     seeds: [407_664_824_869, 407_664_824_878, 407_664_824_908],
-    frequency: { count: 11, among: searched },
+    frequency: { count: 13, among: searched },
     stall: "witness-full",
     isMetBy: (seed, what) =>
       hasFloods(drawWitnessPlan(seed)) && numberIn(what, /exceeded an offer of (\d+) KiB/) < 128,
@@ -59,7 +59,7 @@ export const witnessCauses: readonly KnownCause[] = [
       "While two of five voters are down, a new leader cannot let the witness skip. Writes then wait until " +
       "the whole backlog has crossed the witness's link, or for one of those voters if the backlog is compacted.",
     seeds: [65_307_016_987],
-    frequency: { count: 4, among: searched },
+    frequency: { count: 5, among: searched },
     stall: "not-serving",
     isMetBy(seed, what) {
       const { linkBytesPerSecond } = drawWitnessPlan(seed);
@@ -104,7 +104,7 @@ export const witnessCauses: readonly KnownCause[] = [
       "If a leader's disk sticks while it reads entries for a lagging witness, all later appends wait behind " +
       "that read. Nothing is then committed that the disk lacks, so the leader stays, and writes stop.",
     seeds: [747_947_831_788],
-    frequency: { count: 2, among: searched },
+    frequency: { count: 3, among: searched },
     stall: "not-serving",
     isMetBy(seed, what) {
       const plan = drawWitnessPlan(seed);
