@@ -113,6 +113,20 @@ export const knownCauses: readonly KnownCause[] = [
   {
     service: "overload",
     cause:
+      "Under overload, a leader's estimate of the fixed delay can fall to 0, so that it lets in one large command " +
+      "at a time. If a sync takes as long as writing that command, only half of a throttled disk's rate is used.",
+    seeds: [297_764_585_610],
+    frequency: { count: 1, among: searched.overload },
+    stall: "capacity-not-used",
+    isMetBy: underLoad(({ commandBytes, diskBytesPerSecond, syncMs }, _, what) => {
+      const share = numberIn(what, /([\d.]+) of the capacity/);
+      const writeMs = (1000 * commandBytes) / diskBytesPerSecond;
+      return syncMs === 100 && writeMs === syncMs && share >= 0.55 && share < 0.65;
+    }),
+  },
+  {
+    service: "overload",
+    cause:
       "On a throttled disk, the first batches of a slight overload can take equally long whatever their size. " +
       "The leader takes that for a fixed delay, and lets in more than the disk writes within the timeout.",
     seeds: [661_094_476_566],
