@@ -13,7 +13,7 @@ import {
 } from "./suspect.ts";
 
 /** How many new days the frequencies were measured with. */
-const among = 300;
+const among = 714;
 
 /** The most bytes that one burst of `phase` has. */
 function burstBytesOf(phase: Phase | undefined): number {
@@ -263,7 +263,7 @@ export const knownCauses: readonly KnownCause[] = [
       "delays more writes.",
     since: "0.8.0",
     day: "bad:740457236",
-    frequency: { count: 0, among },
+    frequency: { count: 1, among },
     explains: ofFault(
       (fault, suspect) =>
         fault.kind === "full-disk" &&

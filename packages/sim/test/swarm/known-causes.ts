@@ -180,22 +180,6 @@ export const knownCauses: readonly KnownCause[] = [
   {
     service: "state-machines",
     cause:
-      "If the move of a copy removes the leader, that leader ends its connections without answering the " +
-      "commands that are on their way to it. Their outcomes are then unknown.",
-    seeds: [906_303_625_785],
-    frequency: { count: 1, among: searched.stateMachines },
-    stall: "not-serving",
-    isMetBy(seed, what) {
-      const { onHosts } = drawMachinesPlan(seed, seed % 3 === 0);
-      const lost = /^during restore-awaits on n1\d, (\d+) of .* \(write unknown leadership_lost\)/;
-      // The ids of joiners begin at 11, and each of at most five hosts has one write under way.
-      // The placement may move the leadership once more.
-      return onHosts && numberIn(what, lost) <= 5 && /the term has grown by [12],/.test(what);
-    },
-  },
-  {
-    service: "state-machines",
-    cause:
       "After apply has hung on all members, they remember that long call for 45 s. If the leader's state " +
       "machine stalls in that time, no follower seems faster, so the leader stays, and writes fail.",
     seeds: [567_052_313_696, 567_052_313_716, 555_473_909_801],

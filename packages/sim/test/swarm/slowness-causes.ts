@@ -66,7 +66,7 @@ export const slownessCauses: readonly KnownCause[] = [
     cause:
       "If a leader that a transfer has chosen turns slow, it hands over to the best voter, which need not be " +
       "on the host that the placement names. The placement then moves the leadership a second time.",
-    seeds: [461_484_296_198],
+    seeds: [461_485_486_099],
     frequency: { count: 1, among: searched },
     stall: "leader-not-kept",
     isMetBy: whileSlow(({ chosenBy }, what) => {

@@ -13,7 +13,7 @@ export const witnessCauses: readonly KnownCause[] = [
     cause:
       "A witness that offers less than 128 KiB sets no limit, even if it is about to drop its log. If a " +
       "member fails just then, the uncommitted commands can fill its disk.",
-    seeds: [407_664_824_869, 407_664_824_878, 407_664_824_908],
+    seeds: [407_664_824_869, 407_664_824_878],
     frequency: { count: 13, among: searched },
     stall: "witness-full",
     isMetBy: (seed, what) =>
@@ -142,7 +142,7 @@ export const witnessCauses: readonly KnownCause[] = [
     cause:
       "If a voter is lost in a joint configuration while the witness is behind the leader's log, the witness " +
       "may not skip if either is new, or the voters shrink to three. Nothing is committed until that voter returns.",
-    seeds: [65_307_017_048],
+    seeds: [65_307_021_526],
     frequency: { count: 2, among: searched },
     stall: "write-not-applied",
     isMetBy: (_, what) =>
