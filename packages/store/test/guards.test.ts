@@ -440,4 +440,7 @@ test("a watch says nothing of what it filters out, and queues no more than its l
   const next = watch.next();
   stage.apply(write(put("a")), write(put("a")), write(put("a")));
   expect((await next)?.changes).toHaveLength(2);
+  // The third change was not queued, so only the history has it.
+  stage.apply(write(put("b")), write(put("b")), { kind: "compact", revision: 8 });
+  await expect(watch.next()).rejects.toMatchObject({ code: "compacted" });
 });
