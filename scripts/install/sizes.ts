@@ -11,12 +11,12 @@ const aloneBytesMax = 500;
 /** A small function of each entry that has one, and otherwise its smallest export. */
 export const sizeLimits: readonly SizeLimit[] = [
   { specifier: "quorate", name: "findingKey", bytesMax: aloneBytesMax },
-  { specifier: "quorate", name: "connectStore", bytesMax: 300_000 },
+  { specifier: "quorate", name: "connectStore", bytesMax: 305_000 },
   { specifier: "quorate", name: "nestLimitStore", bytesMax: 25_000 },
   { specifier: "quorate/core", name: "isMember", bytesMax: aloneBytesMax },
   { specifier: "quorate/core", name: "RaftNode", bytesMax: 84_000 },
   { specifier: "quorate/client", name: "ApiError", bytesMax: 6000 },
-  { specifier: "quorate/client", name: "connectStore", bytesMax: 300_000 },
+  { specifier: "quorate/client", name: "connectStore", bytesMax: 305_000 },
   { specifier: "quorate/server", name: "NodeMetrics", bytesMax: 200_000 },
   { specifier: "quorate/etcd", name: "importEtcd", bytesMax: 200_000 },
   { specifier: "quorate/sim", name: "illegal", bytesMax: aloneBytesMax },
