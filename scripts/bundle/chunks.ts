@@ -24,7 +24,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   runtime: /packages\/(runtime|forming)\/src\/index\./,
   // Apart from all that needs Node.js, since the simulator runs the store in browsers too.
   "store-front":
-    /packages\/(store\/src\/(model\/|group\/activities)|coordinate\/src\/(?!assembly|index|link|remote))/,
+    /packages\/(store\/src\/(model\/|group\/activities|watches\/(budget|queue))|coordinate\/src\/(?!assembly|index|link|remote))/,
   store: /packages\/(store|typed|coordinate)\/src\//,
   // What a server of HTTP needs of the adapters, and then what a client needs.
   "node-http": /node\/src\/(addresses\/rebinding|tls\/common-name)/,

@@ -8,7 +8,6 @@ export { deservesNotice, ranked } from "./api/finding.ts";
 export { type IdlePoint, isSamePoint, type Liveness } from "./api/liveness.ts";
 export { idOf } from "./api/member-wish.ts";
 export {
-  blockedPeerHint,
   errorOfPeer,
   namesBlockedPeer,
   namesWrongRecipient,
@@ -27,6 +26,7 @@ export { RequestTable } from "./calls/request-table.ts";
 export { noCompanion } from "./calls/companion-link.ts";
 export { backUpTo } from "./disk/backups.ts";
 export { instancesOf, type NextLoss, nextLoss, type InstanceWithRole } from "./explain/loss.ts";
+export { blockedPeerHint } from "./network/contacts.ts";
 export { spareVoters } from "./base/majority.ts";
 export { isOneGroup } from "./explain/group.ts";
 export { repairWarning } from "./explain/repair.ts";

@@ -11,10 +11,7 @@ export const noMemory = "there is no memory for this command";
 export const noKeySpace = "there is no space for another idempotency key or session";
 
 /** By these words, a replica tells a blocked process from one that has ended. */
-const blockedPeer = "the peer's process may be blocked";
-
-/** Part of the reason for a failed attempt, if the peer's system accepted the connection and nothing answered. */
-export const blockedPeerHint: string = `${blockedPeer}, or large packets may get lost on the way: check the MTU`;
+export const blockedPeer = "the peer's process may be blocked";
 
 /** What a task is said to wait for while the state machine's `pin` hangs. */
 export const pinWait = "`pin` to return";

@@ -1,7 +1,10 @@
 import { type ConfState, isMember, membersOf, type NodeId } from "@quorate/core";
 import type { PeerContact } from "../api/observations.ts";
-import { namesBlockedPeer } from "../api/peer-texts.ts";
+import { blockedPeer, namesBlockedPeer } from "../api/peer-texts.ts";
 import type { Clock } from "../api/ports.ts";
+
+/** Part of the reason for a failed attempt, if the peer's system accepted the connection and nothing answered. */
+export const blockedPeerHint: string = `${blockedPeer}, or large packets may get lost on the way: check the MTU`;
 
 /** A node that this one is, was, or tries to be connected to. */
 interface Contact {
