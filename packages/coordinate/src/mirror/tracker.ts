@@ -1,5 +1,12 @@
 import { hasCode, ignoreError } from "@quorate/core";
-import { type CallOptions, type Context, currentContext, Scope, WaitQueue } from "@quorate/runtime";
+import {
+  type CallOptions,
+  type Context,
+  currentContext,
+  defaultCallTimeoutMs,
+  Scope,
+  WaitQueue,
+} from "@quorate/runtime";
 import type { KeyRange, Revision, WatchBatch } from "@quorate/store";
 import type { Connection, OpenMirror } from "../front/connection.ts";
 import type { Aborter } from "../front/platform.ts";
@@ -136,7 +143,7 @@ export class Tracker implements OpenMirror {
       // Another store has taken the place of this one, and counts its revisions anew.
       if (page.revision < revision || (page.revision === revision && !isSame)) return false;
       if (isSame && contents.revision === revision) this.#commit(new Map(), page.revision);
-      scope ??= Scope.ofCall(platform.clock, options);
+      scope ??= Scope.ofCall(platform.clock, options, defaultCallTimeoutMs);
       const hasMoved = (): boolean => contents.revision > revision || contents.revision >= target;
       await this.#until(scope, () => hasMoved() || !this.#follower.isWatching);
       if (!hasMoved()) return false;

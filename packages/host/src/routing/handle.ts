@@ -209,7 +209,7 @@ export class Handle implements Replica<unknown, unknown> {
     const { proposalCountMax = 65_536, proposalBytesMax = 64 * mebi } = limits;
     const { raft: { commandBytesMax = 4 * mebi } = {} } = limits;
     if (this.#end !== undefined) throw this.#refusal();
-    const scope = Scope.ofCall(clock, options, limits.callTimeoutMs);
+    const scope = Scope.ofCall(clock, options, limits.callTimeoutMs ?? defaultCallTimeoutMs);
     const { ifTerm } = options;
     const refusal = ifTerm === undefined ? undefined : checkTerm(this.status(), ifTerm);
     if (refusal !== undefined) throw refusal;

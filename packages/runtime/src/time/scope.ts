@@ -2,7 +2,7 @@ import { isTransient, RaftError } from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { AbortSignalLike, CallOptions } from "../api/replica.ts";
 import { listen, whenAborted } from "../options/abort-signal.ts";
-import { checkCallOptions, defaultCallTimeoutMs } from "../options/call.ts";
+import { checkCallOptions } from "../options/call.ts";
 import { type Backoff, backoffMs } from "./backoff.ts";
 import { Roster } from "./roster.ts";
 import { retrying, type Routine, routinely } from "./routine.ts";
@@ -93,12 +93,7 @@ export class Scope {
    * signal has already aborted, and `closed` if the owner has.
    * @internal
    */
-  static ofCall(
-    clock: Clock,
-    options: CallOptions,
-    defaultMs: number = defaultCallTimeoutMs,
-    owner?: ScopeOwner,
-  ): Scope {
+  static ofCall(clock: Clock, options: CallOptions, defaultMs: number, owner?: ScopeOwner): Scope {
     const refusal = checkCallOptions(options);
     if (refusal !== undefined) throw refusal;
     const scope = new Scope(clock, options.signal, options.timeoutMs ?? defaultMs, owner);

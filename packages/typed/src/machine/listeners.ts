@@ -109,7 +109,10 @@ async function listenOnCopies(
   };
   look();
   try {
-    await Scope.ofCall(platform.clock, { timeoutMs }).wait(`the copy of ${local.name} here`, begun);
+    await Scope.ofCall(platform.clock, { timeoutMs }, timeoutMs).wait(
+      `the copy of ${local.name} here`,
+      begun,
+    );
     return end;
   } catch (error) {
     end();

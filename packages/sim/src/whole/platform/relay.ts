@@ -1,5 +1,11 @@
 import { asError, hasCode, RaftError } from "@quorate/core";
-import { allEnded, type CallOptions, Scope, whenAborted } from "@quorate/runtime";
+import {
+  allEnded,
+  type CallOptions,
+  defaultCallTimeoutMs,
+  Scope,
+  whenAborted,
+} from "@quorate/runtime";
 import type {
   Operation,
   RawPage,
@@ -178,7 +184,7 @@ export class Relay implements RawStore {
     if (own !== undefined && (this.#world.answerMs === 0 || isExiting)) {
       return make(own.raw, options, own);
     }
-    const deadline = Scope.ofCall(loops.application.clock, options ?? {});
+    const deadline = Scope.ofCall(loops.application.clock, options ?? {}, defaultCallTimeoutMs);
     let outcome: "not-applied" | "unknown" = "not-applied";
     const wait = <Step>(step: Promise<Step>): Promise<Step> =>
       deadline.wait("an answer", this.#whileOpen(step)).catch((error: unknown) => {
