@@ -23,7 +23,8 @@ export type MemberOrNew = NodeId | NewMember;
 
 /**
  * A desired change to the members of a group. A wish describes the result, and it is not an error
- * if that result already holds. So a wish can be repeated when its outcome is unknown.
+ * if that result already holds. So a wish can be repeated when its outcome is unknown. The exception is
+ * a finished `replace` of a learner, which fails with `invalid_change` and changes nothing.
  */
 export type MemberWish =
   /**
