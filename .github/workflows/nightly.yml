@@ -19,7 +19,8 @@ jobs:
       - name: Allow the user namespaces that tests need
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: npm ci
-      - run: npm run test:all -- --no-skip
+      # The checks of real platforms need root.
+      - run: sudo --preserve-env env "PATH=$PATH" npm run test:all -- --no-skip
       - uses: actions/upload-artifact@v4
         if: always()
         with:

@@ -15,9 +15,12 @@ export interface Npm {
 /** It fetches no git URL, and runs no dependency's install script, unless a project allows that. */
 export const newestNpm: Npm = { major: 12, version: "12.2.3", runtime: newestLts };
 
+/** Node.js 20 and 22 come with this major version. */
+export const npm10: Npm = { major: 10, version: "10.9.11", runtime: ownRuntime };
+
 /** A release of each major version for which the manual's commands are written. */
 export const npms: readonly Npm[] = [
-  { major: 10, version: "10.9.11", runtime: ownRuntime },
+  npm10,
   { major: 11, version: "11.19.1", runtime: ownRuntime },
   newestNpm,
 ];
@@ -53,13 +56,17 @@ export async function commandToGet(manager: string): Promise<string> {
 }
 
 /** Resolves with a folder that has `node`, `npm` and `npx`. */
-async function programsOf({ version, runtime }: Npm): Promise<string> {
-  const modules = await installed(`npm-${version}`, async (folder) => {
+async function programsOf(npm: Npm): Promise<string> {
+  return join(await modulesOf(npm), ".bin");
+}
+
+/** Resolves with a `node_modules` that has this npm. */
+export function modulesOf({ version, runtime }: Npm): Promise<string> {
+  return installed(`npm-${version}`, async (folder) => {
     const kept = await modulesWith(`npm@${version}`, folder);
     symlinkSync(await runtime.program(), join(kept, ".bin/node"));
     return kept;
   });
-  return join(modules, ".bin");
 }
 
 async function modulesWith(specifier: string, folder: string): Promise<string> {

@@ -50,11 +50,14 @@ export const newestLts: Runtime = node("26.15.1");
 /** The newest version of each runtime that is supported. */
 export const newestRuntimes: readonly Runtime[] = [newestLts, deno, bun];
 
+/** The shipped Dockerfiles name this major version. */
+export const node22: Runtime = node("22.24.0");
+
 /** The benchmarks measure on this version, unless they are started on one that is as new. */
 export const node24: Runtime = node("24.24.0");
 
 /** The oldest release of Node.js that is supported, and the even majors after it. */
-export const olderRuntimes: readonly Runtime[] = [node("20.19.0"), node("22.24.0"), node24];
+export const olderRuntimes: readonly Runtime[] = [node("20.19.0"), node22, node24];
 
 /** Variables with which no runtime calls its makers. */
 export const offline: Readonly<Record<string, string>> = {

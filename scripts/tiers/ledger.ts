@@ -28,7 +28,7 @@ export class Ledger {
 
   /** Whether the repository records a pass of `stage` that another run would only repeat. */
   maySkip(stage: TierStage): boolean {
-    if (stage.isDeterministic !== true) return false;
+    if (stage.isSkippable !== true) return false;
     const hasFailed = (this.results.get(stage.name)?.failures.length ?? 0) > 0;
     return !hasFailed && this.#passes.has(stage.name, this.#fingerprints.of(stage));
   }
@@ -38,7 +38,7 @@ export class Ledger {
     const isDisturbed = this.#fingerprints.isDisturbed(stage);
     const fingerprint = isDisturbed ? undefined : this.#fingerprints.of(stage);
     this.results.set(stage.name, { ...result, fingerprint });
-    if (stage.isDeterministic !== true || fingerprint === undefined) return;
+    if (stage.isSkippable !== true || fingerprint === undefined) return;
     if (result.failures.length === 0) this.#passes.set(stage.name, fingerprint);
     else if (this.#passes.has(stage.name, fingerprint)) this.#passes.set(stage.name, undefined);
   }

@@ -2,14 +2,14 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseJson, textsOf } from "../json.ts";
 
-// While the recorded fingerprint of a deterministic stage matches, every clone skips that stage, says so,
+// While the recorded fingerprint of a skippable stage matches, every clone skips that stage, says so,
 // and counts none of its tests. `--only` and `--no-skip` run it all the same. A fingerprint does not cover
 // the system's tools, such as Spin and gcc, so the nightly workflow and `npm run release` skip nothing.
 
 /** The file in which the repository keeps its record of passes. Only a run writes it. */
 export const passesPath = "scripts/tiers/passes.json";
 
-/** The fingerprints with which the deterministic stages have last passed. */
+/** The fingerprints with which the skippable stages have last passed. */
 export class Passes {
   readonly #path: string;
 

@@ -25,10 +25,11 @@ export interface TierStage {
   /** Whether the stage takes files from git, so that the last commit is one of its inputs. */
   readonly usesLastCommit?: true;
   /**
-   * Whether equal inputs always give the same result, so that the stage may be skipped. That is never so if a
-   * stage draws seeds, as fast-check does, or runs Quorate in real processes.
+   * Whether the stage is skipped while its inputs are those of its last pass. That suits a stage whose result
+   * follows from its inputs, and one that tries fixed steps on a real platform. It never suits a stage that
+   * searches for rare faults, with new seeds or with the timing of real processes.
    */
-  readonly isDeterministic?: true;
+  readonly isSkippable?: true;
 }
 
 /** `.ci/run` runs the first tier, and `npm run test:all` the second. */
@@ -71,6 +72,7 @@ export function tiersOf(paths: readonly string[]): Tiers {
       build,
       ...realTests(files),
       ...platformStages(),
+      ...realPlatforms(),
       ...campaigns(),
       ...computations(files),
     ],
@@ -135,7 +137,7 @@ function platformStages(): readonly TierStage[] {
         "compose",
         "systemd",
       ]),
-      isDeterministic: true,
+      isSkippable: true,
     },
     stage("runtimes", "waits", 30, onPlatforms(runtimes)),
     stage("next", "waits", 30, onPlatforms(/^next-/)),
@@ -146,6 +148,10 @@ function platformStages(): readonly TierStage[] {
       usesLastCommit: true,
     },
   ];
+}
+
+function realPlatforms(): readonly TierStage[] {
+  return [stage("confinement", "beside", 10, onRealPlatform("confinement"), ["real-platforms"])];
 }
 
 /** The clock ends each of these, or a run in them that hangs, so none of them has the low priority. */
@@ -190,10 +196,10 @@ function computations(files: readonly string[]): readonly TierStage[] {
   const computes = (name: string, work: Work, needs?: readonly Tool[]): TierStage =>
     stage(name, "computes", computingMinutes, work, needs);
   return [
-    { ...computes("models", script("model"), ["spin", "gcc"]), isDeterministic: true },
-    { ...computes("exploration", long(matching(files, exploration))), isDeterministic: true },
+    { ...computes("models", script("model"), ["spin", "gcc"]), isSkippable: true },
+    { ...computes("exploration", long(matching(files, exploration))), isSkippable: true },
     computes("mixed", conformance("mixed"), ["go"]),
-    { ...computes("instructions", onProduct(instructions), ["valgrind"]), isDeterministic: true },
+    { ...computes("instructions", onProduct(instructions), ["valgrind"]), isSkippable: true },
     computes("site", onAnyFile(script("docs"))),
     computes("listed-seeds", long(matching(files, listedSeeds))),
     computes("long-sim", long(sim)),
@@ -246,6 +252,11 @@ function onPlatforms(pattern: RegExp): Work {
   const names = platforms.map(({ name }) => name);
   const work = script("platforms", "--only", ...matching(names, pattern));
   return onProduct(reading(work, "scripts/platforms"));
+}
+
+/** The check in a folder of scripts/real-platforms. */
+function onRealPlatform(name: string): Work {
+  return reading(script(`real-platforms/${name}/main`), `scripts/real-platforms/${name}/inside.ts`);
 }
 
 function conformance(name: string): Work {

@@ -125,7 +125,7 @@ longTest("a pass is not kept if an input was written during the run", async () =
   const repository = await Repository.create();
   const touch = `touch -t 200101010000 "${repository.pathOf("scripts/a.ts")}"`;
   const stages = [
-    shell("a", touch, { reads: ["scripts/a.ts"], isDeterministic: true }),
+    shell("a", touch, { reads: ["scripts/a.ts"], isSkippable: true }),
     shell("b", "true", { reads: ["scripts/b.ts"] }),
   ];
   await repository.run(stages);
@@ -135,14 +135,14 @@ longTest("a pass is not kept if an input was written during the run", async () =
 longTest("without git, no pass is kept", async () => {
   const repository = await Repository.create();
   rmSync(repository.pathOf(".git"), { recursive: true });
-  const stages = [shell("a", "true", { isDeterministic: true })];
+  const stages = [shell("a", "true", { isSkippable: true })];
   await repository.run(stages);
   expect(await repository.repeated(stages)).toEqual(["a"]);
 });
 
-test("a fresh clone skips a deterministic stage until its inputs change, and does not count it", async () => {
+test("a fresh clone skips a skippable stage until its inputs change, and does not count it", async () => {
   const repository = await Repository.create();
-  const a = shell("a", "echo 5 passed, 0 failed", { isDeterministic: true });
+  const a = shell("a", "echo 5 passed, 0 failed", { isSkippable: true });
   const stages = [a, shell("b", "true")];
   await repository.run(stages);
   repository.cloneAnew();
@@ -153,10 +153,10 @@ test("a fresh clone skips a deterministic stage until its inputs change, and doe
   expect(await repository.run(stages)).toEqual({ passed: 6, failures: [] });
 });
 
-longTest("a failure of a deterministic stage removes its pass from the record", async () => {
+longTest("a failure of a skippable stage removes its pass from the record", async () => {
   const repository = await Repository.create();
   const line = `test ! -e "${repository.pathOf("broken.log")}"`;
-  const stages = [shell("a", line, { isDeterministic: true })];
+  const stages = [shell("a", line, { isSkippable: true })];
   await repository.run(stages);
   repository.write({ "broken.log": "" });
   await repository.run(stages, { skips: false });

@@ -3,6 +3,7 @@ import { outputOf, run } from "../child.ts";
 import { condaProgram, installed, redis } from "../processes/installed.ts";
 import { minio } from "../processes/minio.ts";
 import { prometheusFolder } from "../processes/prometheus.ts";
+import { demandRoot } from "../real-platforms/namespaces.ts";
 
 // MinIO, Redis, Prometheus, Go, Docker's clients and two Python libraries go into node_modules/.cache.
 // `MINIO_BIN`, `REDIS_BIN` and `PROMETHEUS_DIR` can name your own copies. The other tools are installed on
@@ -11,6 +12,7 @@ import { prometheusFolder } from "../processes/prometheus.ts";
 /** What a stage may need besides Node.js. */
 export type Tool =
   | "namespaces"
+  | "real-platforms"
   | "minio"
   | "redis"
   | "prometheus"
@@ -49,6 +51,13 @@ const installers: Readonly<Record<Tool, (env: Variables) => Promise<unknown>>> =
     });
     env["PYTHONPATH"] = place;
     addToPath(join(place, "bin"), env);
+  },
+  // The checks unpack the programs of their platforms by themselves.
+  async "real-platforms"(env) {
+    demandRoot();
+    await installers.namespaces(env);
+    await fromSystem("nft --version", ["nftables"]);
+    await fromSystem("openssl version", ["openssl"]);
   },
   async namespaces() {
     if (process.platform !== "linux") return;

@@ -1,0 +1,110 @@
+import { createHash } from "node:crypto";
+import {
+  chmodSync,
+  chownSync,
+  cpSync,
+  createReadStream,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { outputOf } from "../child.ts";
+import { modulesOf, npm10 } from "../install/npm.ts";
+import { node22 } from "../platforms/runtimes.ts";
+import { debianProgram } from "./programs.ts";
+
+// The checks use no registry of images. They write archives, which `docker load` and `ctr images import` read.
+
+/** An image, with one layer for each folder. Its files keep their owners and modes. */
+export interface Image {
+  readonly names: readonly string[];
+  readonly layers: readonly string[];
+  /** How a container starts, in the words of the OCI's specification. */
+  readonly config: {
+    readonly Env?: readonly string[];
+    readonly Entrypoint?: readonly string[];
+    readonly Cmd?: readonly string[];
+    readonly WorkingDir?: string;
+  };
+}
+
+/** Writes the archive of an image to the file at `path`. */
+export async function writeImage(path: string, { names, layers, config }: Image): Promise<void> {
+  const folder = mkdtempSync(`${path}-`);
+  try {
+    const files = layers.map((_, index) => `${index}.tar`);
+    const digests: string[] = [];
+    for (const [index, layer] of layers.entries()) {
+      const file = join(folder, `${index}.tar`);
+      await outputOf("tar", ["--create", "--numeric-owner", "--file", file, "."], {
+        folder: layer,
+      });
+      const digest = createHash("sha256");
+      await pipeline(createReadStream(file), digest);
+      digests.push(`sha256:${digest.digest("hex")}`);
+    }
+    const architecture = process.arch === "x64" ? "amd64" : process.arch;
+    const rootfs = { type: "layers", diff_ids: digests };
+    const descriptions = {
+      "config.json": { architecture, os: "linux", config, rootfs },
+      "manifest.json": [{ Config: "config.json", RepoTags: names, Layers: files }],
+    };
+    for (const [name, json] of Object.entries(descriptions)) {
+      writeFileSync(join(folder, name), JSON.stringify(json));
+    }
+    const members = [...Object.keys(descriptions), ...files];
+    await outputOf("tar", ["--create", "--file", path, ...members], { folder });
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/**
+ * Fills the new folder `layer`, and resolves with a stand-in for `node:22-slim`. Like that image, it has
+ * Node.js 22 and npm 10 in `/usr/local`, dash as `sh`, and the user `node` with the id 1000. Its C library is
+ * this machine's, its other commands are those of BusyBox, and it has no entry point.
+ */
+export async function baseImage(layer: string): Promise<Image> {
+  const at = (path: string): string => join(layer, path);
+  const home = "home/node";
+  for (const folder of ["bin", "etc", home, "root", "tmp", "usr/bin", "usr/local/bin"]) {
+    mkdirSync(at(folder), { recursive: true });
+  }
+  chmodSync(at("tmp"), 0o1777);
+  chmodSync(at("root"), 0o700);
+  chownSync(at(home), 1000, 1000);
+  const users = `root:x:0:0::/root:/bin/sh\nnode:x:1000:1000::/${home}:/bin/sh\n`;
+  writeFileSync(at("etc/passwd"), users);
+  writeFileSync(at("etc/group"), "root:x:0:\nnode:x:1000:\n");
+  writeFileSync(at("etc/nsswitch.conf"), "hosts: files dns\n");
+
+  await addProgram(layer, await node22.program(), "usr/local/bin/node");
+  await addProgram(layer, await debianProgram("dash", "dash"), "bin/sh");
+  const busybox = await debianProgram("busybox-static", "busybox");
+  cpSync(busybox, at("bin/busybox"));
+  for (const name of (await outputOf(busybox, ["--list"])).trim().split("\n")) {
+    if (!existsSync(at(`bin/${name}`))) symlinkSync("busybox", at(`bin/${name}`));
+  }
+  symlinkSync("/bin/busybox", at("usr/bin/env"));
+
+  const npm = join(await modulesOf(npm10), "npm");
+  cpSync(npm, at("usr/local/lib/node_modules/npm"), { recursive: true, verbatimSymlinks: true });
+  for (const name of ["npm", "npx"]) {
+    symlinkSync(`../lib/node_modules/npm/bin/${name}-cli.js`, at(`usr/local/bin/${name}`));
+  }
+  const config = { Env: ["PATH=/usr/local/bin:/usr/bin:/bin"], Cmd: ["node"] };
+  return { names: ["node:22-slim"], layers: [layer], config };
+}
+
+/** Copies `program` to `path` in a layer, and the shared libraries that it loads to their own paths. */
+export async function addProgram(layer: string, program: string, path: string): Promise<void> {
+  cpSync(program, join(layer, path), { dereference: true });
+  for (const library of (await outputOf("ldd", [program])).match(/\/\S+/g) ?? []) {
+    cpSync(library, join(layer, library), { dereference: true });
+  }
+}
