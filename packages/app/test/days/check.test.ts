@@ -5,6 +5,7 @@ import { Draw } from "../../../sim/src/engine/draw.ts";
 import { checkDay, harmOf } from "./check.ts";
 import type { Day } from "./day.ts";
 import { dayOf } from "./keys.ts";
+import { madeUpTally } from "./made-up-tally.ts";
 import { sumYardsticks } from "./releases.ts";
 import { replayOf } from "./replays.ts";
 import { type Checked, conclude } from "./run.ts";
@@ -21,20 +22,7 @@ const release = at(sumYardsticks, 0);
 
 /** A play in which the calls of each phase take `ms`, and `failedCount` of them fail. */
 function playOf({ phases }: Day, ms: number, failedCount = 0): Summary {
-  const ordinals = Array.from({ length: load.count }, (_, ordinal) => ordinal);
-  const tally = {
-    exemptCount: 0,
-    failures: failedCount === 0 ? {} : { busy: failedCount },
-    served: ordinals.slice(failedCount),
-    failed: ordinals.slice(0, failedCount),
-    meanMs: ms,
-    longestMs: ms,
-    firstMs: ms,
-    outageMs: ms,
-    hasMetStall: false,
-    hasMetHandover: false,
-  };
-  const tallies = phases.map(() => [tally]);
+  const tallies = phases.map(() => [madeUpTally(load.count, ms, failedCount)]);
   return { wrongResults: [], ownAlarms: [], overloadWarnings: [], tallies };
 }
 
@@ -190,7 +178,7 @@ test("a known cause is counted, and fails a run only if it has become more frequ
 
 const report = { code: "disk_slow", seconds: 9 } as const;
 const recovery = { catchUpMs: 100, hasRested: true, report };
-const sound = at(at(playOf(day, 200).tallies, 0), 0);
+const sound = madeUpTally(load.count, 200);
 
 test.for<readonly [string, Partial<Summary>, Partial<Tally>?]>([
   ["time of reads", {}, { meanMs: 220 }],

@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import type { Call } from "./callers.ts";
 import type { Day, Load } from "./day.ts";
 import { isFlawless, judge } from "./judge.ts";
+import { madeUpTally } from "./made-up-tally.ts";
 import type { Course } from "./play.ts";
 import { summaryOf } from "./summary.ts";
-import type { Tally } from "./tally.ts";
 
 const steady: Load = {
   kind: "steady",
@@ -57,18 +57,7 @@ function namesOf(
   };
   const phases = [{ fromMs: 10_000, toMs: 30_000, loads: [calls] }];
   const calm = { incidents: [], stalls: [], stops: [], unrests: [], elections: [], sightings: [] };
-  const released: Tally = {
-    exemptCount: 10 - servedCount,
-    served: Array.from({ length: servedCount }, (_, ordinal) => ordinal),
-    failed: [],
-    failures: {},
-    meanMs: ms,
-    longestMs: ms,
-    firstMs: ms,
-    outageMs: ms,
-    hasMetStall: false,
-    hasMetHandover: false,
-  };
+  const released = { ...madeUpTally(servedCount, ms), exemptCount: 10 - servedCount };
   const ours = summaryOf(day, { phases, calls, unserved: [], unapplied: [], ...calm, ...rest });
   const theirs = { wrongResults: [], ownAlarms: [], overloadWarnings: [], tallies: [[released]] };
   const alarms = judge(day, ours, theirs);
