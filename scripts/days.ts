@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { hash } from "node:crypto";
-import { mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { bundleSource } from "./bundle-source.ts";
@@ -28,5 +28,4 @@ const { status } = spawnSync(process.execPath, [...v8Flags, file, ...process.arg
   stdio: "inherit",
   env: { ...process.env, DAYS_CACHE: cache },
 });
-rmSync(file);
 process.exitCode = status ?? 1;

@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
@@ -68,11 +68,7 @@ async function compare(load: string): Promise<void> {
   }
 }
 
-try {
-  for (const load of positionals.length > 0 ? positionals : Object.keys(record)) {
-    await (values.check || values.write ? compare(load) : show(load));
-  }
-  if (values.write) writeFileSync(recordPath, `${JSON.stringify(record, undefined, 2)}\n`);
-} finally {
-  for (const file of [program, source]) rmSync(file);
+for (const load of positionals.length > 0 ? positionals : Object.keys(record)) {
+  await (values.check || values.write ? compare(load) : show(load));
 }
+if (values.write) writeFileSync(recordPath, `${JSON.stringify(record, undefined, 2)}\n`);

@@ -1,5 +1,4 @@
 import { spawnSync } from "node:child_process";
-import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { bundleSource } from "./bundle-source.ts";
 import { root } from "./tree.ts";
@@ -11,5 +10,4 @@ const { status } = spawnSync(process.execPath, [file, ...process.argv.slice(2)],
   cwd: root,
   stdio: "inherit",
 });
-rmSync(file);
 process.exitCode = status ?? 1;

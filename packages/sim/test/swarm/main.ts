@@ -24,6 +24,8 @@ function main(): boolean {
   return passes;
 }
 
+// Ctrl-C also reaches the campaign, which then ends early. The seeds that it has run are still judged.
+process.on("SIGINT", () => {});
 try {
   process.exitCode = main() ? 0 : 1;
 } catch (error) {
