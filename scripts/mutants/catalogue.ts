@@ -54,6 +54,7 @@ import { streamMutants } from "./stream-mutants.ts";
 import { transferMutants } from "./transfer-mutants.ts";
 import { versionMutants } from "./version-mutants.ts";
 import { voteMutants } from "./vote-mutants.ts";
+import { witnessChangeMutants } from "./witness/changes.ts";
 import { witnessLogMutants } from "./witness/log.ts";
 import { witnessRoleMutants } from "./witness/role.ts";
 import { witnessSkippingMutants } from "./witness/skipping.ts";
@@ -81,6 +82,7 @@ export const catalogue: readonly Mutant[] = [
   ...witnessLogMutants,
   ...witnessRoleMutants,
   ...witnessSkippingMutants,
+  ...witnessChangeMutants,
   ...readMutants,
   ...followerReadMutants,
   ...writeMutants,

@@ -167,7 +167,8 @@ describe("a witness and snapshots", () => {
     const fresh = await startWitness(cluster, 4, joining);
     await cluster.done(leader.replica.members.add({ id: 4, address: "", as: "learner" }));
     await cluster.run(1000);
-    // The old voters commit the change together with the commands after it, at one acknowledgement.
+    // A leader of 0.9.0 appends commands after a joint change, and the old voters commit all at one acknowledgement.
+    Object.defineProperty(leader.rooms.witnesses.keeper, "holdsCommands", { value: false });
     const { lastIndex } = leader.raft;
     const cutOff = new Set([other.id, witness.id, fresh.id]);
     cluster.links.loses = ({ to }) => leader.raft.lastIndex > lastIndex && cutOff.has(to);

@@ -24,6 +24,12 @@ export const small: typeof group = {
   tests: ["packages/runtime/test/small-witness.test.ts"],
 };
 
+/** A test of failovers and changes of the voters beside a witness that lags must find the mutant. */
+export const changes: typeof group = {
+  level: "unit",
+  tests: ["packages/runtime/test/witness-changes.test.ts"],
+};
+
 /** A test of who leads must find the mutant. */
 export const leading: typeof group = {
   level: "unit",

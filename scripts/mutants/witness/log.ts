@@ -153,52 +153,13 @@ export const witnessLogMutants: readonly Mutant[] = [
     why: "A new witness votes beside a voter that lags, and neither has the latest writes.",
   },
   {
-    id: "M19-change-ignores-snapshot",
-    ...keeper,
-    property: "DUR",
-    patches: [
-      {
-        file: `${runtime}/witness/keeper.ts`,
-        find: "skippableIndex, snapshot?.index ?? none)",
-        replace: "skippableIndex)",
-      },
-    ],
-    why: "A change forgets what a new witness has skipped.",
-  },
-  {
-    id: "M19-change-ignores-dropped",
-    ...keeper,
-    property: "DUR",
-    patches: [
-      {
-        file: `${runtime}/witness/keeper.ts`,
-        find: "this.#view.startIndex, this.#toldIndex,",
-        replace: "this.#view.startIndex,",
-      },
-    ],
-    why: "A new voter lacks what the witness has dropped.",
-  },
-  {
-    id: "M19-change-ignores-earlier-terms",
-    ...keeper,
-    property: "DUR",
-    patches: [
-      {
-        file: `${runtime}/witness/keeper.ts`,
-        find: "Math.max(this.#view.startIndex, this.#toldIndex,",
-        replace: "Math.max(this.#toldIndex,",
-      },
-    ],
-    why: "A new voter lacks what an earlier leader has let the witness drop.",
-  },
-  {
     id: "M19-skips-in-joint",
     ...group,
     property: "DUR",
     patches: [
       {
         file: `${runtime}/snapshots/sender.ts`,
-        find: "witnesses.keeper?.allowSkip(peer, one.snapshot.index) === true",
+        find: "witnesses.keeper?.maySkip(peer, one.snapshot.index) === true",
         replace: "true",
       },
     ],
@@ -224,8 +185,8 @@ export const witnessLogMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/keeper.ts`,
-        find: "encodeDroppable(this.#toldIndex)",
-        replace: "encodeDroppable(none)",
+        find: "droppableIndex: toldIndex",
+        replace: "droppableIndex: none",
       },
     ],
     why: "The log of the witness grows although all voters are up.",

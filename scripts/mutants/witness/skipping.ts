@@ -17,32 +17,6 @@ export const witnessSkippingMutants: readonly Mutant[] = [
     why: "The witness drops what some majority has on no voter with state.",
   },
   {
-    id: "M19-change-ignores-skipped",
-    ...keeper,
-    property: "DUR",
-    patches: [
-      {
-        file: `${runtime}/witness/keeper.ts`,
-        find: "this.#toldIndex, this.#skippedIndex)",
-        replace: "this.#toldIndex)",
-      },
-    ],
-    why: "A new voter lacks what the witness has skipped.",
-  },
-  {
-    id: "M19-change-ignores-next-skip",
-    ...keeper,
-    property: "DUR",
-    patches: [
-      {
-        file: `${runtime}/witness/keeper.ts`,
-        find: "goneIndex, skippableIndex,",
-        replace: "goneIndex,",
-      },
-    ],
-    why: "Between two changes, the witness skips what only the voters before the first one have.",
-  },
-  {
     id: "M20-lagging-witness-never-skips",
     ...small,
     property: "LIVE",
@@ -62,7 +36,7 @@ export const witnessSkippingMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/feed.ts`,
-        find: "(isNewPeriod || this.isUrgent)",
+        find: "(isNewPeriod || isSoonNeeded)",
         replace: "isNewPeriod",
       },
     ],
@@ -88,7 +62,7 @@ export const witnessSkippingMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/feed.ts`,
-        find: "if (!this.isOverOffer()) return false;",
+        find: "if (!this.#isOverOffer()) return false;",
         replace: "if (this.id > none) return false;",
       },
     ],
@@ -166,8 +140,8 @@ export const witnessSkippingMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/group-view.ts`,
-        find: "!this.mayMissChange() ||",
-        replace: "true ||",
+        find: "this.mayMissChange() ? awaited",
+        replace: "false ? awaited",
       },
     ],
     why: "A new leader lets the witness skip what the new voter of its predecessor's change lacks.",
@@ -210,31 +184,5 @@ export const witnessSkippingMutants: readonly Mutant[] = [
       },
     ],
     why: "A witness that cannot skip is sent more than it has offered to take.",
-  },
-  {
-    id: "M20-new-witness-beyond-offer",
-    ...keeper,
-    property: "LIVE",
-    patches: [
-      {
-        file: `${runtime}/witness/keeper.ts`,
-        find: "if (feed.isOverOffer()) {",
-        replace: "if (id === none) {",
-      },
-    ],
-    why: "A new witness gets its vote although it has no room for what it may be unable to skip.",
-  },
-  {
-    id: "M20-joint-ignores-offer",
-    ...keeper,
-    property: "LIVE",
-    patches: [
-      {
-        file: `${runtime}/witness/keeper.ts`,
-        find: "feed.isJoining = view.isJoining(feed.id);",
-        replace: "feed.isJoining = false;",
-      },
-    ],
-    why: "In a joint change, the leader appends more than the new witness can take.",
   },
 ];

@@ -5,8 +5,8 @@ import { until } from "../../../node/test/until.ts";
 import { Writers } from "./witness-writers.ts";
 import { WitnessedGroup } from "./witnessed-group.ts";
 
-async function underLoad(): Promise<{ group: WitnessedGroup; writers: Writers }> {
-  const group = await WitnessedGroup.prepare();
+async function underLoad(size = 3): Promise<{ group: WitnessedGroup; writers: Writers }> {
+  const group = await WitnessedGroup.prepare({ size });
   await group.startAll();
   const writers = new Writers(group);
   await writers.progress();
@@ -67,6 +67,18 @@ test.for(["paused", "down"] as const)(
     await writers.check();
   },
 );
+
+test("five voters lose the site of their leader after an import that the witness has missed", async () => {
+  const { group, writers } = await underLoad(5);
+  await group.processOf(5).kill();
+  await writers.outgrowSnapshot(await group.leader());
+  const site = (await group.leader()) <= 2 ? [1, 2] : [3, 4];
+  await Promise.all(site.map((id) => group.wipe(id)));
+  await group.start(5);
+  await writers.check();
+  for (const id of site) await group.replace(id);
+  await writers.check();
+});
 
 test("a group admits a witness only after its member of 0.7.0 has been upgraded", async () => {
   const group = await WitnessedGroup.prepare({ joinsLater: true });

@@ -44,11 +44,15 @@ export class WitnessedGroup {
     this.#keepsNothing = keepsNothing;
   }
 
-  /** Returns a group that has not started. Its first members are 1 and 2, and 3 is a witness. */
-  static async prepare({ keepsNothing = false, joinsLater = false } = {}): Promise<WitnessedGroup> {
+  /** Returns a group that has not started. The last of its first `size` members is a witness. */
+  static async prepare({
+    size = 3,
+    keepsNothing = false,
+    joinsLater = false,
+  } = {}): Promise<WitnessedGroup> {
     const group = new WitnessedGroup(keepsNothing);
-    for (const [offset, address] of (await freeAddresses(3)).entries()) {
-      const isWitness = offset === 2;
+    for (const [offset, address] of (await freeAddresses(size)).entries()) {
+      const isWitness = offset === size - 1;
       group.#places.set(offset + 1, { address, isWitness, joins: isWitness && joinsLater });
     }
     return group;
@@ -100,12 +104,16 @@ export class WitnessedGroup {
     this.#running.set(id, child);
   }
 
-  /** Starts the first three nodes, and waits until each is recorded with its log. */
+  /** Starts the first members, and waits until each is recorded with its log. */
   async startAll(library?: string): Promise<void> {
-    await Promise.all([1, 2, 3].map((id) => this.start(id, library)));
+    const ids = [...this.#places.keys()];
+    await Promise.all(ids.map((id) => this.start(id, library)));
     await until("all members are known", async () => {
       const { members } = await this.call(1, "members");
-      return members.length === 3 && members.every(({ incarnation }) => incarnation !== undefined);
+      return (
+        members.length === ids.length &&
+        members.every(({ incarnation }) => incarnation !== undefined)
+      );
     });
   }
 

@@ -77,6 +77,7 @@ const rules: { readonly [Code in FindingCode]?: Rule } = {
   not_a_voter: noLeader,
   election_under_way: noLeader,
   leader_silent: noLeader,
+  witness_cannot_skip: noLeader,
   commit_stalled: noLeader,
   not_a_member: { ...noLeader, afterCount: 30 },
   // These findings appear only once their task has failed for a while.

@@ -54,6 +54,7 @@ export const findingCodes = [
   "deposed_leader",
   "leader_silent",
   // Why an entry is not committed, or not applied.
+  "witness_cannot_skip",
   "commit_stalled",
   "apply_stalled",
   "apply_slow",

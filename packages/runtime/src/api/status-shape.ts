@@ -232,6 +232,7 @@ const witnessTrouble = objectOf<WitnessTrouble>({
   behind: optional(
     objectOf({ cause: oneOf("rate", "room"), forMs: figure, roomBytes: optional(figure) }),
   ),
+  blockedSkip: optional(objectOf({ awaited: ids, isCompacted: flag, forMs: figure })),
   growth: optional(
     objectOf({
       lacking: ids,

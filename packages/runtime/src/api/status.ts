@@ -114,6 +114,15 @@ export interface WitnessTrouble {
         readonly roomBytes: number | undefined;
       }
     | undefined;
+  /** Present while commits wait for it, but it may not skip the entries that it lacks until `awaited` hold them. */
+  readonly blockedSkip?:
+    | {
+        readonly awaited: readonly NodeId[];
+        /** Whether the leader's log no longer has those entries. Otherwise the witness is sent them meanwhile. */
+        readonly isCompacted: boolean;
+        readonly forMs: number;
+      }
+    | undefined;
   /** Present while its log grows, because the voters `lacking` do not follow. */
   readonly growth?:
     | {

@@ -117,6 +117,7 @@ function isExplained(
     return codes.includes("disk_stuck") || codes.includes("thread_pool_full");
   }
   if (peer === undefined) return beginsWithCode(reason, "disk_full") && codes.includes("disk_full");
+  if (peer === status.witnessTrouble?.id && codes.includes("witness_cannot_skip")) return true;
   // A busy receiver is restoring an earlier snapshot, and says so itself if that takes too long.
   return beginsWithCode(reason, "busy") || contactOf(status, peer)?.connected !== true;
 }

@@ -38,6 +38,10 @@ function peer(status: ReplicaStatus, contact: PeerContact): readonly Finding[] {
   const { id, electionTimeoutMs, role } = status;
   const { id: other, connected, forMs, heardAgoMs, stalledMs } = contact;
   const peers = [other];
+  // One finding names both a witness that may not skip and the nodes that it awaits, which nobody can replace then.
+  const { id: witness, blockedSkip } = status.witnessTrouble ?? {};
+  const isBlocked = blockedSkip !== undefined && blockedSkip.forMs > electionTimeoutMs;
+  if (isBlocked && (other === witness || blockedSkip.awaited.includes(other))) return [];
   if (!connected) {
     if (forMs <= electionTimeoutMs) return [];
     if (heardAgoMs !== undefined && heardAgoMs <= electionTimeoutMs) {

@@ -61,6 +61,7 @@ const findings: readonly (readonly [Section, ...FindingCode[]])[] = [
     "instance_silent",
     "snapshot_under_way",
     "witness_log_grows",
+    "witness_cannot_skip",
   ],
   [
     "a-witness-does-not-fit-its-group",

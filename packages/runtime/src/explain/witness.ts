@@ -1,5 +1,6 @@
+import { isJoint, type NodeId } from "@quorate/core";
 import type { Finding } from "../api/finding.ts";
-import type { ReplicaStatus } from "../api/status.ts";
+import type { ReplicaStatus, WitnessTrouble } from "../api/status.ts";
 import { counted, mebibytes, nodes, span } from "./words.ts";
 
 /** A restart of a voter takes less than this many milliseconds, and needs no finding. */
@@ -9,9 +10,11 @@ const graceMs = 30_000;
 const recentMs = 5000;
 
 /** What the leader knows to be wrong with the witness of its group. */
-export function explainWitness({ id: leader, witnessTrouble }: ReplicaStatus): readonly Finding[] {
+export function explainWitness(status: ReplicaStatus): readonly Finding[] {
+  const { id: leader, witnessTrouble } = status;
   if (witnessTrouble === undefined) return [];
-  const { id, refusal, growth } = witnessTrouble;
+  const { id, refusal, growth, blockedSkip } = witnessTrouble;
+  if (blockedSkip !== undefined) return cannotSkip(status, id, blockedSkip);
   if (refusal !== undefined) {
     const message = `Node ${leader} gives no entries to node ${id}: ${refusal}.`;
     const remedy = `Remove the cause, or remove node ${id} from the group.`;
@@ -34,6 +37,34 @@ export function explainWitness({ id: leader, witnessTrouble }: ReplicaStatus): r
       message: kept + outlook,
       remedy: `Bring ${nodes(lacking)} back, or replace or remove what is lost for good.`,
       peers: [id],
+    },
+  ];
+}
+
+function cannotSkip(
+  { id: leader, confState, electionTimeoutMs }: ReplicaStatus,
+  witness: NodeId,
+  { awaited, isCompacted, forMs }: NonNullable<WitnessTrouble["blockedSkip"]>,
+): readonly Finding[] {
+  if (forMs <= electionTimeoutMs) return [];
+  const why = isJoint(confState)
+    ? "a change of the voters is unfinished"
+    : `node ${leader} cannot rule out an unfinished change of the voters by an earlier leader`;
+  const outlook = isCompacted
+    ? `Node ${leader} no longer has those entries in its log, so nothing is committed meanwhile.`
+    : "Meanwhile the witness is sent those entries, and writes wait until it has them.";
+  const otherwise = isCompacted
+    ? "If that is impossible, use quorate recover, since no change of members can be committed."
+    : "Otherwise wait, and make sure that the disk of the witness has room.";
+  return [
+    {
+      code: "witness_cannot_skip",
+      severity: "error",
+      message:
+        `Node ${leader} needs node ${witness}, the witness, which is far behind. For ${span(forMs)} it has ` +
+        `waited for ${nodes(awaited)} to confirm the entries that the witness would skip, since ${why}. ${outlook}`,
+      remedy: `Start ${nodes(awaited)} with the old data directory, or bring back a majority of the voters without the witness. ${otherwise}`,
+      peers: awaited,
     },
   ];
 }

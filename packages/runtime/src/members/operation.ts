@@ -87,7 +87,7 @@ export class MemberOperation implements CallBody {
   #firstLook: CatchUpLook | undefined;
   /** The wait for the state machines of the learners that are catching up. */
   #restoreWait: RestoreWait | undefined;
-  /** Why the core postponed the next change. */
+  /** Why the next step was postponed. */
   #postponement: RaftError | undefined;
 
   /** `reply` is called once, unless `end` is called first. */
@@ -171,6 +171,11 @@ export class MemberOperation implements CallBody {
     this.#waiting = { kind: "over" };
     if (why === "deadline" && waiting.kind === "catching-up") {
       return this.#catchUpFailed(waiting.catchUp, this.#look(), "time ran out");
+    }
+    const obstacle = why === "deadline" && waiting.kind === "turn" ? this.#postponement : undefined;
+    if (this.#proposedCount > 0 && obstacle !== undefined) {
+      const reason = `time ran out between two steps of the change: ${obstacle.reason}`;
+      return new RaftError("deadline_exceeded", reason, { cause: obstacle });
     }
     if (this.#proposedCount > 0 || why === "stopped") return undefined;
     if (why === "aborted") return abortedUntouched("aborted before the change could begin", cause);
@@ -296,7 +301,7 @@ export class MemberOperation implements CallBody {
     this.#plan(this.#rooms.members.informed());
   }
 
-  /** Whether every entry is still on enough machines after `step`, although a witness may lack it. */
+  /** Whether every entry is on enough machines after `step`, although a witness may lack it. May pause commands. */
   #keepsEntries({ confState: { voters } }: PlannedStep): boolean {
     const before = this.#rooms.node.confState.voters;
     if (voters.length === before.length && voters.every((id) => before.includes(id))) return true;
@@ -400,6 +405,8 @@ export class MemberOperation implements CallBody {
       return;
     }
     this.#proposedCount += 1;
+    this.#postponement = undefined;
+    this.#rooms.witnesses.keeper?.onChangeProposed();
     this.#waiting = { kind: "applied", index };
     this.#rooms.loop.wake();
   }

@@ -310,7 +310,7 @@ export class SnapshotSender {
     const { node, store, members, witnesses, options } = this.#rooms;
     const applied = { snapshot: node.snapshotPoint(), members: members.encodedTable() };
     const allowed = [applied, store.newest].find(
-      (one) => one !== undefined && witnesses.keeper?.allowSkip(peer, one.snapshot.index) === true,
+      (one) => one !== undefined && witnesses.keeper?.maySkip(peer, one.snapshot.index) === true,
     );
     if (allowed !== undefined) return statelessSource(allowed, options.random);
     const reason = "the witness must wait until the new voters have the entries that it would skip";

@@ -20,8 +20,8 @@ export class WitnessFeed {
   isNeeded = false;
   /** Whether it is needed, or entries have gone uncommitted for so long that it may be. */
   isUrgent = false;
-  /** Whether a joint change gives it its vote. The next leader may then be unable to let it skip. */
-  isJoining = false;
+  /** Whether commands wait for a change of the voters, which may wait for this witness. */
+  isAwaited = false;
   /** Whether it is so short of room that it sets no limit to the members. */
   lacksRoom = false;
   readonly #rooms: RoomsWith<"snapshots">;
@@ -30,6 +30,8 @@ export class WitnessFeed {
   #skip: { readonly index: LogIndex; ticks: Ticks } | undefined;
   /** Since when it has been behind, in how many periods, and how many have passed since the last of them. */
   #lag: { since: number; cause: "rate" | "room"; count: number; calmCount: number } | undefined;
+  /** Since when it has been urgent, and due for a skip that it may not make. */
+  #blockedSince: number | undefined;
 
   constructor(rooms: RoomsWith<"snapshots">, view: GroupView, id: NodeId) {
     this.#rooms = rooms;
@@ -45,6 +47,16 @@ export class WitnessFeed {
     return { cause: lag.cause, forMs, roomBytes: this.offer?.bytes };
   }
 
+  /** Present while commits wait for this witness, and the witness for members that must first get its entries. */
+  get blockedSkip(): WitnessTrouble["blockedSkip"] {
+    if (this.#blockedSince === undefined) return undefined;
+    const { node, clock } = this.#rooms;
+    const awaited = this.#view.awaitedForSkip(this.id, node.appliedIndex);
+    if (awaited.length === 0) return undefined;
+    const isCompacted = this.#view.reachOf(this.id) < node.firstIndex - 1;
+    return { awaited, isCompacted, forMs: clock.now() - this.#blockedSince };
+  }
+
   /** The witness has answered, or its connection was lost. */
   onOffer(offer: Offer | undefined): void {
     this.offer = offer;
@@ -54,20 +66,21 @@ export class WitnessFeed {
   /** Whether an append with entries must not be sent now. To the core, it is then lost. */
   withholdsEntries(): boolean {
     if (this.#isSkipping()) return true;
-    if (!this.isOverOffer()) return false;
+    if (!this.#isOverOffer()) return false;
     // Whatever is not committed has room, since the leader appends no more than that.
     const { commitIndex } = this.#rooms.node;
     return !this.isUrgent || this.#wouldSkip(commitIndex);
   }
 
   /**
-   * Lets the witness skip if that is due. A sound one has `dueIndex`. Unless it is urgent, it skips at most
-   * once in a period. Returns whether its offer has become outdated.
+   * Lets the witness skip if that is due. A sound one has `dueIndex`. Unless it is urgent or awaited, it
+   * skips at most once in a period. Returns whether its offer has become outdated.
    */
   onTicks(count: Ticks, dueIndex: LogIndex, isNewPeriod: boolean): boolean {
     const view = this.#view;
     const reach = view.reachOf(this.id);
     if (isNewPeriod) this.#noteLag(reach < dueIndex);
+    this.#noteBlocked(reach);
     if (this.#skip !== undefined && !this.#rooms.snapshots.sender.isSending(this.id)) {
       this.#skip.ticks += count;
     }
@@ -76,9 +89,10 @@ export class WitnessFeed {
     this.#skip = undefined;
     // The offer from before a skip says nothing about the next one.
     if (hasSkipped && !this.isUrgent) return true;
-    const isFar = this.isUrgent && view.appliedBytesAfter(reach) > smallBytes;
-    const isDue = reach < dueIndex || isFar || this.isOverOffer();
-    if (isDue && (isNewPeriod || this.isUrgent) && view.isHeard(this.id)) this.#beginSkip();
+    const isSoonNeeded = this.isUrgent || this.isAwaited;
+    const isFar = isSoonNeeded && view.appliedBytesAfter(reach) > smallBytes;
+    const isDue = reach < dueIndex || isFar || this.#isOverOffer();
+    if (isDue && (isNewPeriod || isSoonNeeded) && view.isHeard(this.id)) this.#beginSkip();
     return hasSkipped || (this.offer?.matchIndex === none && this.#matchIndex() > none);
   }
 
@@ -107,17 +121,30 @@ export class WitnessFeed {
   }
 
   /** Whether the entries that it lacks may exceed its room. */
-  isOverOffer(): boolean {
+  #isOverOffer(): boolean {
     const view = this.#view;
     if (this.offer !== undefined) return view.volume() > this.offer.volumeMax;
     return view.appliedBytesAfter(view.reachOf(this.id)) > smallBytes;
+  }
+
+  #noteBlocked(reach: LogIndex): void {
+    const { node, clock } = this.#rooms;
+    const view = this.#view;
+    const isFar = (): boolean =>
+      reach < node.firstIndex - 1 || view.appliedBytesAfter(reach) > smallBytes;
+    const isBlocked =
+      this.isUrgent &&
+      view.isHeard(this.id) &&
+      isFar() &&
+      !view.maySkip(this.id, node.appliedIndex);
+    this.#blockedSince = isBlocked ? (this.#blockedSince ?? clock.now()) : undefined;
   }
 
   #noteLag(isLate: boolean): void {
     const { offer } = this;
     const isShort =
       offer !== undefined &&
-      (this.lacksRoom || aheadBytesOf(offer) < smallBytes || this.isOverOffer());
+      (this.lacksRoom || aheadBytesOf(offer) < smallBytes || this.#isOverOffer());
     const lag = this.#lag;
     if (!this.#view.isHeard(this.id) || this.isNeeded) this.#lag = undefined;
     else if (isShort || isLate) {

@@ -9,11 +9,12 @@ import {
 } from "@quorate/core";
 import type { RoomsWith } from "../base/rooms.ts";
 import { entryOverheadBytes } from "./offers.ts";
+import type { PausingTerms } from "./pausing-terms.ts";
 import {
+  awaitedInJoint,
+  awaitedUnderAnyChange,
   droppableIndex,
   type Holdings,
-  mayLackInJoint,
-  mayLackUnderAnyChange,
   needsWitness,
 } from "./rules.ts";
 
@@ -22,12 +23,14 @@ type UsedRooms = RoomsWith<"network" | "state" | "snapshots" | "calls" | "member
 /** What a leader can tell of its group at this moment, in the terms of the rules for witnesses. */
 export class GroupView {
   readonly isWitness = (id: NodeId): boolean => this.#rooms.members.isWitness(id);
-  /** An entry of this term. Whatever an earlier leader has let a witness drop or skip comes before it. */
+  /** An entry of this term, usually the first. This leader pauses for every change that comes after it. */
   readonly startIndex: LogIndex;
   readonly #rooms: UsedRooms;
+  readonly #pausingTerms: PausingTerms;
 
-  constructor(rooms: UsedRooms) {
+  constructor(rooms: UsedRooms, pausingTerms: PausingTerms) {
     this.#rooms = rooms;
+    this.#pausingTerms = pausingTerms;
     this.startIndex = rooms.node.lastIndex;
   }
 
@@ -65,26 +68,41 @@ export class GroupView {
   }
 
   /**
-   * Whether the witness `id` may be sent a snapshot that ends at the committed `index`. It keeps its log if it
-   * has that entry. Otherwise a majority has committed the entry without it. But that was a majority of the
-   * old voters, if the configuration is joint.
+   * The members that must get the applied entry at `index` before the witness `id` may be sent a snapshot that ends
+   * there. The witness keeps its log if it has that entry. Otherwise a majority has committed the entry without it,
+   * so only a change of the voters can leave too few that hold it.
    */
-  maySkip(id: NodeId, index: LogIndex): boolean {
+  awaitedForSkip(id: NodeId, index: LogIndex): NodeId[] {
     const holdings = this.holdings();
-    return this.#configurations().every((each) =>
-      isJoint(each)
-        ? !each.voters.includes(id) || mayLackInJoint(each, id, index, holdings)
-        : !this.mayMissChange() || mayLackUnderAnyChange(each, id, index, holdings),
-    );
+    const { confState } = this.#rooms.node;
+    const inJoint = (joint: ConfState): NodeId[] => awaitedInJoint(joint, id, index, holdings);
+    if (this.#haveLaterChangesWaited()) return isJoint(confState) ? inJoint(confState) : [];
+    const awaited = this.#configurations().flatMap((each) => {
+      if (isJoint(each)) return inJoint(each);
+      return this.mayMissChange() ? awaitedUnderAnyChange(each, id, index, holdings) : [];
+    });
+    return [...new Set(awaited)];
   }
 
-  /** Whether a joint change, applied or proposed, gives the witness `id` its vote. */
-  isJoining(id: NodeId): boolean {
-    const { confState } = this.#rooms.node;
-    if (!isJoint(confState) && confState.voters.includes(id)) return false;
-    return this.#configurations().some(
-      (each) => isJoint(each) && each.voters.includes(id) && !each.votersOutgoing.includes(id),
-    );
+  /** Whether the witness `id` may be sent a snapshot that ends at the applied entry at `index`. */
+  maySkip(id: NodeId, index: LogIndex): boolean {
+    return this.awaitedForSkip(id, index).length === 0;
+  }
+
+  /**
+   * Whether every change after the last applied entry, also one that this log lacks, was proposed only once its
+   * voters held that entry. A change of a later term has waited for the start of that term, in any release.
+   */
+  #haveLaterChangesWaited(): boolean {
+    const { node } = this.#rooms;
+    const isRestoring = node.appliedIndex < node.firstIndex - 1;
+    return !isRestoring && this.#pausingTerms.covers(node.snapshotPoint());
+  }
+
+  /** Whether the log has a joint change after which a witness votes, but not yet the entry that ends it. */
+  awaitsEndOfJoint(): boolean {
+    const last = this.#configurations().at(-1);
+    return last?.autoLeave === true && last.voters.some(this.isWitness);
   }
 
   holdings(): Holdings {

@@ -1,5 +1,6 @@
 // The keeper of node 1 alone, over a core whose fields the tests set. Nodes from 8 on are witnesses.
 import {
+  type ConfState,
   confStateOf,
   encodeConfChange,
   type Entry,
@@ -17,7 +18,8 @@ import { PeerRequests } from "../calls/peer-requests.ts";
 import { ManualClock, SeededRandom } from "../testing.ts";
 import { Deadlines } from "../time/deadlines.ts";
 import { WitnessKeeper } from "./keeper.ts";
-import { decodeDroppable, encodeRoom } from "./messages.ts";
+import { decodeQuestion, encodeRoom } from "./messages.ts";
+import { PausingTerms } from "./pausing-terms.ts";
 
 const electionTimeoutTicks = 10;
 
@@ -31,9 +33,9 @@ function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {})
     lastIndex: 10,
     commitIndex: 100,
     appliedIndex: 100,
+    appliedTerm: 2,
+    snapshotPoint: () => ({ term: node.appliedTerm, index: node.appliedIndex }),
     confState: confStateOf(voters),
-    confIndex: 1,
-    snapshot: undefined as { index: LogIndex } | undefined,
     unapplied: [] as Entry[],
     entries: () => node.unapplied,
     status: () => ({
@@ -56,6 +58,7 @@ function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {})
     Boolean(calls.set(to, decodeCall(decodeFrame(chunks).payload)));
   const random = new SeededRandom(1);
   const requests = new PeerRequests({ clock, random, network: { send } }, deadlines);
+  const pausingTerms = new PausingTerms();
   const keeper = new WitnessKeeper(
     fakeRooms({
       node: node as unknown as CoreView,
@@ -73,12 +76,23 @@ function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {})
       state: { backlog: { bytes: 0 } },
       calls: { proposals: { appendedBytes: 0, retry() {} } },
     }),
+    pausingTerms,
   );
   node.lastIndex = 100;
   return {
     node,
     keeper,
     silent,
+    pausingTerms,
+    /** Appends a change that results in `confState`. */
+    append(confState: ConfState): void {
+      const data = encodeConfChange(leaveJoint, confState);
+      node.unapplied.push(newEntry({ term: 2, index: ++node.lastIndex }, "conf-change", data));
+    },
+    /** Makes this a leader that has applied only entry 9, of term 1, and has committed nothing since. */
+    makeNew(): void {
+      Object.assign(node, { commitIndex: 9, appliedIndex: 9, appliedTerm: 1 });
+    },
     isAsked: (id: NodeId) => calls.has(id),
     answer(id: NodeId, roomBytes?: number): void {
       const asked = calls.get(id)?.requestId ?? 0;
@@ -87,7 +101,7 @@ function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {})
     /** Lets `count` rounds pass, and returns how far node 9 was last allowed to drop. */
     toldAfter(count: number): LogIndex {
       for (let round = 0; round < count; round++) keeper.onTicks(electionTimeoutTicks);
-      return decodeDroppable(calls.get(9)?.payload ?? new Uint8Array(0));
+      return decodeQuestion(calls.get(9)?.payload ?? new Uint8Array(0)).droppableIndex;
     },
   };
 }
@@ -112,9 +126,8 @@ describe("a witness may drop", () => {
   });
 
   test("nothing that a voter lacks which is only proposed", () => {
-    const { node, toldAfter } = kept([1, 2, 9], { 3: 40 });
-    const data = encodeConfChange(leaveJoint, confStateOf([1, 3, 9]));
-    node.unapplied = [newEntry({ term: 2, index: 101 }, "conf-change", data)];
+    const { append, toldAfter } = kept([1, 2, 9], { 3: 40 });
+    append(confStateOf([1, 3, 9]));
     expect(toldAfter(3)).toBe(40);
   });
 
@@ -127,71 +140,183 @@ describe("a witness may drop", () => {
   });
 });
 
-describe("a voter that is to vote beside a witness must have", () => {
-  test("the start of the leader's term", () => {
-    const { keeper } = kept([1, 2, 9], { 3: 9, 4: 10 });
-    expect(keeper.checkVoters([1, 3, 9])?.code).toBe("unavailable");
-    expect(keeper.checkVoters([1, 4, 9])).toBeUndefined();
-  });
+/** The joint configuration on the way from the voters `from` to the voters `to`. */
+function joint(from: readonly NodeId[], to: readonly NodeId[]): ConfState {
+  return { ...confStateOf(to), votersOutgoing: from, autoLeave: true };
+}
 
-  test("what the witness was allowed to drop", () => {
-    const { keeper, toldAfter } = kept([1, 2, 9], { 2: 40, 3: 39, 4: 40 });
-    expect(toldAfter(2)).toBe(40);
-    expect(keeper.checkVoters([1, 3, 9])?.code).toBe("unavailable");
-    expect(keeper.checkVoters([1, 4, 9])).toBeUndefined();
-  });
+describe("a change after which a witness votes", () => {
+  /** Nodes 8 and 9 have offered `roomBytes`, and everything up to entry 50 is two periods old. */
+  function changing(matched: Record<NodeId, LogIndex>, roomBytes = 1_000_000) {
+    const group = kept([1, 2, 9], matched);
+    const { node, keeper, answer, toldAfter } = group;
+    node.confState = { ...node.confState, learners: [3, 8] };
+    node.commitIndex = 50;
+    toldAfter(2);
+    node.commitIndex = 90;
+    for (const id of [2, 3]) answer(id);
+    for (const id of [8, 9]) answer(id, roomBytes);
+    /** Asks for `voters` in each of `count` ticks. A `w` stands for a tick in which commands have waited. */
+    const askFor = (voters: readonly NodeId[], count: number): string => {
+      let ticks = "";
+      while (ticks.length < count && keeper.checkVoters(voters) !== undefined) {
+        ticks += keeper.holdsCommands ? "w" : ".";
+        keeper.onTicks(1);
+      }
+      return ticks;
+    };
+    return { ...group, askFor };
+  }
 
-  test("what the witness has skipped", () => {
-    const { keeper } = kept([1, 2, 9], { 3: 69, 4: 70 });
-    expect(keeper.allowSkip(9, 70)).toBe(true);
-    expect(keeper.checkVoters([1, 3, 9])?.code).toBe("unavailable");
-    expect(keeper.checkVoters([1, 4, 9])).toBeUndefined();
-  });
-
-  test("what a lagging witness may yet skip, as of the first check under these voters", () => {
-    const matched = { 3: 99, 9: 20 };
-    const { node, keeper } = kept([1, 2, 9], matched);
-    expect(keeper.checkVoters([1, 3, 9])?.code).toBe("unavailable");
-    [matched[3], node.commitIndex] = [100, 200];
+  test("waits until the new voters hold the whole log, and not only what is committed", () => {
+    const matched = { 3: 99 };
+    const { keeper, append } = changing(matched);
+    expect(keeper.checkVoters([1, 3, 9])?.reason).toBe(
+      "commands wait until node 3 has the whole log",
+    );
+    expect(keeper.holdsCommands).toBe(true);
+    matched[3] = 100;
     expect(keeper.checkVoters([1, 3, 9])).toBeUndefined();
-    node.confIndex = 150;
-    expect(keeper.checkVoters([1, 3, 9])?.code).toBe("unavailable");
+    append(confStateOf([1, 3, 9]));
+    keeper.onChangeProposed();
+    expect(keeper.holdsCommands).toBe(false);
   });
 
-  test("what the leader's snapshot covers, unless every majority has it anyway", () => {
-    const { node, keeper } = kept([1, 2, 3, 4, 9], { 2: 49 });
-    node.snapshot = { index: 50 };
+  test("does not wait for a voter without which every majority has the log", () => {
+    const { keeper } = changing({ 2: 0 });
     expect(keeper.checkVoters([1, 2, 8])?.code).toBe("unavailable");
     expect(keeper.checkVoters([1, 2, 3, 4, 8])).toBeUndefined();
   });
+
+  test("lets commands pass for an election timeout after each one in vain", () => {
+    const { askFor } = changing({ 3: 99 });
+    expect(askFor([1, 3, 9], 40)).toBe("wwwwwwwwww..........wwwwwwwwww..........");
+  });
+
+  test("gives way to another change only after a pause in vain", () => {
+    const { keeper, askFor } = changing({ 3: 99 });
+    expect(keeper.checkVoters([1, 3, 9])?.code).toBe("leader_not_ready");
+    askFor([1, 3, 9], 10);
+    expect(keeper.checkVoters([1, 3, 9])?.code).toBe("unavailable");
+  });
+
+  test("releases commands once it is given up, and a new one cannot hold them at once", () => {
+    const { keeper, askFor } = changing({ 3: 99 });
+    askFor([1, 3, 9], 2);
+    keeper.onTicks(1);
+    expect(askFor([1, 3, 9], 12)).toBe("..........ww");
+  });
+
+  test.for([
+    { obstacle: "a voter is far behind", voters: [1, 3, 9], matched: { 3: 49 } },
+    { obstacle: "a voter is silent", voters: [1, 3, 9], matched: { 3: 99 }, silentId: 3 },
+    { obstacle: "a new witness is silent", voters: [1, 2, 8], matched: { 8: 99 }, silentId: 8 },
+    { obstacle: "a new witness has no room", voters: [1, 2, 8], matched: { 8: 99 }, roomBytes: 0 },
+  ])("holds no command if $obstacle", ({ voters, matched, silentId = 0, roomBytes }) => {
+    const { silent, askFor } = changing(matched, roomBytes);
+    silent.add(silentId);
+    expect(askFor(voters, 5)).toBe(".....");
+  });
+
+  test("waits for a new witness for as long as that lacks an entry", () => {
+    expect(changing({ 8: 99 }).askFor([1, 2, 8], 25)).toBe("wwwwwwwwww..........wwwww");
+  });
+
+  test("waits for a witness that votes already for less than an election timeout", () => {
+    expect(changing({ 9: 20 }).askFor([1, 3, 9], 25)).toBe("wwwwwwwww");
+  });
+
+  test("passes in the last tick of its pause also if the ticks come late", () => {
+    const { keeper } = changing({ 9: 20 });
+    expect(keeper.checkVoters([1, 3, 9])).toBeDefined();
+    keeper.onTicks(3 * electionTimeoutTicks);
+    expect([keeper.holdsCommands, keeper.checkVoters([1, 3, 9])]).toEqual([true, undefined]);
+  });
+
+  test("does not wait for a witness that votes already, and is silent or has no room", () => {
+    const { silent, askFor } = changing({ 9: 20 });
+    silent.add(9);
+    expect([askFor([1, 3, 9], 5), changing({ 9: 20 }, 0).askFor([1, 3, 9], 5)]).toEqual(["", ""]);
+  });
+
+  test.for(["its own", "inherited"])(
+    "holds commands until the log has its end, if it is joint and %s",
+    (origin) => {
+      const { keeper, append } = kept([1, 2, 9]);
+      if (origin === "its own") expect(keeper.holdsCommands).toBe(false);
+      append(joint([1, 2, 9], [1, 3, 9]));
+      if (origin === "its own") keeper.onChangeProposed();
+      expect(keeper.holdsCommands).toBe(true);
+      append(confStateOf([1, 3, 9]));
+      expect(keeper.holdsCommands).toBe(false);
+    },
+  );
 });
 
-test("a witness is not sent a snapshot that a joint configuration, even a proposed one, cannot bear", () => {
-  const { node, keeper } = kept([1, 2, 9], { 2: 40 });
-  expect(keeper.allowSkip(8, 41)).toBe(true);
-  const joint = { ...confStateOf([1, 2, 8]), votersOutgoing: [1, 2, 9] };
-  const data = encodeConfChange(leaveJoint, joint);
-  node.unapplied = [newEntry({ term: 2, index: 101 }, "conf-change", data)];
-  expect([keeper.allowSkip(8, 40), keeper.allowSkip(8, 41)]).toEqual([true, false]);
+test("a joint change that leaves no witness holds no command", () => {
+  const { keeper, append } = kept([1, 2, 9]);
+  append(joint([1, 2, 9], [1, 2, 3]));
+  expect([keeper.checkVoters([1, 2, 3]), keeper.holdsCommands]).toEqual([undefined, false]);
 });
 
-test.for([
-  { voters: [1, 2, 9], learners: [], lagging: 2, maySkip: true },
-  { voters: [1, 2, 3, 9], learners: [], lagging: 2, maySkip: true },
-  { voters: [1, 2, 9], learners: [4], lagging: 2, maySkip: true },
-  { voters: [1, 2, 9], learners: [4], lagging: 4, maySkip: false },
-  { voters: [1, 2, 3, 4, 9], learners: [], lagging: 2, maySkip: false },
-])(
-  "a new leader allows for a joint change that its log lacks: $voters and $learners, without $lagging",
-  ({ voters, learners, lagging, maySkip }) => {
-    const { node, keeper } = kept(voters, { [lagging]: 0 });
-    node.confState = { ...node.confState, learners };
-    node.commitIndex = 9;
-    expect(keeper.allowSkip(9, 9)).toBe(maySkip);
+describe("a new leader", () => {
+  const groups = [
+    { voters: [1, 2, 9], learners: [], lagging: 2, isAwaited: false },
+    { voters: [1, 2, 3, 9], learners: [], lagging: 2, isAwaited: false },
+    { voters: [1, 2, 9], learners: [4], lagging: 2, isAwaited: false },
+    { voters: [1, 2, 9], learners: [4], lagging: 4, isAwaited: true },
+    { voters: [1, 2, 3, 4, 9], learners: [], lagging: 2, isAwaited: true },
+  ];
+
+  test.for(groups)(
+    "lets the witness skip what it has applied after one that pauses: $voters and $learners, without $lagging",
+    ({ voters, learners, lagging }) => {
+      const { node, keeper, makeNew, pausingTerms } = kept(voters, { [lagging]: 0 });
+      node.confState = { ...node.confState, learners };
+      makeNew();
+      pausingTerms.add({ term: 1, index: 9 });
+      expect(keeper.maySkip(9, 9)).toBe(true);
+    },
+  );
+
+  test.for(groups)(
+    "otherwise allows for a joint change that its log lacks: $voters and $learners, without $lagging",
+    ({ voters, learners, lagging, isAwaited }) => {
+      const { node, keeper, makeNew } = kept(voters, { [lagging]: 0 });
+      node.confState = { ...node.confState, learners };
+      makeNew();
+      expect(keeper.maySkip(9, 9)).toBe(!isAwaited);
+      node.commitIndex = 10;
+      expect(keeper.maySkip(9, 9)).toBe(true);
+    },
+  );
+
+  test("does not rely on a leader that began to pause only after the applied entry", () => {
+    const { keeper, makeNew, pausingTerms } = kept([1, 2, 3, 4, 9], { 2: 0 });
+    makeNew();
+    pausingTerms.add({ term: 1, index: 10 });
+    expect(keeper.maySkip(9, 9)).toBe(false);
+  });
+
+  test("minds a joint change that is not applied yet, unless its proposer has paused", () => {
+    const { node, keeper, append, makeNew, pausingTerms } = kept([1, 2, 9], { 2: 8 });
+    makeNew();
     node.commitIndex = 10;
-    expect(keeper.allowSkip(9, 9)).toBe(true);
-  },
-);
+    append(joint([1, 2, 9], [1, 2, 8]));
+    expect([keeper.maySkip(8, 8), keeper.maySkip(8, 9)]).toEqual([true, false]);
+    pausingTerms.add({ term: 1, index: 1 });
+    expect(keeper.maySkip(8, 9)).toBe(true);
+  });
+
+  test("calls a witness that takes entries without waiting for the answer of any member", () => {
+    const { keeper, isAsked } = kept([1, 2, 9], { 9: 0 });
+    keeper.onTicks(1);
+    expect(isAsked(9)).toBe(false);
+    keeper.onRejection(9);
+    keeper.onTicks(1);
+    expect(isAsked(9)).toBe(true);
+  });
+});
 
 test.for([
   { outgoing: [1, 2, 9], voters: [1, 2, 9], lagging: [2], maySkip: true },
@@ -204,7 +329,7 @@ test.for([
   ({ outgoing, voters, lagging, maySkip }) => {
     const { node, keeper } = kept(outgoing, Object.fromEntries(lagging.map((id) => [id, 0])));
     node.confState = { ...confStateOf(voters), votersOutgoing: outgoing };
-    expect(keeper.allowSkip(9, 41)).toBe(maySkip);
+    expect(keeper.maySkip(9, 41)).toBe(maySkip);
   },
 );
 
@@ -261,38 +386,23 @@ describe("while a member has yet to acknowledge the last entry", () => {
   });
 });
 
-test("a new witness gets its vote only within its offer, which then limits the commands", () => {
-  const { node, keeper, answer } = kept([1, 2, 9]);
-  node.confState = { ...node.confState, learners: [8] };
-  answer(2);
-  keeper.onTicks(1);
-  answer(8, 1000);
-  answer(9, 1_000_000);
-  expect(keeper.checkCommand(2000)).toBeUndefined();
-  node.lastIndex += 10;
-  expect(keeper.checkVoters([1, 2, 8])?.code).toBe("unavailable");
-  node.lastIndex -= 10;
-  expect([keeper.checkVoters([1, 2, 8]), keeper.checkCommand(2000)]).toEqual([undefined, "wait"]);
-  node.confState = { ...confStateOf([1, 2, 8]), votersOutgoing: [1, 2, 9] };
-  keeper.onTicks(1);
-  expect(keeper.checkCommand(2000)).toBe("wait");
-});
-
 test("a first witness is called, and may vote, once the other members have answered", () => {
-  const { node, keeper, isAsked, answer } = kept([1, 2]);
+  const matched = { 9: 0 };
+  const { node, keeper, isAsked, answer } = kept([1, 2], matched);
   node.confState = { ...node.confState, learners: [9] };
   keeper.onTicks(1);
   expect([isAsked(9), keeper.checkVoters([1, 2, 9])?.code]).toEqual([false, "unavailable"]);
   answer(2);
   expect(isAsked(9)).toBe(true);
   answer(9, 1_000_000);
+  matched[9] = 100;
   expect(keeper.checkVoters([1, 2, 9])).toBeUndefined();
 });
 
 test.each([{ role: "follower" }, { term: 3 }])(
   "a keeper ignores an answer that comes after its term: %o",
   (change) => {
-    const { node, answer, isAsked } = kept([1, 2, 9]);
+    const { node, answer, isAsked } = kept([1, 2, 9], { 9: 0 });
     Object.assign(node, change);
     answer(2);
     expect(isAsked(9)).toBe(false);

@@ -15,9 +15,10 @@ import type { RoomsWith } from "../base/rooms.ts";
 import { methods } from "../calls/calls.ts";
 import { WitnessFeed } from "./feed.ts";
 import { GroupView } from "./group-view.ts";
-import { decodeRoom, encodeDroppable } from "./messages.ts";
+import { decodeRoom, encodeQuestion } from "./messages.ts";
 import { aheadBytesOf, entryOverheadBytes, LogTail, type Offer, smallBytes } from "./offers.ts";
-import { votersLacking } from "./rules.ts";
+import type { PausingTerms } from "./pausing-terms.ts";
+import { VoterChanges } from "./voter-changes.ts";
 
 type UsedRooms = RoomsWith<"network" | "state" | "snapshots" | "peers" | "calls" | "members">;
 
@@ -30,17 +31,16 @@ export class WitnessKeeper {
   readonly term: Term;
   readonly #rooms: UsedRooms;
   readonly #view: GroupView;
+  readonly #changes: VoterChanges;
   /** Whether each member that has answered on its present connection knows witnesses. */
   readonly #answers = new Map<NodeId, boolean>();
+  /** The members that have rejected an append. A witness among them takes entries, so a leader has called it. */
+  readonly #rejecting = new Set<NodeId>();
   /** One for each witness among the members, as of the last tick. */
   #feeds: readonly WitnessFeed[] = [];
   readonly #tail = new LogTail();
   /** How far the group could do without a witness's log, when that was last calculated. */
   #droppableIndex: LogIndex = none;
-  /** The latest snapshot that a witness was sent. */
-  #skippedIndex: LogIndex = none;
-  /** What was committed when a change was first checked under the configuration of entry `confIndex`. */
-  #inherited: { readonly confIndex: LogIndex; readonly index: LogIndex } | undefined;
   #ticks: Ticks = 0;
   /** What the witnesses are told, and what they may be told in the next *period*, an election timeout. */
   #toldIndex: LogIndex = none;
@@ -55,18 +55,21 @@ export class WitnessKeeper {
   #stall: { readonly since: number; readonly index: LogIndex; readonly volume: number } | undefined;
   #refusedAt = -Infinity;
 
-  constructor(rooms: UsedRooms) {
+  constructor(rooms: UsedRooms, pausingTerms: PausingTerms) {
     this.#rooms = rooms;
-    this.#view = new GroupView(rooms);
+    this.#view = new GroupView(rooms, pausingTerms);
+    this.#changes = new VoterChanges(rooms, this.#view);
     this.term = rooms.node.term;
+    pausingTerms.add({ term: this.term, index: this.#view.startIndex });
     this.#tail.reset(rooms.node.lastIndex, this.#view.volume());
     this.#noteNeeded();
     this.#askOthers();
     this.#askWitnesses(false);
   }
 
-  /** Whether commands must wait, since they depend on a witness whose room is unknown. */
+  /** Whether commands must wait: for a change of the voters, or for a needed witness whose room is unknown. */
   get holdsCommands(): boolean {
+    if (this.#changes.holdsCommands()) return true;
     const isAwaited = (feed: WitnessFeed): boolean =>
       feed.isNeeded && this.#offerOf(feed) === undefined;
     if (!this.#feeds.some(isAwaited)) return false;
@@ -77,6 +80,7 @@ export class WitnessKeeper {
   /** What an operator should know; undefined if all is well. */
   get trouble(): WitnessTrouble | undefined {
     const { node, clock } = this.#rooms;
+    for (const { id, blockedSkip } of this.#feeds) if (blockedSkip) return { id, blockedSkip };
     const feed = this.#feeds.find(({ id }) => this.#votes(id)) ?? this.#feeds[0];
     if (feed === undefined) return undefined;
     const { id } = feed;
@@ -106,6 +110,7 @@ export class WitnessKeeper {
     this.#ticks += count;
     const isNewPeriod = this.#ticks >= this.#rooms.options.electionTimeoutTicks;
     if (isNewPeriod) this.#beginPeriod();
+    this.#changes.onTicks(count);
     this.#noteNeeded();
     this.#askOthers();
     this.#askWitnesses(isNewPeriod);
@@ -125,6 +130,11 @@ export class WitnessKeeper {
       selected = selected.filter((message) => !hasEntries(message));
     }
     return selected;
+  }
+
+  /** Node `id` has rejected an append. */
+  onRejection(id: NodeId): void {
+    this.#rejecting.add(id);
   }
 
   /** The next process of `id` may be of another version. */
@@ -155,7 +165,6 @@ export class WitnessKeeper {
     offer: Offer | undefined,
     bytes: number,
   ): RaftError | "wait" | undefined {
-    if (feed.isJoining && offer !== undefined && !feed.isNeeded) return "wait";
     if (!this.#votes(feed.id) || (feed.lacksRoom && !feed.isNeeded)) return undefined;
     if (offer === undefined) {
       // A witness that is away sets no limit. But a new leader's first question may just be on its way.
@@ -195,10 +204,7 @@ export class WitnessKeeper {
     return new RaftError("disk_full", reason);
   }
 
-  /**
-   * Why the voters must not become `voters`. An error with the code `unavailable` may pass by itself, so the
-   * change waits.
-   */
+  /** Why the voters must not become `voters` yet. Commands may wait for as long as this is asked in every tick. */
   checkVoters(voters: readonly NodeId[]): RaftError | undefined {
     const { node } = this.#rooms;
     const { isWitness } = this.#view;
@@ -209,37 +215,14 @@ export class WitnessKeeper {
     if (unknown !== undefined) {
       return new RaftError("unavailable", `node ${unknown} has not said that it knows witnesses`);
     }
-    const [lacking] = votersLacking(voters, this.#lackableIndex(witness), this.#view.holdings());
-    if (lacking === undefined) return this.#checkNewWitness(witness);
-    const reason =
-      `node ${lacking} lacks entries that the witness, node ${witness}, may not have, so the change would ` +
-      "leave them on too few machines: let that node catch up, or replace it first";
-    return new RaftError("unavailable", reason);
+    const feed = this.#feedOf(witness);
+    const change = { voters, witness, offer: feed && this.#offerOf(feed) };
+    return this.#changes.check(change, Math.max(this.#dueIndex, this.#view.startIndex));
   }
 
-  /** A witness gets its vote only while it has room for all that it lacks. The change is then proposed at once. */
-  #checkNewWitness(id: NodeId): RaftError | undefined {
-    const feed = this.#feedOf(id);
-    if (feed === undefined || this.#votes(id)) return undefined;
-    if (feed.isOverOffer()) {
-      const reason = `node ${id}, the witness, has no room for the latest writes: give it more room, or write less`;
-      return new RaftError("unavailable", reason);
-    }
-    feed.isJoining = true;
-    return undefined;
-  }
-
-  /** The index up to which the witness `id` may lack entries, now or before a change is committed. */
-  #lackableIndex(id: NodeId): LogIndex {
-    const { confIndex, commitIndex, snapshot } = this.#rooms.node;
-    if (this.#inherited?.confIndex !== confIndex) {
-      this.#inherited = { confIndex, index: commitIndex };
-    }
-    // It may yet skip what earlier voters have committed, whose majorities need not meet those of the next.
-    const { index } = this.#inherited;
-    const skippableIndex = this.#view.holdings().matchIndexOf(id) < index ? index : none;
-    const goneIndex = Math.max(this.#view.startIndex, this.#toldIndex, this.#skippedIndex);
-    return Math.max(goneIndex, skippableIndex, snapshot?.index ?? none);
+  /** A change of members was appended. */
+  onChangeProposed(): void {
+    this.#changes.onProposed();
   }
 
   /** Why the witness `id` is given no entries, and no vote; undefined if the group takes it. */
@@ -247,14 +230,12 @@ export class WitnessKeeper {
     return this.#view.isWitness(id) ? this.#refusalOf(id) : undefined;
   }
 
-  /** Whether the witness `id` may be sent a snapshot that ends at `index`. If so, it may lack those entries. */
-  allowSkip(id: NodeId, index: LogIndex): boolean {
-    if (!this.#view.maySkip(id, index)) return false;
-    this.#skippedIndex = Math.max(this.#skippedIndex, index);
-    return true;
+  /** Whether the witness `id` may be sent a snapshot that ends at the applied entry at `index`. */
+  maySkip(id: NodeId, index: LogIndex): boolean {
+    return this.#view.maySkip(id, index);
   }
 
-  /** A witness is told what held a period ago, so that a new voter that follows closely has as much. */
+  /** Moves the indexes on by one period. A witness is told what the group could do without a period ago. */
   #beginPeriod(): void {
     const { node, clock } = this.#rooms;
     const { commitIndex } = node;
@@ -283,7 +264,7 @@ export class WitnessKeeper {
     // A member whose disk is stuck still has all that is committed, as long as the witness is sent nothing.
     const isStuck = this.#rooms.node.commitIndex < this.#overdueIndex;
     for (const feed of this.#feeds) {
-      feed.isJoining = view.isJoining(feed.id);
+      feed.isAwaited = this.#changes.isPaused;
       feed.isNeeded = isNeeded && this.#votes(feed.id);
       feed.isUrgent = (isNeeded || isStuck) && this.#votes(feed.id);
     }
@@ -325,9 +306,15 @@ export class WitnessKeeper {
     const unanswered = this.#unanswered();
     const mustWait = unanswered.some((id) => !this.#view.isWitness(id) && this.#view.isHeard(id));
     for (const id of this.#view.witnesses()) {
-      const isDue = unanswered.includes(id) ? !mustWait || this.#periodIndex > none : isNewPeriod;
+      const mayBeFirst = !mustWait || this.#periodIndex > none || this.#takesEntries(id);
+      const isDue = unanswered.includes(id) ? mayBeFirst : isNewPeriod;
       if (isDue && contacts.isConnected(id) && this.#refusalOf(id) === undefined) this.#ask(id);
     }
+  }
+
+  /** Whether the witness `id` has answered an append, which it does only once some leader has admitted it. */
+  #takesEntries(id: NodeId): boolean {
+    return this.#rejecting.has(id) || this.#view.holdings().matchIndexOf(id) > none;
   }
 
   #ask(id: NodeId): void {
@@ -341,7 +328,10 @@ export class WitnessKeeper {
       matchIndex,
       toldIndex,
     });
-    const payload = encodeDroppable(this.#toldIndex);
+    const payload = encodeQuestion({
+      droppableIndex: toldIndex,
+      pausesAfterIndex: this.#view.startIndex,
+    });
     const call = { method: methods.askWitness, payload, timeoutMs: 1, term: this.term };
     peers.requests.ask(id, call, {
       onAnswer: (answer) => this.#onAnswer(id, answer, offerOf),
@@ -369,7 +359,7 @@ export class WitnessKeeper {
     const stays = `node ${id} is a witness`;
     if (refusal !== undefined) return new RaftError("invalid_change", `${stays}, but ${refusal}`);
     // A witness that has entries is needed, whatever version another member has gone back to.
-    if (this.#view.holdings().matchIndexOf(id) > none && this.#votes(id)) return undefined;
+    if (this.#takesEntries(id) && this.#votes(id)) return undefined;
     const older = membersOf(node.confState).find(
       (other) => !this.#view.isWitness(other) && this.#answers.get(other) === false,
     );

@@ -2,14 +2,23 @@
 import { joinChunks, type LogIndex, none } from "@quorate/core";
 import { decodeRecord, encodeRecord } from "@quorate/wire";
 
-/** Encodes the index up to which a witness may drop its log. */
-export function encodeDroppable(index: LogIndex): Uint8Array {
-  return joinChunks(encodeRecord([index]));
+/** What a leader tells its members when it calls them. */
+export interface WitnessQuestion {
+  /** The index up to which a witness may drop its log. */
+  readonly droppableIndex: LogIndex;
+  /** The leader pauses for every change that it appends after this index. Absent up to 0.9.0. */
+  readonly pausesAfterIndex: LogIndex | undefined;
+}
+
+/** Encodes the payload of the call. */
+export function encodeQuestion({ droppableIndex, pausesAfterIndex }: WitnessQuestion): Uint8Array {
+  return joinChunks(encodeRecord([droppableIndex, pausesAfterIndex]));
 }
 
 /** Throws `malformed`. */
-export function decodeDroppable(payload: Uint8Array): LogIndex {
-  return decodeRecord(payload, ["number"])[0] ?? none;
+export function decodeQuestion(payload: Uint8Array): WitnessQuestion {
+  const [droppableIndex = none, pausesAfterIndex] = decodeRecord(payload, ["number", "number"]);
+  return { droppableIndex, pausesAfterIndex };
 }
 
 /** Encodes how many more bytes of entries a witness can take. A member with state gives no number. */

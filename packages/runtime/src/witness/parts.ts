@@ -4,7 +4,8 @@ import type { RoomsWith } from "../base/rooms.ts";
 import type { CoreOf } from "../api/core.ts";
 import type { WitnessTrouble } from "../api/status.ts";
 import { WitnessKeeper } from "./keeper.ts";
-import { encodeRoom } from "./messages.ts";
+import { decodeQuestion, encodeRoom } from "./messages.ts";
+import { PausingTerms } from "./pausing-terms.ts";
 import { Witness } from "./witness.ts";
 
 type UsedRooms = RoomsWith<
@@ -17,6 +18,7 @@ export class WitnessParts {
   /** Present if this replica is a witness. */
   readonly own: Witness | undefined;
   readonly #rooms: UsedRooms;
+  readonly #pausingTerms = new PausingTerms();
   #keeper: WitnessKeeper | undefined;
 
   constructor(rooms: UsedRooms) {
@@ -31,7 +33,9 @@ export class WitnessParts {
     if (node.role !== "leader" || this.own !== undefined) return (this.#keeper = undefined);
     if (this.#keeper?.term === node.term) return this.#keeper;
     const hasWitness = membersOf(node.confState).some((id) => members.isWitness(id));
-    return (this.#keeper = hasWitness ? new WitnessKeeper(this.#rooms) : undefined);
+    return (this.#keeper = hasWitness
+      ? new WitnessKeeper(this.#rooms, this.#pausingTerms)
+      : undefined);
   }
 
   /** See `WitnessKeeper.trouble`. Reading the status creates no keeper, which would send questions. */
@@ -48,13 +52,20 @@ export class WitnessParts {
   /** The core has taken `message`. An acknowledgement may make room for commands that wait. */
   onMessage(message: Message): void {
     this.own?.onMessage(message);
-    if (this.#keeper === undefined || message.kind !== "append-entries-response") return;
-    this.#rooms.calls.admission.onAcknowledged();
+    if (this.#keeper === undefined) return;
+    if (message.kind === "append-entries-response") this.#rooms.calls.admission.onAcknowledged();
+    else if (message.kind === "append-entries-rejection") this.#keeper.onRejection(message.from);
   }
 
-  /** A leader has called `askWitness`. A member with state only shows that it knows the method. */
+  /**
+   * A leader has called `askWitness`. A member with state notes whether that leader pauses for changes, and shows
+   * that it knows the method. Throws `malformed`.
+   */
   onCall(from: NodeId, call: Call): void {
-    if (this.own !== undefined) this.own.onCall(from, call);
-    else this.#rooms.peers.requests.answer(from, call.requestId, encodeRoom(undefined));
+    if (this.own !== undefined) return this.own.onCall(from, call);
+    const { term, payload, requestId } = call;
+    const index = decodeQuestion(payload).pausesAfterIndex;
+    if (term !== undefined && index !== undefined) this.#pausingTerms.add({ term, index });
+    this.#rooms.peers.requests.answer(from, requestId, encodeRoom(undefined));
   }
 }

@@ -47,40 +47,40 @@ export function votersLacking(
 }
 
 /**
- * Whether `witness`, a new voter of `joint`, can do without the committed entry at `index`. If it is an old
- * voter too and lacks the entry, the entry was committed without it. So each majority of the old voters has
- * a voter with state that holds the entry, even if this leader has never heard from that voter.
+ * The voters without which `witness`, a new voter of `joint`, cannot do without the committed entry at `index`. If
+ * it is an old voter too and lacks the entry, the entry was committed without it. So each majority of the old
+ * voters has a voter with state that holds the entry, even if this leader has never heard from that voter.
  */
-export function mayLackInJoint(
+export function awaitedInJoint(
   { voters, votersOutgoing }: ConfState,
   witness: NodeId,
   index: LogIndex,
   holdings: Holdings,
-): boolean {
+): NodeId[] {
+  if (!voters.includes(witness)) return [];
   const lacking = votersLacking(voters, index, holdings);
-  if (lacking.length === 0) return true;
-  if (!votersOutgoing.includes(witness)) return false;
+  if (!votersOutgoing.includes(witness)) return lacking;
   const oldCount = lacking.filter((id) => votersOutgoing.includes(id)).length;
   // A majority of the old voters has room for this many besides the witness and one that holds the entry.
   const oldCountMax = quorum(votersOutgoing.length) - 2;
   const lackingCount = lacking.length - oldCount + Math.min(oldCount, oldCountMax);
-  return lackingCount + 1 < quorum(voters.length);
+  return lackingCount + 1 < quorum(voters.length) ? [] : lacking;
 }
 
 /**
- * Whether `witness` can do without the committed entry at `index`, whatever joint change an earlier leader has
- * proposed after `confState`. Any of its members may be among the new voters, so all must hold that entry.
+ * The members that must hold the committed entry at `index` before `witness` can do without it, whatever joint
+ * change a leader that does not pause has proposed after `confState`. Any member may be among the new voters.
  */
-export function mayLackUnderAnyChange(
+export function awaitedUnderAnyChange(
   { voters, learners }: ConfState,
   witness: NodeId,
   index: LogIndex,
   holdings: Holdings,
-): boolean {
+): NodeId[] {
   // Among up to four voters, nothing is committed without the witness unless all the others have it.
   const allHold = voters.includes(witness) && voters.length - 1 <= quorum(voters.length);
-  return (allHold ? learners : [...voters, ...learners]).every(
-    (id) => holdings.isWitness(id) || holdings.matchIndexOf(id) >= index,
+  return (allHold ? learners : [...voters, ...learners]).filter(
+    (id) => !holdings.isWitness(id) && holdings.matchIndexOf(id) < index,
   );
 }
 

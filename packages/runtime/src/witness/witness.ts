@@ -14,7 +14,7 @@ import { contentShare } from "@quorate/wal";
 import type { Call } from "@quorate/wire";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { CoreOf } from "../api/core.ts";
-import { decodeDroppable, encodeRoom } from "./messages.ts";
+import { decodeQuestion, encodeRoom } from "./messages.ts";
 
 /** After this many election timeouts without a leader, every voter with state has had its chance. */
 const patienceTimeouts = 2;
@@ -160,7 +160,7 @@ export class Witness {
     const rooms = this.#rooms;
     if (from !== rooms.node.leader || term !== rooms.node.term) return;
     this.#isAdmitted = true;
-    const index = decodeDroppable(payload);
+    const index = decodeQuestion(payload).droppableIndex;
     const freesMore = this.#droppableIndex < Math.min(index, rooms.node.snapshot?.index ?? none);
     this.#droppableIndex = Math.max(this.#droppableIndex, index);
     if (freesMore) rooms.snapshots.compactor.compact();

@@ -1,0 +1,50 @@
+import type { Ticks } from "@quorate/core";
+
+/**
+ * Times the pause in which commands wait for a change of the voters. A pause lasts for at most an election
+ * timeout. If it ends without the change, commands then pass for an election timeout, whoever asks for the next.
+ */
+export class CommandPause {
+  readonly #timeoutTicks: Ticks;
+  #phase: "idle" | "paused" | "backing-off" = "idle";
+  /** How long the present phase has lasted. */
+  #ticks: Ticks = 0;
+  #isRequested = false;
+
+  constructor(electionTimeoutTicks: Ticks) {
+    this.#timeoutTicks = electionTimeoutTicks;
+  }
+
+  /** Whether commands must wait. */
+  get isOn(): boolean {
+    return this.#phase === "paused";
+  }
+
+  /** Whether the pause will end with the next tick, so that this is the last chance for the change. */
+  get isEnding(): boolean {
+    return this.isOn && this.#ticks + 1 >= this.#timeoutTicks;
+  }
+
+  /** Begins a pause, unless one has just failed. It lasts only while this is called between any two ticks. */
+  request(): void {
+    if (this.#phase === "idle") this.#enter("paused");
+    this.#isRequested = true;
+  }
+
+  /** The change was proposed. */
+  succeed(): void {
+    if (this.isOn) this.#enter("idle");
+  }
+
+  onTicks(count: Ticks): void {
+    if (this.isOn && (this.isEnding || !this.#isRequested)) this.#enter("backing-off");
+    else this.#ticks += count;
+    if (this.#phase === "backing-off" && this.#ticks >= this.#timeoutTicks) this.#enter("idle");
+    this.#isRequested = false;
+  }
+
+  #enter(phase: "idle" | "paused" | "backing-off"): void {
+    this.#phase = phase;
+    this.#ticks = 0;
+  }
+}

@@ -1,0 +1,126 @@
+import { type LogIndex, type NodeId, RaftError, type Ticks } from "@quorate/core";
+import type { RoomsWith } from "../base/rooms.ts";
+import type { GroupView } from "./group-view.ts";
+import type { Offer } from "./offers.ts";
+import { CommandPause } from "./pause.ts";
+import { votersLacking } from "./rules.ts";
+
+/** The voters after a change, with the witness among them and what that has offered, unless it is silent. */
+export interface VoterChange {
+  readonly voters: readonly NodeId[];
+  readonly witness: NodeId;
+  readonly offer: Offer | undefined;
+}
+
+/**
+ * Lets the voters of a group with a witness change only when the new voters hold the leader's whole log, and holds
+ * commands back until they do. A later leader can then let the witness skip without knowing of the change.
+ */
+export class VoterChanges {
+  readonly #rooms: RoomsWith<"network">;
+  readonly #view: GroupView;
+  readonly #pause: CommandPause;
+  /** Whether the log may have a joint change without its end, and the last index at which that was confirmed. */
+  #mayBeJoint = true;
+  #jointIndex: LogIndex | undefined;
+
+  constructor(rooms: RoomsWith<"network">, view: GroupView) {
+    this.#rooms = rooms;
+    this.#view = view;
+    this.#pause = new CommandPause(rooms.options.electionTimeoutTicks);
+  }
+
+  /** Whether commands wait for a change that is not proposed yet. */
+  get isPaused(): boolean {
+    return this.#pause.isOn;
+  }
+
+  /** Whether commands must wait: for a change to be proposed, or for the end of a joint one to be appended. */
+  holdsCommands(): boolean {
+    const { lastIndex } = this.#rooms.node;
+    if (this.#mayBeJoint && this.#jointIndex !== lastIndex) {
+      this.#mayBeJoint = this.#view.awaitsEndOfJoint();
+      this.#jointIndex = lastIndex;
+    }
+    return this.#mayBeJoint || this.#pause.isOn;
+  }
+
+  /**
+   * Why `change` must not be proposed now. Commands wait meanwhile if that can help, which takes voters that have
+   * `closeIndex`. Call this at least once in each tick for as long as the change is wanted.
+   */
+  check(change: VoterChange, closeIndex: LogIndex): RaftError | undefined {
+    const obstacle = this.#checkWitness(change) ?? this.#checkMembers(change, closeIndex);
+    if (obstacle !== undefined) return new RaftError("unavailable", obstacle);
+    this.#pause.request();
+    const { voters, witness } = change;
+    const [lacking] = votersLacking(voters, this.#rooms.node.lastIndex, this.#view.holdings());
+    const awaited = lacking ?? (this.#awaitsWitness(change) ? witness : undefined);
+    if (awaited === undefined) return undefined;
+    // Every change under load waits for a pause, so it gives way to another change only once that has failed.
+    if (this.#pause.isOn) {
+      return new RaftError(
+        "leader_not_ready",
+        `commands wait until node ${awaited} has the whole log`,
+      );
+    }
+    const reason =
+      `node ${awaited} did not get the whole log while commands waited for an election timeout: give it a ` +
+      "faster link or disk, or write less";
+    return new RaftError("unavailable", reason);
+  }
+
+  /** A change of members was appended. */
+  onProposed(): void {
+    this.#pause.succeed();
+    this.#mayBeJoint = true;
+  }
+
+  onTicks(count: Ticks): void {
+    this.#pause.onTicks(count);
+  }
+
+  /** Why no pause would let the witness get its vote. */
+  #checkWitness({ witness, offer }: VoterChange): string | undefined {
+    if (this.#votesAlready(witness)) return undefined;
+    if (offer === undefined) return `node ${witness}, the witness, does not answer`;
+    if (offer.bytes > 0) return undefined;
+    return `node ${witness}, the witness, has no room for entries: give it more room`;
+  }
+
+  /** Why no pause would let enough voters with state get the whole log. */
+  #checkMembers({ voters, witness }: VoterChange, closeIndex: LogIndex): string | undefined {
+    const { id: own, lastIndex } = this.#rooms.node;
+    const holdings = this.#view.holdings();
+    const expectedIndexOf = (id: NodeId): LogIndex => {
+      const matchIndex = holdings.matchIndexOf(id);
+      return matchIndex >= closeIndex && (id === own || this.#isPresent(id))
+        ? lastIndex
+        : matchIndex;
+    };
+    const [far] = votersLacking(voters, lastIndex, { ...holdings, matchIndexOf: expectedIndexOf });
+    if (far === undefined) return undefined;
+    return (
+      `node ${far} lacks entries that the witness, node ${witness}, may not have, so the change would ` +
+      "leave them on too few machines: let that node catch up, or replace it first"
+    );
+  }
+
+  /**
+   * Safety does not need the witness. But if it has the log, it need not skip in a joint configuration, where
+   * that can depend on a voter that is lost. A witness that votes already must not keep the change from passing.
+   */
+  #awaitsWitness({ witness, offer }: VoterChange): boolean {
+    if (this.#view.holdings().matchIndexOf(witness) >= this.#rooms.node.lastIndex) return false;
+    if (!this.#votesAlready(witness)) return true;
+    return offer !== undefined && offer.bytes > 0 && !this.#pause.isEnding;
+  }
+
+  #votesAlready(id: NodeId): boolean {
+    return this.#rooms.node.confState.voters.includes(id);
+  }
+
+  #isPresent(id: NodeId): boolean {
+    return this.#view.isHeard(id) && this.#rooms.network.contacts.isConnected(id);
+  }
+}
