@@ -98,12 +98,17 @@ describe("under steady writes, beside a distant witness", () => {
   );
 
   test("a witness that lags skips at once, so that the pause for it is short", async () => {
-    const { cluster, leader, witness } = await witnessed(3, { snapshotEveryCount: 1000 });
+    const { cluster, leader, witness } = await witnessed(3, {
+      snapshotTailCount: 100,
+      snapshotKeepBytesMax: 1e6,
+    });
     await startMember(cluster, 4, joining);
     await cluster.done(leader.replica.members.add({ id: 4, address: "", as: "learner" }));
+    await cluster.run(3000);
     cluster.links.loses = ({ kind, to }) => kind === "append-entries" && to === witness.id;
-    await cluster.write(leader, ".".repeat(100_000));
+    for (let count = 0; count < 10; count++) await cluster.write(leader, ".".repeat(10_000));
     const { lastIndex } = leader.raft;
+    expect(witness.raft.lastIndex).toBe(lastIndex - 10);
     change(leader, { kind: "replace", id: 2, by: { id: 4, address: "" } });
     await cluster.within(500, () => leader.raft.lastIndex > lastIndex);
     expect(witness.raft.lastIndex).toBe(lastIndex);
