@@ -97,6 +97,24 @@ describe("under steady writes, beside a distant witness", () => {
     },
   );
 
+  test.for(["add", "replace"] as const)(
+    "the commands of a follower keep their order across %s",
+    async (kind) => {
+      const { cluster, leader, other } = await witnessed(5, { snapshotEveryCount: 1000 });
+      await startMember(cluster, 9, joining);
+      for (const far of [3, 4, 5, 9]) cluster.links.delayMs.set(far, 33);
+      const by = { id: 9, address: "" };
+      const changing = change(leader, kind === "add" ? { kind, ...by } : { kind, id: 4, by });
+      const texts = Array.from({ length: 100 }, (_, number) => `${number}`);
+      for (const text of texts) {
+        cluster.propose(other, text);
+        await cluster.run(10);
+      }
+      await cluster.run(500);
+      expect([changing.code, await cluster.read(leader)]).toEqual(["resolved", texts]);
+    },
+  );
+
   test("a witness that lags skips at once, so that the pause for it is short", async () => {
     const { cluster, leader, witness } = await witnessed(3, {
       snapshotTailCount: 100,

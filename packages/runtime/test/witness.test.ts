@@ -168,7 +168,9 @@ describe("a witness and snapshots", () => {
     await cluster.done(leader.replica.members.add({ id: 4, address: "", as: "learner" }));
     await cluster.run(1000);
     // A leader of 0.9.0 appends commands after a joint change, and the old voters commit all at one acknowledgement.
-    Object.defineProperty(leader.rooms.witnesses.keeper, "holdsCommands", { value: false });
+    Object.defineProperty(leader.rooms.witnesses.keeper, "checkCommand", {
+      value: () => undefined,
+    });
     const { lastIndex } = leader.raft;
     const cutOff = new Set([other.id, witness.id, fresh.id]);
     cluster.links.loses = ({ to }) => leader.raft.lastIndex > lastIndex && cutOff.has(to);

@@ -212,6 +212,20 @@ export const witnessChangeMutants: readonly Mutant[] = [
     why: "Commands wait while the backlog of the witness crosses its link.",
   },
   {
+    id: "M20-pause-reorders-commands",
+    ...changes,
+    property: "LIN",
+    patches: [
+      {
+        file: `${runtime}/calls/proposals.ts`,
+        find: "else if (this.#rooms.members.isBootstrapping)",
+        replace:
+          'else if (this.#rooms.members.isBootstrapping || this.#rooms.witnesses.keeper?.checkCommand(0) === "wait")',
+      },
+    ],
+    why: "Forwarded commands wait outside the ordered queue, and later ones pass them when the pause ends.",
+  },
+  {
     id: "M20-failover-awaits-answers",
     ...keeper,
     property: "LIVE",

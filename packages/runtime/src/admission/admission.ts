@@ -37,7 +37,7 @@ export interface Candidate extends Queued {
   leftMs(clock: Pick<Clock, "now">): number;
 }
 
-/** What a held command waits for: room in the window, in memory, or on the disk of a witness. */
+/** What a held command waits for: room in the window, room in memory, or the rules for a witness. */
 type Lack = "time" | "memory" | "witness";
 
 /** Whose commands are held. */
@@ -253,11 +253,9 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   delay(): RaftError {
     if (this.#lack === "memory") return (this.#busy ??= this.#rooms.calls.memory.delay());
     if (this.#busy !== undefined) return this.#busy;
-    if (this.#lack === "witness") {
-      const reason =
-        "the witness has no room for more entries that a member lacks: check the members, or give the " +
-        "witness more room";
-      return (this.#busy = new RaftError("busy", reason));
+    const { keeper } = this.#rooms.witnesses;
+    if (this.#lack === "witness" && keeper !== undefined) {
+      return (this.#busy = new RaftError("busy", keeper.describeWait()));
     }
     // The last commands in flight may have just ended.
     const { count } = this.ensureWindow();

@@ -43,7 +43,6 @@ type UsedRooms = RoomsWith<
   | "calls"
   | "gate"
   | "members"
-  | "witnesses"
   | "leadership"
   | "observer",
   CoreOf<"calls">
@@ -337,14 +336,8 @@ export class Proposals {
     if (refusal === "wait") this.#wait(proposal, false);
     else if (refusal !== undefined) this.settle(proposal, refusal);
     else if (!isLeader) this.#forward(proposal);
-    else if (this.#isPreparing()) this.#wait(proposal);
+    else if (this.#rooms.members.isBootstrapping) this.#wait(proposal);
     else this.#propose(proposal);
-  }
-
-  /** Whether this leader has yet to record who founded the group, or to hear from its witness. */
-  #isPreparing(): boolean {
-    const { members, witnesses } = this.#rooms;
-    return members.isBootstrapping || witnesses.keeper?.holdsCommands === true;
   }
 
   #propose(proposal: Proposal): void {

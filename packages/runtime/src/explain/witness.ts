@@ -51,7 +51,7 @@ function cannotSkip(
     ? "a change of the voters is unfinished"
     : `node ${leader} cannot rule out an unfinished change of the voters by an earlier leader`;
   const outlook = isCompacted
-    ? `Node ${leader} no longer has those entries in its log, so nothing is committed meanwhile.`
+    ? `Node ${leader} no longer has those entries in its log, so it cannot send them instead.`
     : "Meanwhile the witness is sent those entries, and writes wait until it has them.";
   const otherwise = isCompacted
     ? "If that is impossible, use quorate recover, since no change of members can be committed."

@@ -106,6 +106,11 @@ function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {})
   };
 }
 
+/** Whether even an empty command must wait. */
+function holds(keeper: WitnessKeeper): boolean {
+  return keeper.checkCommand(0) === "wait";
+}
+
 describe("a witness may drop", () => {
   test("what all voters with state had a round earlier", () => {
     const matched = { 2: 40 };
@@ -146,8 +151,8 @@ function joint(from: readonly NodeId[], to: readonly NodeId[]): ConfState {
 }
 
 describe("a change after which a witness votes", () => {
-  /** Nodes 8 and 9 have offered `roomBytes`, and everything up to entry 50 is two periods old. */
-  function changing(matched: Record<NodeId, LogIndex>, roomBytes = 1_000_000) {
+  /** Of the witnesses 8 and 9, only `fullId` has offered no room, and everything up to entry 50 is two periods old. */
+  function changing(matched: Record<NodeId, LogIndex>, fullId = 0) {
     const group = kept([1, 2, 9], matched);
     const { node, keeper, answer, toldAfter } = group;
     node.confState = { ...node.confState, learners: [3, 8] };
@@ -155,12 +160,12 @@ describe("a change after which a witness votes", () => {
     toldAfter(2);
     node.commitIndex = 90;
     for (const id of [2, 3]) answer(id);
-    for (const id of [8, 9]) answer(id, roomBytes);
+    for (const id of [8, 9]) answer(id, id === fullId ? 0 : 1_000_000);
     /** Asks for `voters` in each of `count` ticks. A `w` stands for a tick in which commands have waited. */
     const askFor = (voters: readonly NodeId[], count: number): string => {
       let ticks = "";
       while (ticks.length < count && keeper.checkVoters(voters) !== undefined) {
-        ticks += keeper.holdsCommands ? "w" : ".";
+        ticks += holds(keeper) ? "w" : ".";
         keeper.onTicks(1);
       }
       return ticks;
@@ -174,12 +179,12 @@ describe("a change after which a witness votes", () => {
     expect(keeper.checkVoters([1, 3, 9])?.reason).toBe(
       "commands wait until node 3 has the whole log",
     );
-    expect(keeper.holdsCommands).toBe(true);
+    expect(holds(keeper)).toBe(true);
     matched[3] = 100;
     expect(keeper.checkVoters([1, 3, 9])).toBeUndefined();
     append(confStateOf([1, 3, 9]));
     keeper.onChangeProposed();
-    expect(keeper.holdsCommands).toBe(false);
+    expect(holds(keeper)).toBe(false);
   });
 
   test("does not wait for a voter without which every majority has the log", () => {
@@ -211,9 +216,9 @@ describe("a change after which a witness votes", () => {
     { obstacle: "a voter is far behind", voters: [1, 3, 9], matched: { 3: 49 } },
     { obstacle: "a voter is silent", voters: [1, 3, 9], matched: { 3: 99 }, silentId: 3 },
     { obstacle: "a new witness is silent", voters: [1, 2, 8], matched: { 8: 99 }, silentId: 8 },
-    { obstacle: "a new witness has no room", voters: [1, 2, 8], matched: { 8: 99 }, roomBytes: 0 },
-  ])("holds no command if $obstacle", ({ voters, matched, silentId = 0, roomBytes }) => {
-    const { silent, askFor } = changing(matched, roomBytes);
+    { obstacle: "a new witness has no room", voters: [1, 2, 8], matched: { 8: 99 }, fullId: 8 },
+  ])("holds no command if $obstacle", ({ voters, matched, silentId = 0, fullId }) => {
+    const { silent, askFor } = changing(matched, fullId);
     silent.add(silentId);
     expect(askFor(voters, 5)).toBe(".....");
   });
@@ -230,25 +235,25 @@ describe("a change after which a witness votes", () => {
     const { keeper } = changing({ 9: 20 });
     expect(keeper.checkVoters([1, 3, 9])).toBeDefined();
     keeper.onTicks(3 * electionTimeoutTicks);
-    expect([keeper.holdsCommands, keeper.checkVoters([1, 3, 9])]).toEqual([true, undefined]);
+    expect([holds(keeper), keeper.checkVoters([1, 3, 9])]).toEqual([true, undefined]);
   });
 
   test("does not wait for a witness that votes already, and is silent or has no room", () => {
     const { silent, askFor } = changing({ 9: 20 });
     silent.add(9);
-    expect([askFor([1, 3, 9], 5), changing({ 9: 20 }, 0).askFor([1, 3, 9], 5)]).toEqual(["", ""]);
+    expect([askFor([1, 3, 9], 5), changing({ 9: 20 }, 9).askFor([1, 3, 9], 5)]).toEqual(["", ""]);
   });
 
   test.for(["its own", "inherited"])(
     "holds commands until the log has its end, if it is joint and %s",
     (origin) => {
       const { keeper, append } = kept([1, 2, 9]);
-      if (origin === "its own") expect(keeper.holdsCommands).toBe(false);
+      if (origin === "its own") expect(holds(keeper)).toBe(false);
       append(joint([1, 2, 9], [1, 3, 9]));
       if (origin === "its own") keeper.onChangeProposed();
-      expect(keeper.holdsCommands).toBe(true);
+      expect(holds(keeper)).toBe(true);
       append(confStateOf([1, 3, 9]));
-      expect(keeper.holdsCommands).toBe(false);
+      expect(holds(keeper)).toBe(false);
     },
   );
 });
@@ -256,7 +261,7 @@ describe("a change after which a witness votes", () => {
 test("a joint change that leaves no witness holds no command", () => {
   const { keeper, append } = kept([1, 2, 9]);
   append(joint([1, 2, 9], [1, 2, 3]));
-  expect([keeper.checkVoters([1, 2, 3]), keeper.holdsCommands]).toEqual([undefined, false]);
+  expect([keeper.checkVoters([1, 2, 3]), holds(keeper)]).toEqual([undefined, false]);
 });
 
 describe("a new leader", () => {
@@ -337,13 +342,13 @@ test("a new leader holds commands until it has an offer, or needs none", () => {
   const { keeper, silent, answer } = kept([1, 2, 9]);
   silent.add(2);
   keeper.onTicks(1);
-  expect(keeper.holdsCommands).toBe(true);
+  expect(holds(keeper)).toBe(true);
   silent.delete(2);
-  expect(keeper.holdsCommands).toBe(false);
+  expect(holds(keeper)).toBe(false);
   silent.add(2);
   keeper.onTicks(1);
   answer(9, 1_000_000);
-  expect(keeper.holdsCommands).toBe(false);
+  expect(holds(keeper)).toBe(false);
 });
 
 test("commands wait for a witness that is needed and silent, whatever it has last offered", () => {
@@ -352,9 +357,12 @@ test("commands wait for a witness that is needed and silent, whatever it has las
   answer(9, 1000);
   silent.add(2).add(9);
   keeper.onTicks(1);
-  expect([keeper.holdsCommands, keeper.checkCommand(2000)]).toEqual([true, undefined]);
+  expect([holds(keeper), keeper.describeWait()]).toEqual([
+    true,
+    expect.stringMatching(/does not answer/),
+  ]);
   silent.delete(9);
-  expect([keeper.holdsCommands, keeper.checkCommand(2000)]).toEqual([false, "wait"]);
+  expect([holds(keeper), keeper.checkCommand(2000)]).toEqual([false, "wait"]);
 });
 
 describe("while a member has yet to acknowledge the last entry", () => {

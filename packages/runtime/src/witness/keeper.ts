@@ -67,16 +67,6 @@ export class WitnessKeeper {
     this.#askWitnesses(false);
   }
 
-  /** Whether commands must wait: for a change of the voters, or for a needed witness whose room is unknown. */
-  get holdsCommands(): boolean {
-    if (this.#changes.holdsCommands()) return true;
-    const isAwaited = (feed: WitnessFeed): boolean =>
-      feed.isNeeded && this.#offerOf(feed) === undefined;
-    if (!this.#feeds.some(isAwaited)) return false;
-    this.#noteNeeded();
-    return this.#feeds.some(isAwaited);
-  }
-
   /** What an operator should know; undefined if all is well. */
   get trouble(): WitnessTrouble | undefined {
     const { node, clock } = this.#rooms;
@@ -148,6 +138,7 @@ export class WitnessKeeper {
    * a witness must then have room for all that the members have not committed alone.
    */
   checkCommand(bytes: number): RaftError | "wait" | undefined {
+    if (this.#changes.holdsCommands() || this.#awaitsOffer()) return "wait";
     const volume = this.#view.volume();
     this.#tail.extend(this.#rooms.node.lastIndex, volume);
     const addedBytes = entryOverheadBytes + bytes;
@@ -158,6 +149,27 @@ export class WitnessKeeper {
       if (verdict !== undefined) return verdict;
     }
     return undefined;
+  }
+
+  /** What the commands wait for, to which `checkCommand` has answered `wait`. */
+  describeWait(): string {
+    if (this.#changes.holdsCommands()) return "commands wait while the voters change: try again";
+    if (this.#awaitsOffer()) {
+      return "the group needs its witness, which does not answer: check the members and the witness";
+    }
+    return (
+      "the witness has no room for more entries that a member lacks: check the members, or give the " +
+      "witness more room"
+    );
+  }
+
+  /** Whether commands depend on a witness whose room is unknown. */
+  #awaitsOffer(): boolean {
+    const isAwaited = (feed: WitnessFeed): boolean =>
+      feed.isNeeded && this.#offerOf(feed) === undefined;
+    if (!this.#feeds.some(isAwaited)) return false;
+    this.#noteNeeded();
+    return this.#feeds.some(isAwaited);
   }
 
   #checkBeyondOffer(
