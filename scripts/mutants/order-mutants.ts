@@ -27,6 +27,20 @@ export const orderMutants: readonly Mutant[] = [
     why: "A new command is sent while an earlier one waits for room in the network.",
   },
   {
+    id: "L17-forwarded-key-passed",
+    property: "LIN",
+    level: "unit",
+    tests: ["packages/runtime/test/recent-keys.test.ts"],
+    patches: [
+      {
+        file: proposals,
+        find: "if (objection instanceof RaftError) return",
+        replace: 'if (objection === "wait") return this.#wait(proposal); if (objection) return',
+      },
+    ],
+    why: "A forwarded command waits for the table of keys, and a later one of its member is appended.",
+  },
+  {
     id: "L17-returned-too-late",
     property: "LIN",
     level: "unit",

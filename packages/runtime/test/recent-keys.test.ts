@@ -1,5 +1,5 @@
 // @module-tag long
-import { assert, type Entry, expected, hasCode, newEntry } from "@quorate/core";
+import { assert, at, type Entry, expected, hasCode, newEntry } from "@quorate/core";
 import {
   decodeSessionResult,
   encodeSessionCommand,
@@ -19,6 +19,7 @@ import { ExactlyOnce } from "../src/sessions/exactly-once.ts";
 import { recentCountMax } from "../src/sessions/key-guard.ts";
 import { Database } from "./database.ts";
 import { bytesOf, textOf } from "./journal.ts";
+import { led } from "./led.ts";
 import { MemoryGroup, replicaOptionsOf } from "./memory-group.ts";
 
 type Node = Replica<never, unknown>;
@@ -126,6 +127,21 @@ longTest(
     await group.stop(...group.ids);
   },
 );
+
+test("a forwarded command that waits for the table of keys is not passed by a later one", async () => {
+  const cluster = await led(3);
+  const { leader } = cluster;
+  let isKnown = false;
+  leader.rooms.keys.check = (command) =>
+    isKnown || textOf(command) !== "first" ? undefined : "wait";
+  const calls = ["first", "second"].map((text) =>
+    cluster.propose(at(cluster.others(leader), 0), text),
+  );
+  await cluster.run(200);
+  isKnown = true;
+  await cluster.untilSettled(calls);
+  expect(await cluster.read(leader)).toEqual(["first", "second"]);
+});
 
 test("the table of a state machine with a database is unknown until it was read again", async () => {
   const machine = exactlyOnce(new Database());

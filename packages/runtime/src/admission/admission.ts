@@ -37,8 +37,8 @@ export interface Candidate extends Queued {
   leftMs(clock: Pick<Clock, "now">): number;
 }
 
-/** What a held command waits for: room in the window, room in memory, or the rules for a witness. */
-type Lack = "time" | "memory" | "witness";
+/** What a held command waits for: room in the window or in memory, the table of keys, or the rules for a witness. */
+type Lack = "time" | "memory" | "keys" | "witness";
 
 /** Whose commands are held. */
 interface Holder<Command> {
@@ -191,9 +191,14 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /**
    * Why `candidate` is refused, or that it must be held; undefined if it may go on now. A leader must be
-   * known. `pendingBytes` is the length of all pending commands.
+   * known. `pendingBytes` is the length of all pending commands. If it `awaitsKeys`, the leader cannot tell yet
+   * whether its idempotency key fits. It is held all the same, so that no later command of its member passes it.
    */
-  check(candidate: Command, pendingBytes: number): RaftError | "wait" | undefined {
+  check(
+    candidate: Command,
+    pendingBytes: number,
+    awaitsKeys: boolean,
+  ): RaftError | "wait" | undefined {
     const isFirst = candidate === this.#first;
     if (candidate.link === undefined) this.#queue.load.onArrived(candidate.weight);
     if (!candidate.overtakes) {
@@ -201,6 +206,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
       if (!this.#hasRoomFor(candidate)) return this.#waitFor("time");
     }
     if (!this.#leads()) return undefined;
+    if (awaitsKeys) return this.#waitFor("keys");
     const heldBytes = this.#heldBytes() - (isFirst ? candidate.bytes : 0);
     const verdict = this.#rooms.calls.memory.check(candidate.command, pendingBytes, heldBytes);
     if (verdict !== undefined) return verdict === "wait" ? this.#waitFor("memory") : verdict;
@@ -253,6 +259,11 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   delay(): RaftError {
     if (this.#lack === "memory") return (this.#busy ??= this.#rooms.calls.memory.delay());
     if (this.#busy !== undefined) return this.#busy;
+    if (this.#lack === "keys") {
+      const reason =
+        "the leader must apply earlier commands before it takes new idempotency keys: try again";
+      return (this.#busy = new RaftError("busy", reason));
+    }
     const { keeper } = this.#rooms.witnesses;
     if (this.#lack === "witness" && keeper !== undefined) {
       return (this.#busy = new RaftError("busy", keeper.describeWait()));
@@ -432,7 +443,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     return "wait";
   }
 
-  /** A command that waits for memory or a witness is refused early enough for the reason to reach its caller. */
+  /** A command that waits for anything but time is refused early enough for the reason to reach its caller. */
   #isLate(command: Command, now: number): boolean {
     const marginMs = this.#lack === "time" ? 0 : marginMsOf(command.timeoutMs);
     return command.deadlineAt - now <= marginMs || this.#queue.isLate(command, now);

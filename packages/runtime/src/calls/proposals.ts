@@ -43,6 +43,7 @@ type UsedRooms = RoomsWith<
   | "calls"
   | "gate"
   | "members"
+  | "witnesses"
   | "leadership"
   | "observer",
   CoreOf<"calls">
@@ -345,9 +346,8 @@ export class Proposals {
     if (!this.#rooms.leadership.own.isTransferring) {
       // This comes before admission, so that a refused key does not count as load.
       const objection = keys.check(proposal.command);
-      if (objection === "wait") return this.#wait(proposal);
-      if (objection !== undefined) return this.settle(proposal, objection);
-      if (!this.#mayPass(proposal)) return;
+      if (objection instanceof RaftError) return this.settle(proposal, objection);
+      if (!this.#mayPass(proposal, objection === "wait")) return;
       if (this.admission.heldCount > 0) {
         proposal.command = this.#copies.forNextEntry(proposal.command);
       }
@@ -416,8 +416,8 @@ export class Proposals {
   }
 
   /** Whether `proposal` may be appended or forwarded now. If not, it is held or settled. */
-  #mayPass(proposal: Proposal): boolean {
-    const verdict = this.admission.check(proposal, this.#bytes);
+  #mayPass(proposal: Proposal, awaitsKeys = false): boolean {
+    const verdict = this.admission.check(proposal, this.#bytes, awaitsKeys);
     if (verdict === "wait") {
       this.#waiting.delete(proposal);
       this.admission.hold(proposal);
