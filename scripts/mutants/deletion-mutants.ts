@@ -1,6 +1,7 @@
 import type { Mutant } from "./mutant.ts";
 
 const finder = "packages/wal/src/log/missing.ts";
+const reconcile = "packages/wal/src/log/reconcile.ts";
 const rescue = "packages/runtime/src/disk/rescue.ts";
 const loop = "packages/runtime/src/loop/loop.ts";
 const ofFinder = { level: "unit", tests: ["packages/wal/src/log/missing.test.ts"] } as const;
@@ -86,6 +87,27 @@ export const deletionMutants: readonly Mutant[] = [
       },
     ],
     why: "A member acknowledges writes into a log that it knows no start would open.",
+  },
+  {
+    id: "D19-covered-hole-refused",
+    property: "CRASH",
+    ...ofReplica,
+    patches: [{ file: reconcile, find: " && !isCovered) throw", replace: ") throw" }],
+    why: "A member that crashes between the snapshot and the compaction that mend its log never starts again.",
+  },
+  {
+    id: "D19-uncovered-hole-accepted",
+    property: "DUR",
+    level: "unit",
+    tests: ["packages/wal/test/hole.test.ts"],
+    patches: [
+      {
+        file: "packages/wal/src/log/recovery.ts",
+        find: "throw this.hole ?? missing(",
+        replace: "if (this.hole === undefined) throw missing(",
+      },
+    ],
+    why: "A member that has lost its last segment starts from the empty one after it, and forgets its vote.",
   },
   {
     id: "D19-lagging-majority-suffices",

@@ -1,4 +1,4 @@
-import { readFile, writeFile } from "node:fs/promises";
+import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Entry } from "@quorate/core";
 import { expect, onTestFinished, test } from "vitest";
@@ -36,6 +36,29 @@ test("the only member of a group refuses a damaged log without waiting for other
   await expect(startReplica({ ...options, repairTimeoutMs: 100 })).rejects.toThrow(
     /^corrupt: .*\.wal, byte .* node 1 is the only member of its group, .* restore a backup/,
   );
+});
+
+test("a member starts without a segment only if its snapshot covers that segment", async () => {
+  const [own = ""] = await freeAddresses(1);
+  const snapshots = { kind: "memory", save: () => [], restore: async () => {} } as const;
+  for (const isCovered of [true, false]) {
+    const dataDir = await temporaryDirectory();
+    const log = { dataDir, segmentBytes: 2048, stateMachine: { ...stateMachine, snapshots } };
+    const options = { id: 1, cluster: { 1: own }, ...log };
+    const replica = await startReplica(options);
+    for (let count = 0; count < 4; count++) {
+      await replica.propose("x".repeat(700), { timeoutMs: 60_000 });
+    }
+    if (isCovered) await replica.snapshot();
+    await replica.close();
+    const [first, second] = ["0000000000000001.wal", "0000000000000002.wal"];
+    expect(await readdir(dataDir)).toContain(first);
+    await rm(join(dataDir, second));
+    const starting = startReplica(options);
+    if (isCovered) await (await starting).close();
+    else await expect(starting).rejects.toThrow(`${second}, byte 0: the segment is missing`);
+    expect((await readdir(dataDir)).includes(first)).toBe(!isCovered);
+  }
 });
 
 test("a member that waits for others to repair its log says so", async () => {

@@ -7,6 +7,8 @@ let inodeCount = 0;
 /** A directory in memory whose files can be deleted while they are open, as on POSIX systems. */
 export class DeletableDisk implements Disk {
   readonly opensTwice = true;
+  /** The files of this directory, from which a test gets what a crash would leave. */
+  readonly memory = new MemoryDisk();
   /** The directory that the path leads to: this one, another one, or none. */
   atPath: DeletableDisk | undefined = this;
   /** How `statLinks` answers: as it should, always with 0 names or with 1, with an error, or never. */
@@ -19,7 +21,6 @@ export class DeletableDisk implements Disk {
   /** The free space that a save finds. */
   saveCapacityBytes = Infinity;
   #saveCount = 0;
-  readonly #memory = new MemoryDisk();
   readonly #inodes = new Map<string, number>();
 
   get names(): string[] {
@@ -31,7 +32,7 @@ export class DeletableDisk implements Disk {
     if (names.length === 0) this.atPath = undefined;
     for (const name of names.length === 0 ? this.names : names) {
       this.#inodes.delete(name);
-      void this.#memory.remove(name);
+      void this.memory.remove(name);
     }
   }
 
@@ -57,7 +58,7 @@ export class DeletableDisk implements Disk {
 
   async create(name: string): Promise<DiskFile> {
     const directory = this.#directory();
-    const file = await directory.#memory.create(name);
+    const file = await directory.memory.create(name);
     directory.#inodes.set(name, ++inodeCount);
     return directory.#withLinks(name, file);
   }
@@ -65,12 +66,12 @@ export class DeletableDisk implements Disk {
   async open(name: string): Promise<DiskFile> {
     const directory = this.atPath;
     if (directory === undefined || !directory.#inodes.has(name)) throw notFound();
-    return directory.#withLinks(name, await directory.#memory.open(name));
+    return directory.#withLinks(name, await directory.memory.open(name));
   }
 
   async rename(from: string, to: string): Promise<void> {
     const directory = this.#directory();
-    await directory.#memory.rename(from, to);
+    await directory.memory.rename(from, to);
     directory.#inodes.set(to, directory.#inodes.get(from) ?? 0);
     directory.#inodes.delete(from);
   }
@@ -78,11 +79,11 @@ export class DeletableDisk implements Disk {
   async remove(name: string): Promise<void> {
     const directory = this.#directory();
     directory.#inodes.delete(name);
-    await directory.#memory.remove(name);
+    await directory.memory.remove(name);
   }
 
   async syncDirectory(): Promise<void> {
-    await this.#directory().#memory.syncDirectory();
+    await this.#directory().memory.syncDirectory();
   }
 
   #directory(): DeletableDisk {

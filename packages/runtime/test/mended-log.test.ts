@@ -1,9 +1,11 @@
 // A replica whose open segment still exists replaces other deleted files with a new snapshot.
 import { at, RaftError } from "@quorate/core";
 import { explain } from "@quorate/runtime";
+import type { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test, vi } from "vitest";
 import type { DeletableDisk } from "./deletable-disk.ts";
 import { findingsOf, Scene, segmentsOf, snapshotOf, stateOf } from "./deletion-scene.ts";
+import { Ledger } from "./ledger.ts";
 
 /** A group of one with at least two full segments, and the commands that it has acknowledged. */
 async function filled(): Promise<[Scene, string[]]> {
@@ -45,36 +47,68 @@ test("a member closes the hole that a covered segment has left", async () => {
   expect(await scene.restart(1)).toEqual([...earlier, ...later]);
 });
 
-test.for(["writes", "is closed"])(
-  "a member that cannot close a hole saves its state when it %s",
-  async (action) => {
-    const [scene] = await filled();
+test.for<[string, (disk: DeletableDisk) => string[]]>([
+  ["a segment", (disk) => segmentsOf(disk).slice(1, 2)],
+  ["two segments apart", (disk) => [1, 3].map((place) => at(segmentsOf(disk), place))],
+  ["a segment and its snapshot", (disk) => [at(segmentsOf(disk), 2), snapshotOf(disk)]],
+])(
+  "a member that crashes while it mends the loss of %s starts again once its new snapshot is stored",
+  async ([, choose]) => {
+    const [scene, earlier] = await filled();
+    earlier.push(...(await scene.writeFor(2000, 1, 3000)));
     const [{ cluster }, disk] = [scene, scene.disk(1)];
-    await cluster.done(cluster.node(1).replica.snapshot());
+    const { memory } = disk;
     await cluster.run(3000);
-    vi.spyOn(disk, "remove").mockRejectedValue(new RaftError("storage_failed", "EBUSY"));
-    disk.delete(at(segmentsOf(disk), 1));
-    if (action === "writes") await scene.untilProof(1);
-    else await cluster.done(cluster.node(1).replica.close());
-    await scene.untilFailed(1);
-    expect(await scene.saved(1)).toEqual(scene.ledger(1).commands);
+    const [old, lost] = [snapshotOf(disk), choose(disk)];
+    disk.delete(...lost);
+    await memory.syncDirectory();
+    const crashes: MemoryDisk[] = [];
+    memory.intercept = () => {
+      crashes.push(
+        memory.afterKill(),
+        memory.afterPowerLoss(() => false),
+      );
+      return undefined;
+    };
+    await cluster.done(cluster.node(1).replica.fileWatch?.check());
+    memory.intercept = () => undefined;
+    await cluster.stop(1);
+
+    const outcomes = new Set<string>();
+    for (const left of crashes) {
+      const names = (await left.list()).toSorted();
+      const starting = cluster.start(1, left, { stateMachine: new Ledger(), leadsAlone: true });
+      if (names.some((name) => name.endsWith(".snap") && name !== old)) {
+        expect(await cluster.read(await starting)).toEqual(earlier);
+        await cluster.stop(1);
+        outcomes.add(
+          names.some((name) => name < at(lost, 0) && name.endsWith(".wal")) ? "hole" : "rest",
+        );
+      } else {
+        await expect(starting).rejects.toThrow(/^corrupt: .* the segment is missing/);
+        expect((await left.list()).toSorted()).toEqual(names);
+        outcomes.add("refused");
+      }
+    }
+    expect([...outcomes]).toEqual(["refused", "hole", "rest"]);
   },
 );
 
-test("a member takes no hole for closed while the removal before it hangs", async () => {
-  const [scene] = await filled();
+test("a member that cannot remove the segment before a hole goes on, and can start again", async () => {
+  const [scene, earlier] = await filled();
   const [{ cluster }, disk] = [scene, scene.disk(1)];
-  const { replica } = cluster.node(1);
-  await cluster.done(replica.snapshot());
+  await cluster.done(cluster.node(1).replica.snapshot());
   await cluster.run(3000);
-  const slow = new Promise<void>((done) => cluster.clock.setTimer(40_000, done));
+  const [first, second = ""] = segmentsOf(disk);
   const remove = disk.remove.bind(disk);
-  vi.spyOn(disk, "remove").mockImplementation((name) => slow.then(() => remove(name)));
-  disk.delete(at(segmentsOf(disk), 1));
-  await scene.writeFor(2600);
-  await cluster.within(31_000, () => replica.fileWatch?.trouble?.isDeleted === true, 500);
-  await cluster.run(20_000, 500);
-  expect(await scene.saved(1)).toEqual(scene.ledger(1).commands);
+  vi.spyOn(disk, "remove").mockImplementation((name) =>
+    name === first ? Promise.reject(new RaftError("storage_failed", "EBUSY")) : remove(name),
+  );
+  disk.delete(second);
+  const later = await scene.writeFor(4000);
+  expect(later).toHaveLength(20);
+  expect(await scene.restart(1)).toEqual([...earlier, ...later]);
+  expect([segmentsOf(disk)[0], disk.saved]).toEqual([first, []]);
 });
 
 test("a witness that may not drop its log goes on without its snapshot and its oldest segment", async () => {

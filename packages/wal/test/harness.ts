@@ -275,6 +275,8 @@ export class Harness {
   keepsVersion3 = false;
   /** Whether compactions keep files for later segments. */
   recycles = false;
+  /** Whether the test has deleted a segment. The log itself leaves no hole, since 0.9.0 would refuse one. */
+  mayHaveHole = false;
   readonly #segmentBytes: number | "growing";
   #opened: OpenedWal | undefined;
 
@@ -298,7 +300,10 @@ export class Harness {
 
   /** Opens the log, which must hold what it must. */
   async open(): Promise<void> {
+    const sequences = (await segmentNames(this.disk)).map((name) => Number.parseInt(name, 16));
     await this.#check(await this.look());
+    const hasHole = sequences.some((sequence, place) => sequence - place !== sequences[0]);
+    assert(this.mayHaveHole || !hasHole, `there was a hole in the segments ${sequences.join()}`);
   }
 
   /** Opens the log, whatever it holds. */
@@ -336,6 +341,7 @@ export class Harness {
     copy.pending = this.pending;
     copy.beside = this.beside;
     copy.recycles = this.recycles;
+    copy.mayHaveHole = this.mayHaveHole;
     copy.keepsVersion3 = this.keepsVersion3;
     return copy;
   }

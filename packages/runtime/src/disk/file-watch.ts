@@ -27,8 +27,8 @@ const mendedMs = 60_000;
  * that pauses for more than a second can still take a saved file.
  *
  * A log is mended if its open segment still exists. A new snapshot takes the place of the lost files, and a
- * compaction removes the segments before it, since a start refuses a log with a hole. No segment that has had
- * a batch is ever created again: a start would take it for the original.
+ * compaction removes the segments before it. If that compaction does not end, the next start does without
+ * them. No segment that has had a batch is ever created again: a start would take it for the original.
  */
 export class LogFileWatch implements FileWatch {
   onDeleted: (() => Promise<unknown>) | undefined;
@@ -86,7 +86,7 @@ export class LogFileWatch implements FileWatch {
     await (this.#failing ?? this.mending);
     const missing = await this.#findTwice();
     if (missing?.isProven === true) await this.#onProof(missing);
-    else if (missing?.isStartable === false) this.#beginRescue(missing);
+    else if (missing !== undefined && missing.role !== "covered") this.#beginRescue(missing);
   }
 
   /** The disk has failed. Withdraws the replica at once, and calls `fail` unless files are missing. */
@@ -160,9 +160,9 @@ export class LogFileWatch implements FileWatch {
       return this.#beginRescue(missing);
     }
     await this.#scope.within(patienceMs, snapshots.compactor.compactAll());
-    // No snapshot covers entries that are not applied. A compaction may fail, or be forbidden to a witness.
+    // No snapshot covers entries that are not applied.
     const left = await this.#findTwice();
-    if (left?.isStartable === false) return this.#beginRescue(left);
+    if (left !== undefined && left.role !== "covered") return this.#beginRescue(left);
     this.#hasMissed = left !== undefined;
     this.#missing = left && this.#troubleOf(left);
     if (left === undefined) this.#mended = { trouble, until: clock.now() + mendedMs };

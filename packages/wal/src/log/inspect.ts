@@ -167,11 +167,11 @@ function check(
   files: readonly FoundSnapshot[],
   damages: RaftError[],
 ): Pick<InspectedLog, "base" | "last" | "termEnds" | "hardState" | "entries" | "isReset"> {
-  const { replay, segments } = log;
+  const { replay } = log;
   let reset: EntryId | undefined;
   try {
     // Otherwise, what is damaged would only be reported as missing.
-    if (damages.length === 0) reset = reconcile({ segments, replay }, { files });
+    if (damages.length === 0) reset = reconcile(log, { files });
   } catch (error) {
     if (!isRefusal(error)) throw error;
     damages.push(error);

@@ -47,28 +47,27 @@ async function foundAfter(change: Partial<Scene>): Promise<unknown> {
   return Object.assign(scene, change).finder.find();
 }
 
-const unproven = { names: ["snapshot"], role: "needed", isStartable: false, isProven: false };
+const unproven = { names: ["snapshot"], role: "needed", isProven: false };
 
 test("an open segment without a name is a proof, and so is a needed file that its directory lacks", async () => {
   const links = { count: 0, inode: "own" };
   expect(await foundAfter({ links })).toEqual({
     names: ["segment"],
     role: "open",
-    isStartable: false,
     isProven: true,
   });
   expect(await foundAfter({ listed: ["segment"] })).toEqual({ ...unproven, isProven: true });
 });
 
 test.for<[string[], boolean, object | undefined]>([
-  [["3"], false, { names: ["1", "2"], isStartable: true }],
-  [["1", "3"], false, { names: ["2"], isStartable: false }],
-  [["2"], false, { names: ["1", "3"], isStartable: false }],
+  [["3"], false, { names: ["1", "2"] }],
+  [["1", "3"], false, { names: ["2"] }],
+  [["2"], false, { names: ["1", "3"] }],
   [["2", "3"], true, undefined],
-  [["3"], true, { names: ["2"], isStartable: true }],
-  [["1", "3"], true, { names: ["2"], isStartable: false }],
+  [["3"], true, { names: ["2"] }],
+  [["1", "3"], true, { names: ["2"] }],
 ])(
-  "a start does without covered segments unless they leave a hole: %j are left, compacting is %s",
+  "covered segments are missed, except one that is being compacted: %j are left, compacting is %s",
   async ([left, isCompacting, expected]) => {
     const listed = ["segment", "snapshot", ...left];
     expect(await foundAfter({ covered: ["1", "2", "3"], listed, isCompacting })).toEqual(

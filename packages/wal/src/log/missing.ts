@@ -18,10 +18,8 @@ export interface LogFiles {
 /** Files of a log that are not where they should be. */
 export interface MissingFiles {
   readonly names: readonly string[];
-  /** What the first of them is to the log. None of the others matters more. */
+  /** What the first of them is to the log. None of the others matters more. A start needs no covered file. */
   readonly role: "open" | "needed" | "covered";
-  /** Whether a start would still open the log: the files are all covered, and leave no hole between segments. */
-  readonly isStartable: boolean;
   /** Whether it is certain that the first of them is gone. */
   readonly isProven: boolean;
 }
@@ -67,7 +65,7 @@ export class MissingFileFinder {
     const links = open && (await this.#linksOf(open.file));
     if (open !== undefined && this.#countsNames && links?.count === 0) {
       this.#absent = new Set([open.name]);
-      return { names: [open.name], role: "open", isStartable: false, isProven: true };
+      return { names: [open.name], role: "open", isProven: true };
     }
     const listed = await this.#disk.list().catch(namesAfter);
     if (listed === undefined) return this.known();
@@ -131,17 +129,8 @@ function missingOf(
   const [first] = names;
   if (first === undefined) return undefined;
   const isProven = first === proven;
-  if (!covered.includes(first)) {
-    return {
-      names,
-      role: needed.includes(first) ? "needed" : "open",
-      isStartable: false,
-      isProven,
-    };
-  }
-  const lastPlace = covered.findLastIndex((name) => absent.has(name));
-  const isStartable = covered.slice(0, lastPlace).every((name) => absent.has(name));
-  return { names, role: "covered", isStartable, isProven };
+  if (covered.includes(first)) return { names, role: "covered", isProven };
+  return { names, role: needed.includes(first) ? "needed" : "open", isProven };
 }
 
 /** A directory that is not found has no names. After any other error, nothing is known. */

@@ -10,15 +10,20 @@ import { segmentHeaderBytes, segmentName } from "../segments/segment.ts";
  * not hold the snapshot's entry, returns that entry: the log must start afresh after it, since a
  * crash came after the snapshot was stored and before the log was reset.
  *
+ * A log that begins after a hole is the one that a compaction would have left, provided that the snapshot
+ * reaches its beginning: its first batch has the whole hard state, and the snapshot has the earlier entries.
+ *
  * Throws `corrupt` if no sequence of runs can have left the two like this.
  */
 export function reconcile(
-  log: Pick<FoundLog, "segments" | "replay">,
+  log: Pick<FoundLog, "segments" | "replay" | "hole">,
   snapshots: Pick<FoundSnapshots, "files">,
 ): EntryId | undefined {
   const newest = newestOf(snapshots.files);
   const { shape, hardState } = log.replay;
   const [first] = log.segments;
+  const isCovered = newest !== undefined && shape.base.index <= newest.stored.snapshot.index;
+  if (log.hole !== undefined && !isCovered) throw log.hole;
   if (newest === undefined) {
     if (first === undefined || shape.base.index === 0) return undefined;
     const detail = `the log begins after ${describe(shape.base)}, but there is no snapshot`;

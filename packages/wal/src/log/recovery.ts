@@ -1,11 +1,12 @@
-import { assert, type EntryId, RaftError, sameBytes } from "@quorate/core";
+import { assert, at, type EntryId, RaftError, sameBytes } from "@quorate/core";
 import { type Batch, encodeTrailer, trailerBytes } from "../segments/batch.ts";
 import { corrupt } from "../files/damage.ts";
 import type { Disk, ReadableDisk } from "../files/disk.ts";
 import { doubtsAmong, openDoubt, reachAfterClosed, reachOfTorn } from "./doubt.ts";
 import { closedBatchAmong, removeMarks, setMark } from "./marks.ts";
 import { type Keeping, Replay } from "./replay.ts";
-import { syncNames } from "../files/failure.ts";
+import { ignorePassingDiskError, syncNames } from "../files/failure.ts";
+import { removeFile } from "../files/removal.ts";
 import type { Reserve } from "../files/reserve.ts";
 import { newSegment, noteBatch, type Segment } from "../segments/file.ts";
 import { type BatchRead, readSegment, SegmentReader } from "../segments/reader.ts";
@@ -38,13 +39,18 @@ export interface FoundLog {
   /** What the segments say; undefined if there are none. */
   readonly incarnation: Uint8Array | undefined;
   readonly replay: Replay;
+  /**
+   * Present if `segments` follow a hole. It is the refusal of this log unless a snapshot covers all that
+   * comes before them. @internal
+   */
+  readonly hole: RaftError | undefined;
   /** Where a write was cut short, if one was: what is there does not count. */
   readonly torn: readonly TornPlace[];
   /** See `Storage.doubted`. @internal */
   readonly doubted: EntryId | undefined;
   /**
-   * On the disk that was read, removes unfinished files and segments without batches, and syncs the rest. If
-   * there is no room even for that, `reserve` lends some.
+   * On the disk that was read, removes unfinished files, segments without batches and those before a hole,
+   * and syncs the rest. If there is no room even for that, `reserve` lends some.
    */
   repair(disk: Disk, reserve: Pick<Reserve, "lend">): Promise<RepairedLog>;
 }
@@ -154,27 +160,33 @@ export function isRefusal(error: unknown): error is RaftError {
   return error instanceof RaftError && refusals.has(error.code);
 }
 
-/** The sequence numbers of all segments, which must have no gaps, and the names of unfinished ones. */
-export async function listSegments(
-  disk: Pick<ReadableDisk, "list">,
-): Promise<{ readonly sequences: readonly number[]; readonly temporaries: readonly string[] }> {
-  const sequences: number[] = [];
+/** The segments in a directory. */
+interface ListedSegments {
+  /** The sequence numbers of those after the last hole, or of all if there is no hole. */
+  readonly sequences: readonly number[];
+  /** The names of those before that hole. They are no part of the log. */
+  readonly detached: readonly string[];
+  /** The names of unfinished ones. */
+  readonly temporaries: readonly string[];
+}
+
+/** Lists the segments. Whether the log can do without the detached ones is for `reconcile` to say. */
+export async function listSegments(disk: Pick<ReadableDisk, "list">): Promise<ListedSegments> {
+  const all: number[] = [];
   const temporaries: string[] = [];
   for (const name of await disk.list()) {
     const parsed = parseFileName(name);
     if (parsed?.kind !== "wal") continue;
     if (parsed.isTemporary) temporaries.push(name);
-    else sequences.push(parsed.sequence);
+    else all.push(parsed.sequence);
   }
-  sequences.sort((a, b) => a - b);
-  let expected = sequences[0];
-  for (const sequence of sequences) {
-    if (sequence !== expected) {
-      throw corrupt(segmentName(expected ?? 0), 0, "the segment is missing");
-    }
-    expected = sequence + 1;
-  }
-  return { sequences, temporaries };
+  all.sort((a, b) => a - b);
+  const start = all.findLastIndex((sequence, place) => all[place - 1] !== sequence - 1);
+  return {
+    sequences: all.slice(start),
+    detached: all.slice(0, start).map(segmentName),
+    temporaries,
+  };
 }
 
 class Recovery implements FoundLog {
@@ -182,6 +194,8 @@ class Recovery implements FoundLog {
   readonly #watcher: LogWatcher | undefined;
   #identity: WalIdentity | undefined;
   #temporaries: readonly string[] = [];
+  #detached: readonly string[] = [];
+  hole: RaftError | undefined;
   readonly replay: Replay;
   /** All segments seen so far, with batches or without. */
   readonly #segments: Segment[] = [];
@@ -220,8 +234,12 @@ class Recovery implements FoundLog {
   async read(): Promise<void> {
     // One listing serves both, so that a mark is never newer than the segments of a log that is in use.
     const names = await this.#disk.list();
-    const { sequences, temporaries } = await listSegments({ list: async () => names });
+    const { sequences, detached, temporaries } = await listSegments({ list: async () => names });
     this.#temporaries = temporaries;
+    this.#detached = detached;
+    if (detached.length > 0) {
+      this.hole = corrupt(segmentName(at(sequences, 0) - 1), 0, "the segment is missing");
+    }
     for (const sequence of sequences) await this.#scan(sequence);
     await this.#check();
     if (this.incarnation === undefined) return;
@@ -287,7 +305,9 @@ class Recovery implements FoundLog {
     const [first, next, beyond] = this.#stops;
     // Only in a new log, which has nothing but segment 1, may all batches be missing.
     const isNew = first?.segment.header.sequence === 1 && next === undefined;
-    if (number === undefined && first !== undefined && !isNew) throw missing(first, noFirstBatch);
+    if (number === undefined && first !== undefined && !isNew) {
+      throw this.hole ?? missing(first, noFirstBatch);
+    }
     if (next !== undefined && beyond !== undefined) {
       throw missing(next, "the segment has no batch, but another segment follows it");
     }
@@ -340,6 +360,7 @@ class Recovery implements FoundLog {
     const segments = this.#segments.filter((segment) => segment.lowest !== undefined);
     const last = segments.at(-1);
     if (last !== undefined) await this.#repairLast(disk, last, reserve);
+    await this.#removeDetached(disk);
 
     let spare: Segment | undefined;
     for (const { segment, read } of this.#stops.toReversed()) {
@@ -353,6 +374,13 @@ class Recovery implements FoundLog {
       // The torn first segment of a new log is replaced, not removed: it alone knows the incarnation.
     }
     return { segments, spare };
+  }
+
+  /** Every reader ignores these files, so they may go in any order, and one that cannot be removed may stay. */
+  async #removeDetached(disk: Disk): Promise<void> {
+    // The process that stored the covering snapshot may have ended before its name was durable.
+    if (this.#detached.length > 0) await syncNames(disk);
+    for (const name of this.#detached) await removeFile(disk, name).catch(ignorePassingDiskError);
   }
 
   async #keepDoubt(disk: Disk): Promise<void> {
