@@ -1,7 +1,7 @@
 import { CompactedError } from "../model/compacted-error.ts";
 import type { Revision } from "../model/keys.ts";
 import type { RawChange, WatchBatch, WatchRequest } from "../model/raw-store.ts";
-import { batchBytesMax, changeBytesOf, type SharedRevision, type WatchBudget } from "./budget.ts";
+import { batchBytesMax, changeBytesOf, type Share, type WatchBudget } from "./budget.ts";
 
 /** From this size on, watches of the same keys share a revision, in bytes. */
 const sharedBytesMin = 4096;
@@ -9,7 +9,7 @@ const sharedBytesMin = 4096;
 /** Up to this many changes and `batchBytesMax`, a reader gets a revision even if the budget is exceeded. */
 const grantedCountMax = 256;
 
-type Item = RawChange | SharedRevision;
+type Item = RawChange | Share;
 
 /** The changes that wait for the reader of one watch, and the batch that the reader has taken last. */
 export class WatchQueue {
@@ -29,7 +29,7 @@ export class WatchQueue {
   #lastBytes = 0;
   /** What the reader's batch holds of the budget. */
   #lentBytes = 0;
-  #lent: SharedRevision[] | undefined;
+  #lent: Share[] | undefined;
   #isAwaited = false;
   #isClosed = false;
 
@@ -52,7 +52,7 @@ export class WatchQueue {
   /** The revision of the first change that waits; infinite if none does. */
   get first(): Revision {
     const item = this.#items[this.#start];
-    const change = item !== undefined && isShared(item) ? item.changes[0] : item;
+    const change = item !== undefined && isShared(item) ? item.revision.changes[0] : item;
     return change?.entry.modRevision ?? Infinity;
   }
 
@@ -86,11 +86,11 @@ export class WatchQueue {
     }
     if (this.#count === 0) this.#markUnread();
     const shared = this.#lastBytes < sharedBytesMin ? undefined : this.#lastItem();
-    const place = this.#lastCount++;
+    this.#lastCount += 1;
     this.#lastBytes += bytes;
     this.#count += 1;
     this.#bytes += bytes;
-    if (shared !== undefined && isShared(shared)) budget.offer(shared, place, change);
+    if (shared !== undefined && isShared(shared)) budget.offer(shared, change);
     else {
       this.#items.push(change);
       budget.count(bytes);
@@ -134,7 +134,7 @@ export class WatchQueue {
     for (let next = this.first; next <= revision; next = this.first) {
       const item = this.#items[this.#start];
       if (item === undefined) break;
-      const itemCount = isShared(item) ? item.changes.length : 1;
+      const itemCount = isShared(item) ? item.count : 1;
       const itemBytes = isShared(item) ? item.bytes : changeBytesOf(item);
       // A revision that fills a batch by itself goes alone, so that its array needs no copy.
       const isAlone = isShared(item) && this.#isBatch(itemCount, itemBytes);
@@ -142,8 +142,9 @@ export class WatchQueue {
       if (changes === borrowed) changes = changes.slice();
       if (isShared(item)) {
         (this.#lent ??= []).push(item);
-        if (count === 0) changes = borrowed = item.changes;
-        else for (const change of item.changes) changes.push(change);
+        const lent = this.#budget.lend(item);
+        if (count === 0) changes = borrowed = lent;
+        else for (const change of lent) changes.push(change);
       } else {
         this.#lentBytes += itemBytes;
         changes.push(item);
@@ -225,17 +226,15 @@ export class WatchQueue {
     const budget = this.#budget;
     const changes = this.#items.splice(-this.#lastCount).filter(isChange);
     const { key, end, only, previous = false } = this.#request;
-    // The first change tells apart the revisions of two groups that a client has reached in turn.
-    const origin = [this.#last, changes[0]?.entry.index, changes[0]?.entry.key];
-    const shared = budget.hold(JSON.stringify([key, end, only, previous, origin]));
-    changes.forEach((change, place) => budget.offer(shared, place, change));
+    const shared = budget.hold(JSON.stringify([key, end, only, previous, this.#last]));
+    for (const change of changes) budget.offer(shared, change);
     budget.count(-this.#lastBytes);
     this.#items.push(shared);
   }
 }
 
-function isShared(item: Item): item is SharedRevision {
-  return "changes" in item;
+function isShared(item: Item): item is Share {
+  return "revision" in item;
 }
 
 function isChange(item: Item | undefined): item is RawChange {
