@@ -225,6 +225,41 @@ test("a node that has the data of an earlier group survives its removal from the
   await cluster.close();
 });
 
+test("a founder that is alone says first that this may be a first start, and then what to do if it is not", async () => {
+  const cluster = new Cluster(3);
+  await cluster.start(1);
+  await cluster.run(12_000);
+  const [finding] = explain(cluster.node(1).replica.status());
+  expect(finding?.code).toBe("no_majority");
+  expect(finding?.message).toMatch(/^Node 1 has no data, so this may be the first start/);
+  expect(finding?.remedy).toMatch(
+    /^At a first start, .* is its volume mounted\? .*quorate recover/,
+  );
+  await cluster.close();
+});
+
+test("a founder that has lost its disk speaks of no first start once a peer has refused it", async () => {
+  const cluster = new Cluster(3);
+  await cluster.found();
+  for (const id of [2, 3]) await cluster.crash(id);
+  await cluster.start(2);
+  await cluster.run(12_000);
+  const status = cluster.node(2).replica.status();
+  // A peer whose log records no origin only says that it knows another log.
+  const lostReason = "wrong_identity: node 2 has a different log from the one it had before";
+  const refused = {
+    ...status,
+    apart: [],
+    peers: status.peers.map((peer) => ({ ...peer, lostReason })),
+  };
+  expect(explain(status)[0]?.remedy).toMatch(/^If node 2 had data before, find it/);
+  for (const findings of [explain(status), explain(refused)]) {
+    expect(findings.map(({ code }) => code)).toContain("no_majority");
+    expect(JSON.stringify(findings)).not.toContain("first start");
+  }
+  await cluster.close();
+});
+
 test("founders with empty disks begin nothing while one of them has the group's data", async () => {
   const cluster = new Cluster(3);
   await started(cluster, [1, 2, 3]);

@@ -334,6 +334,7 @@ test("a peer that is heard and cannot be reached is told apart from one that is 
   expect(finding(findings, "peer_one_way").message).toContain(
     "Node 1 hears from node 2 but cannot send to it",
   );
+  expect(finding(findings, "peer_one_way").remedy).toContain("a DNS cache probably still gives");
   expect(finding(findings, "peer_unreachable").peers).toEqual([3]);
   await cluster.close();
 });

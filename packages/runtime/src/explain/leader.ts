@@ -1,4 +1,5 @@
 import { type NodeId, none, quorum } from "@quorate/core";
+import { nodeWithOtherLog } from "../api/peer-texts.ts";
 import type { ReplicaStatus } from "../api/status.ts";
 import { explainElection } from "./election.ts";
 import {
@@ -100,15 +101,27 @@ function noMajority(status: ReplicaStatus): Finding | undefined {
     const contact = contactOf(status, voter);
     return contact === undefined ? `node ${voter}` : `node ${voter}, ${lost(contact)}`;
   });
+  const firstStart = mayBeFirstStart(status)
+    ? `Node ${id} has no data, so this may be the first start of its group. `
+    : "";
   return {
     code: "no_majority",
     severity: "error",
     message:
-      `There is no leader, so calls wait or fail: node ${id} and those it is connected to are ` +
+      `${firstStart}There is no leader, so calls wait or fail: node ${id} and those it is connected to are ` +
       `${counts.join("; ")}. Missing: ${whys.join("; ")}.`,
     remedy: majorityRemedy(status, short, missing),
     peers: missing,
   };
+}
+
+/**
+ * Whether this may be the first start of a group of fixed members. A lost disk looks the same, until a peer
+ * shows that the group exists, or that it knows an earlier log of this member.
+ */
+function mayBeFirstStart({ id, last, forming, apart, peers }: ReplicaStatus): boolean {
+  if (last.index !== none || forming !== undefined || apart.length > 0) return false;
+  return peers.every(({ lostReason }) => nodeWithOtherLog(lostReason) !== id);
 }
 
 /** How to bring back enough of the `missing` voters for each of the majorities that are `short`. */
@@ -134,7 +147,10 @@ function majorityRemedy(
     status.forming === undefined
       ? "No data is lost as long as the disks of a majority come back."
       : "A new instance cannot become a voter while there is no leader.";
-  const start = `Start ${which} with the old data directory, or fix the connection. ${why}${lastResort}`;
+  const start = mayBeFirstStart(status)
+    ? `At a first start, start ${which}, or fix the connection: a DNS cache can hide a new name for a ` +
+      `while. If node ${status.id} had data before, find it first: is its volume mounted? ${why}${lastResort}`
+    : `Start ${which} with the old data directory, or fix the connection. ${why}${lastResort}`;
   return refused.length === 0 ? start : `${refusalRemedy(refused)} ${start}`;
 }
 

@@ -50,7 +50,10 @@ function peer(status: ReplicaStatus, contact: PeerContact): readonly Finding[] {
           code: "peer_one_way",
           severity: "warning",
           message: `Node ${id} hears from node ${other} but cannot send to it: ${lost(contact)}.`,
-          remedy: `Make sure that node ${id} can connect to node ${other}: check firewalls and addresses.`,
+          remedy:
+            `If node ${other} has just moved to another address, a DNS cache probably still gives node ${id} ` +
+            "the old one, until that record expires. Otherwise check firewalls and addresses, and make sure " +
+            `that node ${id} can connect to node ${other}.`,
           peers,
         },
       ];
