@@ -1,6 +1,7 @@
 import type { FormingStatus } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
 import { createHttpServer, createInstanceHttpServer } from "../src/http/server.ts";
+import { NodeMetrics } from "../src/metrics/node.ts";
 import { MemoryReplica } from "./memory-replica.ts";
 
 async function statusesAt(port: number, paths: readonly string[]): Promise<number[]> {
@@ -31,6 +32,19 @@ test("an instance is alive at once, has a status with its replica, and data once
   expect(await statusesAt(port, paths)).toEqual([200, 200, 503, 503]);
   waitsFor = undefined;
   expect(await statusesAt(port, paths)).toEqual([200, 200, 200, 404]);
+});
+
+test("an instance without a replica reports that it has no leader and does not run, and no other figure", async () => {
+  const metrics = new NodeMetrics();
+  const server = createInstanceHttpServer(
+    {},
+    () => "others",
+    () => metrics.text(),
+  );
+  onTestFinished(() => server.close());
+  const answer = await fetch(`http://127.0.0.1:${await server.listen("127.0.0.1", 0)}/metrics`);
+  const gauges = (await answer.text()).match(/^quorate_(?!\w+_(total|bucket|sum|count)\b).*/gm);
+  expect(gauges).toEqual(['quorate_state{state="running"} 0', "quorate_leader 0"]);
 });
 
 test("an instance that is leaving still serves, but is not ready", async () => {

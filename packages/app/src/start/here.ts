@@ -9,6 +9,7 @@ import {
   type StoreProgram,
 } from "@quorate/coordinate";
 import { assert } from "@quorate/core";
+import type { Instance } from "@quorate/forming";
 import {
   type ClaimedDirectory,
   defaultDataDir,
@@ -21,11 +22,14 @@ import {
   storeObjectBytesMax,
   type Warn,
 } from "@quorate/node";
-import type { ReplicaObserver } from "@quorate/runtime";
+import { type Clock, type ReplicaObserver, Scope } from "@quorate/runtime";
 import { GroupOverview } from "@quorate/server/internal";
 import { startAlone } from "./alone.ts";
 import { Observers } from "./observers.ts";
 import type { AnyStoreOptions, ReplicaSettings } from "./options.ts";
+
+/** How often an instance that has yet to join says what it waits for, in milliseconds. */
+const tellMs = 500;
 
 /** What the member of an application needs from the thread on which it runs. */
 export interface ApplicationPorts {
@@ -107,11 +111,13 @@ async function start(
   { platform, claimed, programPath, proxies, onInstance }: ApplicationPorts,
   own: StoreProgram & Pick<ReplicaSettings, "observer">,
 ): Promise<StartedReplica & Directories> {
+  const { onWaiting } = options;
   if (discovers(options)) {
     const setting = { claimed, programPath, proxies, statusCommand };
     const started = await startInstance({ ...options, ...own }, setting);
     const { instance, dataDir } = started;
     onInstance?.(instance);
+    if (onWaiting !== undefined) void tellUntilJoined(instance, onWaiting, platform.clock);
     const replica = await instance.joined;
     const ownDirectory = options.discover === "local" ? undefined : dataDir;
     return { replica, ownDirectory, currentDirectory: async () => started.dataDir };
@@ -121,9 +127,25 @@ async function start(
   const settings = { ...options, ...own, id };
   const replica = await (cluster === undefined
     ? startAlone(claimed ?? dataDir, settings, platform.clock)
-    : startGuest({ ...settings, cluster, dataDir }, claimed));
+    : startGuest({ ...settings, cluster, dataDir }, claimed, () =>
+        onWaiting?.("it is opening its log"),
+      ));
   const currentDirectory = async (): Promise<string | undefined> => claimed?.path ?? absolute;
   return { replica, ownDirectory: dataDir, currentDirectory, isAlone: cluster === undefined };
+}
+
+/** Tells `onWaiting` what `instance` waits for, until it has joined its group or failed to. */
+async function tellUntilJoined(
+  instance: Pick<Instance<never, unknown>, "status"> & { readonly joined: Promise<unknown> },
+  onWaiting: (waitsFor: string) => void,
+  clock: Clock,
+): Promise<void> {
+  const scope = new Scope(clock);
+  const stop = (): void => scope.stop();
+  instance.joined.then(stop, stop);
+  for (; scope.isRunning; await scope.sleep(tellMs, { keepAlive: false })) {
+    onWaiting(instance.status().waitsFor ?? "it is starting");
+  }
 }
 
 /** The command that shows the group of the instance in `dataDir`, in the directory where it was started. */

@@ -68,6 +68,14 @@ export interface StoreSettings
    */
   readonly isStandIn?: boolean | undefined;
   /**
+   * Is told what a member of a cluster or an instance waits for: first when it has locked its directory, and
+   * then repeatedly until it has joined its group.
+   *
+   * @default nobody is told
+   * @internal
+   */
+  readonly onWaiting?: ((waitsFor: string) => void) | undefined;
+  /**
    * Receives a warning when something makes no progress. Each warning comes once, and says what to
    * do. Also receives the errors of every job that has no `onError` of its own, with `job` naming
    * the job.
@@ -122,6 +130,7 @@ export function warnOfUnusedSettings(options: AnyStoreOptions): void {
     tracer: true,
     inMemory: true,
     isStandIn: true,
+    onWaiting: true,
   };
   warnOfUnusedOptions("openStore", options, own);
   // The variables of a deployment are not meant for the store of a test.

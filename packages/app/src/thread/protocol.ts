@@ -36,6 +36,7 @@ export const crossings: Readonly<Record<string, Crossing>> = {
   discover: "asked",
   mayFound: "asked",
   onForming: "told",
+  onWaiting: "told",
   onRefused: "told",
   onFlightRecord: "told",
   onMissing: "told",

@@ -118,7 +118,10 @@ export class NodeParts {
     if (this.#plan.http === undefined) return undefined;
     const { address, ...options } = this.#plan.http;
     try {
-      const http = (this.#http = createInstanceHttpServer(this.#httpOptions(options), waitsFor));
+      const http = createInstanceHttpServer(this.#httpOptions(options), waitsFor, () =>
+        this.#metrics.text(),
+      );
+      this.#http = http;
       if (this.#attached !== undefined) http.attach(this.#attached.replica);
       const port = await http.listen(address.host, address.port);
       return (this.#httpAddress = formatAddress({ ...address, port }));

@@ -47,19 +47,21 @@ export function startMember<Query, Answer>(
 
 /**
  * Starts a member as `startMember` does, but lets the process end while the replica is idle and
- * alone, both in `cluster` and in its group.
+ * alone, both in `cluster` and in its group. Calls `onClaimed` once the directory is locked.
  */
 export function startGuest<Query, Answer>(
   options: AnyStartOptions<Query, Answer>,
   claimed?: ClaimedDirectory,
+  onClaimed?: () => void,
 ): Promise<Replica<Query, Answer>> {
-  return start(options, true, claimed);
+  return start(options, true, claimed, onClaimed);
 }
 
 async function start<Query, Answer>(
   options: AnyStartOptions<Query, Answer> | WitnessStartOptions,
   isGuest: boolean,
   claimed?: ClaimedDirectory,
+  onClaimed?: () => void,
 ): Promise<Replica<Query, Answer>> {
   if (typeof options !== "object" || options === null) {
     throw new RaftError("invalid_options", `options must be an object: got ${shown(options)}`);
@@ -102,6 +104,7 @@ async function start<Query, Answer>(
   const mayEnd = isGuest && addresses.size === 1;
   const replica = await openInDirectory(claimed ?? dataDir, guardedListener(onFlightRecord, warn), {
     ...given,
+    onClaimed,
     onFunctionError: warn,
     onMissing: rest.onMissing ?? ((missing) => warn(repairWarning(`node ${id}`, missing))),
     voters: rest.join === true ? [] : [...addresses.keys()],
@@ -175,12 +178,16 @@ async function noLock(): Promise<DirectoryLock> {
 export async function openInDirectory<Query, Answer>(
   dataDir: string | ClaimedDirectory,
   onFlightRecord: (result: FlightRecordResult) => void,
-  options: OptionsInProcess<Query, Answer>,
+  {
+    onClaimed,
+    ...options
+  }: OptionsInProcess<Query, Answer> & { readonly onClaimed?: (() => void) | undefined },
 ): Promise<Replica<Query, Answer>> {
   checkWanted(options.signal);
   const lock =
     typeof dataDir === "string" ? await claimDirectory(dataDir, options.signal) : dataDir;
   try {
+    onClaimed?.();
     const warning = await remainsWarning(lock.path, "fixed");
     if (warning !== undefined) options.onFunctionError?.(warning);
     const replica = await openOnDisk(new NodeDisk(lock.path), { ...options, poolWaitMs });

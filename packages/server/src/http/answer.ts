@@ -37,6 +37,17 @@ export interface WholeAnswer extends HttpAnswer {
   readonly body: string | Uint8Array;
 }
 
+/** All metrics as text, with their content type. */
+export interface MetricsText {
+  readonly contentType: string;
+  readonly text: string;
+}
+
+/** The answer to a scrape. */
+export function metricsAnswer({ contentType, text }: MetricsText): WholeAnswer {
+  return { status: 200, index: undefined, headers: {}, contentType, body: Buffer.from(text) };
+}
+
 /** An answer with `value` as JSON. */
 export function jsonAnswer(
   status: number,

@@ -34,7 +34,7 @@ import {
   transferLeadership,
 } from "./admin-calls.ts";
 import type { Exchange } from "./admission/exchange.ts";
-import { type Answering, type HttpAnswer, jsonAnswer } from "./answer.ts";
+import { type Answering, type HttpAnswer, jsonAnswer, metricsAnswer } from "./answer.ts";
 import type { GroupStreams } from "./group-streams.ts";
 import { startInterim } from "./interim.ts";
 import type { KvReplica } from "./kv-calls.ts";
@@ -182,8 +182,7 @@ export class Answers {
   async #answerWithMetrics(): Promise<HttpAnswer> {
     const metrics = await this.#options.metrics?.(this.#options.status());
     if (metrics === undefined) throw new ApiError("not_found", "this node keeps no metrics");
-    const { contentType, text } = metrics;
-    return { status: 200, index: undefined, headers: {}, contentType, body: Buffer.from(text) };
+    return metricsAnswer(metrics);
   }
 
   /** A node that is stopping, or has failed, still provides its flight record. */

@@ -9,7 +9,7 @@ import {
   splitTarget,
 } from "@quorate/client/internal";
 import { none } from "@quorate/core";
-import { type HttpAnswer, jsonAnswer } from "./answer.ts";
+import { type HttpAnswer, jsonAnswer, metricsAnswer, type MetricsText } from "./answer.ts";
 import type { KvReplica } from "./kv-calls.ts";
 import type { HttpPage } from "./page.ts";
 import { methodNotAllowed } from "./refusal.ts";
@@ -73,9 +73,13 @@ function notReady(reason: string): ApiError {
   return new ApiError("unavailable", reason);
 }
 
+/** Returns the metrics of an instance that has no replica yet. */
+export type EarlyMetrics = () => Promise<MetricsText>;
+
 /** An instance that has yet to join its group and catch up. */
 export interface Newcomer {
   readonly waitsFor: string;
+  readonly earlyMetrics: EarlyMetrics | undefined;
   readonly hasReplica: boolean;
   readonly page: HttpPage | undefined;
 }
@@ -96,7 +100,7 @@ const aboutReplica: ReadonlySet<string | undefined> = new Set([
  */
 export async function answerBeforeJoining(
   request: IncomingMessage,
-  { waitsFor, hasReplica, page }: Newcomer,
+  { waitsFor, earlyMetrics, hasReplica, page }: Newcomer,
 ): Promise<HttpAnswer | undefined> {
   const { url = "", method = "" } = request;
   const resource = resourceOf(splitTarget(url).path);
@@ -105,6 +109,9 @@ export async function answerBeforeJoining(
     return methodNotAllowed(method, methods[resource.kind]);
   }
   if (resource?.kind === "health") return jsonAnswer(200, { status: "ok" });
+  if (resource?.kind === "metrics" && earlyMetrics !== undefined) {
+    return metricsAnswer(await earlyMetrics());
+  }
   if (resource?.kind === "page" && page !== undefined) return page.answer(request, resource.file);
   throw new ApiError("unavailable", `this instance has not joined a group yet: ${waitsFor}`, {
     waitsFor,

@@ -23,7 +23,7 @@ import type { KvReplica } from "./kv-calls.ts";
 import type { HttpServerOptions } from "./options.ts";
 import { loadPageFiles } from "../page/files.ts";
 import { HttpPage } from "./page.ts";
-import { answerBeforeJoining } from "./readiness.ts";
+import { answerBeforeJoining, type EarlyMetrics } from "./readiness.ts";
 import { answerClientError } from "./refusal.ts";
 import { closeAfterBody, hasBody, refuseBody } from "./request-body.ts";
 import { Service } from "./service.ts";
@@ -72,10 +72,13 @@ export function createHttpServer(replica: KvReplica, options: HttpServerOptions 
   return server;
 }
 
+/** The options that no server uses before it has a replica. */
+type MemberOptions = Pick<HttpServerOptions, "store" | "overview" | "openSnapshot">;
+
 /** The HTTP interface of an instance, which listens before there is a replica. */
 export interface InstanceHttpServer extends HttpServer {
-  /** Gives it the replica, once. `status` needs that. */
-  attach(replica: KvReplica): void;
+  /** Gives it the replica, once, with the options that did not exist before. `status` needs that. */
+  attach(replica: KvReplica, options?: MemberOptions): void;
   /** Answers a request, also one that has not come through its own port. Never rejects. */
   serve(request: IncomingMessage, response: ServerResponse): Promise<void>;
   /** Serves a connection that has not come through its own port. Only for a server without TLS. */
@@ -84,13 +87,14 @@ export interface InstanceHttpServer extends HttpServer {
 
 /**
  * Creates one. It serves no data as long as `waitsFor` says what the instance needs in order to join its
- * group. Throws as `createHttpServer` does.
+ * group. Until it has a replica, `earlyMetrics` takes the place of the option `metrics`. Throws as `createHttpServer` does.
  */
 export function createInstanceHttpServer(
   options: HttpServerOptions,
   waitsFor: () => string | undefined,
+  earlyMetrics?: EarlyMetrics,
 ): InstanceHttpServer {
-  return new KvHttpServer(withNumbers(options), waitsFor);
+  return new KvHttpServer(withNumbers(options), waitsFor, earlyMetrics);
 }
 
 /**
@@ -107,6 +111,7 @@ const lastMs = 50;
 class KvHttpServer implements InstanceHttpServer {
   readonly #options: HttpServerOptions;
   readonly #waitsFor: () => string | undefined;
+  readonly #earlyMetrics: EarlyMetrics | undefined;
   readonly #listener: HttpListener;
   readonly #access: HttpAccess;
   readonly #admission: AdmissionControl;
@@ -121,10 +126,15 @@ class KvHttpServer implements InstanceHttpServer {
   /** Called when a request was answered, or a connection ended. */
   readonly #onEnd = new Set<() => void>();
 
-  constructor(options: HttpServerOptions, waitsFor: () => string | undefined) {
+  constructor(
+    options: HttpServerOptions,
+    waitsFor: () => string | undefined,
+    earlyMetrics: EarlyMetrics | undefined,
+  ) {
     checkFlag("insecure", options.insecure ?? false);
     this.#options = options;
     this.#waitsFor = waitsFor;
+    this.#earlyMetrics = earlyMetrics;
     this.#onDefect = guardedListener(options.onDefect);
     const onTokens = guardedListener(options.onTokens);
     this.#continueTrace = options.continueTrace ?? ((_headers, work) => work());
@@ -158,9 +168,10 @@ class KvHttpServer implements InstanceHttpServer {
     }
   }
 
-  attach(replica: KvReplica): void {
+  attach(replica: KvReplica, added?: MemberOptions): void {
     assert(this.#service === undefined, "a server has one replica");
-    this.#service = new Service(replica, this.#options, {
+    const options = { ...this.#options, ...added };
+    this.#service = new Service(replica, options, {
       connections: this.#connections,
       access: this.#access,
       admission: this.#admission,
@@ -309,7 +320,12 @@ class KvHttpServer implements InstanceHttpServer {
       this.#continueTrace(request.headers, () => this.#attached.answers.answer(exchange));
     const waitsFor = this.#waitsFor();
     if (waitsFor === undefined) return answer();
-    const newcomer = { waitsFor, hasReplica: this.#service !== undefined, page: this.#page };
+    const newcomer = {
+      waitsFor,
+      earlyMetrics: this.#earlyMetrics,
+      hasReplica: this.#service !== undefined,
+      page: this.#page,
+    };
     return answerBeforeJoining(request, newcomer).then((early) => early ?? answer());
   }
 

@@ -1,5 +1,5 @@
 import { storeStatusOf } from "@quorate/coordinate";
-import { membersOf, type NodeId } from "@quorate/core";
+import { membersOf, type NodeId, none } from "@quorate/core";
 import type { Host } from "@quorate/host";
 import {
   bottlenecks,
@@ -26,6 +26,12 @@ export type MeasuredReplica = Pick<Replica<never, unknown>, "status" | "subscrib
 const roles = ["follower", "pre-candidate", "candidate", "leader"] as const;
 const states = ["running", "full", "removed", "failed", "closed"] as const;
 const peerKinds = ["probe", "replicate", "snapshot"] as const;
+
+/** The gauges that have a value before there is a replica, so that alerts notice a process which waits. */
+const beforeReplica: Readonly<Record<string, (gauge: Gauge) => void>> = {
+  quorate_leader: (gauge) => gauge.set(none),
+  quorate_state: (gauge) => gauge.set({ state: "running" }, 0),
+};
 
 /**
  * The metrics of a replica, its store and its host in `registry`: gauges, which are read on request, and
@@ -321,9 +327,7 @@ export class ReplicaMetrics {
     });
   }
 
-  /**
-   * A gauge that reads from the replica whenever it is requested; it has no value before there is a replica.
-   */
+  /** A gauge that reads from the replica whenever it is requested. See `beforeReplica` for the time until then. */
   #gauge(
     name: string,
     help: string,
@@ -331,7 +335,7 @@ export class ReplicaMetrics {
     look: (gauge: Gauge, status: ReplicaStatus) => void,
   ): void {
     const now = (): ReplicaStatus | undefined => this.#status ?? this.#replica?.status();
-    const gauge = new Gauge({
+    const gauge: Gauge = new Gauge({
       name,
       help,
       labelNames,
@@ -339,7 +343,10 @@ export class ReplicaMetrics {
       collect: () => {
         gauge.reset();
         const status = now();
-        if (status !== undefined) look(gauge, status);
+        if (status !== undefined) return look(gauge, status);
+        // A reset leaves a 0 where there are no labels.
+        if (labelNames.length === 0) gauge.remove({});
+        beforeReplica[name]?.(gauge);
       },
     });
   }
