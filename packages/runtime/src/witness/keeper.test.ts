@@ -23,8 +23,8 @@ import { PausingTerms } from "./pausing-terms.ts";
 
 const electionTimeoutTicks = 10;
 
-/** The term begins with entry 10. All members have 100 entries, unless `matched` says otherwise. */
-function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {}) {
+/** What the keeper reads of a leader's core. */
+function leaderOf(voters: readonly NodeId[], matched: Record<NodeId, LogIndex>) {
   const node = {
     id: 1,
     role: "leader",
@@ -50,6 +50,12 @@ function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {})
       })),
     }),
   };
+  return node;
+}
+
+/** The term begins with entry 10. All members have 100 entries, unless `matched` says otherwise. */
+function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {}) {
+  const node = leaderOf(voters, matched);
   const calls = new Map<NodeId, Call>();
   const silent = new Set<NodeId>();
   const clock = new ManualClock();
