@@ -163,8 +163,11 @@ export class Backups<Query, Answer> {
     await this.#atLeave;
   }
 
-  /** Saves what has changed since the instance began to leave, if it may be the last. Never rejects. */
-  async finish(): Promise<void> {
+  /**
+   * Saves what has changed since the instance began to leave, if it may be the last. Never rejects, and resolves
+   * with whether the whole group is ending, and the target has both its final backup and this member's end.
+   */
+  async finish(): Promise<boolean> {
     const member = this.#deps.member();
     this.#isLeaving = false;
     const mayBeLast = member !== undefined && (member.lease.isClosing || !isRelieved(member));
@@ -174,13 +177,14 @@ export class Backups<Query, Answer> {
     const commitIndex = member?.replica.status().commitIndex ?? none;
     const isSaved = mayBeLast && (await this.#saveLast(member));
     this.#loop.stop();
-    if (isSaved && member.lease.isClosing) await this.#end(member, commitIndex);
+    return isSaved && member.lease.isClosing && (await this.#end(member, commitIndex));
   }
 
   /**
    * Adds `member` to the voters that have ended. Without that, the next group waits for the claim to lapse.
+   * Resolves with whether it has succeeded.
    */
-  async #end(member: Member<Query, Answer>, commitIndex: LogIndex): Promise<void> {
+  async #end(member: Member<Query, Answer>, commitIndex: LogIndex): Promise<boolean> {
     const { clock, writer } = this.#saving;
     const scope = new Scope(clock, this.#deps.signal, backupTimes.release);
     const ending = scope.retry(() => writer.end(member.lease, commitIndex), {
@@ -189,7 +193,8 @@ export class Backups<Query, Answer> {
       firstMs: 5,
       longestMs: 100,
     });
-    await scope.within(scope.leftMs, ending.catch(expected));
+    const hasEnded = ending.then(() => true, expected);
+    return (await scope.within(scope.leftMs, hasEnded)) === true;
   }
 
   /** Makes one attempt to save the state of `member`, unless the target or the next group has it. */

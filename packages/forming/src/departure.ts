@@ -1,5 +1,5 @@
 import { inSection, type NodeId, RaftError } from "@quorate/core";
-import { type Clock, type InstanceLife, Scope } from "@quorate/runtime";
+import { type Clock, type InstanceLife, Scope, type Timer } from "@quorate/runtime";
 import { backupTimes } from "./backup/limits.ts";
 import type { Backups } from "./backups.ts";
 import type { Member } from "./member.ts";
@@ -38,6 +38,8 @@ export class Departure<Query, Answer> {
   isEvicted = false;
   readonly #deps: DepartureDeps<Query, Answer>;
   #stage: Stage = { kind: "staying" };
+  /** A warning about the member's vote, which the final backup may still make needless. */
+  #withheld: { readonly warning: RaftError; readonly timer: Timer } | undefined;
 
   constructor(deps: DepartureDeps<Query, Answer>) {
     this.#deps = deps;
@@ -79,7 +81,9 @@ export class Departure<Query, Answer> {
     // such record after its removal.
     await Promise.all([new Scope(clock).within(times.lastWork, life.stopWork()), leaving]);
     if (this.#deps.member()?.isInTouch === true) await life.closeSessions(times.lastWrite);
-    await backups?.finish();
+    const hasEnded = (await backups?.finish()) === true;
+    this.#withheld?.timer.cancel();
+    if (this.#withheld !== undefined && !hasEnded) this.#deps.warn(this.#withheld.warning);
   }
 
   /**
@@ -113,11 +117,26 @@ export class Departure<Query, Answer> {
         isEvicted: this.isEvicted,
         ...{ policy, wasReleased, isLeaderless, reachesMajority },
       });
-      if (step === "overdue") this.#deps.warn(overdue(replica.id, policy));
-      if (step === "cut-off") this.#deps.warn(cutOff(replica.id));
+      if (step === "overdue") this.#warnOfVote(member, overdue(replica.id, policy));
+      if (step === "cut-off") this.#warnOfVote(member, cutOff(replica.id));
       if (step !== "wait") return step === "released";
     }
     return false;
+  }
+
+  /**
+   * Warns that `member` ends with its vote. If the whole group is ending, the next one starts from the final
+   * backup and needs no vote. So the warning waits for that backup, but not until the platform kills the process.
+   */
+  #warnOfVote(member: Member<Query, Answer>, warning: RaftError): void {
+    if (!member.lease.isClosing) return this.#deps.warn(warning);
+    this.#withheld ??= {
+      warning,
+      timer: this.#deps.clock.setTimer(backupTimes.lastWarning, () => {
+        this.#withheld = undefined;
+        this.#deps.warn(warning);
+      }),
+    };
   }
 }
 

@@ -1,4 +1,4 @@
-import { at } from "@quorate/core";
+import { at, RaftError } from "@quorate/core";
 import { explain } from "@quorate/runtime";
 import { describe, expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
@@ -195,6 +195,31 @@ describe("leaving", () => {
       await world.run(2000);
       for (const { pid } of all) world.kill(pid);
       expect(await world.read((await world.joined(3, options))[0])).toBe("a");
+    },
+  );
+
+  test.for([
+    ["succeeds", 0, () => {}],
+    ["is refused", 3, () => Promise.reject(new RaftError("closed", "no more calls"))],
+    ["hangs", 3, () => new Promise<void>(() => {})],
+  ] as const)(
+    "if the final backup %s, %i voters that were not replaced warn in time of a lost majority",
+    async ([, count, before]) => {
+      const { world, target } = backedUp();
+      const options = { backupTarget: target, expectsReplacements: true, leaveWaitMs: 3000 };
+      const all = await world.joined(3, options);
+      await world.write(all[0], "a");
+      await saved(world, target, all[0]);
+      for (const { instance } of all) {
+        instance.evict();
+        void instance.close();
+      }
+      await world.run(2900);
+      target.before = before;
+      await world.run(3000);
+      const warned = all.filter((one) => reasonsOf(one).join().includes("lack a majority"));
+      expect(warned).toHaveLength(count);
+      for (const { pid } of all) world.kill(pid);
     },
   );
 

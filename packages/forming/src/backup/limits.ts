@@ -14,6 +14,8 @@ export const backupTimes = {
   lastBackup: 25_000,
   /** How long it tries again if that has failed, and how long it waits for another's backup. */
   lastAttempts: 3000,
+  /** How long one of the last voters waits for its last backup before it warns that it keeps its vote. */
+  lastWarning: 2000,
   /** How long one of the last voters tries to say in the claim that it has ended. */
   release: 10_000,
 } as const;

@@ -2,7 +2,7 @@
 // has been silent for less than 10 s, and after a platform's signal for an instance that has yet to
 // start. A voter without a leader waits for an election while it is connected to a majority. Without a
 // majority, it waits for nobody if its directory lasts, and for half a second with `local`. If it has
-// to end with its vote, it warns, unless its directory lasts.
+// to end with its vote, it warns, unless its directory lasts, or the whole group ends with a final backup.
 //
 // A leaver reports at once, and again until the leader says that it may go. The leader waits 30 ms for other
 // leavers, replaces them all in one change, and answers once a majority knows of that change. The leaver
