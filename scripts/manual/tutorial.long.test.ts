@@ -72,6 +72,7 @@ class Shop {
           QUORATE_DISCOVER: addresses.join(),
           QUORATE_SECRET: secret,
           QUORATE_DATA_DIR: this.#processes.directory(),
+          QUORATE_DATA_DIR_LASTS: "1",
           QUORATE_BACKUP: backups,
         };
         const variables = Object.fromEntries((names ?? []).map((name) => [name, here[name] ?? ""]));
