@@ -14,7 +14,7 @@ export const recentKeyMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/calls/proposals.ts",
-        find: "if (objection !== undefined) return this.settle(proposal, objection);",
+        find: "if (objection instanceof RaftError) return this.settle(proposal, objection);",
         replace: "",
       },
     ],
