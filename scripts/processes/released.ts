@@ -1,4 +1,13 @@
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { brotliDecompressSync } from "node:zlib";
@@ -41,4 +50,20 @@ export function unpackRelease({ commit }: Release, dir: string): string {
   const path = join(dir, `${commit}.mjs`);
   writeFileSync(path, brotliDecompressSync(readFileSync(join(folder, `${commit}.mjs.br`))));
   return pathToFileURL(path).href;
+}
+
+/** Imports a copy of its own of the program of a release, with the code `appended`. The caller states its types. */
+export async function importRelease<Exports>(version: string, appended = ""): Promise<Exports> {
+  const dir = mkdtempSync(join(tmpdir(), "quorate-release-"));
+  try {
+    // Vitest would transpile these megabytes in any other folder.
+    const modules = join(dir, "node_modules");
+    mkdirSync(modules);
+    const url = unpackRelease(releaseOf(version), modules);
+    appendFileSync(new URL(url), appended);
+    // oxlint-disable-next-line typescript/no-unsafe-return -- A packed program has no types.
+    return await import(url);
+  } finally {
+    rmSync(dir, { recursive: true, force: true });
+  }
 }

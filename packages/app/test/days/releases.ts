@@ -1,7 +1,4 @@
-import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { releaseOf, unpackRelease } from "../../../../scripts/processes/released.ts";
+import { importRelease, releaseOf } from "../../../../scripts/processes/released.ts";
 import type * as present from "./build.ts";
 import { type Day, faultOf } from "./day.ts";
 
@@ -45,17 +42,5 @@ export function releasedBuild(version: string): Promise<Build> {
 }
 
 async function load(version: string): Promise<Build> {
-  const folder = mkdtempSync(join(tmpdir(), "quorate-days-"));
-  try {
-    // Vitest would transpile these megabytes in any other folder.
-    const modules = join(folder, "node_modules");
-    mkdirSync(modules);
-    const url = unpackRelease(releaseOf(version), modules);
-    appendFileSync(new URL(url), moreExports);
-    // oxlint-disable-next-line typescript/no-unsafe-assignment -- A packed program has no types.
-    const { onPorts }: { onPorts: Build } = await import(url);
-    return onPorts;
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+  return (await importRelease<{ onPorts: Build }>(version, moreExports)).onPorts;
 }
