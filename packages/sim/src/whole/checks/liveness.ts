@@ -83,6 +83,8 @@ export type WholeStall =
   | "not-idle"
   /** Commands have filled the disk of a witness, so that it cannot acknowledge entries. */
   | "witness-full"
+  /** Commands wait for a change of the voters for too long, too often, or although it cannot pass. */
+  | "paused-too-long"
   /** A damaged disk was neither repaired nor refused. */
   | "rot-not-settled";
 

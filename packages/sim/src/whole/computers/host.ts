@@ -114,10 +114,11 @@ export class Host<Query, Answer> extends Computer {
       random,
       onMended: ({ lent }) => this.rotCase?.repaired(lent !== undefined),
     };
+    const open = this.#world.releaseOf?.(id, this.runCount) ?? openReplica;
     const opening: Promise<Replica<Query, Answer>> =
       program === undefined
-        ? openReplica({ ...options, witness: true })
-        : openReplica<Query, Answer>({ ...options, ...program });
+        ? open({ ...options, witness: true })
+        : open<Query, Answer>({ ...options, ...program });
     opening.then(
       (replica) => this.#opened(process, replica),
       (error: unknown) => this.#failedToOpen(process, error),

@@ -1,5 +1,5 @@
 import type { EntryId, NodeId } from "@quorate/core";
-import type { ReplicaEvent, ReplicaStatus } from "@quorate/runtime";
+import type { openReplica, ReplicaEvent, ReplicaStatus } from "@quorate/runtime";
 import type { FrameNetwork } from "../ports/frame-network.ts";
 import type { DiskCall } from "../ports/timed-disk.ts";
 import type { Life, Timeline } from "../ports/timeline.ts";
@@ -8,6 +8,9 @@ import type { WholePlan } from "../plan/plan.ts";
 import type { TimingPlan } from "../plan/timing.ts";
 import type { SkewedClock } from "../ports/skewed-clock.ts";
 import type { Program } from "./process.ts";
+
+/** The function that starts a replica, in any release. */
+export type OpenReplica = typeof openReplica;
 
 /** What a computer needs from its world. */
 export interface ComputerWorld {
@@ -29,6 +32,8 @@ export interface HostWorld<Query, Answer> extends ComputerWorld {
   readonly log: { readonly commands: readonly EntryId[] };
   /** Whether `node` runs a witness, and so no program. */
   isWitness(node: NodeId): boolean;
+  /** The earlier release that the process with the number `run` of `node` is of, if any. */
+  readonly releaseOf: ((node: NodeId, run: number) => OpenReplica | undefined) | undefined;
   newProgram(life: Life, clock: SkewedClock): Program<Query, Answer>;
   /** A replica has started with this status. */
   started(node: NodeId, status: ReplicaStatus): void;

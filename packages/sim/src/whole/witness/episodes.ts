@@ -1,16 +1,18 @@
 import { isJoint, isMember, type NodeId } from "@quorate/core";
 import { Draw } from "../../engine/draw.ts";
-import { isQuorum } from "../checkers/group-shadow.ts";
 import { checkExplanations } from "../checks/explanations.ts";
 import { checkDisks } from "../checks/power-loss.ts";
 import { drawOperation } from "../faults/draw-operation.ts";
-import { linksOf } from "../faults/partition.ts";
 import { Flood } from "./flood.ts";
+import { ForcedSkip } from "./forced-skip.ts";
+import { playInterruption } from "./interruption.ts";
+import { playObstacle } from "./obstacle.ts";
 import { OneFault } from "./one-fault.ts";
 import { Operator } from "./operator.ts";
 import type { WitnessEpisode, WitnessPlan } from "./plan.ts";
+import { ReportedWait } from "./reported-wait.ts";
 import { isRefused, type Traffic, type Write } from "./traffic.ts";
-import type { WitnessWorld } from "./world.ts";
+import { earlierNode, type WitnessWorld } from "./world.ts";
 
 /** The free space of a witness whose own log is to fill its disk, in bytes. */
 const smallRoomBytes = 40_000;
@@ -45,20 +47,30 @@ export class WitnessEpisodes {
   async play(): Promise<void> {
     const world = this.#world;
     await this.#operator.demandRest();
+    if (world.hasEarlierRelease) await this.#operator.transfer(earlierNode);
     if (this.#plan.hasLearner) await this.#add("learn", false);
     for (const episode of this.#plan.episodes) {
-      const { flood, fault, fillsLog = false } = episode;
       // The demands on an episode with one fault do not hold beside those of an earlier episode.
-      if (fault !== undefined) while (this.#traffic.hasFaults) await world.pass(1);
+      if (episode.fault !== undefined) while (this.#traffic.hasFaults) await world.pass(1);
       await this.#complete();
       world.tell(0, () => `episode ${JSON.stringify(episode)}`);
-      if (flood !== undefined && fault !== undefined) {
-        const stage = { world, traffic: this.#traffic, operator: this.#operator, draw: this.#draw };
-        await new OneFault(stage, flood, fault).play();
-      } else await (fillsLog ? this.#fillLog() : this.#play(episode));
+      await this.#playEpisode(episode);
       await this.#operator.demandRest();
       await this.#operator.demandShortLogs();
     }
+  }
+
+  async #playEpisode(episode: WitnessEpisode): Promise<void> {
+    const { flood, fault, interruption, obstacle, forcedSkip, fillsLog = false } = episode;
+    const operator = this.#operator;
+    const stage = { world: this.#world, traffic: this.#traffic, operator, draw: this.#draw };
+    if (flood !== undefined && fault !== undefined) await new OneFault(stage, flood, fault).play();
+    else if (flood !== undefined && interruption !== undefined) {
+      await playInterruption(stage, flood, interruption);
+    } else if (obstacle !== undefined) await playObstacle(stage, obstacle);
+    else if (forcedSkip !== undefined) {
+      await new ForcedSkip(stage, await operator.awaitLeader()).play(forcedSkip);
+    } else await (fillsLog ? this.#fillLog() : this.#play(episode));
   }
 
   /** Gives the group back what an earlier episode has removed: two voters with state, and a witness. */
@@ -123,13 +135,7 @@ export class WitnessEpisodes {
     const count = this.#draw.between(1, countMax) - witnesses.length;
     const ids = [...witnesses, ...this.#draw.some(followers, count)];
     this.#lagging = ids;
-    if (lag === "member-cut") {
-      const links = linksOf(world.ids).filter(({ from, to }) =>
-        [from, to].some((id) => ids.includes(id)),
-      );
-      world.network.cut(links);
-      return () => world.network.uncut(links);
-    }
+    if (lag === "member-cut") return world.isolate(ids);
     const isFull = lag.endsWith("full");
     for (const id of ids) {
       if (isFull) world.host(id).setFull(true);
@@ -196,23 +202,19 @@ export class WitnessEpisodes {
 
   /**
    * The others must serve without `lost`, which is then wiped and replaced. It comes back instead, and the
-   * result is false, if a change has left them without a majority.
+   * result is false, if a change has left them without a majority, or their leader rightly says that it awaits `lost`.
    */
   async #survive(lost: NodeId): Promise<boolean> {
     const world = this.#world;
-    const isNeeded = (): boolean => {
-      const left = new Set(world.born.filter((id) => id !== lost));
-      const { newest } = world.group;
-      const believed = [...left].flatMap((id) => {
-        return isMember(newest, id) ? (world.statuses.get(id)?.confState ?? []) : [];
-      });
-      return [newest, ...believed].some((confState) => !isQuorum(confState, left));
-    };
+    const wait = new ReportedWait(world);
+    const isAwaited = (): boolean => wait.awaited().includes(lost);
+    const isNeeded = (): boolean => !world.hasMajorityWithout([lost]) || isAwaited();
     // What was written during the lag and since the loss may have used up the room of a small witness.
     const isSmall = this.#operator.voters(true).some((id) => world.host(id).diskBytes < Infinity);
     await this.#operator.demandService(
       (write) => isNeeded() || (isSmall && write !== undefined && isRefused(write)),
     );
+    if (isAwaited()) world.count("wait-reported");
     if (isNeeded()) {
       this.#world.bringBack(lost);
       return false;
@@ -251,7 +253,7 @@ export class WitnessEpisodes {
     for (const id of dead) {
       world.host(id).wipe();
       if (this.#draw.chance(500)) await operator.replace(id);
-      else await operator.insist(`remove:${id}`, () => !isMember(world.group.newest, id));
+      else await operator.remove(id);
     }
     await operator.demandService();
     world.host(witness).setFull(false);

@@ -34,6 +34,9 @@ export interface FloodPlan {
   readonly isBursty?: boolean | undefined;
 }
 
+/** One small write in each step of a flood, which no link and no disk finds too much. */
+export const steadyWrites: FloodPlan = { bytesPerSecond: 200, commandBytes: 10, windowBytes: 2000 };
+
 /** Whom a fault strikes. A `follower` has state. */
 export const victims = ["follower", "leader", "witness"] as const;
 

@@ -1,9 +1,16 @@
-import { describeStatus, isJoint, isMember, membersOf, type NodeId, none } from "@quorate/core";
+import {
+  assert,
+  describeStatus,
+  isJoint,
+  isMember,
+  membersOf,
+  type NodeId,
+  none,
+} from "@quorate/core";
 import { WholeLivenessFailure, type WholeStall } from "../checks/liveness.ts";
-import { electionMsOf } from "../plan/plan.ts";
 import { usPerMs } from "../ports/timeline.ts";
 import type { Traffic, Write } from "./traffic.ts";
-import type { WitnessWorld } from "./world.ts";
+import { siteOf, type WitnessWorld } from "./world.ts";
 
 /** Within this many election timeouts, a group without faults must have done what is asked of it. */
 const boundTimeouts = 300;
@@ -28,37 +35,77 @@ export class Operator {
   }
 
   /** Starts a new node of the given kind, which waits to be added. */
-  recruit(isWitness: boolean): NodeId | undefined {
+  recruit(isWitness: boolean, fits = (_: NodeId): boolean => true): NodeId | undefined {
     const world = this.#world;
     // A random change may have added and removed a node that has never run.
     const host = world.hosts.find(
       ({ id, hasRun }) =>
-        !hasRun && !world.group.removed.has(id) && world.isWitness(id) === isWitness,
+        !hasRun && !world.group.removed.has(id) && world.isWitness(id) === isWitness && fits(id),
     );
     host?.start();
     return host?.id;
   }
 
-  /** Asks the leader for a change, as `wishIn` reads it, and does not wait. */
-  ask(wish: string): void {
-    const node = this.#world.leader?.id;
-    if (node === undefined) return;
-    this.#world.perform({ kind: "change", node, wish, ifNow: 0, timeoutMs: 0 });
+  /** Starts a new witness if `id` is one, and otherwise a new member at its site. */
+  recruitLike(id: NodeId): NodeId {
+    const isWitness = this.#world.isWitness(id);
+    const recruit = this.recruit(isWitness, (each) => isWitness || siteOf(each) === siteOf(id));
+    assert(recruit !== undefined, "there are enough spare nodes");
+    return recruit;
   }
 
-  /** Asks for `wish` again and again, until it `isGranted`. */
+  /** Waits until a voter with state leads, and returns it. */
+  async awaitLeader(): Promise<NodeId> {
+    const leader = (): NodeId => this.#world.leader?.id ?? none;
+    await this.until("no-leader", "a leader", () => this.voters(false).includes(leader()));
+    return leader();
+  }
+
+  /** Asks the leader to hand over, until node `to` leads. */
+  async transfer(to: NodeId): Promise<void> {
+    const world = this.#world;
+    await this.until("leader-not-chosen", `node ${to} to lead`, () => {
+      const node = world.leader?.id;
+      if (node !== undefined && node !== to && world.operators.pending.length === 0) {
+        world.perform({ kind: "transfer", node, to, timeoutMs: 0 });
+      }
+      return world.leader?.id === to;
+    });
+  }
+
+  /** Asks the leader for a change, as `wishIn` reads it, and does not wait. */
+  ask(wish: string, timeoutMs = 0): void {
+    const node = this.#world.leader?.id;
+    if (node === undefined) return;
+    this.#world.perform({ kind: "change", node, wish, ifNow: 0, timeoutMs });
+  }
+
+  /**
+   * Asks for `wish` again and again, until it `isGranted`. An earlier request is not awaited, since it may depend
+   * on a node that is lost, and must then give way.
+   */
   async insist(wish: string, isGranted: () => boolean, timeouts?: number): Promise<void> {
     const { operators, group } = this.#world;
+    const earlier = new Set(operators.pending);
     await this.until(
       "change-not-finished",
       wish,
       () => {
-        if (operators.pending.length > 0 || isJoint(group.newest)) return false;
+        const isAsked = operators.pending.some((each) => !earlier.has(each));
+        if (isAsked || isJoint(group.newest)) return false;
         if (!isGranted()) this.ask(wish);
         return isGranted();
       },
       timeouts,
     );
+  }
+
+  async addLearner(id: NodeId): Promise<void> {
+    await this.insist(`learn:${id}`, () => this.#world.group.newest.learners.includes(id));
+  }
+
+  async remove(id: NodeId, timeouts?: number): Promise<void> {
+    await this.insist(`remove:${id}`, () => !isMember(this.#world.group.newest, id), timeouts);
   }
 
   /** Replaces `id` by a new node of its kind, or only removes it if there is none left. */
@@ -118,7 +165,7 @@ export class Operator {
     timeouts: number = boundTimeouts,
   ): Promise<void> {
     const world = this.#world;
-    const timeoutUs = electionMsOf(world.plan) * usPerMs;
+    const { timeoutUs } = world;
     const endUs = world.timeline.now + timeouts * timeoutUs;
     const describeWitness = this.#watchWitness();
     let excusedUs = world.timeline.now;
@@ -154,37 +201,14 @@ export class Operator {
       const elections = `a witness has won ${length} of ${leaders.length} elections`;
       const lackedCount = Math.max(0, (world.leader?.commitIndex ?? none) - lastIndex());
       const sent = `was sent ${world.bytesToWitnesses - fromBytes} bytes, lacks ${lackedCount} committed entries`;
-      return `${elections}, ${sent}, and ${growth}${this.#describeWithheldSnapshot()}`;
+      return `${elections}, ${sent}, and ${growth}${this.#describeBlockedSkip()}`;
     };
   }
 
-  /** If a witness needs a snapshot and is sent none, says which state of the group may forbid that. */
-  #describeWithheldSnapshot(): string {
-    const world = this.#world;
-    if (world.leader === undefined) return "";
-    const { confState, progress, firstIndex, term, commitIndex, last } = world.leader;
-    const witness = progress.find(
-      ({ id, kind, nextIndex }) =>
-        world.isWitness(id) && (kind === "snapshot" || nextIndex < firstIndex),
-    );
-    if (witness === undefined || !world.refusedSkipTerms.has(term)) return "";
-    const { voters, votersOutgoing, learners } = confState;
-    // A voter that is frozen or cut off has acknowledged nothing to a new leader.
-    const isUnheard = (id: NodeId): boolean =>
-      id !== witness.id && progress.some((peer) => peer.id === id && peer.matchIndex === none);
-    const down = voters.filter((id) => !world.host(id).isUp || isUnheard(id));
-    if (!isJoint(confState)) {
-      const lagging = progress.filter(
-        ({ id, matchIndex }) =>
-          learners.includes(id) && !world.isWitness(id) && matchIndex < commitIndex,
-      );
-      const rest = `${lagging.length} learners lag, and ${last.index - commitIndex} entries are uncommitted`;
-      return `; it may not skip while ${down.length} of ${voters.length} voters are down, ${rest}`;
-    }
-    const roleOf = (id: NodeId): string => (votersOutgoing.includes(id) ? "old" : "new");
-    const change = `a joint change from ${votersOutgoing.length} to ${voters.length} voters`;
-    const which = `it is ${roleOf(witness.id)}, and those that are down are [${down.map(roleOf).join(" ")}]`;
-    return `; it may not skip in ${change}, of which ${which}`;
+  /** Says which nodes the leader awaits before it lets a witness skip, if there are any. */
+  #describeBlockedSkip(): string {
+    const awaited = this.#world.leader?.witnessTrouble?.blockedSkip?.awaited;
+    return awaited === undefined ? "" : `; it may not skip without node ${awaited.join()}`;
   }
 
   /** Whether a witness leads, although a sound voter with state has its whole log. */

@@ -4,6 +4,21 @@ import { calmWholePlan, drawWholePlan, type WholePlan } from "../plan/plan.ts";
 import { withUnequalTiming } from "../plan/timing.ts";
 import type { PlanFormat } from "../scripted/scenario.ts";
 import {
+  casualties,
+  changeKinds,
+  changePreludes,
+  type ChangeStep,
+  changeSteps,
+  drawInterruption,
+  type InterruptionPlan,
+  interruptionShape,
+  learnerTroubles,
+  type Obstacle,
+  obstacles,
+  type SkipMoment,
+  skipMoments,
+} from "./change-plan.ts";
+import {
   drawFault,
   drawFlood,
   drawMeans,
@@ -17,7 +32,7 @@ import {
   type WitnessMeans,
 } from "./flood-plan.ts";
 
-/** The seeds below this one have neither floods nor typed state. Tests and mutants name some of them. */
+/** The seeds below this one have only lags, changes and losses. Tests and mutants name some of them. */
 const firstWideSeed = 100;
 
 /** What keeps followers from getting entries. In a group of five, two members may lag at once. */
@@ -40,8 +55,12 @@ const losses = ["leader", "follower", "witness"] as const;
 export interface WitnessEpisode {
   /** Large writes, in addition to the usual calls. */
   readonly flood?: FloodPlan | undefined;
-  /** The only fault of an episode with a flood. The fields below are then ignored. */
+  /** Each of the next four is a whole episode, and the fields after it are ignored. The first two need a flood. */
   readonly fault?: FaultPlan | undefined;
+  readonly interruption?: InterruptionPlan | undefined;
+  /** Only for a group of three voters. */
+  readonly obstacle?: Obstacle | undefined;
+  readonly forcedSkip?: SkipMoment | undefined;
   /** Whether random faults strike processes, disks, clocks and links, until the lag ends. */
   readonly isRough?: boolean | undefined;
   readonly lag?: (typeof lags)[number] | undefined;
@@ -62,14 +81,20 @@ export interface WitnessPlan extends WitnessMeans {
   readonly isTyped: boolean;
   /** Whether the seed also draws the options of the replicas, and the speeds of disks and links. */
   readonly drawsOptions: boolean;
+  /** The round trip between the two sites of the members, in the world of a flood. */
+  readonly siteRoundTripMs: number;
   readonly episodes: readonly WitnessEpisode[];
 }
 
 /** What a run counts, besides what every world of whole replicas does. */
 export type WitnessCoverageKind =
   | `lag-${(typeof lags)[number]}`
-  | `change-${(typeof changes)[number]}`
-  | `loss-of-${(typeof losses)[number]}`
+  | `change-${(typeof changes | typeof changeKinds)[number]}`
+  | `change-after-${(typeof changePreludes)[number]}`
+  | `loss-of-${(typeof losses | typeof casualties)[number]}`
+  | `loss-when-${ChangeStep}`
+  | `learner-${(typeof learnerTroubles)[number]}`
+  | `obstacle-${Obstacle}`
   | `flood-${(typeof victims | typeof harms | typeof preludes)[number]}`
   | (typeof happenings)[number];
 
@@ -80,6 +105,11 @@ const happenings = [
   "fault-in-joint",
   "flood-amid-faults",
   "flood-refused",
+  "pause-for-change",
+  "pause-repeated",
+  "wait-reported",
+  "skip-allowed",
+  "skip-refused",
   "typed-state",
   "if-term-applied",
   "if-term-refused",
@@ -89,8 +119,12 @@ const happenings = [
 export function witnessCoverageKinds(): readonly WitnessCoverageKind[] {
   return [
     ...lags.map((name) => `lag-${name}` as const),
-    ...changes.map((name) => `change-${name}` as const),
-    ...losses.map((name) => `loss-of-${name}` as const),
+    ...[...new Set([...changes, ...changeKinds])].map((name) => `change-${name}` as const),
+    ...changePreludes.map((name) => `change-after-${name}` as const),
+    ...[...new Set([...losses, ...casualties])].map((name) => `loss-of-${name}` as const),
+    ...changeSteps.map((name) => `loss-when-${name}` as const),
+    ...learnerTroubles.map((name) => `learner-${name}` as const),
+    ...obstacles.map((name) => `obstacle-${name}` as const),
     ...[...victims, ...harms, ...preludes].map((name) => `flood-${name}` as const),
     ...happenings,
   ];
@@ -111,6 +145,7 @@ export function witnessFormat(): PlanFormat<WitnessPlan> {
       isTyped: false,
       drawsOptions: false,
       ...ampleMeans,
+      siteRoundTripMs: 0,
       episodes: [],
     },
     planShape: objectOf<WitnessPlan>({
@@ -123,10 +158,14 @@ export function witnessFormat(): PlanFormat<WitnessPlan> {
       roomBytes: whole,
       linkBytesPerSecond: whole,
       roundTripMs: whole,
+      siteRoundTripMs: whole,
       episodes: listOf(
         objectOf<WitnessEpisode>({
           flood: optional(flood),
           fault: optional(fault),
+          interruption: optional(interruptionShape()),
+          obstacle: optional(oneOf(...obstacles)),
+          forcedSkip: optional(oneOf(...skipMoments)),
           isRough: optional(flag),
           lag: optional(oneOf(...lags)),
           fillsLog: optional(flag),
@@ -138,21 +177,55 @@ export function witnessFormat(): PlanFormat<WitnessPlan> {
   };
 }
 
-/** Draws the plan of a seed. From 100 on, every third seed has floods, and some have typed state. */
+/** Draws the plan of a seed. From 100 on, the multiples of three aim at changes, and the next seeds have floods. */
 export function drawWitnessPlan(seed: number): WitnessPlan {
+  const plan = drawLagPlan(seed);
+  if (seed < firstWideSeed || seed % 3 === 2) return plan;
+  return seed % 3 === 1 ? withFloods(plan) : withChange(plan);
+}
+
+/** Draws a plan of lags, changes and losses, for any seed. From 100 on, some have typed state. */
+export function drawLagPlan(seed: number): WitnessPlan {
   const draw = new Draw(seed, 111);
-  const isWide = seed >= firstWideSeed;
-  const plan = {
+  return {
     seed,
     members: draw.pick([2, 2, 4]),
     hasLearner: draw.chance(250),
     isDurable: draw.chance(300),
-    isTyped: isWide && new Draw(seed, 117).chance(250),
+    isTyped: seed >= firstWideSeed && new Draw(seed, 117).chance(250),
     drawsOptions: draw.chance(600),
     ...ampleMeans,
+    siteRoundTripMs: 0,
     episodes: Array.from({ length: draw.between(1, 3) }, () => drawEpisode(draw)),
   };
-  return isWide && seed % 3 === 1 ? withFloods(plan) : plan;
+}
+
+function withChange(lagPlan: WitnessPlan): WitnessPlan {
+  const draw = new Draw(lagPlan.seed, 118);
+  const drawsOptions = draw.chance(850);
+  const plan = {
+    ...lagPlan,
+    hasLearner: false,
+    drawsOptions,
+    siteRoundTripMs: draw.pick([2, 10, 40]),
+  };
+  if (draw.chance(200)) {
+    return {
+      ...plan,
+      members: draw.pick([2, 2, 4]),
+      episodes: [{ forcedSkip: draw.pick(skipMoments) }],
+    };
+  }
+  if (draw.chance(150)) {
+    return { ...plan, members: 2, episodes: [{ obstacle: draw.pick(obstacles) }] };
+  }
+  const members = draw.pick([2, 2, 4, 4, 4]);
+  const interruption = drawInterruption(draw, members);
+  const means = drawMeans(draw, drawsOptions);
+  const episodes = [{ flood: drawFlood(draw, means), interruption }];
+  // While a witness is away, the leader may append more than fits on its disk.
+  const roomBytes = interruption.isWitnessAway === true ? 0 : means.roomBytes;
+  return { ...plan, members, ...means, roomBytes, episodes };
 }
 
 function withFloods(plan: WitnessPlan): WitnessPlan {
@@ -169,9 +242,11 @@ function withFloods(plan: WitnessPlan): WitnessPlan {
   return { ...plan, members, drawsOptions, ...means, episodes };
 }
 
-/** Whether an episode of `plan` has a flood. */
+/** Whether an episode of `plan` has a flood, if only one of small writes. */
 export function hasFloods({ episodes }: WitnessPlan): boolean {
-  return episodes.some(({ flood }) => flood !== undefined);
+  return episodes.some(
+    ({ flood, obstacle, forcedSkip }) => (flood ?? obstacle ?? forcedSkip) !== undefined,
+  );
 }
 
 function drawEpisode(draw: Draw): WitnessEpisode {

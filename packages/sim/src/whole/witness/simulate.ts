@@ -4,14 +4,15 @@
 // the joint configuration. Then one machine is lost with its disk. reach-checker.ts says what must hold
 // throughout.
 //
-// Every third seed from 100 on gives the witness a small disk, a narrow link or both, and floods the group
-// with large writes. one-fault.ts has the demands and the bounds of those runs.
+// From seed 100 on, a third of the runs give the witness a small disk, a narrow link or both, and flood the group
+// with large writes. one-fault.ts has the demands and the bounds of those runs. Another third aims at changes of
+// the voters and at the loss of a site, as change-plan.ts describes.
 import { asError } from "@quorate/core";
 import { checkCalls } from "../checkers/verdict.ts";
 import { demandWholeLiveness } from "../checks/liveness.ts";
 import { checkDisks } from "../checks/power-loss.ts";
 import { type ScriptedSimulation, scriptedSimulation } from "../scripted/simulation.ts";
-import type { RunReport, Writer } from "../scripted/world.ts";
+import type { RunReport } from "../scripted/world.ts";
 import { summaryOf } from "../world/summary.ts";
 import { WitnessEpisodes } from "./episodes.ts";
 import {
@@ -23,13 +24,16 @@ import {
 } from "./plan.ts";
 import { plainRegisters, typedRegisters } from "./registers.ts";
 import { Traffic } from "./traffic.ts";
-import { WitnessWorld } from "./world.ts";
+import { type WitnessRunOptions, WitnessWorld } from "./world.ts";
 
 /** Runs a group with a witness through the episodes of `plan`. Throws what the checkers find. */
-async function runWitness(plan: WitnessPlan, writer?: Writer): Promise<RunReport> {
-  writer?.(JSON.stringify(plan));
+export async function runWitness(
+  plan: WitnessPlan,
+  options: WitnessRunOptions = {},
+): Promise<RunReport> {
+  options.writer?.(JSON.stringify(plan));
   const registers = plan.isTyped ? typedRegisters() : plainRegisters();
-  const world = new WitnessWorld(plan, registers, writer);
+  const world = new WitnessWorld(plan, registers, options);
   if (plan.isTyped) world.count("typed-state");
   const traffic = new Traffic(world);
   await new WitnessEpisodes(world, traffic, plan).play();
@@ -61,6 +65,6 @@ export function witnessSimulation(): ScriptedSimulation {
     ...witnessFormat(),
     coverageKinds: witnessCoverageKinds(),
     drawPlan: drawWitnessPlan,
-    run: runWitness,
+    run: (plan, writer) => runWitness(plan, { writer }),
   });
 }

@@ -1,12 +1,15 @@
-import { type NodeId, none, type Term } from "@quorate/core";
+import { isJoint, isMember, type NodeId, type Term } from "@quorate/core";
 import type { Replica, ReplicaEvent, ReplicaStatus } from "@quorate/runtime";
 import { decodeBatch, type Frame } from "@quorate/wire";
 import { Violation } from "../../checking/checker.ts";
+import { isQuorum } from "../checkers/group-shadow.ts";
 import { WholeLivenessFailure } from "../checks/liveness.ts";
+import type { OpenReplica } from "../computers/world.ts";
 import type { CrashKind } from "../decisions/decision.ts";
 import { linksOf } from "../faults/partition.ts";
 import { electionMsOf, isSpare } from "../plan/plan.ts";
-import type { Link } from "../ports/network-deps.ts";
+import type { FrameFate, Link } from "../ports/network-deps.ts";
+import type { LinkSpeed } from "../ports/send-queue.ts";
 import type { DiskCall } from "../ports/timed-disk.ts";
 import { type Microseconds, usPerMs } from "../ports/timeline.ts";
 import type { Writer } from "../scripted/world.ts";
@@ -20,6 +23,26 @@ import type { Registers } from "./registers.ts";
 /** A disk call that has met the files of others is reported within this many election timeouts. */
 const crowdedTimeouts = 2;
 
+/** The member that can run an earlier release. */
+export const earlierNode: NodeId = 1;
+
+/** What a run takes besides its plan. */
+export interface WitnessRunOptions {
+  readonly writer?: Writer | undefined;
+  /** The `openReplica` of an earlier release, which `earlierNode` then runs until its first restart. */
+  readonly earlierRelease?: OpenReplica | undefined;
+}
+
+/** At which of two sites a member is. */
+export function siteOf(id: NodeId): number {
+  return id % 2;
+}
+
+/** The speed of a link that carries any load, and whose frames travel for `distanceMs`. */
+export function speedAt(distanceMs: number): LinkSpeed {
+  return { bytesPerSecond: Infinity, distanceUs: distanceMs * usPerMs };
+}
+
 /**
  * A world of registers, in which the last founder and every third spare are witnesses. It checks at every
  * moment what a witness must never do.
@@ -30,10 +53,20 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
   readonly counts: Map<WitnessCoverageKind, number> = new Map();
   /** Who has led in each term. */
   readonly leaderOfTerm: Map<Term, NodeId> = new Map();
-  /** The terms whose leaders have refused to let a witness skip. */
-  readonly refusedSkipTerms: Set<Term> = new Set();
+  /** The witnesses whose disks were filled by a backlog that they were rightly kept from skipping. */
+  readonly overfilled: Set<NodeId> = new Set();
   /** How many bytes all nodes have sent to witnesses. */
   bytesToWitnesses = 0;
+  readonly hasEarlierRelease: boolean;
+  /** Whether all members have restarted without a leader, and so no longer know which leaders pause. */
+  hasForgottenPauses = false;
+  /** An election timeout. */
+  readonly timeoutUs: Microseconds;
+  /** Says which frames are lost, in addition to those of random faults. */
+  losesFrame: ((link: Link, frame: Frame) => boolean) | undefined;
+  readonly #siteRoundTripMs: number;
+  /** Whether the frame that was sent last is lost. */
+  #isFrameLost = false;
   readonly #reach = new ReachChecker((id) => this.isWitness(id));
   readonly #offers = new OfferMonitor((id) => this.isWitness(id));
   readonly #seen = new Map<NodeId, ReplicaStatus>();
@@ -43,24 +76,23 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
   #checkedIndex = 0;
   #isCheckDue = false;
 
-  constructor(plan: WitnessPlan, registers: Registers, writer?: Writer) {
-    super(wholePlanOf(plan), registers.app, { writer });
+  constructor(
+    plan: WitnessPlan,
+    registers: Registers,
+    { writer, earlierRelease }: WitnessRunOptions,
+  ) {
+    const releaseOf = (node: NodeId, run: number): OpenReplica | undefined =>
+      node === earlierNode && run === 1 ? earlierRelease : undefined;
+    super(wholePlanOf(plan), registers.app, { writer, releaseOf });
+    this.hasEarlierRelease = earlierRelease !== undefined;
+    this.timeoutUs = electionMsOf(this.plan) * usPerMs;
+    this.#siteRoundTripMs = plan.siteRoundTripMs;
     [this.registers, this.means] = [registers, plan];
     for (const host of this.hosts) {
       if (this.isWitness(host.id)) host.diskBytes = diskBytesOf(plan, this.plan);
     }
     if (!hasFloods(plan)) return;
-    const near = { bytesPerSecond: Infinity, distanceUs: 0 };
-    const far = {
-      bytesPerSecond: plan.linkBytesPerSecond || Infinity,
-      distanceUs: (plan.roundTripMs * usPerMs) / 2,
-    };
-    for (const link of linksOf(this.ids)) {
-      this.network.setSpeed(
-        link,
-        this.isWitness(link.from) || this.isWitness(link.to) ? far : near,
-      );
-    }
+    for (const link of linksOf(this.ids)) this.network.setSpeed(link, this.#speedOf(link));
   }
 
   override isWitness(id: NodeId): boolean {
@@ -92,6 +124,48 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
     const host = this.host(id);
     host.isRefused = false;
     host.start();
+  }
+
+  /** Kills the process of a node, and starts another at once. */
+  restart(id: NodeId): void {
+    this.keepDown(id, "kill");
+    this.bringBack(id);
+  }
+
+  /** Cuts all links of the nodes `ids`. Returns what heals them. */
+  isolate(ids: readonly NodeId[]): () => void {
+    const links = this.#linksOf(ids);
+    this.network.cut(links);
+    return () => this.network.uncut(links);
+  }
+
+  /** Gives all links of node `id` a speed, or by default their usual ones. */
+  setSpeedOf(id: NodeId, speed?: LinkSpeed): void {
+    for (const link of this.#linksOf([id])) {
+      this.network.setSpeed(link, speed ?? this.#speedOf(link));
+    }
+  }
+
+  /** Whether the others are a majority of the newest configuration, and of each that a member of it still uses. */
+  hasMajorityWithout(lost: readonly NodeId[]): boolean {
+    const left = new Set(this.born.filter((id) => !lost.includes(id)));
+    const { newest } = this.group;
+    const believed = [...left].flatMap((id) => {
+      return isMember(newest, id) ? (this.statuses.get(id)?.confState ?? []) : [];
+    });
+    return [newest, ...believed].every((confState) => isQuorum(confState, left));
+  }
+
+  /**
+   * Whether `leader` has a right to keep the witness from skipping until other nodes answer. That takes an applied
+   * joint configuration, or a predecessor that is not known to pause commands for each change.
+   */
+  mayBlockSkip(leader: ReplicaStatus): boolean {
+    return isJoint(leader.confState) || this.hasForgottenPauses || this.hasEarlierRelease;
+  }
+
+  passMs(ms: number, isDone?: () => boolean): Promise<boolean> {
+    return this.pass((ms * usPerMs) / this.timeoutUs, isDone);
   }
 
   /** Goes on for `timeouts` election timeouts, or until something `isDone`. Returns whether it is. */
@@ -151,9 +225,6 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
   override replicaEvent(node: NodeId, event: ReplicaEvent): void {
     super.replicaEvent(node, event);
     if (event.kind === "disk-full") this.#checkFull(node);
-    if (event.kind === "snapshot-given-up" && event.error.message.includes("would skip")) {
-      this.refusedSkipTerms.add(this.host(node).replica?.status().term ?? none);
-    }
     if (event.kind !== "role-changed" || event.role !== "leader") return;
     this.leaderOfTerm.set(event.term, node);
     if (this.isWitness(node)) this.count("witness-led");
@@ -164,13 +235,32 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
     if (this.#isCrowded(node)) this.#crowdedAt.set(node, this.timeline.now);
   }
 
-  /** Only the files of others may fill the disk of a witness. */
+  /** Only the files of others may fill the disk of a witness, or a backlog that it must not skip. */
   #checkFull(node: NodeId): void {
     if (!this.isWitness(node) || this.host(node).diskBytes === Infinity) return;
     const agoUs = this.timeline.now - (this.#crowdedAt.get(node) ?? -Infinity);
-    const isRecent = agoUs < crowdedTimeouts * electionMsOf(this.plan) * usPerMs;
-    if (isRecent || this.#isCrowded(node)) return;
+    const isRecent = agoUs < crowdedTimeouts * this.timeoutUs;
+    const { leader } = this;
+    const trouble =
+      leader !== undefined && this.mayBlockSkip(leader) ? leader.witnessTrouble : undefined;
+    if (trouble?.id === node && trouble.blockedSkip !== undefined) this.overfilled.add(node);
+    if (isRecent || this.#isCrowded(node) || this.overfilled.has(node)) return;
     this.broken(this.failureOfFull(node));
+  }
+
+  #linksOf(ids: readonly NodeId[]): Link[] {
+    return linksOf(this.ids).filter(({ from, to }) => ids.includes(from) || ids.includes(to));
+  }
+
+  #speedOf({ from, to }: Link): LinkSpeed {
+    const { linkBytesPerSecond, roundTripMs } = this.means;
+    if (this.isWitness(from) || this.isWitness(to)) {
+      return {
+        bytesPerSecond: linkBytesPerSecond || Infinity,
+        distanceUs: (roundTripMs * usPerMs) / 2,
+      };
+    }
+    return speedAt(siteOf(from) === siteOf(to) ? 0 : this.#siteRoundTripMs / 2);
   }
 
   #isCrowded(node: NodeId): boolean {
@@ -183,8 +273,13 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
     this.#offers.onArrived(link, number);
   }
 
+  override fate(link: Link, number: number): FrameFate | undefined {
+    return this.#isFrameLost ? { kind: "lost" } : super.fate(link, number);
+  }
+
   override sent(link: Link, frame: Frame, number: number): void {
     super.sent(link, frame, number);
+    this.#isFrameLost = this.losesFrame?.(link, frame) === true;
     this.#offers.onSent(link, frame, number);
     if (this.isWitness(link.to)) this.bytesToWitnesses += frame.payload.length;
     const offence = this.isWitness(link.from) ? offenceIn(frame) : undefined;

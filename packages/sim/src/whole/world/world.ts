@@ -20,6 +20,7 @@ import { type Decision, formatDecision, type WorldEvent } from "../decisions/dec
 import { Decisions } from "../decisions/decisions.ts";
 import { asPlanned, withChecksOf } from "../computers/planned-machine.ts";
 import type { Program } from "../computers/process.ts";
+import type { HostWorld } from "../computers/world.ts";
 import { FrameChecker } from "../checkers/frame-checker.ts";
 import { FrameNetwork } from "../ports/frame-network.ts";
 import type { FrameFate, Link, NetworkEvent } from "../ports/network-deps.ts";
@@ -52,6 +53,7 @@ export interface WholeWorldOptions<Query, Answer> {
   readonly observer?: WholeObserver | undefined;
   /** Returns what runs before each call of the state machine of a process. */
   readonly interceptorOf?: ((life: Life) => Interceptor) | undefined;
+  readonly releaseOf?: HostWorld<Query, Answer>["releaseOf"];
 }
 
 /**
@@ -85,6 +87,7 @@ export class WholeWorld<Query, Answer> {
   readonly connectUs: Microseconds;
   readonly lookupUs: Microseconds;
   readonly seed: number;
+  readonly releaseOf: HostWorld<Query, Answer>["releaseOf"];
   /** Draws the fate of a frame, while recording. */
   drawFate: (link: Link, number: number) => FrameFate | undefined = () => undefined;
   /** Called for every call that has ended. */
@@ -100,12 +103,20 @@ export class WholeWorld<Query, Answer> {
   constructor(
     plan: WholePlan,
     app: App<Query, Answer>,
-    { script, writer, service, observer, interceptorOf }: WholeWorldOptions<Query, Answer> = {},
+    {
+      script,
+      writer,
+      service,
+      observer,
+      interceptorOf,
+      releaseOf,
+    }: WholeWorldOptions<Query, Answer> = {},
   ) {
     this.plan = plan;
     this.seed = plan.seed;
     this.app = app;
     this.#interceptorOf = interceptorOf;
+    this.releaseOf = releaseOf;
     this.founders = Array.from({ length: plan.nodes }, (_, offset) => offset + 1);
     this.ids = [
       ...this.founders,
