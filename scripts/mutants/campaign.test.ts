@@ -89,6 +89,13 @@ test.each<[string, Mutant, Given, string, Partial<Outcome>]>([
     { status: "caught", witness: "11" },
   ],
   [
+    "the level of the voters has the multiples of three from 100 on",
+    { ...simulated, level: "voters" },
+    { failing: [108] },
+    "102, 105, 108, control 108",
+    { status: "caught", witness: "108" },
+  ],
+  [
     "a seed that fails without the mutant catches nothing",
     simulated,
     { recorded: ["1"], failing: [1], failingUnmodified: [1], afterTest: true },

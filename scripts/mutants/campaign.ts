@@ -148,10 +148,14 @@ export class Campaign {
   }
 }
 
-/** `count` seeds of a level, from `start` on. Only every fifth seed of the store has users. */
+/**
+ * `count` seeds of a level, from `start` on. Only every fifth seed of the store has users, and only the multiples
+ * of three from 100 on aim at the voters beside a witness.
+ */
 function seedsFrom(start: number, count: number, level: Level): readonly number[] {
-  const stride = level === "users" ? 5 : 1;
-  return Array.from({ length: count }, (_, offset) => start + offset * stride);
+  const stride = level === "users" ? 5 : level === "voters" ? 3 : 1;
+  const first = level === "voters" ? 3 * Math.ceil(Math.max(start, 100) / 3) : start;
+  return Array.from({ length: count }, (_, offset) => first + offset * stride);
 }
 
 /** Each of `seeds` once, with the most frequent first. */

@@ -57,6 +57,7 @@ import { voteMutants } from "./vote-mutants.ts";
 import { witnessChangeMutants } from "./witness/changes.ts";
 import { witnessLogMutants } from "./witness/log.ts";
 import { witnessRoleMutants } from "./witness/role.ts";
+import { simulatedChangeMutants } from "./witness/simulated-changes.ts";
 import { witnessSkippingMutants } from "./witness/skipping.ts";
 
 /** All mutants, in the order in which they are run and shown. */
@@ -82,6 +83,7 @@ export const catalogue: readonly Mutant[] = [
   ...witnessLogMutants,
   ...witnessRoleMutants,
   ...witnessSkippingMutants,
+  ...simulatedChangeMutants,
   ...witnessChangeMutants,
   ...readMutants,
   ...followerReadMutants,

@@ -36,9 +36,9 @@ export interface SimulatedMutant extends Described {
   /**
    * `core`: nodes and hosts in a synchronous world. `whole`: also replicas, the log and the wire format.
    * `store`: whole replicas that run the store. `users`: only those of its seeds that have users.
-   * `witness`: groups with a witness.
+   * `witness`: groups with a witness. `voters`: only those of its seeds that aim at changes of the voters.
    */
-  readonly level: "core" | "whole" | "store" | "users" | "witness";
+  readonly level: "core" | "whole" | "store" | "users" | "witness" | "voters";
   /** The number of a search in `docs/internals/models.md` that must find it, too. */
   readonly explored: number | false;
 }

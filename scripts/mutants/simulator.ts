@@ -18,6 +18,7 @@ const levels = {
   store: ["whole/simulate-whole.ts", "runWholeSeed", "store"],
   users: ["whole/simulate-whole.ts", "runWholeSeed", "store"],
   witness: ["whole/witness/simulate.ts", "runWitnessSeed"],
+  voters: ["whole/witness/simulate.ts", "runWitnessSeed"],
   explored: ["../test/searches.ts", "runSearch"],
 } as const;
 
