@@ -147,17 +147,20 @@ export const knownCauses: readonly KnownCause[] = [
   {
     service: "overload",
     cause:
-      "If each call of apply suddenly takes 300 ms, a follower takes that for the cost of its commands, and " +
-      "applies two at a time until it measures again after 16 calls. Its reads time out behind that backlog.",
-    seeds: [952_828_950_907, 306_974_622_511],
-    frequency: { count: 2, among: searched.overload },
-    stall: "read-not-answered",
+      "If each call of apply suddenly takes 300 ms, a member takes that for the cost of its commands, and " +
+      "applies two at a time for up to 16 calls. A follower's reads time out behind that backlog, and a " +
+      "leader refuses writes.",
+    seeds: [952_828_950_907, 306_974_622_511, 121_464_951_674],
+    frequency: { count: 3, among: searched.overload },
+    stall: ["read-not-answered", "write-not-applied"],
     isMetBy: underLoad((_, { rises }, what) => {
       // The delay rises 4 s after the episode has begun.
       const riseMs = numberIn(what, /from (\d+) ms on/) + 4000;
-      const failed = /\(read failed unavailable\) within (\d+) ms, 0 of them at the leader/;
+      const failed =
+        /\(read failed unavailable\) within \d+ ms, 0 of them at the leader|\(write failed busy\)/;
       const firstMs = numberIn(what, /first made at ([\d.]+) ms/) - riseMs;
-      return rises === "applyCallMs" && firstMs >= -500 && firstMs + numberIn(what, failed) <= 3000;
+      const lastMs = firstMs + numberIn(what, /\) within (\d+) ms/);
+      return rises === "applyCallMs" && failed.test(what) && firstMs >= -500 && lastMs <= 3000;
     }),
   },
   {

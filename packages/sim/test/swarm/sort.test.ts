@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { Violation } from "../../src/checking/checker.ts";
-import { WholeLivenessFailure } from "../../src/whole/checks/liveness.ts";
+import { WholeLivenessFailure, type WholeStall } from "../../src/whole/checks/liveness.ts";
 import { explainFailure } from "../../src/whole/scripted/simulation.ts";
 import { LivenessFailure } from "../../src/world/liveness.ts";
 import { readCampaign } from "./campaign.ts";
@@ -59,6 +59,15 @@ test.for([
   const { passes, lines } = judge(40, [await reportOf(7, known), await reportOf(9, error)]);
   expect(passes).toBe(false);
   expect(lines[1]).toMatch(/^No known cause explains seed 9: /);
+});
+
+test("a cause with several stalls explains each of them, and no other", async () => {
+  const cause: KnownCause = { ...listed, stall: ["no-leader", "not-serving"] };
+  const passes = async (stall: WholeStall): Promise<boolean> =>
+    judge(40, [await reportOf(7, new WholeLivenessFailure(stall, "split votes"))], cause).passes;
+  expect(await passes("no-leader")).toBe(true);
+  expect(await passes("not-serving")).toBe(true);
+  expect(await passes("not-converged")).toBe(false);
 });
 
 test.for([

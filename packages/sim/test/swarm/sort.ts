@@ -27,8 +27,8 @@ export interface KnownCause {
   readonly seeds: readonly [number, ...number[]];
   /** How many new seeds of the service have met it in a search. */
   readonly frequency: Frequency;
-  /** The failure of liveness that it leads to. No other kind of failure can be listed. */
-  readonly stall: Stall | WholeStall;
+  /** The failure or failures of liveness that it leads to. No other kind of failure can be listed. */
+  readonly stall: Stall | WholeStall | readonly (Stall | WholeStall)[];
   /** Whether `seed` has stalled for this cause, and no other. `what` is the first line of the checker's text. */
   isMetBy(seed: number, what: string): boolean;
 }
@@ -72,7 +72,9 @@ export function causesOf(
 ): readonly KnownCause[] {
   const [, stall, what] = liveness.exec(failure.line) ?? [];
   if (what === undefined) return [];
-  const met = causes.filter((one) => one.stall === stall && one.isMetBy(failure.seed, what));
+  const met = causes.filter(
+    (one) => [one.stall].flat().some((name) => name === stall) && one.isMetBy(failure.seed, what),
+  );
   if (met.length === 0) return [];
   const report = failure.report();
   return report.startsWith(`${failure.line}\n`) && !unrepeatable.test(report) ? met : [];
