@@ -98,6 +98,25 @@ export const knownCauses: readonly KnownCause[] = [
   {
     service: "overload",
     cause:
+      "With round trips of 300 ms, a follower needs the first 8 s of an overload to open its window to the " +
+      "rate of throttled disks. Until then the disks are often idle, and some forwarded commands time out.",
+    seeds: [599_547_575_183],
+    frequency: { count: 1, among: searched.overload },
+    stall: "capacity-not-used",
+    isMetBy: underLoad(
+      (plan, { at }, what) =>
+        plan.diskBytesPerSecond > 0 &&
+        plan.roundTripMs === 300 &&
+        // Slower syncs cost that much by themselves.
+        plan.syncMs < 100 &&
+        at === "follower" &&
+        numberIn(what, /([\d.]+) of the capacity/) >= 0.65 &&
+        numberIn(what, /([\d.]+) in the second half/) >= 0.85,
+    ),
+  },
+  {
+    service: "overload",
+    cause:
       "Under overload, a throttled disk gets about three batches a second. If a sync takes 100 ms, that " +
       "leaves only 0.7 of its capacity for commands.",
     seeds: [306_974_622_413],

@@ -148,17 +148,18 @@ export class LoadChecker {
     return this.#driver.testbed.world.coverage.counts.get("leader-elected") ?? 0;
   }
 
-  get #usefulShare(): number {
+  /** The share of the capacity that has succeeded from `fromMs` until the end of an overload. */
+  #usefulShare(fromMs = callTimeoutMs): number {
     const count = this.#writesThat("applied").reduce(
-      (sum, { endAt = 0 }) => sum + weightOf(endAt / usPerMs - this.#beganMs),
+      (sum, { endAt = 0 }) => sum + weightOf(endAt / usPerMs - this.#beganMs, fromMs),
       0,
     );
-    return count / ((capacityOf(this.#plan) * (overloadMs - callTimeoutMs)) / 1000);
+    return count / ((capacityOf(this.#plan) * (overloadMs - fromMs)) / 1000);
   }
 
   get #figures(): string {
     const kinds = ["applied", "failed", "unknown"] as const;
-    const share = `${this.#usefulShare.toFixed(2)} of the capacity`;
+    const share = `${this.#usefulShare().toFixed(2)} of the capacity`;
     return [
       ...kinds.map((kind) => `${this.#writesThat(kind).length} ${kind}`),
       ...(this.#episode.load === "overload" ? [share] : []),
@@ -186,7 +187,13 @@ export class LoadChecker {
   }
 
   #checkUsefulWork(): void {
-    if (this.#usefulShare < usefulShareMin) this.#fail("capacity-not-used", "too little succeeds");
+    if (this.#usefulShare() < usefulShareMin) {
+      const share = this.#usefulShare((callTimeoutMs + overloadMs) / 2).toFixed(2);
+      this.#fail(
+        "capacity-not-used",
+        `too little succeeds (a share of ${share} in the second half)`,
+      );
+    }
     for (const { fromMs, countMin } of appliedPerUnknown) {
       const countOf = (kind: "applied" | "unknown"): number =>
         this.#writesThat(kind).filter(({ at }) => at / usPerMs - this.#beganMs >= fromMs).length;
@@ -235,8 +242,8 @@ export class LoadChecker {
  * How much a success at `ms` counts. One batch can be a tenth of all successes, so the count is averaged over
  * all shifts of the judged time by up to `shiftMsMax`, and does not depend on where a batch happens to end.
  */
-function weightOf(ms: number): number {
-  const insideMs = Math.min(ms - callTimeoutMs, overloadMs - ms);
+function weightOf(ms: number, fromMs: number): number {
+  const insideMs = Math.min(ms - fromMs, overloadMs - ms);
   return Math.max(0, Math.min(1, (insideMs + shiftMsMax) / (2 * shiftMsMax)));
 }
 
