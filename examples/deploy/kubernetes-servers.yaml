@@ -1,23 +1,18 @@
 # Three servers (`quorate serve`) with TLS and tokens, which clients reach at https://quorate:8001.
-# Build the image from servers.Dockerfile, and run kubernetes-secret.sh. Then:
-#
-#   kubectl apply -f kubernetes-servers.yaml
-#   kubectl rollout status statefulset/quorate
-#   kubectl exec quorate-0 -- sh -c 'quorate status --ca /secret/ca.pem --token-file /secret/tokens \
-#     --endpoints https://quorate-0.quorate-peers:8001,https://quorate-1.quorate-peers:8001,https://quorate-2.quorate-peers:8001'
+# Build the image from servers.Dockerfile, and run the commands in docs/guides/platforms.md.
 #
 # These servers are fixed members, so save snapshots regularly (docs/guides/backups.md).
 #
 # Changing `replicas` does not change the members of the group. Tell both Kubernetes and Quorate:
 #
-# - To add a server, add its certificate to the Secret, add its id to IDS, and set `replicas: 4`. When
-#   the new pod runs, run `quorate member add 4 quorate-3.quorate-peers:7001`.
+# - To add a server, run `sh kubernetes-secret.sh 1 2 3 4`, add its id to IDS, copy the Service quorate-2
+#   as quorate-3, and set `replicas: 4`. When the new pod runs, run `quorate member add 4 quorate-3:7001`.
 # - To remove a server, run `quorate member remove 4`, set `replicas: 3`, and delete the volume claim
-#   data-quorate-3. A StatefulSet can only drop its last pod, so only that pod's server can be removed.
+#   data-quorate-3 and the Service quorate-3. A StatefulSet can only drop its last pod, so only that
+#   pod's server can be removed.
 # - To replace a lost volume, give the pod's server a new id. Say that server 2 in pod 1 has lost its
-#   volume. Add a certificate for id 4 to the Secret, set IDS to `1 4 3`, and delete the pod and its
-#   volume claim data-quorate-1. When the new pod runs, run
-#   `quorate member replace 2 4 quorate-1.quorate-peers:7001`.
+#   volume. Run `sh kubernetes-secret.sh 1 4 3`, set IDS to `1 4 3`, and delete the volume claim
+#   data-quorate-1 and its pod. When the new pod runs, run `quorate member replace 2 4 quorate-1:7001`.
 
 # The ids of the servers in pods 0, 1 and 2. A pod reads this list when it starts.
 apiVersion: v1
@@ -27,7 +22,34 @@ metadata:
 data:
   IDS: 1 2 3
 ---
-# The servers must find one another before they are ready.
+# The servers reach each pod through a Service of the same name, whose address outlasts the pod. A
+# pod's own address changes when the pod is replaced, and DNS caches would hide the new one for a while.
+# The servers must reach one another before they are ready.
+apiVersion: v1
+kind: Service
+metadata: { name: quorate-0 }
+spec:
+  publishNotReadyAddresses: true
+  selector: { statefulset.kubernetes.io/pod-name: quorate-0 }
+  ports: [{ name: peers, port: 7001 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: quorate-1 }
+spec:
+  publishNotReadyAddresses: true
+  selector: { statefulset.kubernetes.io/pod-name: quorate-1 }
+  ports: [{ name: peers, port: 7001 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: quorate-2 }
+spec:
+  publishNotReadyAddresses: true
+  selector: { statefulset.kubernetes.io/pod-name: quorate-2 }
+  ports: [{ name: peers, port: 7001 }]
+---
+# For clients that ask one particular server: https://quorate-0.quorate-peers:8001
 apiVersion: v1
 kind: Service
 metadata:
@@ -90,6 +112,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 1000
         fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -110,10 +133,9 @@ spec:
               set -- $IDS
               shift "${HOSTNAME##*-}"
               id=$1
-              peers=quorate-peers:7001
               case $id in
-                [123]) set -- --cluster "1=quorate-0.$peers,2=quorate-1.$peers,3=quorate-2.$peers" ;;
-                *) set -- --cluster "$id=$HOSTNAME.$peers" --join ;;
+                [123]) set -- --cluster "1=quorate-0:7001,2=quorate-1:7001,3=quorate-2:7001" ;;
+                *) set -- --cluster "$id=$HOSTNAME:7001" --join ;;
               esac
               exec quorate serve --id "$id" "$@" --data-dir "/data/$id" \
                 --listen 0.0.0.0:7001 --http 0.0.0.0:8001 \
@@ -145,6 +167,10 @@ spec:
             preStop:
               exec:
                 command: [sleep, "5"]
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+            readOnlyRootFilesystem: true
           volumeMounts:
             - name: data
               mountPath: /data

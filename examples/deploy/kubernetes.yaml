@@ -1,4 +1,4 @@
-# Three instances of an application, as an ordinary Deployment. It needs Kubernetes 1.27 or newer, and
+# Three instances of an application, as an ordinary Deployment. It needs Kubernetes 1.30 or newer, and
 # the Secrets that docs/guides/platforms.md creates. Add your usual Service for port 3000.
 #
 # If you use network policies, let the pods reach one another on port 7001.
@@ -37,7 +37,13 @@ spec:
   template:
     metadata: { labels: { app: app } }
     spec:
-      terminationGracePeriodSeconds: 30
+      # This covers preStop, and the 30 seconds that an instance may need to leave its group.
+      terminationGracePeriodSeconds: 35
+      # In the images of Node.js, 1000 is the user "node".
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile: { type: RuntimeDefault }
       # Spread the pods of each version, so that no single node has all copies of the data.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
@@ -76,5 +82,12 @@ spec:
           # if you add a liveness probe, and point that one at a path that does not use the store.
           startupProbe: { tcpSocket: { port: 3000 }, periodSeconds: 2, failureThreshold: 150 }
           readinessProbe: { httpGet: { path: /, port: 3000 }, periodSeconds: 2 }
+          # Keep serving until your Service has stopped sending requests to this pod.
+          lifecycle: { preStop: { sleep: { seconds: 5 } } }
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+            # Quorate writes only to /data. Mount an emptyDir wherever your application writes.
+            readOnlyRootFilesystem: true
           volumeMounts: [{ name: data, mountPath: /data }]
       volumes: [{ name: data, emptyDir: {} }]
