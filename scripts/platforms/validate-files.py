@@ -1,6 +1,7 @@
-"""Checks the files in examples/deploy with their platforms' own schemas. It uses no network.
+"""Checks files in examples/deploy with their platforms' own schemas. It uses no network.
+The files that scripts/real-platforms runs need no such check.
 
-    pip install kubernetes-validate botocore     # and put docker, docker-compose and systemd-analyze on the PATH
+    pip install botocore                         # and put docker, docker-compose and systemd-analyze on the PATH
     python3 scripts/platforms/validate-files.py  # 3.11 or newer
 """
 
@@ -48,17 +49,11 @@ def fly(text):
     assert served and served <= set(config["processes"]), "the service must name its processes"
 
 
-kubernetes = tool("kubernetes-validate", "--strict", "FILE")
 compose = tool("docker-compose", "--file", "FILE", "config")
 swarm = tool("docker", "stack", "config", "--compose-file", "FILE")
 systemd = tool("systemd-analyze", "verify", "--recursive-errors=no", "FILE", name="app.service")
-shell = tool("sh", "-n", "FILE", name="file.sh")
 
 FILES = [
-    ("kubernetes.yaml", kubernetes),
-    ("kubernetes-fixed-members.yaml", kubernetes),
-    ("kubernetes-servers.yaml", kubernetes),
-    ("kubernetes-secret.sh", shell),
     ("compose.yaml", compose),
     ("compose-fixed-members.yaml", compose),
     ("swarm.yaml", swarm),

@@ -35,18 +35,22 @@ export async function startMinio(processes: ProcessGroup): Promise<Minio> {
     ["server", "--address", "127.0.0.1:0", join(home, "data")],
     {
       inherits: (name) => name === "PATH",
-      env: {
-        HOME: home,
-        MINIO_ROOT_USER: user,
-        MINIO_ROOT_PASSWORD: password,
-        MINIO_UPDATE: "off",
-        MINIO_BROWSER: "off",
-        MINIO_CALLHOME_ENABLE: "off",
-      },
+      env: { HOME: home, ...minioVariables(user, password) },
     },
   );
   const endpoint = await server.printed(/^API: (http:\/\/127\.0\.0\.1:\d+)\s/m, 120_000);
   return { bucket, variables: confinedTo(endpoint, home, user, password) };
+}
+
+/** Returns the variables with which MinIO has this user, and does not call its makers. */
+export function minioVariables(user: string, password: string): Record<string, string> {
+  return {
+    MINIO_ROOT_USER: user,
+    MINIO_ROOT_PASSWORD: password,
+    MINIO_UPDATE: "off",
+    MINIO_BROWSER: "off",
+    MINIO_CALLHOME_ENABLE: "off",
+  };
 }
 
 /** Returns the variables with which a client uses only `endpoint`, and reads no files outside `home`. */

@@ -98,10 +98,15 @@ longTest("in this repository, a change repeats the stages that it can affect", (
     stages.map(({ name }) => name).filter((name) => !affected(path).includes(name));
 
   expect(unaffected("package-lock.json")).toEqual([]);
-  expect(unaffected("packages/core/src/log.ts")).toEqual(["platform-files", "models"]);
+  expect(unaffected("packages/core/src/log.ts")).toEqual([
+    "platform-files",
+    "confinement",
+    "models",
+  ]);
   expect(affected("scripts/model/arbiter.pml")).toEqual(["models"]);
   expect(affected("packages/cli/test/e2e/roll.long.test.ts")).toEqual(["long-cli"]);
-  expect(affected("docs/guides/platforms.md")).toEqual([]);
+  expect(affected("docs/guides/platforms.md")).toEqual(["kubernetes"]);
+  expect(affected("docs/guides/what-survives.md")).not.toContain("kubernetes");
   // Like every example, a manifest counts as part of the product.
   expect(affected("examples/deploy/fly.toml").toSorted()).toEqual(
     ["platform-files", ...affected("examples/recipes/webhook.ts")].toSorted(),

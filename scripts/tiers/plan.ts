@@ -151,7 +151,11 @@ function platformStages(): readonly TierStage[] {
 }
 
 function realPlatforms(): readonly TierStage[] {
-  return [stage("confinement", "beside", 10, onRealPlatform("confinement"), ["real-platforms"])];
+  const kubernetes = onProduct(onRealPlatform("kubernetes"));
+  return [
+    stage("confinement", "beside", 10, onRealPlatform("confinement"), ["real-platforms"]),
+    { ...stage("kubernetes", "waits", 45, kubernetes, ["real-platforms"]), isSkippable: true },
+  ];
 }
 
 /** The clock ends each of these, or a run in them that hangs, so none of them has the low priority. */

@@ -5,7 +5,7 @@ import { minio } from "../processes/minio.ts";
 import { prometheusFolder } from "../processes/prometheus.ts";
 import { demandRoot } from "../real-platforms/namespaces.ts";
 
-// MinIO, Redis, Prometheus, Go, Docker's clients and two Python libraries go into node_modules/.cache.
+// MinIO, Redis, Prometheus, Go, Docker's clients and a Python library go into node_modules/.cache.
 // `MINIO_BIN`, `REDIS_BIN` and `PROMETHEUS_DIR` can name your own copies. The other tools are installed on
 // the system, with `apt-get`.
 
@@ -43,14 +43,12 @@ const installers: Readonly<Record<Tool, (env: Variables) => Promise<unknown>>> =
   compose: (env) => fromConda("docker-compose --version", "docker-compose", "5.5.1", env),
   async schemas(env) {
     await fromSystem("python3 -m pip --version", ["python3-pip"]);
-    const wanted = ["kubernetes-validate==1.37.0", "botocore==1.45.11"];
-    const place = await installed(wanted.join("-"), async (folder) => {
+    const wanted = "botocore==1.45.11";
+    env["PYTHONPATH"] = await installed(wanted, async (folder) => {
       const target = join(folder, "libraries");
-      await outputOf("python3", ["-m", "pip", "install", "--target", target, ...wanted]);
+      await outputOf("python3", ["-m", "pip", "install", "--target", target, wanted]);
       return target;
     });
-    env["PYTHONPATH"] = place;
-    addToPath(join(place, "bin"), env);
   },
   // The checks unpack the programs of their platforms by themselves.
   async "real-platforms"(env) {
