@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import { backUpReplica, RaftError } from "quorate";
+import { RaftError } from "quorate";
 import { book, bookings, transfer } from "./bank.ts";
 import type { ReplicatedDatabase } from "./database.ts";
 
@@ -29,7 +29,6 @@ async function route(
     throw new RaftError("invalid_argument", `the parameter "${name}" is missing or malformed`);
   };
   const number = (name: string): number => Number(text(name, /^[1-9]\d{0,14}$/));
-  const { replica } = database;
 
   switch (`${method} ${pathname}`) {
     case "POST /deposit":
@@ -38,19 +37,6 @@ async function route(
       return database.write(transfer(text("from"), text("to"), number("amount")));
     case "GET /bookings":
       return { rows: await database.read(bookings(text("of"))) };
-    case "GET /status": {
-      const { id, leader, appliedIndex } = replica.status();
-      return { id, leader, appliedIndex, voters: replica.members.list().confState.voters };
-    }
-    case "POST /replace": {
-      const by = { id: number("by"), address: text("address") };
-      const timeoutMs = 3_600_000; // The default of a minute is too short to copy gigabytes.
-      const { confState } = await replica.members.replace(number("id"), by, { timeoutMs });
-      return { voters: confState.voters };
-    }
-    case "POST /backup":
-      await backUpReplica(replica, "bank.snap");
-      return { file: "bank.snap" };
     default:
       return undefined;
   }

@@ -1,9 +1,7 @@
 // One member of the bank. Clients use its HTTP port, and the other members use its address in --cluster.
-import { existsSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { restoreSnapshot } from "quorate";
 import { schema } from "./bank.ts";
 import { startDatabase } from "./database.ts";
 import { answer } from "./routes.ts";
@@ -12,8 +10,7 @@ const { values } = parseArgs({
   options: {
     id: { type: "string" },
     cluster: { type: "string", default: "1=127.0.0.1:7601,2=127.0.0.1:7602,3=127.0.0.1:7603" },
-    name: { type: "string", default: "bank" },
-    restore: { type: "string" },
+    "cluster-id": { type: "string", default: "bank" },
     join: { type: "boolean", default: false },
     port: { type: "string" },
     data: { type: "string", default: "data" },
@@ -22,14 +19,11 @@ const { values } = parseArgs({
 const id = Number(values.id);
 const pairs = values.cluster.split(",").map((pair) => pair.split("="));
 const cluster = new Map(pairs.map(([member, address = ""]) => [Number(member), address]));
-const options = { id, cluster, clusterId: values.name, dataDir: join(values.data, `${id}`) };
-
-if (values.restore !== undefined && !existsSync(options.dataDir)) {
-  await restoreSnapshot({ ...options, snapshot: values.restore });
-}
+const dataDir = join(values.data, `${id}`);
+const options = { id, cluster, dataDir, clusterId: values["cluster-id"], join: values.join };
 // Members that listen for other machines need a secret.
 const secret = process.env["QUORATE_SECRET"];
-const database = await startDatabase({ ...options, secret, join: values.join }, schema);
+const database = await startDatabase({ ...options, secret }, schema);
 
 const server = createServer((request, response) => {
   void answer(database, request).then(([status, body]) =>

@@ -48,7 +48,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   overview: /packages\/server\/src\/overview\//,
   client: /packages\/client\/src\/(index|(calls|api)\/(?!directory|store\/(?!result)))/,
   "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,
-  http: /packages\/server\/src\/(http|mount|hosts)\//,
+  http: /packages\/server\/src\/(http|operation|mount|hosts)\//,
   shell:
     /\/commander\/|cli\/src\/(shell\/(?!address|data|help|native|near)|keys\/(single|arguments|lines|with))/,
   "group-commands": /picocolors\/|cli\/src\/(group\/|shell\/(?!near)|campaigns\/settings)/,

@@ -153,6 +153,7 @@ function writtenDefaults(): Record<string, unknown> {
     backupIntervalMs: numberIn("packages/forming/src/rules/limits.ts", "backup"),
     leaveWaitMs: numberIn("packages/forming/src/rules/limits.ts", "leave"),
     leavesAtSignal: wordIn(start, "leavesAtSignal"),
+    adminSocket: wordIn("packages/app/src/replica/start.ts", "adminSocket"),
     "tls.versionMin": wordIn("packages/node/src/tls/credentials.ts", '"versionMin"]'),
     "tls.verifyNode": wordIn("packages/node/src/tls/peers.ts", "verifyNode"),
     "tls.checkMs": numberIn("packages/node/src/system/watched-files.ts", "options.checkMs"),

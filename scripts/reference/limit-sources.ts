@@ -83,10 +83,10 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   "server/src/http/admission/tokens.ts": {
     "Tokens in a token file": "tokenCountMax",
   },
-  "server/src/http/answers.ts": {
+  "server/src/http/group-answers.ts": {
     "Body of an administrative request": "adminBytesMax",
   },
-  "server/src/http/server.ts": {
+  "server/src/http/base-server.ts": {
     "Size of a request's headers": "options.headBytesMax",
     "Time until an idle connection is closed": "options.idleTimeoutMs",
     "Time for the TLS handshake, and again for the headers": "options.headTimeoutMs",

@@ -16,7 +16,7 @@ export interface PublicOption {
 const sources = {
   openStore: "packages/app/src/open-store.ts",
   defaultStore: "packages/app/src/default-store.ts",
-  startReplica: "packages/node/src/forming/start-replica.ts",
+  startReplica: "packages/app/src/replica/start.ts",
 };
 
 /** The options that are objects of further options. */

@@ -306,6 +306,8 @@ export const floorPlan: FloorPlan = {
       "decides who gets in, through listeners, tokens, logins, and limits on connections and rates.",
     "http/":
       "holds the HTTP server, which turns a request into a call of the replica, and the result into an answer.",
+    "operation/":
+      "holds the server through which a replica with any state machine is operated, and its streamed backups.",
     "mount/":
       "holds `createDashboard`, the page in an application's server. It decides " +
       "who may ask, and passes requests on through the store or the host.",
@@ -317,6 +319,8 @@ export const floorPlan: FloorPlan = {
     "scripts/":
       "serves scripts inside an instance. It holds a member's socket, decides who " +
       "counts as a script, and has the script's client (`docs/guides/deploy.md`).",
+    "replica/":
+      "holds the published `startReplica`, which adds the socket for the command and the way in for the dashboard.",
     "thread/":
       "runs the member on a thread of its own. It holds that thread's program, and the " +
       "options, observers and viewers that cross to it (`docs/internals/store.md`).",

@@ -31,7 +31,8 @@ export { refundRateLimit } from "./limiters/refund.ts";
 export { structured } from "@quorate/node";
 
 // Replicate your own state: as plain functions, or as a state machine over bytes.
-export { replicated, startReplica } from "@quorate/node";
+export { replicated } from "@quorate/node";
+export { startReplica } from "./replica/start.ts";
 
 // Raft without I/O, for your own storage and transport.
 export { RaftNode } from "./raft-node.ts";

@@ -1,6 +1,7 @@
 import { beforeClose } from "@quorate/coordinate";
-import { ignoreError, presentationOf, presented, RaftError } from "@quorate/core";
+import { ignoreError, RaftError } from "@quorate/core";
 import { findHolder, type Warn } from "@quorate/node";
+import { reworded } from "@quorate/runtime";
 import { loggedMembers } from "./start/alone.ts";
 import { emptyStartWarning } from "./empty-start.ts";
 import type { MemberConfig } from "./environment.ts";
@@ -44,7 +45,7 @@ function explained(error: unknown): unknown {
   const remedy =
     "All members need the same QUORATE_CLUSTER, and a QUORATE_DATA_DIR that outlasts a deploy; " +
     "a new id belongs in QUORATE_JOIN.";
-  return presented(new RaftError(error.code, `${error.reason} ${remedy}`), presentationOf(error));
+  return reworded(error, `${error.reason} ${remedy}`);
 }
 
 /** A group of one would go on alone, beside a new group of the others. */

@@ -5,6 +5,7 @@ import { startShop } from "../../../scripts/dashboard/application.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { connectStore } from "../../app/src/index.ts";
 import { listening, memoryStore } from "../../app/test/mounts.ts";
+import { addOwn, startOwn } from "../../app/test/own-replicas.ts";
 import { formingGroup } from "../../cli/test/served-instances.ts";
 import { createDashboard } from "../../server/src/index.ts";
 import { expectAccessible, openPage } from "./browser.ts";
@@ -110,4 +111,18 @@ test("a failing job comes first among very many, and the released addresses stil
   await card(page, "Memory").waitFor();
   expect(await tabs(page)).not.toContain("Stories");
   await page.close();
+});
+
+test("the page of a replica with its own state machine has neither keys nor locks nor jobs", async () => {
+  const first = await startOwn();
+  await addOwn(first, 2);
+  const page = await mounted(first.replica);
+  await sees(card(page, "Members"), "2 of 2 up");
+  expect(await tabs(page)).toEqual(["Overview", "Details"]);
+  expect(await page.locator("main").innerText()).not.toMatch(
+    /\b(store|keys|locks|jobs)\b|QUORATE_/i,
+  );
+  await expectAccessible(page);
+  await card(page, "Memory").getByRole("link").press("Enter");
+  await verdict(page, /leads in term \d+/);
 });

@@ -116,7 +116,7 @@ function full(): RaftError {
   return new RaftError(
     "quota_exceeded",
     `the group has ${instanceCountMax} members, and takes no more: run at most ${instanceCountMax / 2} ` +
-      "instances as members, and let the rest be their clients, with QUORATE_ENDPOINTS",
+      "instances as members, and let all other processes be their clients",
   );
 }
 

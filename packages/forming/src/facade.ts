@@ -31,6 +31,7 @@ import {
   Line,
   type LibraryHost,
   MembersCalls,
+  observeOf,
   type ProposalOptions,
   type ReadOptions,
   rejoiningReason,
@@ -38,9 +39,11 @@ import {
   type Replica,
   type ReplicaEvent,
   type ReplicaMembers,
+  type ReplicaObserver,
   type ReplicaStatus,
   Scope,
   setLife,
+  setObserve,
   type SnapshotTaken,
   WaitQueue,
   withoutLeadership,
@@ -95,6 +98,8 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
   /** Keeps the proposals that wait, for the gate or for the next replica, ahead of later ones. */
   readonly #proposals: Line;
   readonly #ledTerms = new LedTerms();
+  /** The observers that were added, which each later replica gets too. */
+  readonly #observers: ReplicaObserver[] = [];
   #link: LibraryHost<Query, Answer> | undefined;
   #links: Links | undefined;
   /** The calls that wait for the next replica. Undefined while the facade is serving. */
@@ -116,6 +121,10 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
         this.#call(options, (replica, left) => replica.members.change(wish, left)),
     });
     setLife(this, this.life);
+    setObserve(this, (observer) => {
+      this.#observers.push(observer);
+      if (this.#link !== undefined) observeOf(this.#link.replica)?.(observer);
+    });
   }
 
   override propose(command: Uint8Array | string, options: ProposalOptions = {}): Promise<Applied> {
@@ -185,6 +194,7 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
   attach(link: LibraryHost<Query, Answer>): void {
     this.#link = link;
     this.forwardTo(link.replica);
+    for (const observer of this.#observers) observeOf(link.replica)?.(observer);
     this.#ledTerms.onReplaced();
     const links = (this.#links = new Links(this.#deps.clock, link.node.id));
     links.onMembers(link.node.confState);

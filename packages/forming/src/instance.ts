@@ -32,7 +32,7 @@ import { checkService } from "./rules/service.ts";
 import { ServiceNames } from "./rules/service-names.ts";
 import { Reconciler } from "./reconciler.ts";
 import { Prober } from "./prober.ts";
-import { arbiterStatusOf, backupStatusOf } from "./status.ts";
+import { arbiterStatusOf, backupStatusOf, rewordedStatus } from "./status.ts";
 
 /** What the status says an instance waits for in each phase, if there is no particular obstacle. */
 const usualWaits = {
@@ -168,7 +168,7 @@ export class Instance<Query, Answer> {
     else if (member.isLeaderless || (this.#facade.life.isHeldBack && member.reporter.isCaughtUp)) {
       phase = "stranded";
     }
-    return {
+    const status: FormingStatus = {
       phase,
       waitsFor: phase === "joined" ? undefined : (this.#notices.waitsFor ?? usualWaits[phase]),
       isLeaving: this.#departure.isLeaving,
@@ -179,11 +179,14 @@ export class Instance<Query, Answer> {
       ...backupStatusOf(member, this.#options.clock),
       eventCounts: this.#notices.eventCounts,
     };
+    const { reword } = this.#options;
+    return reword === undefined ? status : rewordedStatus(status, reword);
   }
 
   /** Says what `continue` would do now. This works from the start, and changes nothing. */
   planContinuation(): ContinuationPlan {
-    return planOf(this.#working?.parts);
+    const plan = planOf(this.#working?.parts);
+    return { ...plan, summary: this.#options.reword?.(plan.summary) ?? plan.summary };
   }
 
   /**

@@ -43,6 +43,8 @@ export interface InstanceOptions<Query, Answer>
   readonly givenMayFound?: FormingOptions["mayFound"];
   /** Receives the warnings about long waits, and about events that may have lost data. It must not throw. */
   readonly warn: (error: RaftError) => void;
+  /** Gives the texts of the status and of a plan other words, for a reader whom they do not fit. */
+  readonly reword?: ((text: string) => string) | undefined;
   /** Called as the last step when the instance ends, for whatever reason. It must not reject. */
   readonly onEnded?: (() => Promise<void>) | undefined;
 }

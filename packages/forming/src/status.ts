@@ -37,6 +37,22 @@ export function backupStatusOf<Query, Answer>(
   return { backup: { ageMs, index, failure } };
 }
 
+/** Returns `status` with `reword` applied to each text that may name a setting. */
+export function rewordedStatus(
+  status: FormingStatus,
+  reword: (text: string) => string,
+): FormingStatus {
+  const { waitsFor, arbiter, backup } = status;
+  return {
+    ...status,
+    waitsFor: waitsFor && reword(waitsFor),
+    ...(arbiter?.kind === "none" && { arbiter: { ...arbiter, reason: reword(arbiter.reason) } }),
+    ...(backup?.failure !== undefined && {
+      backup: { ...backup, failure: reword(backup.failure) },
+    }),
+  };
+}
+
 type Linked = Pick<ReplicaStatus, "peers" | "links" | "format">;
 
 /** Corrects a status for the fact that learners do not connect to one another, which is not a fault. */

@@ -91,7 +91,8 @@ export {
 export { openSession, type SessionOptions } from "./replica/open-session.ts";
 export { proposeOnce } from "./replica/propose-once.ts";
 export { whileLeader } from "./replica/while-leader.ts";
-export type { AnyStartOptions, StartOptions } from "./replica/options.ts";
+export { DirectoryListener, replicaLabel, type SocketServer } from "./disk/directory-listener.ts";
+export type { AnyStartOptions, StartOptions, WitnessStartOptions } from "./replica/options.ts";
 export { openInDirectory, openOnDisk, startGuest, startMember } from "./replica/start.ts";
 export { memberSecretsOf, memberTlsOf } from "./replica/protection.ts";
 export { refuseWitness } from "./replica/validate.ts";

@@ -207,7 +207,7 @@ longTest(
     for (const id of [1, 2, 3]) await group.stop(id);
     await rm(group.dataDir(3), { recursive: true });
     for (const id of [1, 2, 3]) await group.start(id);
-    const remedy = "give it a new one: quorate member replace 3 NEW";
+    const remedy = "give it a new one: quorate member replace 3 NEW HOST:PORT";
     await until(
       "both refuse it",
       () => group.refusals.filter((it) => it.includes(remedy)).length >= 2,

@@ -307,7 +307,7 @@ longTest("a node that lost its disk does not come back under its old id", async 
     new Set([
       "incoming 3: wrong_identity: node 3 has a different log from the one it had before: a node " +
         "that lost its disk must not come back under the same id; give it a new one: " +
-        "quorate member replace 3 NEW",
+        "quorate member replace 3 NEW HOST:PORT",
     ]),
   );
   expect(wiped.status().connected).toEqual([]);

@@ -209,15 +209,15 @@ test("a replica that stops by itself says so at once, and one that is closed say
   expect(told).toMatchObject([{ code: "state_machine_failed", message, cause }]);
 });
 
-test("a member that has lost its disk is told how a program replaces it, and a host how hosts do", () => {
+test("a member that has lost its disk is told how to replace it, and a host how hosts do", () => {
   const told: RaftError[] = [];
   const reason =
     "node 2 has a different log from the one it had before: a node that lost its disk must not " +
-    "come back under the same id; give it a new one: quorate member replace 2 NEW";
+    "come back under the same id; give it a new one: quorate member replace 2 NEW HOST:PORT";
   const error = new RaftError("wrong_identity", reason);
   const refusal = { direction: "incoming", peer: 2, address: "a:1", error } as const;
   new ReplicaWarnings((warning) => told.push(warning)).onRefused(refusal);
-  expect(told.map(({ message }) => message)).toEqual(saying(/NEW\. .* members\.replace/));
+  expect(told.map(({ message }) => message)).toEqual(saying(/NEW HOST:PORT\.$/));
   expect(told.map((one) => errorForHosts(one).message)).toEqual(
     saying(/takes the same address\.$/),
   );

@@ -24,7 +24,9 @@ export { methods } from "./calls/calls.ts";
 export { encodeAnswer } from "./calls/peer-requests.ts";
 export { RequestTable } from "./calls/request-table.ts";
 export { noCompanion } from "./calls/companion-link.ts";
-export { backUpTo } from "./disk/backups.ts";
+export { optionFor, withOptionNames } from "./api/option-names.ts";
+export { reworded } from "./api/reworded.ts";
+export { backUpTo, noQuery } from "./disk/backups.ts";
 export { instancesOf, type NextLoss, nextLoss, type InstanceWithRole } from "./explain/loss.ts";
 export { blockedPeerHint } from "./network/contacts.ts";
 export { spareVoters } from "./base/majority.ts";
@@ -84,6 +86,7 @@ export {
   withHandover,
 } from "./observe/event-words.ts";
 export { Events, isPassive, passive } from "./base/events.ts";
+export { type Observe, observeOf, setObserve } from "./observe/added-observers.ts";
 export { loadObserver, LoadRing, sampleCountMax } from "./observe/load.ts";
 export { Recent } from "./observe/recent.ts";
 export { lastEventsOfLeader } from "./observe/role-monitor.ts";

@@ -1,6 +1,7 @@
 export type { KvAnswer, KvQuery, KvValue } from "@quorate/store";
 export type { HttpServerOptions } from "./http/options.ts";
-export { createHttpServer, type HttpServer } from "./http/server.ts";
+export type { HttpServer } from "./http/base-server.ts";
+export { createHttpServer } from "./http/server.ts";
 export type { DoorLimits } from "./http/admission/control.ts";
 export type { ConnectionLimits, RefusedClient } from "./http/admission/connections.ts";
 export type { HttpTlsOptions } from "./http/admission/listener.ts";

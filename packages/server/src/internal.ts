@@ -7,7 +7,8 @@ export { HttpPage } from "./http/page.ts";
 export { methodNotAllowed } from "./http/refusal.ts";
 export { createInstanceHttpServer, type InstanceHttpServer } from "./http/server.ts";
 export { ApplicationMetrics, type Ending } from "./metrics/application.ts";
-export { relayTo } from "./mount/relay.ts";
+export { relayTo, relayToOperate } from "./mount/relay.ts";
+export { createOperationServer } from "./operation/server.ts";
 export { GroupOverview } from "./overview/overview.ts";
 export { version } from "./version.ts";
 

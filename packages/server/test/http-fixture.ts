@@ -1,5 +1,6 @@
 import type { HttpServerOptions } from "../src/http/options.ts";
-import { createHttpServer, type HttpServer } from "../src/http/server.ts";
+import type { HttpServer } from "../src/http/base-server.ts";
+import { createHttpServer } from "../src/http/server.ts";
 import { MemoryReplica } from "./memory-replica.ts";
 import { RawConnection } from "./raw-connection.ts";
 

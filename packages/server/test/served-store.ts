@@ -10,7 +10,8 @@ import { elect, steady } from "../../node/test/elections.ts";
 import { until } from "../../node/test/until.ts";
 import type { KvReplica } from "../src/http/kv-calls.ts";
 import type { HttpServerOptions } from "../src/http/options.ts";
-import { createHttpServer, type HttpServer } from "../src/http/server.ts";
+import type { HttpServer } from "../src/http/base-server.ts";
+import { createHttpServer } from "../src/http/server.ts";
 import { GroupOverview } from "../src/overview/overview.ts";
 import { plainRequest } from "./plain-request.ts";
 

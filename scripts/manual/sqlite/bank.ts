@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { Client } from "quorate/client";
 import { checkHistoryText, describeReport } from "quorate/sim";
 import { freePorts } from "quorate/testing";
 import { expect, onTestFinished } from "vitest";
@@ -20,11 +21,9 @@ type Fault = "hang in apply" | "die in a transaction" | "die in a restore" | "di
 interface Answer {
   readonly status: number;
   readonly rows?: readonly { readonly amount: number }[];
-  readonly leader?: number;
-  readonly voters?: readonly number[];
 }
 
-/** Sends a request such as `GET /status`. A lost connection gets the status that has the same outcome. */
+/** Sends a request such as `GET /bookings?of=ann`. A lost connection gets the status that has the same outcome. */
 export async function request(origin: string, line: string): Promise<Answer> {
   const [method = "", path = ""] = line.split(" ");
   try {
@@ -91,6 +90,11 @@ export class Bank {
     await Promise.all(ids.map((id) => this.node(id).printed(/listens/)));
   }
 
+  /** Where the command reaches member `id`. */
+  endpoint(id: number): string {
+    return `dir:${join(this.#data, `${id}`)}`;
+  }
+
   inject(id: number, fault: Fault): void {
     this.node(id).send({ fault });
   }
@@ -103,7 +107,7 @@ export class Bank {
   async leader(ids = this.ids): Promise<number> {
     let leader = 0;
     await until("a member leads", async () => {
-      for (const id of ids) if ((await this.ask(id, "GET /status")).leader === id) leader = id;
+      for (const id of ids) if ((await this.#leaderAt(id)) === id) leader = id;
       return leader !== 0;
     });
     return leader;
@@ -129,6 +133,13 @@ export class Bank {
     const report = checkHistoryText(this.#history.map((event) => JSON.stringify(event)).join("\n"));
     expect(report.verdict === "ok" ? "ok" : describeReport(report)).toBe("ok");
     expect(this.#processes.log).not.toMatch(/state_machine_failed|SqliteError/);
+  }
+
+  async #leaderAt(id: number): Promise<number | undefined> {
+    const client = new Client({ endpoints: [this.endpoint(id)] });
+    const status = await client.status(this.endpoint(id)).catch(() => undefined);
+    client.close();
+    return status?.leader;
   }
 
   async #keepCalling(place: number): Promise<void> {

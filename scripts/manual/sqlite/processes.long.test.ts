@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { freePorts } from "quorate/testing";
 import { expect, onTestFinished, test } from "vitest";
+import { run } from "../../../packages/cli/test/command-process.ts";
 import { until } from "../../../packages/node/test/until.ts";
 import { testProcesses } from "../../processes/of-test.ts";
 import { needs } from "../../suite/needs.ts";
@@ -47,18 +48,24 @@ async function replace(
   fault?: Parameters<Bank["launch"]>[1],
 ): Promise<void> {
   const asked = bank.ids.find((each) => each !== id) ?? 0;
-  const line = `POST /replace?id=${id}&by=${by}&address=${bank.address(by)}`;
+  const line = ["member", "replace", `${id}`, `${by}`, bank.address(by)];
+  const isReplaced = async (): Promise<boolean> =>
+    (await run([...line, "--endpoints", bank.endpoint(asked)])).exit.status === 0;
   const start = async (): Promise<void> => {
     if (fault) expect(await bank.launch(by, fault).exited).toMatchObject({ signal: "SIGKILL" });
     await bank.restart(by);
   };
-  await Promise.all([
-    start(),
-    until(`node ${by} votes`, async () => (await bank.ask(asked, line)).status === 200),
-  ]);
+  await Promise.all([start(), until(`node ${by} votes`, isReplaced)]);
   expect(await bank.node(id).exited).toMatchObject({ status: 0 });
   bank.ids = bank.ids.map((each) => (each === id ? by : each));
   await bank.progress();
+}
+
+/** Runs the command, which must succeed. */
+async function quorate(line: readonly string[], cwd?: string): Promise<string> {
+  const { exit, stdout, stderr } = await run(line, cwd === undefined ? {} : { cwd });
+  expect({ exit, stderr }).toMatchObject({ exit: { status: 0 } });
+  return stdout;
 }
 
 function untilServing(origin: string): Promise<void> {
@@ -87,7 +94,7 @@ test("the history is linearizable through kills, a hanging apply, and the replac
   await replace(bank, (leader % 3) + 1, 5, "die after a restore");
   await replace(bank, ((leader + 1) % 3) + 1, 6);
   expect(bank.node(6).stdout).toContain("has copied the database");
-  expect(await bank.ask(6, "GET /status")).toMatchObject({ voters: [4, 5, 6] });
+  expect(await quorate(["status", "--endpoints", bank.endpoint(6)])).toContain("voters 4, 5, 6;");
 
   const second = bank.launch(6);
   expect(await second.exited).toMatchObject({ status: 1 });
@@ -100,7 +107,30 @@ test("the history is linearizable through kills, a hanging apply, and the replac
   await bank.check();
 });
 
-test("one command starts three members, restarts a killed one, and restores a backup", async () => {
+test("the command grows and shrinks the group under load, and moves its leadership", async () => {
+  const bank = await Bank.start();
+  const at = (id: number, ...line: string[]): Promise<string> =>
+    quorate([...line, "--endpoints", bank.endpoint(id)]);
+  await bank.restart(4);
+  await at(1, "member", "add", "4", bank.address(4));
+  await until("node 4 leads", async () => {
+    const { exit } = await run(["transfer", "4", "--endpoints", bank.endpoint(2)]);
+    return exit.status === 0;
+  });
+  const status = await at(4, "status");
+  expect(status).toContain("voters 1, 2, 3, 4;");
+  expect(status).not.toMatch(/QUORATE_|\bstore\b/);
+  await at(2, "member", "remove", "1");
+  expect(await bank.node(1).exited).toMatchObject({ status: 0 });
+  bank.ids = [2, 3, 4];
+  const { exit, stderr } = await run(["put", "a", "b", "--endpoints", bank.endpoint(2)]);
+  expect(exit.status).not.toBe(0);
+  expect(stderr).toContain("has no keys");
+  await bank.progress();
+  await bank.check();
+});
+
+test("one command starts three members and restarts a killed one, and a backup is restored", async () => {
   needs("signals");
   const processes = testProcesses();
   const cluster = (await freePorts(3)).map((port, at) => `${at + 1}=127.0.0.1:${port}`);
@@ -118,15 +148,21 @@ test("one command starts three members, restarts a killed one, and restores a ba
     ["GET /bookings?of=bob", { rows: [{ amount: 7 }] }],
     ["POST /deposit?to=ann&amount=-1", { status: 400 }],
     ["GET /bookings?of=%00", { status: 400 }],
-    ["POST /backup", { status: 200 }],
-    ["POST /deposit?to=bob&amount=1", { status: 200 }],
     ["GET /deposit", { status: 404 }],
   ] as const) {
     expect(await request(origin, line)).toMatchObject(answer);
   }
+  const saved = await quorate(["snapshot", "save", "bank.snap", "--endpoints=dir:data/2"], cwd);
+  expect(saved).toMatch(/: \d{4,} bytes of state\n.*verified/);
+  expect(await request(origin, "POST /deposit?to=bob&amount=1")).toMatchObject({ status: 200 });
   expect(await starter.stop("SIGTERM")).toMatchObject({ status: 0 });
 
-  const flags = ["--restore=bank.snap", "--name=second-bank", "--data=data/second"];
+  const flags = ["--cluster-id=second-bank", "--data=data/second"];
+  for (const id of [1, 2, 3]) {
+    const place = [`--id=${id}`, `--cluster=${cluster.join()}`, `--data-dir=data/second/${id}`];
+    const line = ["snapshot", "restore", "bank.snap", ...place, "--cluster-id=second-bank"];
+    expect(await quorate(line, cwd)).toContain('clusterId: "second-bank"');
+  }
   const second = processes.node([...args, ...flags], { cwd });
   onTestFinished(async () => void (await second.stop("SIGTERM")));
   const restored = await second.printed(/listens at (\S+)\.\n/);

@@ -1,5 +1,4 @@
 import { resolve } from "node:path";
-import { endpointIn } from "@quorate/client/internal";
 import {
   type Departing,
   runMember,
@@ -12,21 +11,19 @@ import { assert } from "@quorate/core";
 import type { Instance } from "@quorate/forming";
 import {
   type ClaimedDirectory,
-  defaultDataDir,
   discovers,
   machineUptime,
   type Proxies,
-  shellWord,
   startGuest,
   startInstance,
   storeObjectBytesMax,
   type Warn,
 } from "@quorate/node";
-import { type Clock, type ReplicaObserver, Scope } from "@quorate/runtime";
+import { type Clock, type Observe, observeOf, Scope } from "@quorate/runtime";
 import { GroupOverview } from "@quorate/server/internal";
 import { startAlone } from "./alone.ts";
-import { Observers } from "./observers.ts";
 import type { AnyStoreOptions, ReplicaSettings } from "./options.ts";
+import { statusCommand } from "./status-command.ts";
 
 /** How often an instance that has yet to join says what it waits for, in milliseconds. */
 const tellMs = 500;
@@ -52,8 +49,7 @@ export interface ApplicationPorts {
 /** The member of an application, on whichever thread it runs. */
 export interface ApplicationMember extends RunningMember {
   readonly overview: GroupOverview;
-  /** Tells `observer` of all that the replica measures from now on. The observer must not throw. */
-  readonly observe: (observer: ReplicaObserver) => void;
+  readonly observe: Observe;
   /**
    * The member's directory, if holding its lock proves that every earlier holder has ended. In a local
    * group, a directory may pass from one running process to another.
@@ -74,7 +70,6 @@ export async function runHere(
   const { history, formatMax, callTimeoutMs, signal } = options;
   const { platform, applicationId } = ports;
   const overview = new GroupOverview(platform.clock);
-  const observers = new Observers(overview.observer(options.observer));
   const limits = { objectBytesMax: storeObjectBytesMax(), history, formatMax, callTimeoutMs };
   let directories: Directories | undefined;
   const running = await runMember(
@@ -86,7 +81,7 @@ export async function runHere(
           ...overview.companion(program.companion),
           afterProposers: ports.afterProposers,
         },
-        observer: observers,
+        observer: overview.observer(options.observer),
         leadsAlone: options.leadsAlone ?? program.leadsAlone,
         isMemoryFull: options.isMemoryFull ?? program.isMemoryFull,
       });
@@ -96,10 +91,12 @@ export async function runHere(
   );
   assert(directories !== undefined, "a member that runs was started");
   const { ownDirectory, currentDirectory } = directories;
+  const observe = observeOf(running.replica);
+  assert(observe !== undefined, "the replica runs on this thread");
   return {
     ...running,
     overview,
-    observe: (observer) => observers.add(observer),
+    observe,
     ownDirectory,
     currentDirectory,
   };
@@ -146,11 +143,4 @@ async function tellUntilJoined(
   for (; scope.isRunning; await scope.sleep(tellMs, { keepAlive: false })) {
     onWaiting(instance.status().waitsFor ?? "it is starting");
   }
-}
-
-/** The command that shows the group of the instance in `dataDir`, in the directory where it was started. */
-function statusCommand(dataDir: string): string {
-  const path = resolve(dataDir);
-  if (path === resolve(defaultDataDir)) return "npx --no-install quorate status";
-  return `npx --no-install quorate status --endpoints ${shellWord(endpointIn(path))}`;
 }

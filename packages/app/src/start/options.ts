@@ -20,7 +20,10 @@ export type ReplicaSettings = StartOptions<KvQuery, KvAnswer>;
 /** The options of `openStore` that apply both to a store on disk and to one in memory. */
 export interface StoreSettings
   extends
-    Omit<ReplicaSettings, "id" | "cluster" | "dataDir" | "stateMachine" | "companion" | "onError">,
+    Omit<
+      ReplicaSettings,
+      "id" | "cluster" | "dataDir" | "stateMachine" | "companion" | "onError" | "adminSocket"
+    >,
     TracingOptions {
   /** The node id of this member. It is required if `cluster` is given. @default 1 */
   readonly id?: NodeId | undefined;

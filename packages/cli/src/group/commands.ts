@@ -47,7 +47,7 @@ interface AddSettings extends ChangeSettings {
 
 function addAdd(member: Command, done: Done): void {
   change(member.command("add"))
-    .description("add a node that was started with serve --join")
+    .description("add a node that was started with --join, or the option join")
     .argument("<id>", "an id that no node of the group has ever had", checked(parseNodeId))
     .argument("<host:port>", "where the other nodes reach the member", checked(parsePeerAddress))
     .option("--learner", "add the node as a learner, which does not vote", false)

@@ -46,7 +46,7 @@ test.for<[string, NodeStatus[], RegExp]>([
   [
     "an instance that misses its leader",
     [node(2, { 1: gone }, told("healthy"))],
-    /^The store is unavailable/,
+    /^The group is unavailable/,
   ],
   [
     "a survivor",

@@ -74,7 +74,16 @@ function updateOf(
     const kind = isDown(id, witnesses) ? "down" : "unseen";
     return { silence: { kind, reason: `Node ${id} has given no status.` }, ...member };
   });
-  return { clusterId, reporter: reporter.id, atMs: 0, mayWrite: false, members, findings };
+  const hasStore = reporter.store !== undefined;
+  return {
+    clusterId,
+    reporter: reporter.id,
+    atMs: 0,
+    mayWrite: false,
+    hasStore,
+    members,
+    findings,
+  };
 }
 
 /** The client accepts a status without these fields. */

@@ -23,6 +23,6 @@ test("an instance that accepts the connection and stays silent is not said to ne
   const reports = await fetchReports(client, settings);
   expect(renderReports(reports.slice(0, 1))).toMatch(/at a breakpoint.*ask another member\.\n/);
   expect(renderReports(reports.slice(1))).toContain("to do: Start the nodes there");
-  expect(renderReports(reports.slice(1))).toContain("startReplica");
+  expect(renderReports(reports.slice(1))).toContain("adminSocket: false");
   expect(renderReports(reports)).toMatch(/at a breakpoint.*Start the other nodes/);
 });

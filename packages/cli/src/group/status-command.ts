@@ -231,8 +231,7 @@ function onceInterrupted(): (ms: number) => Promise<boolean> {
  * Completes the reports of data directories that have given no status. With `looksNearby`, an instance in the
  * usual data directory stands in for endpoints of which none has answered.
  *
- * An instance that is not ready has no status, and one of `startReplica` has no HTTP interface at all. But
- * each says at its control socket what it waits for.
+ * An instance that is not ready has no status, but says at its control socket what it waits for.
  */
 async function withOwnWaits(
   reports: readonly NodeReport[],

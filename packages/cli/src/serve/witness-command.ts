@@ -1,7 +1,7 @@
 import { hasCode, messageOf } from "@quorate/core";
-import { startMember, warnOfWeakSync } from "@quorate/node";
+import { DirectoryListener, replicaLabel, startMember, warnOfWeakSync } from "@quorate/node";
 import type { Replica } from "@quorate/runtime";
-import { version } from "@quorate/server/internal";
+import { createOperationServer, version } from "@quorate/server/internal";
 import type { Command } from "commander";
 import { logFindings } from "../logging/findings.ts";
 import { parsePeerAddress } from "../shell/addresses.ts";
@@ -78,11 +78,16 @@ async function runWitness(settings: WitnessSettings): Promise<number> {
   const self = becomeNode({ ...settings, exitWithParent: false }, [process.stdout]);
   const { log, stop } = self;
   const protection = peerProtectionOf(settings, peerAddressOf(settings), log);
-  warnOfWeakSync((error) => log.warn(messageOf(error)));
+  const warn = (error: unknown): void => log.warn(messageOf(error));
+  warnOfWeakSync(warn);
   const timing = timingOf(settings);
   let replica: Replica<never, unknown>;
+  const socket = new DirectoryListener(
+    async (given) => createOperationServer(replica, given),
+    warn,
+  );
   try {
-    replica = await startMember({
+    const options = {
       ...placeOf(settings),
       ...timing,
       ...replicaOptionsIn(self),
@@ -93,11 +98,13 @@ async function runWitness(settings: WitnessSettings): Promise<number> {
       ...protection,
       // The log has all this, as events and findings.
       onError: () => {},
-    });
+    };
+    replica = await startMember(options, () => socket.close());
   } catch (error) {
     if (hasCode(error, "aborted")) return stoppedEarly(self);
     throw dataDirError(error, ["wrong_identity"]);
   }
+  await socket.listen(dataDir, replicaLabel, warn);
   reportOn(replica, { dataDir }, self);
   log.info({ version, pid: process.pid, dataDir }, `node ${replica.id} runs as a witness`);
   return runNode({ replica, log, stop }).finally(logFindings(() => replica.status(), log));

@@ -20,6 +20,7 @@ import { print } from "../shell/output.ts";
 import { dataDirJson } from "./log-text.ts";
 import {
   instanceSteps,
+  programSteps,
   renderNextSteps,
   renderPlan,
   renderSurvivor,
@@ -135,7 +136,9 @@ async function recover(settings: RecoverSettings): Promise<number> {
   const { index, term } = await recoverReplica({ ...options, clusterId: plan.clusterId });
   const isOfInstance = existsSync(join(plan.from.path, instanceFileName));
   const steps = isOfInstance ? instanceSteps(plan.clusterId, into) : renderNextSteps(plan, into);
-  print(`\nCreated ${into}, with entries up to ${term}/${index}.\n${steps}`);
+  print(
+    `\nCreated ${into}, with entries up to ${term}/${index}.\n${steps}\n${programSteps(plan.clusterId)}`,
+  );
   return exitStatus.ok;
 }
 

@@ -109,6 +109,14 @@ export function renderNextSteps({ clusterId, id, address }: RecoveryPlan, into: 
   ].join("\n");
 }
 
+/** A log does not tell whether it is that of a server. */
+export function programSteps(clusterId: string): string {
+  return (
+    "\nIf the members are programs that call startReplica or openStore, start those instead, with that directory as\n" +
+    `dataDir. Every member needs clusterId: ${JSON.stringify(clusterId)} at every start.`
+  );
+}
+
 /** The command that starts a fixed member. It is one line, since shells differ in how they continue one. */
 export function serveLine(id: number | "ID", cluster: string, name: string, path: string): string {
   const group = `--cluster ${shellWord(cluster)} --cluster-id ${name}`;

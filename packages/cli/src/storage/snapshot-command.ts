@@ -40,8 +40,11 @@ export async function snapshotSaveCommand(
   if (path !== undefined) await refuseExisting(path);
   return withClient(settings, async (client) => {
     const endpoint = await client.readyEndpoint();
-    const tell = ({ index, term, bytes }: SnapshotTaken): void =>
-      print(`${endpoint} took a snapshot at index ${index}, term ${term}: ${bytes} bytes of state`);
+    const tell = ({ index, term, bytes }: SnapshotTaken): void => {
+      // A durable state machine keeps the state itself, unless a file is asked for.
+      const size = bytes === 0 && path === undefined ? "" : `: ${bytes} bytes of state`;
+      print(`${endpoint} took a snapshot at index ${index}, term ${term}${size}`);
+    };
     if (path === undefined) {
       tell(await client.takeSnapshot(endpoint));
       return exitStatus.ok;
@@ -51,12 +54,20 @@ export async function snapshotSaveCommand(
       await writeFile(part, (take) => client.saveSnapshot(endpoint, take));
       const { archive, store } = await verify(part);
       await archive.close();
+      if (archive.info.external) {
+        throw new CommandError(
+          `${endpoint} has sent a snapshot without the state, which its state machine keeps itself: ` +
+            "use --endpoints dir:PATH, with the data directory of that replica",
+          exitStatus.failed,
+        );
+      }
       await rename(part, path);
       // Makes the name durable.
       await (await openDirectory(dirname(path))).syncDirectory();
       const { index, term, contentBytes: bytes } = archive.info;
       tell({ index, term, bytes });
-      print(`saved to ${path}: index ${index}, ${store?.keyCount ?? "unknown"} keys, verified`);
+      const keys = store === undefined ? "" : `, ${store.keyCount} keys`;
+      print(`saved to ${path}: index ${index}${keys}, verified`);
     } catch (error) {
       await rm(part, { force: true });
       throw dataDirError(error);
@@ -95,22 +106,16 @@ export async function snapshotRestoreCommand(
     if (archive.info.isWitness === true) {
       throw new CommandError(`${path} is a witness's, and holds no state`);
     }
-    if (store === undefined) {
-      throw new CommandError(`${path}: the state is not that of a key-value store`);
-    }
     const common = { snapshot: archive.path, dataDir, clusterId: given };
     const { clusterId, index } = await restoreSnapshot(
       fixed === undefined ? common : { ...common, id: fixed.id, cluster: textsOf(fixed.cluster) },
     );
     const whose = fixed === undefined ? "one instance" : `node ${fixed.id}`;
-    print(
-      `${dataDir} begins at index ${index} with ${store.keyCount} keys, for ${whose} of ${clusterId}.`,
-    );
-    print(
-      fixed === undefined
-        ? instanceSteps(clusterId, dataDir)
-        : fixedSteps(fixed, clusterId, dataDir),
-    );
+    const keys = store === undefined ? "" : ` with ${store.keyCount} keys`;
+    print(`${dataDir} begins at index ${index}${keys}, for ${whose} of ${clusterId}.`);
+    if (store === undefined) print(replicaSteps(fixed, clusterId, dataDir));
+    else if (fixed === undefined) print(instanceSteps(clusterId, dataDir));
+    else print(fixedSteps(fixed, clusterId, dataDir));
     return exitStatus.ok;
   } catch (error) {
     throw dataDirError(error);
@@ -132,6 +137,26 @@ function fixedSteps(
       : "Do the same, from the same snapshot, for every node of the cluster. Then start each:",
     "",
     serveLine(id, formatCluster(cluster), clusterId, dataDir),
+  ].join("\n");
+}
+
+/** What to do with the state of a program that calls `startReplica`. */
+function replicaSteps(
+  fixed: Pick<Required<RestoreSettings>, "cluster"> | undefined,
+  clusterId: string,
+  dataDir: string,
+): string {
+  const isOneOfMany = fixed !== undefined && fixed.cluster.size > 1;
+  const others = isOneOfMany
+    ? "Restore the same snapshot for every other node of the cluster."
+    : "Other members can then join it, each with an empty directory.";
+  return [
+    "Stop the old group, and start your program with these options of startReplica:",
+    "",
+    `  dataDir: ${JSON.stringify(dataDir)}, clusterId: ${JSON.stringify(clusterId)}`,
+    "",
+    `${others} Every member needs that clusterId, at every start.`,
+    "If the state machine has a database, that must be empty at first.",
   ].join("\n");
 }
 

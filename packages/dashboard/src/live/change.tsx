@@ -126,8 +126,8 @@ export function AddDialog(props: Pick<ChangeProps, "findings" | "onClose">): VNo
   return (
     <ChangeDialog wish={wish} {...props}>
       <p>
-        Start the node first, with <code>quorate serve --join</code> and an id that the group has
-        never used.
+        Start the node first, with <code>--join</code> or <code>join: true</code>, and an id that
+        the group has never used.
       </p>
       <div class="fields">
         <label class="field">

@@ -101,7 +101,7 @@ test.for<[string, Sketch, RegExp]>([
   [
     "two local processes, of which one may be at a breakpoint",
     { voters: 2, forming: local },
-    /suspended as a whole, as by Ctrl-Z\. A breakpoint does not stop a store that runs on its own thread/,
+    /suspended as a whole, as by Ctrl-Z, but not for a member on its own thread/,
   ],
   ["five without one", { voters: 5, down: [5] }, /^good: Any one member of those that are up can/],
   [
@@ -193,7 +193,7 @@ test.for<[string, Sketch, RegExp]>([
   [
     "an older version, which may be local",
     { voters: 2, forming: () => ({}) },
-    /the store is unavailable\. These instances run an older version/,
+    /the group is unavailable\. These instances run an older version/,
   ],
   [
     "a client",
@@ -262,13 +262,13 @@ test.for<[Partial<Sketch>, string, string[]]>([
     "The group has a serious problem.",
     ["memory_low"],
   ],
-  [{ hasLeader: false }, "The store is unavailable until the group has a leader.", []],
+  [{ hasLeader: false }, "The group is unavailable until it has a leader.", []],
   [{ voters: 1, learners: 1, down: [1] }, "This member does not reach the only voter.", []],
   // The leader has yet to notice.
-  [{ down: [2, 3] }, "This member reaches only 1 of 3 voters, and the store needs 2.", []],
+  [{ down: [2, 3] }, "This member reaches only 1 of 3 voters, and the group needs 2.", []],
   [
     { down: [2, 3], forming: auto, isOfClient: true },
-    "Node 1 reaches only 1 of 3 voters, and the store needs 2.",
+    "Node 1 reaches only 1 of 3 voters, and the group needs 2.",
     [],
   ],
 ])("health %#", ([sketch, health, codes]) => {

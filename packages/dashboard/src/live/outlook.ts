@@ -8,6 +8,7 @@ import {
   nextCost,
   nounOf,
   type Viewpoint,
+  withOptionNames,
 } from "@quorate/runtime";
 import { duration } from "./calls/words.ts";
 import type { Verdict } from "./verdict.ts";
@@ -30,14 +31,18 @@ export type Backups =
       readonly isFailing: boolean;
     };
 
+const inMemory = "A store opened with inMemory loses all data when it stops.";
+
 /** Derives both costs from what the members report. Whatever an older version leaves out is not claimed. */
 export function outlookOf(update: GroupUpdate, verdict: Verdict, viewpoint: Viewpoint): Outlook {
   const noun = nounOf(verdict, viewpoint);
   const next = nextCost(update, verdict, viewpoint);
   const ofClient = "This application is a client: its own processes hold none of the data.";
+  const total = totalCost(update, verdict, noun);
   return {
     next: viewpoint === "client" ? { ...next, notes: [...next.notes, ofClient] } : next,
-    total: totalCost(update, verdict, noun),
+    total:
+      update.hasStore === false ? { ...total, notes: total.notes.map(withOptionNames) } : total,
   };
 }
 
@@ -75,7 +80,7 @@ function totalCost(update: GroupUpdate, verdict: Verdict, noun: string): Cost {
       return {
         tone: "muted",
         text: `${condition}, only a snapshot that you have saved yourself is left.`,
-        notes: [isOne ? "A store opened with inMemory loses all data when it stops." : restart],
+        notes: [isOne && update.hasStore !== false ? inMemory : restart],
       };
     case "unknown":
       return {

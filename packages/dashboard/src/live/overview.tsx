@@ -31,6 +31,7 @@ interface OverviewProps {
 export function Overview({ update, verdict, isOfClient, isStranger }: OverviewProps): VNode {
   const viewpoint = isOfClient ? "client" : "member";
   const findings = findingsToActOn(update, healthOf(update, verdict, viewpoint));
+  const hasStore = update.hasStore !== false;
   const { next, total } = outlookOf(update, verdict, viewpoint);
   return (
     <>
@@ -39,19 +40,20 @@ export function Overview({ update, verdict, isOfClient, isStranger }: OverviewPr
         <CostCard title="The next loss" cost={next} />
         <CostCard title="A total loss" cost={total} />
         <Instances {...{ update, verdict }} noun={nounOf(verdict, viewpoint)} />
-        {isStranger ? (
+        {isStranger && (
           <>
             <Summary title="Jobs" href="#jobs" more="Log in to see the jobs" />
             <Summary title="Locks" href="#locks" more="Log in to see the locks" />
           </>
-        ) : (
+        )}
+        {!isStranger && hasStore && (
           <>
             <JobSummary troubles={jobTroublesIn(update.findings)} />
             <LockSummary />
           </>
         )}
         <Memory {...{ update, verdict }} />
-        <Backup backups={backupsOf(update, verdict)} />
+        <Backup backups={backupsOf(update, verdict)} hasStore={hasStore} />
       </div>
     </>
   );
@@ -126,7 +128,11 @@ function Memory({ update, verdict }: Pick<OverviewProps, "update" | "verdict">):
       return { id, usedBytes, share: usedBytes / (memory.bytesMax ?? Infinity), ...memory };
     })
     .toSorted((a, b) => b.share - a.share || b.usedBytes - a.usedBytes);
-  const card = { title: "Memory", href: "#keys", more: "Browse the keys", isHalf: true };
+  const link =
+    update.hasStore === false
+      ? { href: "#live", more: "See the details" }
+      : { href: "#keys", more: "Browse the keys" };
+  const card = { title: "Memory", isHalf: true, ...link };
   if (fullest === undefined) return <Summary {...card} figure="Not known" />;
   const { id, usedBytes, share, stateBytes, logBytes, bytesMax } = fullest;
   const severity = update.findings.find(({ code }) => code === "memory_low")?.severity;
@@ -149,8 +155,12 @@ function Memory({ update, verdict }: Pick<OverviewProps, "update" | "verdict">):
   );
 }
 
-function Backup({ backups }: { readonly backups: Backups | undefined }): VNode {
-  const [figure, text, code] = backupWords(backups);
+function Backup(props: {
+  readonly backups: Backups | undefined;
+  readonly hasStore: boolean;
+}): VNode {
+  const { backups, hasStore } = props;
+  const [figure, text, code] = backupWords(backups, hasStore);
   const isFailing = backups !== undefined && "isFailing" in backups && backups.isFailing;
   return (
     <Summary title="Last backup" figure={figure} href="#live" more="See the details" isHalf>
@@ -162,19 +172,20 @@ function Backup({ backups }: { readonly backups: Backups | undefined }): VNode {
 
 function backupWords(
   backups: Backups | undefined,
+  hasStore: boolean,
 ): readonly [figure: string, text: string, code?: string] {
   switch (backups?.kind) {
     case undefined:
       return [
         "Not automatic",
         "Fixed members make no backups by themselves. To save a snapshot:",
-        "quorate snapshot save FILE",
+        `quorate snapshot save FILE${hasStore ? "" : " --endpoints dir:DATA_DIR"}`,
       ];
     case "no-target":
       return [
         "None",
         "To keep backups, give every instance the same directory or bucket:",
-        "QUORATE_BACKUP=s3://my-bucket/shop",
+        hasStore ? "QUORATE_BACKUP=s3://my-bucket/shop" : 'backup: "s3://my-bucket/shop"',
       ];
     case "unknown":
       return ["Not known", "Only the leader knows of the backups, and it has not reported any."];

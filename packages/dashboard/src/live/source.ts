@@ -27,6 +27,9 @@ const silenceMs = 5000;
 /** Whether a host has turned out to serve the page. It has many groups, and no store. */
 export const isOfHosts: Signal<boolean> = signalOf(false);
 
+/** False once the group has turned out to run a state machine of the application's own. */
+export const hasStore: Signal<boolean> = signalOf(true);
+
 /** Follows the group while the tab can be seen; or, on a host, all hosts or the group `name`. */
 export function useSource(name: string | undefined): Source {
   const path = name === undefined ? "v1/group" : `v1/group?name=${encodeURIComponent(name)}`;
@@ -42,6 +45,7 @@ export function useSource(name: string | undefined): Source {
             else if (event === "group") {
               const told = trusted<GroupUpdate>(data);
               const update = isReadOnly ? { ...told, mayWrite: false } : told;
+              hasStore.value = told.hasStore !== false;
               const isFirst = updateCount++ === 0;
               setSource(({ history }) => ({
                 history: withUpdate(history, update, isFirst),

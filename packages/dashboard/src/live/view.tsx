@@ -35,7 +35,7 @@ interface LiveProps {
 }
 
 /** The group of the node that serves the page: how it is doing, or what applications do with it. */
-export function LiveView({ tab, group }: LiveProps): VNode {
+export function LiveView({ tab: asked, group }: LiveProps): VNode {
   const { history, hosts, error, isOfClient = false } = useSource(group);
   if (error && isDenial(error)) return <Gate error={error} />;
   if (error?.code === "not_found") {
@@ -59,6 +59,7 @@ export function LiveView({ tab, group }: LiveProps): VNode {
   const verdict = verdictOf(history);
   const { update } = history;
   const { mayWrite, login } = update;
+  const tab = update.hasStore === false && asked !== "live" ? "overview" : asked;
   const isPlain = tab === "overview" || (tab !== "live" && servedBy() === "application");
   const words = isPlain ? plainWords(update, verdict, isOfClient) : raftWords(update, verdict);
   const mayOperate = mayWrite && login?.isRoot !== false && !error;

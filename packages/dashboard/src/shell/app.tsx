@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
 import { MissedFailures } from "../live/calls/dialog.tsx";
-import { isOfHosts } from "../live/source.ts";
+import { hasStore, isOfHosts } from "../live/source.ts";
 import { isLiveTab, LiveView } from "../live/view.tsx";
 import { servedBy } from "../parts/served.ts";
 import { Unopened } from "../player/view.tsx";
@@ -58,6 +58,7 @@ function tabsBeside(current: Tab): readonly Tab[] {
   if (server === "files") return simulatorTabs;
   const others = server === "node" || !isLiveTab(current) ? simulatorTabs : [];
   if (isOfHosts.value) return ["live", ...others];
+  if (!hasStore.value) return ["overview", "live", ...others];
   return server === "node"
     ? ["overview", "live", "jobs", "locks", "keys", ...others]
     : ["overview", "jobs", "locks", "keys", "live", ...others];

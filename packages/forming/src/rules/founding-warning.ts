@@ -52,7 +52,7 @@ function restoredWarning(
 ): RaftError {
   if (ageMs === undefined) {
     return lost(
-      `${founded} from the snapshot ${name} in the backup target. The store has the data of that ` +
+      `${founded} from the snapshot ${name} in the backup target. The group has the data of that ` +
         "snapshot, and nothing that was written after it",
     );
   }

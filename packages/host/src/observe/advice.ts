@@ -1,6 +1,6 @@
 // The advice of a replica, put right for a host: that has no command line, and places its copies itself.
-import { type NodeId, none, presentationOf, presented, RaftError } from "@quorate/core";
-import { type Finding, nodeWithOtherLog, type ReplicaStatus } from "@quorate/runtime";
+import { type NodeId, none, RaftError } from "@quorate/core";
+import { type Finding, nodeWithOtherLog, type ReplicaStatus, reworded } from "@quorate/runtime";
 
 /** How a host that cannot go on with its data is replaced. `old` stands for its id. */
 function replacement(old: string): string {
@@ -15,8 +15,7 @@ function replacement(old: string): string {
  * for a refusal comes from the other host, which may run any version.
  */
 const corrections: readonly (readonly [RegExp, string])[] = [
-  [/give it a new one: quorate member replace (\d+) NEW/g, replacement("$1")],
-  [/ A program can call members\.replace on another replica instead\./g, ""],
+  [/give it a new one: quorate member replace (\d+) NEW( HOST:PORT)?/g, replacement("$1")],
   [
     /remove this node from the cluster and add one with a new id and an empty disk/g,
     `replace this host: ${replacement("its id")}`,
@@ -46,11 +45,7 @@ export function findingForHosts(finding: Finding): Finding {
  * returned as it is.
  */
 export function errorForHosts<Thrown>(error: Thrown): Thrown | RaftError {
-  if (!(error instanceof RaftError)) return error;
-  const { code, leader, outcome, cause } = error;
-  const reason = advisedForHosts(error.reason);
-  if (reason === error.reason) return error;
-  return presented(new RaftError(code, reason, { leader, outcome, cause }), presentationOf(error));
+  return error instanceof RaftError ? reworded(error, advisedForHosts(error.reason)) : error;
 }
 
 /** The hosts that have come back without their data, according to a host's status in the catalog's group. */

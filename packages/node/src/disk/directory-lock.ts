@@ -143,7 +143,7 @@ async function lockBySocket(
 
 function inUse(directory: string, user: string, options?: { cause: unknown }): RaftError {
   const by = heldHere.has(directory)
-    ? `process ${process.pid}, which is this very process: reuse the store or replica that it has ` +
+    ? `process ${process.pid}, which is this very process: reuse what it has ` +
       "already opened there, or close that first"
     : user;
   return new RaftError("locked", `${directory} is in use by ${by}`, options);

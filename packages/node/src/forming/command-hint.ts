@@ -1,7 +1,7 @@
 // The rules of forming name the command that continues a group, but do not know how it finds the instance.
 import { resolve } from "node:path";
-import { presentationOf, presented, punctuated, RaftError } from "@quorate/core";
-import { continueCommand } from "@quorate/runtime";
+import { punctuated, RaftError } from "@quorate/core";
+import { continueCommand, reworded } from "@quorate/runtime";
 import { defaultDataDir } from "../disk/data-directory.ts";
 import { shellWord } from "../system/shell-word.ts";
 import { unlessRefused } from "../system/unless-refused.ts";
@@ -15,9 +15,5 @@ export function withCommandHint<Warning>(warning: Warning, path: string): Warnin
   const reason =
     `${punctuated(warning.reason)} In this ` +
     `instance, add --data-dir ${shellWord(path)} to that command`;
-  const { code, cause } = warning;
-  return presented(
-    new RaftError(code, reason, cause === undefined ? {} : { cause }),
-    presentationOf(warning),
-  );
+  return reworded(warning, reason);
 }

@@ -1,7 +1,8 @@
 // The rules of founding know that a start is the first. They know neither where the data is, nor whether
 // the command can reach it.
 import { resolve } from "node:path";
-import { presentationOf, presented, punctuated, RaftError } from "@quorate/core";
+import { presentationOf, punctuated, RaftError } from "@quorate/core";
+import { reworded } from "@quorate/runtime";
 
 /** Where an instance keeps its data. */
 interface Whereabouts {
@@ -18,12 +19,10 @@ export function withWhereabouts<Warning>(
   { dataDir, backup }: Whereabouts,
   commandFor?: (dataDir: string) => string,
 ): Warning | RaftError {
-  const presentation = presentationOf(warning);
-  if (!(warning instanceof RaftError) || presentation?.isNews !== true) return warning;
+  if (!(warning instanceof RaftError) || presentationOf(warning)?.isNews !== true) return warning;
   if (warning.code !== "log_lost" || dataDir === undefined) return warning;
   const backups = typeof backup === "string" ? `, and its backups go to ${backup}` : "";
   const look = commandFor ? ` To look at the group, run: ${commandFor(dataDir)}` : "";
   const reason = `${punctuated(warning.reason)} Its data is in ${resolve(dataDir)}${backups}.${look}`;
-  const { code, cause } = warning;
-  return presented(new RaftError(code, reason, cause === undefined ? {} : { cause }), presentation);
+  return reworded(warning, reason);
 }

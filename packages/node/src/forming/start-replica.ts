@@ -1,67 +1,33 @@
 import type { Replica } from "@quorate/runtime";
 import type { AnyStartOptions, WitnessStartOptions } from "../replica/options.ts";
 import { startMember } from "../replica/start.ts";
-import { type DiscoverOptions, type InstanceStartOptions, startInstance } from "./start.ts";
+import {
+  type DiscoverOptions,
+  type InstanceSetting,
+  type InstanceStartOptions,
+  startInstance,
+} from "./start.ts";
 import { warnOfUnusedOptions } from "./unused-options.ts";
 import { warnOfUnreadVariables } from "./unused-variables.ts";
 
+/** The options of `startReplica`, for any kind of member. */
+type AnyReplicaOptions<Query, Answer> =
+  | AnyStartOptions<Query, Answer>
+  | InstanceStartOptions<Query, Answer>
+  | WitnessStartOptions;
+
 /**
- * Starts one replica of `options.stateMachine` in this process: locks the data directory, reads the
- * log in it, listens, and joins the group. Resolves as soon as the replica takes part in the group;
- * calls wait for a leader.
- *
- * Unless it listens on a loopback address, a member needs `secret`, `tls` or `insecure`.
- *
- * With `discover` in place of `id` and `cluster`, the process is one of any number of instances
- * that form a group by themselves. The promise then resolves once the instance has joined and
- * caught up, however long that takes. Meanwhile `onError` is told what the instance waits for, and
- * `signal` can abort the wait. The state machine needs snapshots of the kind `memory`.
- *
- * With `witness: true` in place of `stateMachine`, the process is a fixed member that only votes and
- * keeps the log. Its replica rejects commands, reads and snapshots with `invalid_argument`.
- *
- * Rejects with `invalid_options` (also if it cannot listen on the address), `locked` if another
- * process uses the directory, `wrong_identity` if the directory belongs to another node or group,
- * `diverged` if the replica's state was found to differ from the group's, `aborted` if `signal` is
- * aborted, `corrupt`, `log_lost` (the state machine has applied more than the log holds),
- * `snapshot_failed`, `disk_full` or `storage_failed`, or with the error of the state machine's
- * `restore`. Nothing is left running after a rejection.
- *
- * @example
- * ```ts
- * import { type Entry, startReplica, type StateMachine } from "quorate";
- *
- * class Counter implements StateMachine<"value", number> {
- *   #value = 0;
- *   apply(entries: readonly Entry[]): Uint8Array[] {
- *     return entries.map(() => Uint8Array.of(++this.#value));
- *   }
- *   query(): number {
- *     return this.#value;
- *   }
- * }
- *
- * const replica = await startReplica({
- *   id: 1,
- *   cluster: { 1: "127.0.0.1:7001", 2: "127.0.0.1:7002", 3: "127.0.0.1:7003" },
- *   dataDir: "data/1",
- *   stateMachine: new Counter(),
- * });
- * await replica.propose(Uint8Array.of());
- * const { answer } = await replica.read("value");
- * await replica.close();
- * ```
+ * Starts a fixed member, a witness or an instance. The published `startReplica` calls this function, and adds
+ * what the replica is operated with. `onEnded` is awaited before the data directory is released.
  */
 export async function startReplica<Query, Answer>(
-  options:
-    | AnyStartOptions<Query, Answer>
-    | InstanceStartOptions<Query, Answer>
-    | WitnessStartOptions,
+  options: AnyReplicaOptions<Query, Answer>,
+  setting: Pick<InstanceSetting, "onEnded" | "statusCommand" | "reword"> = {},
 ): Promise<Replica<Query, Answer>> {
-  warnOfUnusedOptions("startReplica", options, { witness: true });
+  warnOfUnusedOptions("startReplica", options, { witness: true, adminSocket: true });
   warnOfUnreadVariables("startReplica", options);
-  if (!discovers(options)) return startMember(options);
-  return (await startInstance(options)).instance.joined;
+  if (!discovers(options)) return startMember(options, setting.onEnded);
+  return (await startInstance(options, setting)).instance.joined;
 }
 
 /** Whether `options`, which may come from JavaScript, are those of a group that forms itself. */

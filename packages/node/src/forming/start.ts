@@ -176,6 +176,10 @@ export interface InstanceSetting {
   readonly proxies?: Proxies | undefined;
   /** Gives the command that shows the group, which the news of a first start then names. */
   readonly statusCommand?: ((dataDir: string) => string) | undefined;
+  /** Gives the texts of the status other words. */
+  readonly reword?: ((text: string) => string) | undefined;
+  /** Is awaited when the instance has ended, before its folder is released. Must not reject. */
+  readonly onEnded?: (() => Promise<void>) | undefined;
 }
 
 /**
@@ -184,7 +188,7 @@ export interface InstanceSetting {
  */
 export async function startInstance<Query, Answer>(
   options: InstanceStartOptions<Query, Answer>,
-  { warnsOfFindings = true, claimed, programPath, proxies, statusCommand }: InstanceSetting = {},
+  { claimed, programPath, proxies, ...setting }: InstanceSetting = {},
 ): Promise<StartedInstance<Query, Answer>> {
   const { dataDir, signal } = options;
   const { discovery, tls } = checkInstanceOptions(options);
@@ -205,7 +209,7 @@ export async function startInstance<Query, Answer>(
     return {
       instance: newInstance(
         { ...options, backupTarget },
-        { home, endpoint, control, discovery, warnsOfFindings, statusCommand },
+        { ...setting, home, endpoint, control, discovery },
       ),
       get dataDir() {
         return home.path;
@@ -271,7 +275,7 @@ function withRemedy(error: unknown, isLocal: boolean): unknown {
   const remedies: Partial<Record<ErrorCode, string | false>> = {
     locked:
       !isLocal &&
-      "Give each instance a QUORATE_DATA_DIR of its own, or set QUORATE_DISCOVER=local to let the " +
+      "Give each instance its own QUORATE_DATA_DIR, or set QUORATE_DISCOVER=local to let the " +
         "processes of one machine share the directory",
     storage_failed: "QUORATE_DATA_DIR must be a directory that this process can write to",
   };
@@ -290,10 +294,11 @@ function newInstance<Query, Answer>(
     endpoint,
     control,
     discovery,
-    warnsOfFindings,
+    warnsOfFindings = true,
     statusCommand,
-  }: Omit<Prepared, "tls"> &
-    InstanceSetting & { endpoint: TcpEndpoint; control: ControlSocket; warnsOfFindings: boolean },
+    reword,
+    onEnded,
+  }: Omit<Prepared, "tls"> & InstanceSetting & { endpoint: TcpEndpoint; control: ControlSocket },
 ): Instance<Query, Answer> {
   const { clusterId = "default" } = options;
   const warn = warnThrough(options.onError);
@@ -319,11 +324,12 @@ function newInstance<Query, Answer>(
     random: new NodeRandom(),
     endpoint,
     onFunctionError: warn,
+    reword,
     warn: (error) =>
       warn(withCommandHint(withWhereabouts(error, options, statusCommand), control.directory)),
     onEnded: async () => {
       unlisten?.();
-      await Promise.all([recorded(), control.close()]);
+      await Promise.all([recorded(), control.close(), onEnded?.()]);
       await home.release();
     },
   });

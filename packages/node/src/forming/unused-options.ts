@@ -8,7 +8,7 @@ import type { DiscoverOptions } from "./start.ts";
 /** The names of all `Options`. An option that is an object of further options has their names. */
 export type OptionNames<Options> = Readonly<Record<keyof NonNullable<Options>, true | object>>;
 
-type MemberOptions = StartOptions<never, unknown>;
+type MemberOptions = Omit<StartOptions<never, unknown>, "adminSocket">;
 
 const tls: OptionNames<MemberOptions["tls"]> = {
   ca: true,

@@ -1,5 +1,6 @@
 // Variables that are spelt correctly, and still have no effect on what the process starts.
 import { processWide } from "@quorate/core";
+import { optionFor } from "@quorate/runtime";
 import {
   booleanOf,
   environmentVariable,
@@ -45,15 +46,6 @@ export const fixedMemberVariables: readonly VariableName[] = [
   "PEER_TLS_KEY",
 ];
 
-/** The options that are not named like their variables. */
-const renamed: Partial<Record<VariableName, string>> = {
-  MEMORY_BYTES: "memoryBytesMax",
-  SECRET_FILE: "secret",
-  PEER_TLS_CA: "tls",
-  PEER_TLS_CERT: "tls",
-  PEER_TLS_KEY: "tls",
-};
-
 /** Says whether this process has a default store, for which its variables are then meant. */
 export function variableUse(): { hasDefaultStore: boolean } {
   return processWide("variableUse", () => ({ hasDefaultStore: false }));
@@ -64,13 +56,6 @@ export function variablesFor(option: string): string[] {
   return variableNames()
     .filter((name) => optionFor(name) === option)
     .map((name) => `QUORATE_${name}`);
-}
-
-function optionFor(name: VariableName): string {
-  return (
-    renamed[name] ??
-    name.toLowerCase().replaceAll(/_(.)/g, (_, letter: string) => letter.toUpperCase())
-  );
 }
 
 /** Warns of the variables that are set and that `subject` does not use, with a `remedy`. Shows no value. */

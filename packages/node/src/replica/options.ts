@@ -97,6 +97,14 @@ export interface StartOptions<Query, Answer> extends Omit<
    */
   readonly memoryBytesMax?: number | undefined;
 
+  /**
+   * Whether the `quorate` command can operate this replica with `--endpoints dir:PATH`, through a socket in
+   * the data directory. Only the owner of that directory and root can connect.
+   *
+   * @default true
+   */
+  readonly adminSocket?: boolean | undefined;
+
   /** Limits on connections. By default, the largest frame is as large as the limits of `raft` require. */
   readonly connections?: Partial<TcpLimits>;
 

@@ -38,11 +38,20 @@ import {
   validateFrameBytesMax,
 } from "./validate.ts";
 
+/** What a caller does while the data directory is locked. */
+interface DirectoryHooks {
+  /** Is called once the directory is locked. */
+  readonly onClaimed?: (() => void) | undefined;
+  /** Is awaited when the replica has been closed, before the directory is released. Must not reject. */
+  readonly onEnded?: (() => Promise<void>) | undefined;
+}
+
 /** `startReplica` for a member with a fixed id, which may be a witness. */
 export function startMember<Query, Answer>(
   options: AnyStartOptions<Query, Answer> | WitnessStartOptions,
+  onEnded?: DirectoryHooks["onEnded"],
 ): Promise<Replica<Query, Answer>> {
-  return start(options, false);
+  return start(options, false, { onEnded });
 }
 
 /**
@@ -54,14 +63,14 @@ export function startGuest<Query, Answer>(
   claimed?: ClaimedDirectory,
   onClaimed?: () => void,
 ): Promise<Replica<Query, Answer>> {
-  return start(options, true, claimed, onClaimed);
+  return start(options, true, { onClaimed }, claimed);
 }
 
 async function start<Query, Answer>(
   options: AnyStartOptions<Query, Answer> | WitnessStartOptions,
   isGuest: boolean,
+  hooks: DirectoryHooks,
   claimed?: ClaimedDirectory,
-  onClaimed?: () => void,
 ): Promise<Replica<Query, Answer>> {
   if (typeof options !== "object" || options === null) {
     throw new RaftError("invalid_options", `options must be an object: got ${shown(options)}`);
@@ -104,7 +113,7 @@ async function start<Query, Answer>(
   const mayEnd = isGuest && addresses.size === 1;
   const replica = await openInDirectory(claimed ?? dataDir, guardedListener(onFlightRecord, warn), {
     ...given,
-    onClaimed,
+    ...hooks,
     onFunctionError: warn,
     onMissing: rest.onMissing ?? ((missing) => warn(repairWarning(`node ${id}`, missing))),
     voters: rest.join === true ? [] : [...addresses.keys()],
@@ -178,10 +187,7 @@ async function noLock(): Promise<DirectoryLock> {
 export async function openInDirectory<Query, Answer>(
   dataDir: string | ClaimedDirectory,
   onFlightRecord: (result: FlightRecordResult) => void,
-  {
-    onClaimed,
-    ...options
-  }: OptionsInProcess<Query, Answer> & { readonly onClaimed?: (() => void) | undefined },
+  { onClaimed, onEnded, ...options }: OptionsInProcess<Query, Answer> & DirectoryHooks,
 ): Promise<Replica<Query, Answer>> {
   checkWanted(options.signal);
   const lock =
@@ -192,7 +198,12 @@ export async function openInDirectory<Query, Answer>(
     if (warning !== undefined) options.onFunctionError?.(warning);
     const replica = await openOnDisk(new NodeDisk(lock.path), { ...options, poolWaitMs });
     const path = typeof dataDir === "string" ? dataDir : lock.path;
-    return new LockedReplica(replica, lock, recordFailure(replica, path, onFlightRecord));
+    const recorded = recordFailure(replica, path, onFlightRecord);
+    const release = async (): Promise<void> => {
+      await onEnded?.();
+      await lock.release();
+    };
+    return new LockedReplica(replica, { release }, recorded);
   } catch (error) {
     await options.network.close();
     await lock.release();

@@ -192,7 +192,7 @@ export class ReplicaWarnings {
     if (refusals.size > refusalsMax) refusals.delete(oldest);
     if (isDuplicate) return;
     const who = peer === none ? address : `node ${peer} at ${address}`;
-    const remedy = nodeWithOtherLog(reason) === undefined ? (remedies[code] ?? "") : replaceRemedy;
+    const remedy = nodeWithOtherLog(reason) === undefined ? (remedies[code] ?? "") : "";
     const message = `The connection with ${who} was refused: ${punctuated(reason)}${remedy}`;
     this.#warn(inSection("instances-refuse-each-other", new RaftError(code, message)));
   }
@@ -220,7 +220,7 @@ export class ReplicaWarnings {
     this.#earlierOrigin = undefined;
     if (earlier === origin.id) return;
     const message =
-      `Node ${id} has begun a new group, without the keys, fencing tokens and records of job runs of ` +
+      `Node ${id} has begun a new group, without any of the data of ` +
       "the group that its peers belonged to. Give every member a disk that outlasts a deploy.";
     this.#warn(new RaftError("log_lost", message));
   }
@@ -263,9 +263,6 @@ export class ReplicaWarnings {
 const refusalsMax = 256;
 
 const idsRemedy = "Give each member an id of its own, and all the same list of addresses.";
-
-/** The reason names the command, which cannot reach a replica of `startReplica`. */
-const replaceRemedy = " A program can call members.replace on another replica instead.";
 
 const remedies: { readonly [Code in ErrorCode]?: string } = {
   unauthenticated: " Check the secret, or the certificates and authorities, of both sides.",

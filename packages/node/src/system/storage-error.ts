@@ -52,7 +52,7 @@ const remedies: ReadonlyMap<string, string> = new Map([
   [
     "ERR_ACCESS_DENIED",
     "A member must sync its files, which Node.js forbids under --permission and --permission-audit: run it " +
-      "without these options, or make this process a client with connectStore or QUORATE_ENDPOINTS",
+      "without these options, or make this process a client of members that run elsewhere",
   ],
 ]);
 

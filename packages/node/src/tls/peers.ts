@@ -162,8 +162,8 @@ export class PeerTls {
     if (lacksTls(error)) {
       const isFixedWithSecret = this.#isOfSecret && this.#names.id !== none;
       const upgrade = isFixedWithSecret
-        ? ". Fixed members and hosts up to 0.9.0 ignore a secret, so to upgrade them node by node, add " +
-          "insecure: true, QUORATE_INSECURE=1 or --insecure"
+        ? ". Fixed members and hosts up to 0.9.0 ignore a secret, so to upgrade them node by node, turn on " +
+          "insecure, as an option, a variable or a flag"
         : "";
       return unauthenticated(
         `this node uses TLS, but the other side does not seem to: ${sameTlsRemedy}${upgrade}`,

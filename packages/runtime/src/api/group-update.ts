@@ -20,6 +20,8 @@ export interface GroupUpdate {
    * control enabled.
    */
   readonly login?: { readonly user: string | undefined; readonly isRoot: boolean } | undefined;
+  /** False if the group runs a state machine of the application's own, and so has no keys, locks or jobs. */
+  readonly hasStore?: boolean | undefined;
   /** The members, ordered by id. The reporter is listed even if it is not a member. */
   readonly members: readonly MemberUpdate[];
   /** The findings that `quorate status` would print, most important first. */

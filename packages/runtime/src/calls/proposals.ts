@@ -58,7 +58,7 @@ export class Proposals {
   readonly admission: Admission<Proposal>;
   readonly #rooms: UsedRooms;
   /** Follows commands through their stages, if anybody observes them. */
-  readonly #monitor: ProposalMonitor<Proposal> | undefined;
+  monitor: ProposalMonitor<Proposal> | undefined;
   #count = 0;
   #bytes = 0;
   readonly #waiting: WaitingProposals;
@@ -83,7 +83,7 @@ export class Proposals {
 
   constructor(rooms: UsedRooms) {
     this.#rooms = rooms;
-    this.#monitor = rooms.instrumentation?.monitor;
+    this.monitor = rooms.instrumentation?.monitor;
     this.#copies = new CommandCopies(rooms);
     this.admission = new Admission<Proposal>(rooms, this);
     this.#waiting = new WaitingProposals(rooms, this.#proposed, this.#forwarded);
@@ -253,7 +253,7 @@ export class Proposals {
     proposal.deadline = this.#deadline;
     this.#count++;
     this.#bytes += own.length;
-    this.#monitor?.accepted(proposal);
+    this.monitor?.accepted(proposal);
     return proposal;
   }
 
@@ -379,7 +379,7 @@ export class Proposals {
     this.#proposed.push(proposal);
     this.appendedBytes += proposal.bytes;
     this.admission.onAppended(proposal, index);
-    this.#monitor?.proposed(proposal, index);
+    this.monitor?.proposed(proposal, index);
     this.#rooms.loop.wake();
     if (lost === undefined) return;
     for (const replaced of lost) {
@@ -445,7 +445,7 @@ export class Proposals {
     this.#bytes -= proposal.bytes;
     proposal.deadline?.leave();
     const isError = result instanceof RaftError;
-    this.#monitor?.settled(proposal, !isError);
+    this.monitor?.settled(proposal, !isError);
     proposal.unlisten?.();
     if (!proposal.remote) tally(this.outcomes, result);
     if (isError) return proposal.reject(result);

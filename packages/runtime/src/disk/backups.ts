@@ -19,9 +19,9 @@ interface HeldState extends Capture {
   release(): Promise<void>;
 }
 
-/** The query of a read that only waits for all acknowledged writes, and the answer to that query. */
+/** The query of a read that only waits for acknowledged writes, and never reaches the state machine. */
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- No state machine or caller ever sees it.
-const noQuery = Symbol("no query") as never;
+export const noQuery: never = Symbol("no query") as never;
 const timeoutMsDefault = 3_600_000;
 const pieceBytes = 256 * 1024;
 

@@ -33,7 +33,7 @@ const restartMs = 120_000;
 export const meetRemedy: string =
   "Once both groups have a leader, one joins the other by itself, and gives up what only it has stored. " +
   "The group that last took over the backup target prevails, or else the older one. If they are meant " +
-  "to be separate, give each its own QUORATE_CLUSTER_ID and its own name in QUORATE_DISCOVER.";
+  "to be separate, give each its own cluster id and its own name for discovery.";
 
 /** Stands in for the findings about origins, the leader and peers. An ordinary deploy is mere information. */
 export function explainForming(status: InstanceStatus): readonly Finding[] {

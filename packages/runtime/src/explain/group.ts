@@ -159,8 +159,7 @@ function differentGroups(statuses: readonly GroupStatus[]): readonly GroupFindin
       code: "different_groups",
       severity: "error",
       message: `The endpoints belong to different groups: ${parts.join("; ")}.`,
-      remedy:
-        "Ask the endpoints of one group only, or start the nodes with the right --cluster-id.",
+      remedy: "Ask the endpoints of one group only, or start the nodes with the right cluster id.",
       peers: idsOf(statuses),
     }),
   ];
@@ -335,8 +334,8 @@ function endpointsRemedy(
     `${isForming ? "Unless those instances are gone," : start} correct the ` +
     "endpoints or the credentials." +
     (away.some(({ isDirectory }) => isDirectory === true)
-      ? " A replica of startReplica, or of openStore without discover, cannot be asked through its " +
-        "directory: call explain(replica.status()) in its program."
+      ? " A program of openStore without discover, with adminSocket: false, or of a version up to 0.9.0 " +
+        "may have no socket in its directory: call explain(replica.status()) there."
       : "");
   if (silent.length === 0) return forAbsent;
   const forSilent =

@@ -45,7 +45,7 @@ function otherGroup({ id, origin, last }: ReplicaStatus, others: readonly PeerAp
 export const keepRemedy: string =
   "Replace nothing before you know which group has the data that is needed. Was a volume not mounted when " +
   "the other one began? Then stop its nodes, mount it, and start them again. Otherwise, start the nodes of " +
-  "the group that is not needed with empty data directories and --join.";
+  "the group that is not needed with empty data directories, and let them join.";
 
 /** Names the groups of several nodes by how they began. */
 export function describeGroups(

@@ -5,7 +5,7 @@ import { span } from "./words.ts";
 /** What to do if other work fills the thread pool on which a replica writes its log. */
 export const poolRemedy: string =
   "Run fewer password hashes, compressions and file operations at a time, or start the process with a " +
-  "UV_THREADPOOL_SIZE above their number. A store that has its own thread does not use the pool.";
+  "UV_THREADPOOL_SIZE above their number.";
 
 /** That the log waits for the thread pool, if it does. This takes the place of findings about a slow disk. */
 export function explainThreadPool({ id, strain }: ReplicaStatus): Finding | undefined {

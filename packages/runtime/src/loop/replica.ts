@@ -16,6 +16,7 @@ import type { ReplicaStatus } from "../api/status.ts";
 import { flightRecordOf } from "../flight/recorded-node.ts";
 import { transferLeadership } from "../leadership/calls.ts";
 import { membersCallsOf } from "../members/calls.ts";
+import { setObserve } from "../observe/added-observers.ts";
 import { setCallTimeout } from "../options/call-timeout.ts";
 import type { ProposalOptions } from "../options/call.ts";
 import { Scope } from "../time/scope.ts";
@@ -42,6 +43,7 @@ export class RunningReplica implements Replica<unknown, unknown> {
     this.#loop = loop;
     this.#rooms = loop.rooms;
     setCallTimeout(this, options.callTimeoutMs);
+    setObserve(this, (observer) => loop.rooms.observe(observer));
   }
 
   propose(command: Uint8Array | string, options: ProposalOptions = noOptions): Promise<Applied> {

@@ -17,6 +17,8 @@ import { Bootstrap } from "../members/bootstrap.ts";
 import { Members } from "../members/members.ts";
 import { NetworkParts } from "../network/parts.ts";
 import { Instrumentation } from "../observe/instrumentation.ts";
+import type { ReplicaObserver } from "../api/replica-observer.ts";
+import type { CalledMachine } from "../state/apply-queue.ts";
 import { Observer } from "../observe/observer.ts";
 import { RoleMonitor } from "../observe/role-monitor.ts";
 import { KeyGuard } from "../sessions/key-guard.ts";
@@ -55,8 +57,8 @@ export class Rooms {
   readonly roleMonitor: RoleMonitor;
   readonly background: BackgroundTasks;
 
-  /** Present only if the options have an `observer`. */
-  readonly instrumentation: Instrumentation | undefined;
+  /** Present only if the options have an `observer`, or one was added. */
+  instrumentation: Instrumentation | undefined;
   readonly sessions: SessionSupport;
   readonly keys: KeyGuard;
   readonly backups: Backups;
@@ -101,7 +103,14 @@ export class Rooms {
     this.fileWatch = opened.finder && new LogFileWatch(this, opened.finder);
     this.network = new NetworkParts(this);
     const applied = appliedMachineOf(options);
-    const measured = this.instrumentation?.machine(applied) ?? applied;
+    const measured: CalledMachine<unknown, unknown> = {
+      apply: (entries) =>
+        this.instrumentation === undefined
+          ? applied.apply(entries)
+          : this.instrumentation.apply(applied, entries),
+      query: (query) => applied.query(query),
+      snapshots: applied.snapshots,
+    };
     this.state = new StateParts(this, this.backups.guard(this.sessions.surviving(measured)));
     this.peers = new PeerCalls(this);
     this.snapshots = new SnapshotParts(this, read);
@@ -117,6 +126,19 @@ export class Rooms {
     this.observer = new Observer(this);
     this.digests = new Digests(this);
     this.#defineMethods();
+  }
+
+  /** Tells `observer` of all that the replica measures from now on. Until then, it may measure nothing. */
+  observe(observer: ReplicaObserver): void {
+    const { clock, node, options } = this;
+    this.instrumentation ??= new Instrumentation(
+      {},
+      clock,
+      node.lastIndex,
+      options.onFunctionError,
+    );
+    this.instrumentation.add(observer);
+    this.calls.proposals.monitor = this.instrumentation.monitor;
   }
 
   /** Says which parts carry out the calls that other members make. */

@@ -43,7 +43,7 @@ test("PeerBook knows a peer by the log of its table, else by the one that it is 
   const book = bookOf(peer(2, 2), peer(3));
   expect(book.refusal(hello(2, 5))?.message).toBe(
     "wrong_identity: node 2 has a different log from the one it had before: a node that lost its " +
-      "disk must not come back under the same id; give it a new one: quorate member replace 2 NEW",
+      "disk must not come back under the same id; give it a new one: quorate member replace 2 NEW HOST:PORT",
   );
   expect(book.refusal(hello(3, 5))).toBeUndefined();
   book.admit(hello(3, 5));

@@ -163,7 +163,7 @@ export class PeerBook {
       return new RaftError(
         "wrong_identity",
         `node ${id} has a different log from the one it had before: a node that lost its disk must ` +
-          `not come back under the same id; give it a new one: quorate member replace ${id} NEW`,
+          `not come back under the same id; give it a new one: quorate member replace ${id} NEW HOST:PORT`,
       );
     }
     // The group has recorded no log for this id, so the id is refused only while another node claims it.

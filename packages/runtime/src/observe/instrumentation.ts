@@ -1,27 +1,34 @@
 import { type Entry, type LogIndex, none } from "@quorate/core";
 import type { Append } from "@quorate/wal";
-import type { CalledMachine } from "../state/apply-queue.ts";
 import { CommitMonitor } from "./commit-monitor.ts";
-import type { AppliedBatch, PersistedBatch, ReplicaObserver } from "../api/replica-observer.ts";
+import type {
+  AppliedBatch,
+  PersistedBatch,
+  ProposalStages,
+  ReplicaObserver,
+} from "../api/replica-observer.ts";
 import type { Clock } from "../api/ports.ts";
 import type { Proposal } from "../calls/proposal.ts";
 import { ProposalMonitor } from "../calls/proposal-monitor.ts";
 import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
 import { guarded } from "../time/guarded.ts";
 
-/** Takes the measurements for a replica's observer. */
+/** Takes the measurements for a replica's observers. */
 export class Instrumentation {
   readonly #onPersisted: (batch: PersistedBatch) => void;
   readonly #onApplied: (batch: AppliedBatch) => void;
+  readonly #onProposal: (stages: ProposalStages) => void;
   readonly #clock: Clock;
-  /** Follows commands; undefined if nobody observes them. */
-  readonly monitor: ProposalMonitor<Proposal> | undefined;
-  readonly #observer: ReplicaObserver;
+  /** Follows commands; undefined while nobody observes them. */
+  monitor: ProposalMonitor<Proposal> | undefined;
+  readonly #added: ReplicaObserver[] = [];
   readonly #commits: CommitMonitor;
+  #timesCommits = false;
   /** The entries up to this index were in the log at the start, or were committed without this replica. */
   #backlogIndex: LogIndex;
   #hasHadAppend = false;
 
+  /** What `observer` returns goes to its guard, which warns if that is a promise that rejects. */
   constructor(
     observer: ReplicaObserver,
     clock: Clock,
@@ -29,29 +36,42 @@ export class Instrumentation {
     warn?: (error: unknown) => void,
   ) {
     this.#backlogIndex = lastIndex;
-    const guard = <Measured>(tell: (measured: Measured) => void) => guarded(clock, tell, warn);
-    this.#onPersisted = guard((batch) => observer.onPersisted?.(batch));
-    this.#onApplied = guard((batch) => observer.onApplied?.(batch));
     this.#clock = clock;
-    this.monitor =
-      observer.onProposal === undefined
-        ? undefined
-        : new ProposalMonitor(
-            clock,
-            guard((stages) => observer.onProposal?.(stages)),
-          );
-    this.#observer = observer;
+    const guard = <Measured>(tell: (one: ReplicaObserver, measured: Measured) => void) =>
+      guarded(
+        clock,
+        (measured: Measured) => {
+          for (const added of this.#added) tell(added, measured);
+          return tell(observer, measured);
+        },
+        warn,
+      );
+    this.#onPersisted = guard((one, batch) => one.onPersisted?.(batch));
+    this.#onApplied = guard((one, batch) => one.onApplied?.(batch));
+    this.#onProposal = guard((one, stages) => one.onProposal?.(stages));
     this.#commits = new CommitMonitor(
       clock,
-      guard((batch) => observer.onCommitted?.(batch)),
+      guard((one, batch) => one.onCommitted?.(batch)),
     );
+    this.#measureFor(observer);
+  }
+
+  /** Also tells `observer` from now on, which must not throw. */
+  add(observer: ReplicaObserver): void {
+    this.#added.push(observer);
+    this.#measureFor(observer);
+  }
+
+  #measureFor(observer: ReplicaObserver): void {
+    this.#timesCommits ||= observer.onCommitted !== undefined;
+    if (observer.onProposal === undefined) return;
+    this.monitor ??= new ProposalMonitor(this.#clock, this.#onProposal);
   }
 
   /** Measures a write that was just started, and settles as it does. */
   async persist({ entries }: Append, write: Promise<void>): Promise<void> {
     const begin = this.#clock.now();
-    // The observer of a store gains this method when its metrics are first asked for.
-    if (this.#observer.onCommitted !== undefined) this.#commits.written(entries);
+    if (this.#timesCommits) this.#commits.written(entries);
     await write;
     this.monitor?.persisted(entries.at(-1)?.index ?? none);
     this.#onPersisted({
@@ -73,16 +93,8 @@ export class Instrumentation {
     this.#commits.restored(index);
   }
 
-  /** The functions of `stateMachine` that the apply queue uses, with measurements. */
-  machine<Query, Answer>(stateMachine: StateMachine<Query, Answer>): CalledMachine<Query, Answer> {
-    return {
-      apply: (entries) => this.#apply(stateMachine, entries),
-      query: (query) => stateMachine.query(query),
-      snapshots: stateMachine.snapshots,
-    };
-  }
-
-  #apply(
+  /** Calls the `apply` of `stateMachine`, and measures it. */
+  apply(
     stateMachine: Pick<StateMachine<never, unknown>, "apply">,
     entries: readonly Entry[],
   ): ReturnType<StateMachine<never, unknown>["apply"]> {

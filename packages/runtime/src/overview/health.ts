@@ -107,9 +107,9 @@ function troubleOf(
     const who = capitalized(reporterOf(update, condition, viewpoint));
     if (all === 1) return `${who} does not reach the only voter.`;
     const some = working === 0 ? "none of the" : `only ${working} of`;
-    return `${who} reaches ${some} ${all} voters, and the store needs ${quorum(all)}.`;
+    return `${who} reaches ${some} ${all} voters, and the group needs ${quorum(all)}.`;
   }
-  if (leader === undefined) return "The store is unavailable until the group has a leader.";
+  if (leader === undefined) return "The group is unavailable until it has a leader.";
   const has = (severity: Finding["severity"]): boolean =>
     update.findings.some((one) => one.severity === severity && !one.code.startsWith("job_"));
   if (has("error")) return "The group has a serious problem.";

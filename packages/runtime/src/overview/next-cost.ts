@@ -1,6 +1,7 @@
 // What the next loss would cost, for an application's author. The dashboard and `quorate status` both show it.
 import type { FormingStatus } from "../api/forming.ts";
 import type { GroupUpdate } from "../api/group-update.ts";
+import { withOptionNames } from "../api/option-names.ts";
 import { continueCommand } from "../explain/arbiter.ts";
 import { capitalized, named, span } from "../explain/words.ts";
 import type { GroupCondition } from "./condition.ts";
@@ -31,7 +32,7 @@ interface Outage {
   readonly ofArbiter?: readonly string[];
 }
 
-const untilBack = "the store is unavailable until a majority is back with its data";
+const untilBack = "the group is unavailable until a majority is back with its data";
 
 /** Derives the cost from what the members report. Whatever an older version leaves out is not claimed. */
 export function nextCost(
@@ -45,10 +46,12 @@ export function nextCost(
     return { tone: "muted", text: "This is not known until a group has formed.", notes: [] };
   }
   if (update.members.length === 1 && voters.spare === 0) {
-    const text = `There is only one ${noun}, so the store is unavailable whenever it is down.`;
+    const text = `There is only one ${noun}, so the group is unavailable whenever it is down.`;
     return { tone: "warning", text, notes: [`With three ${noun}s, any one of them could fail.`] };
   }
-  const { clause, notes, ofArbiter = [] } = outageOf(update, condition, voters, noun);
+  const outage = outageOf(update, condition, voters, noun);
+  const { clause, ofArbiter = [] } = outage;
+  const notes = update.hasStore === false ? outage.notes.map(withOptionNames) : outage.notes;
   if (!voters.hasMajority) {
     const who = reporterOf(update, condition, viewpoint);
     return {
@@ -119,11 +122,11 @@ function outageOf(
   const statuses = formingStatuses(update);
   if (statuses.some(({ recovery }) => recovery?.isLocal)) {
     return {
-      clause: "the store is unavailable for several seconds, but no data is lost",
+      clause: "the group is unavailable for several seconds, but no data is lost",
       notes: [
         "The processes of a local group continue from their shared data directory. They wait for a " +
-          "process that is suspended as a whole, as by Ctrl-Z. A breakpoint does not stop a store that " +
-          "runs on its own thread.",
+          "process that is suspended as a whole, as by Ctrl-Z, but not for a member on its own thread " +
+          "while the application is at a breakpoint.",
       ],
     };
   }
@@ -199,7 +202,7 @@ function outageOfEarlierVersions(statuses: readonly FormingStatus[], noun: strin
   }
   if (statuses.every(({ recovery }) => recovery === undefined)) {
     const note = `These ${noun}s run an older version, which does not report what happens then.`;
-    return { clause: "the store is unavailable", notes: [note] };
+    return { clause: "the group is unavailable", notes: [note] };
   }
   return {
     clause: untilBack,
@@ -212,5 +215,5 @@ function outageOfEarlierVersions(statuses: readonly FormingStatus[], noun: strin
 }
 
 function continuedAfter(wait: string): string {
-  return `the store is unavailable for ${wait}, and the last writes may be lost`;
+  return `the group is unavailable for ${wait}, and the last writes may be lost`;
 }

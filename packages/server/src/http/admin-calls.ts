@@ -1,34 +1,46 @@
+import type { IncomingMessage } from "node:http";
 import { ApiError } from "@quorate/client";
 import { membersAnswer, planAnswer } from "@quorate/client/internal";
 import { none } from "@quorate/core";
 import type { SnapshotArchive } from "@quorate/node";
-import type { CallOptions, MembersView } from "@quorate/runtime";
+import type { CallOptions, MembersView, ReadOptions, Replica } from "@quorate/runtime";
 import { checkRoot } from "@quorate/store";
 import { decodeChange, decodeSnapshotRequest, decodeTransfer } from "./admin-request.ts";
 import { errorAnswer, type HttpAnswer, jsonAnswer } from "./answer.ts";
-import { catchUp, type KvReplica } from "./kv-calls.ts";
 import { withUnreachableVoters } from "./unreachable-voters.ts";
-import type { Requester } from "./users.ts";
+import type { HttpUsers } from "./users.ts";
+
+/** What an operator may do with a replica. It has no way to propose a command or to ask a query. */
+export type OperatedReplica = Omit<Replica<never, unknown>, "propose" | "read">;
+
+/** A replica, as requests about its group need it. */
+export interface Operated {
+  readonly replica: OperatedReplica;
+  /** Makes a read that asks nothing. Unless it is local, the node then has all that the group had committed. */
+  catchUp(options: ReadOptions): Promise<void>;
+  /** Without the users of a store, whoever reaches the server may do everything. */
+  readonly users?: HttpUsers | undefined;
+}
 
 /** The default timeout for taking a snapshot, in milliseconds. */
 const snapshotTimeoutMs = 60_000;
 
 /** Answers with the members, according to this node. */
-export function getMembers(replica: KvReplica): HttpAnswer {
+export function getMembers(replica: OperatedReplica): HttpAnswer {
   return answerWith(replica.members.list(), replica);
 }
 
-function answerWith(view: MembersView, replica: KvReplica): HttpAnswer {
+function answerWith(view: MembersView, replica: OperatedReplica): HttpAnswer {
   const kind = replica.status().forming === undefined ? {} : { isSelfForming: true };
   return jsonAnswer(200, { ...membersAnswer(view), ...kind }, view.index);
 }
 
 /** Changes the members, and answers with the result or, for a dry run, with the plan. */
 export async function changeMembers(
-  replica: KvReplica,
+  { replica, users }: Operated,
+  request: IncomingMessage,
   body: Uint8Array,
   options: CallOptions,
-  { request, users }: Requester,
 ): Promise<HttpAnswer> {
   const { wish, ifIndex, dryRun, timeoutMs = options.timeoutMs } = decodeChange(body);
   if (dryRun) {
@@ -38,21 +50,22 @@ export async function changeMembers(
     const steps = plan.steps.map((step) => withUnreachableVoters(step, status));
     return jsonAnswer(200, { ...plan, steps }, index);
   }
-  const { left } = await users.latest(request, { ...options, timeoutMs }, checkRoot);
+  const whole = { ...options, timeoutMs };
+  const left = (await users?.latest(request, whole, checkRoot))?.left ?? whole;
   return answerWith(await replica.members.change(wish, { ...left, ifIndex }), replica);
 }
 
 /** Transfers leadership, and answers with `{leader}`. */
 export async function transferLeadership(
-  replica: KvReplica,
+  { replica, users }: Operated,
+  request: IncomingMessage,
   body: Uint8Array,
   options: CallOptions,
-  { request, users }: Requester,
 ): Promise<HttpAnswer> {
   const { to, timeoutMs = options.timeoutMs } = decodeTransfer(body);
   // A leader that cannot answer reads must still be able to hand over.
-  await users.tryToCatchUp(options);
-  await users.checkRoot(request, options);
+  await users?.tryToCatchUp(options);
+  await users?.checkRoot(request, options);
   const leader = await replica.transferLeadership(to, { ...options, timeoutMs });
   return jsonAnswer(200, { leader });
 }
@@ -61,14 +74,14 @@ export async function transferLeadership(
  * Makes this node forget its leader, and answers with `{forgotten}`. Throws `not_found` if it knows no
  * leader, `is_leader` if it is the leader, and `lease_promised` with lease reads.
  */
-export function forgetLeader(replica: KvReplica): HttpAnswer {
+export function forgetLeader(replica: OperatedReplica): HttpAnswer {
   const forgotten = replica.forgetLeader();
   if (forgotten === none) throw new ApiError("not_found", "this node knows no leader");
   return jsonAnswer(200, { forgotten });
 }
 
 /** Answers with the recent inputs of this node's core. Throws `not_found` if they are not recorded. */
-export function copyFlightRecord(replica: KvReplica): HttpAnswer {
+export function copyFlightRecord(replica: OperatedReplica): HttpAnswer {
   const body = replica.flightRecord();
   if (body === undefined) throw new ApiError("not_found", "this node keeps no flight record");
   const contentType = "application/octet-stream";
@@ -80,14 +93,15 @@ export function copyFlightRecord(replica: KvReplica): HttpAnswer {
  * snapshot contains everything that was acknowledged anywhere before the request.
  */
 export async function takeSnapshot(
-  replica: KvReplica,
+  operated: Operated,
+  request: IncomingMessage,
   body: Uint8Array,
   options: CallOptions,
-  { request, users }: Requester,
 ): Promise<HttpAnswer> {
+  const { replica, users } = operated;
   const { timeoutMs = options.timeoutMs ?? snapshotTimeoutMs } = decodeSnapshotRequest(body);
-  await catchUp(replica, { ...options, timeoutMs });
-  await users.checkRoot(request, options);
+  await operated.catchUp({ ...options, timeoutMs });
+  await users?.checkRoot(request, options);
   const { index, term, bytes } = await replica.snapshot({ ...options, timeoutMs });
   return jsonAnswer(200, { index, term, bytes }, index);
 }

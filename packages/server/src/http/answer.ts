@@ -25,8 +25,8 @@ export type Answering = HttpAnswer | Promise<HttpAnswer>;
 
 /** A body that is read while it is being sent. */
 export interface StreamedBody {
-  /** The length of the body, in bytes. */
-  readonly bytes: number;
+  /** The length of the body, in bytes, if that is known in advance. */
+  readonly bytes: number | undefined;
   readonly chunks: AsyncIterable<Uint8Array>;
   /** Called once, when all reading has finished. */
   close(): Promise<void>;

@@ -35,9 +35,12 @@ export interface GroupStreamDeps {
   /** Throws unless `request` may still be served. */
   check(request: IncomingMessage): void;
   mayWrite(request: IncomingMessage): boolean;
-  readonly users: { readonly access: AccessRules };
-  /** What is wrong with jobs, as far as `caller` may know. */
-  jobFindings(caller: Caller): Promise<readonly Finding[]>;
+  /** Absent if the replica runs a state machine of the application's own. */
+  readonly store?: {
+    readonly users: { readonly access: AccessRules };
+    /** What is wrong with jobs, as far as `caller` may know. */
+    jobFindings(caller: Caller): Promise<readonly Finding[]>;
+  };
 }
 
 /**
@@ -76,7 +79,8 @@ export class GroupStreams {
     this.#enter(response);
     const body = async (): Promise<void> => {
       response.write("retry: 1000\n\n");
-      const viewer = this.#viewerOf(response, caller, await this.#deps.jobFindings(caller));
+      const ofJobs = (await this.#deps.store?.jobFindings(caller)) ?? [];
+      const viewer = this.#viewerOf(response, caller, ofJobs);
       if (response.destroyed || response.writableEnded) return;
       response.once("close", view(viewer));
       this.#review(response);
@@ -104,12 +108,17 @@ export class GroupStreams {
     return (groupView) => {
       if (response.destroyed || response.writableEnded || response.writableNeedDrain) return;
       const update = cursors.updateOf(groupView, this.#deps.mayWrite(response.req));
-      const login = loginShown(this.#deps.users.access, caller);
+      const { store } = this.#deps;
+      const ofStore = store
+        ? { login: loginShown(store.users.access, caller) }
+        : { hasStore: false };
       const saidBy = [update.reporter];
       const findings = ranked([...update.findings, ...ofJobs.map((one) => ({ ...one, saidBy }))]);
-      response.write(`event: group\ndata: ${JSON.stringify({ ...update, findings, login })}\n\n`);
+      response.write(
+        `event: group\ndata: ${JSON.stringify({ ...update, findings, ...ofStore })}\n\n`,
+      );
       // For the next update. A bug shows when the stream begins again.
-      this.#deps.jobFindings(caller).then(
+      store?.jobFindings(caller).then(
         (found) => void (ofJobs = found),
         (error: unknown) => {
           ignoreError(error);

@@ -1,7 +1,6 @@
 import { ApiError } from "@quorate/client";
 import { type LogIndex, none } from "@quorate/core";
 import {
-  type CallOptions,
   decodeSessionResult,
   Envelope,
   outcomeOfNamed,
@@ -47,7 +46,7 @@ export interface KeyWritten {
 }
 
 /** Resolves once this node has applied all that the group had committed. */
-export async function catchUp(replica: KvReplica, options: CallOptions): Promise<void> {
+export async function catchUp(replica: KvReplica, options: ReadOptions): Promise<void> {
   await replica.read({ key: new Uint8Array(0) }, options);
 }
 

@@ -9,8 +9,8 @@ import {
   splitTarget,
 } from "@quorate/client/internal";
 import { none } from "@quorate/core";
+import type { Operated } from "./admin-calls.ts";
 import { type HttpAnswer, jsonAnswer, metricsAnswer, type MetricsText } from "./answer.ts";
-import type { KvReplica } from "./kv-calls.ts";
 import type { HttpPage } from "./page.ts";
 import { methodNotAllowed } from "./refusal.ts";
 
@@ -22,11 +22,11 @@ const timeoutMsMin = 1_000;
  * read, since anybody may ask.
  */
 export class Readiness {
-  readonly #replica: KvReplica;
+  readonly #operated: Operated;
   readonly #reads = new Map<Consistency, Promise<HttpAnswer>>();
 
-  constructor(replica: KvReplica) {
-    this.#replica = replica;
+  constructor(operated: Operated) {
+    this.#operated = operated;
   }
 
   /**
@@ -42,8 +42,8 @@ export class Readiness {
   }
 
   async #read(consistency: Consistency): Promise<HttpAnswer> {
-    const { state, leader, electionTimeoutMs, forming, failingTasks, fileTrouble } =
-      this.#replica.status();
+    const { state, leader, electionTimeoutMs, forming, failingTasks, fileTrouble, isWitness } =
+      this.#operated.replica.status();
     if (fileTrouble?.isDeleted === true) throw notReady("files of the log were deleted");
     if (forming?.isLeaving === true) throw notReady("this instance is leaving its group");
     if (consistency !== "local") {
@@ -59,7 +59,8 @@ export class Readiness {
     }
     const timeoutMs = Math.max(timeoutMsMin, electionTimeoutMs);
     try {
-      await this.#replica.read({ key: new Uint8Array(0) }, { consistency, timeoutMs });
+      // A witness makes no reads.
+      if (isWitness !== true) await this.#operated.catchUp({ consistency, timeoutMs });
     } catch (error) {
       const { code, message } = apiErrorOf(error, "read");
       if (code !== "deadline_exceeded") throw notReady(message);

@@ -1,42 +1,39 @@
 import type { IncomingMessage } from "node:http";
+import type { ApiError } from "@quorate/client";
 import { valueBytesMax } from "@quorate/client/internal";
-import type { Finding, ReplicaStatus } from "@quorate/runtime";
+import type { Finding } from "@quorate/runtime";
 import type { Caller } from "@quorate/store";
 import { jobFindingsFor } from "../jobs/survey.ts";
-import type { HttpAccess } from "./admission/access.ts";
-import type { HttpConnections } from "./admission/connections.ts";
-import type { AdmissionControl } from "./admission/control.ts";
-import { Answers, stopping } from "./answers.ts";
+import type { Exchange } from "./admission/exchange.ts";
+import type { Answering } from "./answer.ts";
+import { Answers } from "./answers.ts";
+import { stopping } from "./group-answers.ts";
 import { GroupStreams } from "./group-streams.ts";
 import type { KvReplica } from "./kv-calls.ts";
 import { ListStreams } from "./list-streams.ts";
 import type { HttpServerOptions } from "./options.ts";
 import type { HttpPage } from "./page.ts";
+import type { HttpService, ServiceDeps } from "./service-port.ts";
 import { HttpUsers } from "./users.ts";
 import { HttpWatches } from "./watches.ts";
 
-/** The parts of a server that need no replica. */
-export interface ServiceDeps {
-  readonly connections: HttpConnections;
-  readonly access: HttpAccess;
-  readonly admission: AdmissionControl;
-  readonly page: HttpPage | undefined;
-  readonly status: () => ReplicaStatus;
-  readonly isDraining: () => boolean;
-}
-
 const mebi = 1024 * 1024;
 
-/** The parts that do: its answers, users and streams. */
-export class Service {
+/** What the server of a store serves: its answers, users and streams. */
+export class Service implements HttpService {
   readonly replica: KvReplica;
-  readonly answers: Answers;
-  readonly users: HttpUsers;
+  readonly #answers: Answers;
+  readonly #users: HttpUsers;
   readonly #streams: readonly (HttpWatches | ListStreams | GroupStreams)[];
   readonly #unsubscribe: (() => void) | undefined;
 
-  constructor(replica: KvReplica, options: HttpServerOptions, deps: ServiceDeps) {
-    const { connections, access, admission, page, status, isDraining } = deps;
+  constructor(
+    replica: KvReplica,
+    options: HttpServerOptions,
+    deps: ServiceDeps,
+    page: HttpPage | undefined,
+  ) {
+    const { connections, access, admission, status, isDraining } = deps;
     const check = (request: IncomingMessage): void => {
       if (isDraining()) throw stopping();
       access.check(request);
@@ -57,17 +54,16 @@ export class Service {
       status,
       check,
       mayWrite,
-      users,
-      jobFindings,
+      store: { users, jobFindings },
     });
     this.replica = replica;
-    this.users = users;
+    this.#users = users;
     this.#streams = [watches, lists, groupStreams];
     this.#unsubscribe = options.store?.onAdmin(() => {
       watches.review();
       lists.review();
     });
-    this.answers = new Answers(replica, {
+    this.#answers = new Answers(replica, {
       callTimeoutMs: options.callTimeoutMs ?? 10_000,
       openSnapshot: options.openSnapshot ?? (async () => undefined),
       copyCountMax: options.snapshotCountMax ?? 4,
@@ -90,7 +86,14 @@ export class Service {
     return this.#streams.reduce((sum, { count }) => sum + count, 0);
   }
 
-  /** Ends the streams that may no longer be served. */
+  answer(exchange: Exchange): Answering {
+    return this.#answers.answer(exchange);
+  }
+
+  explain(request: IncomingMessage, error: ApiError): ApiError {
+    return this.#users.explain(request, error);
+  }
+
   review(): void {
     for (const streams of this.#streams) streams.review();
   }

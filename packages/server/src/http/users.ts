@@ -66,7 +66,7 @@ export class HttpUsers {
   }
 
   /** The caller. Rejects if access is controlled and it is no user. */
-  user(request: IncomingMessage, options: RequestOptions): Caller | Promise<Caller> {
+  user(request: IncomingMessage, options: CallOptions): Caller | Promise<Caller> {
     const { access } = this;
     const { authorization, "x-quorate-login": login } = request.headers;
     const mayHaveToken = login !== undefined || (authorization !== undefined && !this.#hasTokens);

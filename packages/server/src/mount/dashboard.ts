@@ -38,15 +38,15 @@ export interface Dashboard {
   /** Answers a web `Request`, as a route handler of Next.js does. Never rejects. */
   readonly fetch: (request: Request) => Promise<Response>;
   /**
-   * Resolves with what `readyz` reports. A store is ready if it is open and its group serves reads
-   * and writes. A host is ready if it is open and hears from a majority of some group.
+   * Resolves with what `readyz` reports. A store or a replica is ready if it is open and its group serves
+   * reads and writes. A host is ready if it is open and hears from a majority of some group.
    */
   readonly isReady: () => Promise<boolean>;
 }
 
 /**
- * Creates a request handler that serves the dashboard of a store or a host, and that you can mount
- * under any path. Every path with `/readyz` that reaches the handler answers 200 or 503 to anybody,
+ * Creates a request handler that serves the dashboard of a store, a host or a replica of `startReplica`, and
+ * that you can mount under any path. Every path with `/readyz` that reaches the handler answers 200 or 503 to anybody,
  * and gives no reason. `store` may be a promise. If it is a function, such as `defaultStore`, it is
  * called at the first request. With `defaultStore`, the handler also follows each default store that is
  * opened later, and never opens a closed one again. Throws `invalid_options` if an argument is wrong.

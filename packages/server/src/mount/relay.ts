@@ -4,11 +4,13 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { Socket } from "node:net";
 import { PassThrough, Readable } from "node:stream";
 import type { Relay, RelayedAnswer, RelayedRequest } from "@quorate/client/internal";
-import { whenAborted } from "@quorate/runtime";
+import { type Replica, whenAborted } from "@quorate/runtime";
 import { ApiError } from "@quorate/client";
+import type { BaseHttpServer } from "../http/base-server.ts";
 import type { KvReplica } from "../http/kv-calls.ts";
 import type { HttpServerOptions } from "../http/options.ts";
 import { createInstanceHttpServer } from "../http/server.ts";
+import { createOperationServer } from "../operation/server.ts";
 
 /** All viewers have the same address here, so the limits for one address must not be lower than the rest. */
 const limits = { requestsPerSecondMax: 0, connectionsPerClientMax: 1024 };
@@ -21,6 +23,22 @@ export function relayTo(
 ): Relay {
   const server = createInstanceHttpServer({ ...options, ...limits }, () => undefined);
   server.attach(replica);
+  return relayThrough(server, stopped);
+}
+
+/** The same for a replica with a state machine of the application's own. */
+export function relayToOperate(
+  replica: Replica<never, unknown>,
+  options: Pick<HttpServerOptions, "overview" | "onDefect">,
+  stopped: AbortSignal,
+): Relay {
+  return relayThrough(createOperationServer(replica, { ...options, ...limits }), stopped);
+}
+
+function relayThrough(
+  server: Pick<BaseHttpServer, "serve" | "close">,
+  stopped: AbortSignal,
+): Relay {
   if (stopped.aborted) void server.close();
   else stopped.addEventListener("abort", () => void server.close());
   return (request) =>

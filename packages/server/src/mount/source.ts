@@ -4,13 +4,13 @@ import { DefaultFollower, type Store } from "@quorate/coordinate";
 import { messageOf, orElse, RaftError } from "@quorate/core";
 import type { Host } from "@quorate/host";
 import type { Warn } from "@quorate/node";
-import { Alerts, isPromiseLike, whenChanged } from "@quorate/runtime";
+import { Alerts, isPromiseLike, type Replica, whenChanged } from "@quorate/runtime";
 import { relayToHost } from "./hosts.ts";
 
-/** A host, or the part of a store that the dashboard uses, whatever the type of its values. */
-type AnyStore = Pick<Store, "raw"> | Host;
+/** A host, a replica, or the part of a store that the dashboard uses, whatever the type of its values. */
+type AnyStore = Pick<Store, "raw"> | Replica<never, unknown> | Host;
 
-/** A store or a host, the promise of one, or a function that gives either. */
+/** A store, a replica or a host, the promise of one, or a function that gives either. */
 export type StoreSource =
   | AnyStore
   | PromiseLike<AnyStore>
@@ -45,8 +45,8 @@ export class MountedStore {
   /** Rejects with an `ApiError` unless the store is open. */
   async relay(): Promise<Relay> {
     const store = await this.#store();
-    if (!("raw" in store)) return (this.#hostRelay ??= relayToHost(store, this.#warn));
-    const relay = relayOf(store.raw);
+    if ("inspector" in store) return (this.#hostRelay ??= relayToHost(store, this.#warn));
+    const relay = relayOf("raw" in store ? store.raw : store);
     if (relay !== undefined) return relay;
     throw new ApiError(
       "not_implemented",
@@ -68,13 +68,12 @@ export class MountedStore {
 
   async #check(consistency: "local" | "linearizable"): Promise<boolean> {
     const store = await this.#store();
-    if (!("raw" in store)) return store.inspector.isReady(consistency === "local");
-    const { raw } = store;
-    const relay = relayOf(raw);
-    if (relay === undefined) {
-      await raw.range({ key: "\0" }, { consistency, timeoutMs: readyMs });
+    if ("inspector" in store) return store.inspector.isReady(consistency === "local");
+    if ("raw" in store && relayOf(store.raw) === undefined) {
+      await store.raw.range({ key: "\0" }, { consistency, timeoutMs: readyMs });
       return true;
     }
+    const relay = await this.relay();
     const path = `/readyz?consistency=${consistency}`;
     const { signal } = new AbortController();
     const { status, body } = await relay({
@@ -93,7 +92,7 @@ export class MountedStore {
     if (current !== undefined) this.#opening = Promise.resolve(current);
     const opening = (this.#opening ??= this.#open());
     const store = await networkScope().within(openingMs, opening);
-    if (store === undefined) throw new ApiError("unavailable", "the store is still opening");
+    if (store === undefined) throw new ApiError("unavailable", "Quorate is still starting");
     if (!(store instanceof ApiError)) return store;
     // Only after a failure: a function that is called during a shutdown would open a closed store again.
     if (typeof this.#source === "function" && this.#opening === opening) this.#opening = undefined;
@@ -110,19 +109,20 @@ export class MountedStore {
     } catch (error) {
       const reason = error instanceof RaftError ? error.reason : messageOf(error);
       if (this.#failures.note(reason)) this.#warn(error);
-      return new ApiError("unavailable", `the store could not be opened: ${reason}`);
+      return new ApiError("unavailable", `Quorate could not start: ${reason}`);
     }
   }
 }
 
 function isShown(value: unknown): boolean {
   if (typeof value !== "object" || value === null) return false;
-  return "raw" in value ? typeof value.raw === "object" : "inspector" in value;
+  if ("raw" in value) return typeof value.raw === "object";
+  return "inspector" in value || relayOf(value) !== undefined;
 }
 
 function notAStore(): RaftError {
   return new RaftError(
     "invalid_options",
-    "createDashboard needs a store or a host, the promise of one, or a function such as defaultStore",
+    "createDashboard needs a store, a host or a replica of startReplica, the promise of one, or a function such as defaultStore",
   );
 }

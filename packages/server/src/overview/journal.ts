@@ -18,9 +18,9 @@ import { eventCountMax, type MemberReport, type ReportQuestion } from "./report.
 /** The least time between two refused messages that are told, in milliseconds. */
 const refusalMs = 60_000;
 
-/** What a member always keeps about itself, whether or not anybody looks: its load and its events. */
+/** What a member keeps about itself for the dashboard: its load and its events. */
 export class Journal {
-  readonly load: LoadRing;
+  #load: LoadRing | undefined;
   readonly #run = randomUUID();
   /** The time of day at the start, continued by the monotonic clock. */
   readonly #now: () => number;
@@ -30,7 +30,15 @@ export class Journal {
   constructor(clock: Clock) {
     const originMs = clock.wall() - clock.now();
     this.#now = () => Math.floor(originMs + clock.now());
-    this.load = new LoadRing(this.#now);
+  }
+
+  get measuresLoad(): boolean {
+    return this.#load !== undefined;
+  }
+
+  /** Returns the load, which is kept from the first call on. */
+  measureLoad(): LoadRing {
+    return (this.#load ??= new LoadRing(this.#now));
   }
 
   /** Keeps `event` of node `id`, if it is worth telling. Returns whether it is. */
@@ -69,7 +77,7 @@ export class Journal {
       status,
       findings: explain(status),
       members: members.map(({ id, role, address, priority }) => ({ id, role, address, priority })),
-      samples: this.load.since(isKnown ? question.fromMs : 0),
+      samples: this.#load?.since(isKnown ? question.fromMs : 0) ?? [],
       events: this.#events.after(isKnown ? question.eventCount : 0),
       eventCount: this.#events.count,
     };

@@ -25,6 +25,7 @@ class Member {
     this.clock.setWall((group.get(1)?.clock.now() ?? 0) + aheadMs);
     this.overview = new GroupOverview(this.clock);
     this.companion = this.overview.companion();
+    this.overview.observer();
     group.set(id, this);
     const subscribe = (listener: Member["emit"]): (() => void) => {
       this.emit = listener;

@@ -6,6 +6,7 @@ import {
   type CompanionHost,
   type LibraryCompanion,
   loadObserver,
+  observeOf,
   passive,
   type ReplicaObserver,
   type ReplicaStatus,
@@ -61,7 +62,7 @@ export class GroupOverview {
       },
       answer: (request) =>
         isReportQuestion(request) ? this.#answer(request) : (inner?.answer(request) ?? refuse()),
-      checkVoter: (id) => inner?.checkVoter?.(id),
+      ...(inner?.checkVoter && { checkVoter: inner.checkVoter.bind(inner) }),
       witnessRefusal: inner?.witnessRefusal,
       stop: () => inner?.stop(),
       onReplacing: () => inner?.onReplacing?.(),
@@ -81,7 +82,8 @@ export class GroupOverview {
    * as well.
    */
   observer(other: ReplicaObserver = {}): ReplicaObserver {
-    return loadObserver(() => this.#journal.load, other);
+    const load = this.#journal.measureLoad();
+    return loadObserver(() => load, other);
   }
 
   /**
@@ -129,6 +131,8 @@ export class GroupOverview {
 
   #report(question: ReportQuestion): MemberReport {
     const { replica } = this.#running.deps;
+    // A replica that was started without the observer pays for no measurements until somebody looks.
+    if (!this.#journal.measuresLoad) observeOf(replica)?.(this.observer());
     const status = this.#status?.() ?? replica.status();
     return this.#journal.report(question, status, replica.members.list().members);
   }

@@ -13,7 +13,7 @@ function reportOf(state: Partial<ReplicaStatus> = {}): MemberReport {
   const journal = new Journal(clock);
   const replica = Object.assign(new MemoryReplica(), { state });
   journal.note(1, { kind: "failed", error: new Error("long ".repeat(1000)) });
-  journal.load.addSync(2);
+  journal.measureLoad().addSync(2);
   clock.advance(1000);
   return journal.report(first, replica.status(), replica.members.list().members);
 }

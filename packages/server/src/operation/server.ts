@@ -1,0 +1,19 @@
+import { noQuery, type Replica } from "@quorate/runtime";
+import type { Operated } from "../http/admin-calls.ts";
+import { BaseHttpServer } from "../http/base-server.ts";
+import type { HttpServerOptions } from "../http/options.ts";
+import { OperationService } from "./service.ts";
+
+/** Creates the server through which any replica is operated. It listens nowhere, and checks no token. */
+export function createOperationServer(
+  replica: Replica<never, unknown>,
+  options: Omit<HttpServerOptions, "store">,
+): BaseHttpServer {
+  const operated: Operated = {
+    replica,
+    catchUp: async (read) => void (await replica.read(noQuery, read)),
+  };
+  const server = new BaseHttpServer(options);
+  server.startService((deps) => new OperationService(operated, options, deps));
+  return server;
+}
