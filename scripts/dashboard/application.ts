@@ -27,7 +27,7 @@ store.schedule("*/5 * * * * *", "send invoices", async () => {
   await work(isDown ? 1500 : 500)();
   if (isDown) throw new Error("connect ETIMEDOUT mail:587");
 });
-await store.put("config/" + host, "x".repeat(900_000));
+await store.put("config/" + host, "x".repeat(900_000), { timeoutMs: 600_000 });
 await store.join("api", { port: 3000 });
 void store.lead("importer", () => new Promise(() => {}));
 void store.lock("migrate", { timeoutMs: 600_000 });
