@@ -187,7 +187,7 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: proposals,
-        find: "this.#monitor?.proposed(proposal, index);",
+        find: "this.monitor?.proposed(proposal, index);",
         replace: "this.settle(proposal, { index, result: new Uint8Array(0) });",
       },
     ],

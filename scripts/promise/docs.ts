@@ -18,9 +18,10 @@ const archive = join(root, "scripts/promise/released.json.gz");
 /** The user docs of the checkout in `folder`. */
 export function docsIn(folder: string): Docs {
   const manifest = parseJson(readFileSync(join(folder, "package.json"), "utf8"));
-  const examples = listOf(at(manifest, "files")).flatMap(
-    (pattern) => /^examples\/\{?([\w,-]+)/.exec(String(pattern))?.[1]?.split(",") ?? [],
-  );
+  const examples = listOf(at(manifest, "files"))
+    .flatMap((pattern) => /^examples\/\{?([\w,-]+)/.exec(String(pattern))?.[1]?.split(",") ?? [])
+    // This project needs NestJS and its compiler, so `npm run platforms` builds and runs it.
+    .filter((name) => name !== "nest");
   const pages = manualPages(folder);
   const isWanted = (path: string): boolean =>
     pages.includes(path) ||
