@@ -307,7 +307,7 @@ export const snapshotMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/disk/backups.ts",
-        find: 'this.#pin = "overtaken";',
+        find: "this.#overtaken = this.#scope;\n      this.#scope?.stop();",
         replace: "",
       },
     ],

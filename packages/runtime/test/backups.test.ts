@@ -49,7 +49,8 @@ test("commands apply during a backup, which has the index of its pin and exclude
 test("a restore fails a backup, and begins only once the pinned state is released", async () => {
   const { group, id, database, backUp, slowDown } = await withFollower();
   slowDown(5000);
-  const backup = backUp();
+  let failure: unknown;
+  backUp().catch((error: unknown) => (failure = error));
   await group.run(500);
   group.hub.isolate(id);
   await group.done(group.leader.replica.propose("a"));
@@ -57,7 +58,8 @@ test("a restore fails a backup, and begins only once the pinned state is release
   group.hub.rejoin(id);
   await group.run(3000);
   expect(database.restoreCount).toBe(0);
-  await expect(group.done(backup)).rejects.toThrow("replaced the state during the backup");
+  // A caller whose disk waits for a reader must hear of it at once, since only it can end that wait.
+  expect(String(failure)).toMatch(/snapshot_failed.*replaced the state during the backup/);
   await group.until(() => database.restoreCount === 1);
 });
 

@@ -33,8 +33,10 @@ export class Backups {
   #running: Promise<unknown> | undefined;
   /** The scope of the latest backup. */
   #scope: Scope | undefined;
-  /** Whether that backup has pinned a durable state, and whether a restore is replacing that state. */
-  #pin: "none" | "held" | "overtaken" = "none";
+  /** Whether that backup has pinned a durable state. */
+  #isPinned = false;
+  /** The scope of the latest backup that a restore has ended. */
+  #overtaken: Scope | undefined;
 
   constructor(rooms: UsedRooms) {
     this.#rooms = rooms;
@@ -84,12 +86,14 @@ export class Backups {
     }
     const work = this.#write(disk, hold, scope, onProgress).finally(() => {
       this.#running = undefined;
-      this.#pin = "none";
+      this.#isPinned = false;
     });
     this.#running = allEnded([work]);
     this.#scope = scope;
     try {
       return await scope.wait("the backup", work);
+    } catch (error) {
+      throw this.#overtaken === scope ? overtaken() : error;
     } finally {
       scope.stop();
     }
@@ -107,8 +111,10 @@ export class Backups {
 
   #guardRestore(snapshots: DurableSnapshots): DurableSnapshots {
     return withRestore(snapshots, (chunks, index) => {
-      if (this.#pin === "none") return snapshots.restore(chunks, index);
-      this.#pin = "overtaken";
+      if (!this.#isPinned) return snapshots.restore(chunks, index);
+      // The call fails at once: if its disk waits for a reader, only the caller can end that wait.
+      this.#overtaken = this.#scope;
+      this.#scope?.stop();
       return this.#untilEnded().then(() => snapshots.restore(chunks, index));
     });
   }
@@ -140,10 +146,10 @@ export class Backups {
     const owner = { identity: { clusterId, nodeId: node.id }, incarnation: log.incarnation };
     const target = new DiskSnapshotStore(disk, owner, [], { lend: (work) => work() });
     try {
-      this.#checkWanted(scope);
+      scope.checkOpen();
       const pause = async (): Promise<void> => {
         await new Promise<void>((resolve) => clock.defer(resolve));
-        this.#checkWanted(scope);
+        scope.checkOpen();
         if (onProgress !== undefined) await onProgress();
       };
       const { snapshot, contentBytes } = await writeSnapshot(
@@ -153,18 +159,11 @@ export class Backups {
         pause,
         (_, step) => step,
       );
-      this.#checkWanted(scope);
+      scope.checkOpen();
       return { index: snapshot.index, term: snapshot.term, bytes: contentBytes };
     } finally {
       await held.release();
     }
-  }
-
-  #checkWanted(scope: Scope): void {
-    scope.checkOpen();
-    if (this.#pin !== "overtaken") return;
-    const reason = "the leader's snapshot replaced the state during the backup: try again";
-    throw new RaftError("snapshot_failed", reason);
   }
 
   /** A state in memory goes through a stored snapshot, since two calls of `save` never overlap. */
@@ -205,9 +204,14 @@ export class Backups {
       external: false,
     };
     const pinned = await orFailed(() => snapshots.pin());
-    this.#pin = "held";
+    this.#isPinned = true;
     return { metadata, chunks: chunksOf(pinned), release: () => orFailed(() => pinned.release()) };
   }
+}
+
+function overtaken(): RaftError {
+  const reason = "the leader's snapshot replaced the state during the backup: try again";
+  return new RaftError("snapshot_failed", reason);
 }
 
 /** Calls `chunks` only when the state is read, so that the state is released even if that call throws. */
