@@ -37,6 +37,15 @@ test("a delete of all keys needs no permission for Quorate's own, but for all ot
   expect((await ask("DELETE /v1/kv?from=%00", undefined, ann)).json["count"]).toBe(2);
 });
 
+test("the login for a snapshot's file is checked within the server's timeout", async () => {
+  const { ask, member, replica } = await served({ callTimeoutMs: 7777 });
+  await control(member);
+  const read = vi.spyOn(replica, "read");
+  const headers = { accept: "application/octet-stream" };
+  expect((await ask("POST /v1/snapshot", "{}", headers)).status).toBe(401);
+  expect(read.mock.calls).toMatchObject([[{}, { timeoutMs: 7777 }]]);
+});
+
 const lease = "00000000000000a1";
 const readA = JSON.stringify({ get: { key: "a/1" } });
 

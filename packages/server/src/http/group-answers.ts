@@ -41,6 +41,8 @@ import { type BodyBudget, readBody } from "./request-body.ts";
 export interface GroupAnswersDeps extends Operated {
   readonly budget: BodyBudget;
   readonly copyCountMax: number;
+  /** How long it may take to find out which user of a store asks for a snapshot, in milliseconds. */
+  readonly callTimeoutMs?: number;
   /** The status of the replica and of what serves it. */
   status(): ReplicaStatus;
   /** What a store adds to the status. */
@@ -157,7 +159,7 @@ export class GroupAnswers {
     if (isPost && !acceptsFile(request)) return take();
     // A stranger must not take one of the few places for copies.
     await (isPost
-      ? deps.users?.user(request, { signal })
+      ? deps.users?.user(request, { signal, timeoutMs: deps.callTimeoutMs })
       : deps.users?.permitCopy(request, { signal }));
     this.#beginCopy(signal);
     return deps.sendSnapshot(exchange, isPost ? take : undefined);
