@@ -393,8 +393,8 @@ function differences(statuses: readonly GroupStatus[]): readonly GroupFinding[] 
 function differenceRemedy(isOdd: boolean, founders: readonly NodeId[]): string {
   if (isOdd) {
     return (
-      "One entry must never have two configurations: were the nodes first started with different values of " +
-      "--cluster?"
+      "One entry must never have two configurations: were the nodes first started with different lists of " +
+      "members, in --cluster or the option cluster?"
     );
   }
   if (founders.length > 0) return joinRemedy(founders);

@@ -141,7 +141,7 @@ test("PeerBook refuses nodes whose group began elsewhere, unless they are known 
   expect(book.refusal(stranger)?.message).toBe(
     "wrong_identity: node 2 belongs to a group that node 2 began alone, and node 1 to one that nodes 1, 2 " +
       "and 3 began: they only have the same name. A node changes groups by starting with an empty data " +
-      "directory, and --join",
+      "directory, and --join or `join: true`",
   );
   expect(book.reject(stranger)).toBe(true);
   expect(book.refusal({ ...hello(2), origin: here })).toBeUndefined();

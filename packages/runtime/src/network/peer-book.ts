@@ -205,7 +205,7 @@ export class PeerBook {
     return new RaftError(
       "wrong_identity",
       `node ${id} belongs to a group ${theirs}, and node ${this.#self} to one ${ours}: they only have the ` +
-        "same name. A node changes groups by starting with an empty data directory, and --join",
+        "same name. A node changes groups by starting with an empty data directory, and --join or `join: true`",
     );
   }
 
