@@ -26,12 +26,14 @@ export async function runCommandLine(
   // complain.
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
   let status: number = exitStatus.ok;
+  let running: Command | undefined;
   try {
     const { run } = groups.find(({ names }) => names.includes(argv[0] ?? "")) ?? {};
     if (run !== undefined) return await run(argv.slice(1));
     const program = await createProgram(neededBy(groups, argv), (result) => {
       status = result;
     });
+    program.hook("preAction", (_, command) => void (running = command));
     await program.parseAsync(argv, { from: "user" });
     return status;
   } catch (error) {
@@ -39,7 +41,9 @@ export async function runCommandLine(
       return error.exitCode === 0 ? exitStatus.ok : exitStatus.usage;
     }
     if (error instanceof CommandError) return complain(error.message, error.status);
-    if (error instanceof ApiError) return complain(describe(error), exitStatusOf(error));
+    if (error instanceof ApiError) {
+      return complain(await describe(error, running), exitStatusOf(error));
+    }
     if (error instanceof RaftError && error.code === "invalid_options") {
       return complain(error.reason, exitStatus.usage);
     }
@@ -106,7 +110,7 @@ function complain(message: string, status: number): number {
   return status;
 }
 
-function describe(error: ApiError): string {
+async function describe(error: ApiError, command: Command | undefined): Promise<string> {
   const text = `${error.code}: ${error.message}`;
   if (error.code === "unauthenticated" && process.env["QUORATE_TOKEN"] === "") {
     return `${text}\nThe variable QUORATE_TOKEN is empty.`;
@@ -116,5 +120,7 @@ function describe(error: ApiError): string {
   }
   if (error.code === "catch_up_failed") return text;
   if (error.outcome === "unknown") return `${text}\nIt may or may not take effect.`;
-  return error.code === "unavailable" ? `${text}\nTo see why, run: quorate status` : text;
+  if (error.code !== "unavailable") return text;
+  const { statusCommandBeside } = await import("./shell/status-hint.ts");
+  return `${text}\nTo see why, run: ${statusCommandBeside(command)}`;
 }

@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ErrorCode, RaftError } from "@quorate/core";
-import { freePorts, freeRange } from "@quorate/node";
+import { freePorts, freeRange, shellWord } from "@quorate/node";
 import { createHttpServer, type HttpServer } from "@quorate/server";
 import {
   afterAll,
@@ -200,7 +200,9 @@ test("who waits for nodes that do not answer is told for what, and for how long"
     const [told, ended, ...rest] = stderr.trimEnd().split("\n");
     expect(told).toMatch(/^quorate: http:\S+ .*ECONNREFUSED.*; trying again for up to 60 s$/);
     expect(ended).toMatch(/^quorate: unavailable: /);
-    expect(rest).toEqual(["To see why, run: quorate status"]);
+    expect(rest).toEqual([
+      `To see why, run: quorate status --endpoints ${shellWord(dead[1] ?? "")}`,
+    ]);
   }
 });
 

@@ -164,7 +164,7 @@ test("status 3 says that nothing answered and nothing was done", async () => {
     expect([command, result.exit.status]).toEqual([command, 3]);
     if (command[0] === "status") continue;
     expect(result.stderr).toContain("quorate: unavailable: ");
-    expect(result.stderr).toMatch(/\nTo see why, run: quorate status\n$/);
+    expect(result.stderr).toMatch(/\nTo see why, run: quorate status --endpoints \S+:\d+\S?\n$/);
   }
 });
 

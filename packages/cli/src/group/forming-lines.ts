@@ -14,7 +14,7 @@ import type { NodeReport } from "./node-report.ts";
 
 type Said = Pick<
   NodeStatus,
-  "id" | "role" | "term" | "leader" | "confState" | "appliedIndex" | "forming"
+  "id" | "role" | "term" | "leader" | "confState" | "appliedIndex" | "forming" | "store"
 >;
 
 const healthText: Record<InstanceWithRole["health"], () => string> = {
@@ -55,11 +55,12 @@ function arbiterLines(statuses: readonly Said[]): string[] {
 }
 
 /** A lack of backups is pointed out only where the data directories may vanish with their instances. */
-function backupLines({ forming, appliedIndex }: Said): string[] {
+function backupLines({ forming, appliedIndex, store }: Said): string[] {
   const { backup, recovery } = forming ?? {};
   if (backup !== undefined) return [`last backup: ${backupInWords(backup, appliedIndex)}`];
   if (recovery?.hasBackupTarget !== false || recovery.isLocal || recovery.dataDirLasts) return [];
-  return ["no backups: if all instances are lost, so is the data. Set QUORATE_BACKUP"];
+  const setting = store === undefined ? "the option backup" : "QUORATE_BACKUP";
+  return [`no backups: if all instances are lost, so is the data. Set ${setting}`];
 }
 
 /** What each instance that was asked waits for, if anything. */

@@ -136,9 +136,8 @@ async function recover(settings: RecoverSettings): Promise<number> {
   const { index, term } = await recoverReplica({ ...options, clusterId: plan.clusterId });
   const isOfInstance = existsSync(join(plan.from.path, instanceFileName));
   const steps = isOfInstance ? instanceSteps(plan.clusterId, into) : renderNextSteps(plan, into);
-  print(
-    `\nCreated ${into}, with entries up to ${term}/${index}.\n${steps}\n${programSteps(plan.clusterId)}`,
-  );
+  print(`\nCreated ${into}, with entries up to ${term}/${index}.`);
+  print(`${programSteps(plan, into, isOfInstance)}\n${steps}`);
   return exitStatus.ok;
 }
 

@@ -109,12 +109,27 @@ export function renderNextSteps({ clusterId, id, address }: RecoveryPlan, into: 
   ].join("\n");
 }
 
-/** A log does not tell whether it is that of a server. */
-export function programSteps(clusterId: string): string {
-  return (
-    "\nIf the members are programs that call startReplica or openStore, start those instead, with that directory as\n" +
-    `dataDir. Every member needs clusterId: ${JSON.stringify(clusterId)} at every start.`
-  );
+/**
+ * What to do if the members are programs. A log does not tell whether they are, so this comes first: a server
+ * would put its own commands into the log of another state machine.
+ */
+export function programSteps(
+  { clusterId, id, address }: RecoveryPlan,
+  into: string,
+  isOfInstance: boolean,
+): string {
+  const own = JSON.stringify(address === "" ? "HOST:PORT" : address);
+  const place = isOfInstance ? "" : `id: ${id}, cluster: { ${id}: ${own} }, `;
+  const joining = isOfInstance ? "" : " and join: true";
+  return [
+    "If the members are programs that call startReplica or openStore, stop them all, and start one with these options:",
+    "",
+    `  ${place}dataDir: ${JSON.stringify(into)}, clusterId: ${JSON.stringify(clusterId)}`,
+    "",
+    `Others can then join it, each with an empty directory${joining}. Every member needs that clusterId, at every start.`,
+    "",
+    "The rest is only for the key-value store, and never for a program with a state machine of its own.",
+  ].join("\n");
 }
 
 /** The command that starts a fixed member. It is one line, since shells differ in how they continue one. */

@@ -40,6 +40,12 @@ export async function snapshotSaveCommand(
   if (path !== undefined) await refuseExisting(path);
   return withClient(settings, async (client) => {
     const endpoint = await client.readyEndpoint();
+    const others = settings.endpoints.filter((other) => other !== endpoint);
+    // A witness has no state, and is only ever reached through its directory.
+    const mayBeWitness = others.length > 0 && endpoint.startsWith("dir:");
+    if (mayBeWitness && (await client.status(endpoint)).isWitness === true) {
+      return snapshotSaveCommand(path, { ...settings, endpoints: others });
+    }
     const tell = ({ index, term, bytes }: SnapshotTaken): void => {
       // A durable state machine keeps the state itself, unless a file is asked for.
       const size = bytes === 0 && path === undefined ? "" : `: ${bytes} bytes of state`;
@@ -146,17 +152,20 @@ function replicaSteps(
   clusterId: string,
   dataDir: string,
 ): string {
+  const joining = `Other members can then join it, each with an empty directory${fixed ? " and join: true" : ""}.`;
   const isOneOfMany = fixed !== undefined && fixed.cluster.size > 1;
   const others = isOneOfMany
     ? "Restore the same snapshot for every other node of the cluster."
-    : "Other members can then join it, each with an empty directory.";
+    : joining;
   return [
     "Stop the old group, and start your program with these options of startReplica:",
     "",
     `  dataDir: ${JSON.stringify(dataDir)}, clusterId: ${JSON.stringify(clusterId)}`,
     "",
     `${others} Every member needs that clusterId, at every start.`,
-    "If the state machine has a database, that must be empty at first.",
+    fixed === undefined
+      ? "This directory is for a program with the option discover. For fixed members, restore with --id and --cluster."
+      : "If the state machine has a database, that must be empty at first.",
   ].join("\n");
 }
 

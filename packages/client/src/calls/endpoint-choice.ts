@@ -180,7 +180,7 @@ export function parseEndpoint(text: string): URL {
   }
   throw new ApiError(
     "invalid_argument",
-    `endpoint is ${shown(text)}, must be http://host:port or https://host:port`,
+    `endpoint is ${shown(text)}, must be http://host:port, https://host:port, or dir:PATH for a data directory`,
   );
 }
 

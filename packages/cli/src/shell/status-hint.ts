@@ -1,0 +1,9 @@
+// This has a file of its own so that only a command that fails loads it.
+import { shellWord } from "@quorate/node";
+import type { Command } from "commander";
+
+/** The command line that shows the status of the nodes that `command` has asked. */
+export function statusCommandBeside(command: Command | undefined): string {
+  if (command?.getOptionValueSource("endpoints") !== "cli") return "quorate status";
+  return `quorate status --endpoints ${shellWord(String(command.getOptionValue("endpoints")))}`;
+}
