@@ -27,6 +27,7 @@ export {
   hooksOf,
   type Observed,
 } from "./front/hooks.ts";
+export { type JobSuccess, knownSuccess } from "./jobs/success.ts";
 export { type AdapterCounters, countersKey } from "./limits/tolerance.ts";
 export type { RateLimit } from "./limits/rate-limit.ts";
 export type { KeyName, StoreEntry, Untyped } from "./front/entries.ts";

@@ -39,6 +39,15 @@ export function countSinceFailure(history: readonly PastAttempt[], process: stri
   return count < 0 || history[count]?.[4] === "succeeded" ? Infinity : count;
 }
 
+/** Returns when the last successful attempt ended, or undefined if none is on record. */
+export function lastSuccessOf(state: JobState): number | undefined {
+  const past = historyWith(state).find((one) => one[4] === "succeeded");
+  // Any client may have written the stored value.
+  if (past === undefined) return Number.isFinite(state.succeededAt) ? state.succeededAt : undefined;
+  const { startedAt, durationMs = 0 } = attemptOfPast(past);
+  return startedAt + durationMs;
+}
+
 /** Converts an entry of the history to the form that users see. */
 export function attemptOfPast(past: PastAttempt): JobAttempt {
   const [slot, attempt, process, lateMs, outcome, rest = {}] = past;

@@ -1,6 +1,6 @@
 import { inSection, RaftError } from "@quorate/core";
 import type { LeaseId } from "@quorate/store";
-import { historyWith } from "./history.ts";
+import { historyWith, lastSuccessOf } from "./history.ts";
 import { type SlotClaim, type Heartbeat, type JobState, never, type Schedule } from "./records.ts";
 import type { Trouble } from "./reports.ts";
 import type { JobSettings } from "./settings.ts";
@@ -78,7 +78,8 @@ export function ending(job: JobSettings, state: JobState, ended: SlotClaim): Job
   const open = state.open.filter((claim) => claim !== known);
   const isRetried = ended.outcome !== "succeeded" && ended.attempt <= job.retries;
   if (isRetried && state.open.includes(known)) open.push(ended);
-  return { ...state, open, last: ended, history: historyWith(state, ended) };
+  const succeededAt = ended.outcome === "succeeded" ? undefined : lastSuccessOf(state);
+  return { ...state, open, last: ended, history: historyWith(state, ended), succeededAt };
 }
 
 /**

@@ -54,6 +54,11 @@ export interface JobState extends Schedule {
   readonly last?: SlotClaim | undefined;
   /** The most recent attempts that have ended, the newest first. */
   readonly history?: readonly PastAttempt[] | undefined;
+  /**
+   * When the last success ended, if other attempts have followed it, which push it out of the history. An
+   * older version preserves this field without updating it, so a success in the history counts first.
+   */
+  readonly succeededAt?: number | undefined;
   /** The first slot of the most recent series of missed slots. */
   readonly missedSlot?: number | undefined;
   /** The slots of the manual runs that wait. The write that claims one removes it from this list. */

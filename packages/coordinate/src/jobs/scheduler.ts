@@ -14,6 +14,8 @@ import { type ParticipantDeps, JobParticipant } from "./participant.ts";
 import { jobKey, type SeenHeartbeat } from "./records.ts";
 import { refusal, Reports } from "./reports.ts";
 import { type JobDefinition, type JobSettings, jobSettingsOf } from "./settings.ts";
+import { slotsOf } from "./status.ts";
+import { offerRecords } from "./success.ts";
 import { extentOf, type JobWrite, operationOf, transaction } from "./writes.ts";
 
 /** How many jobs, or bytes, share one turn of the event loop and one transaction. */
@@ -98,6 +100,11 @@ export class Scheduler implements ParticipantDeps {
     this.#leases = new LeasePool(connection, (lease) => new SharedLease(platform.clock, lease, 0));
     this.platform = platform;
     this.hooks = connection.hooks;
+    offerRecords(this.hooks, (name) => {
+      const key = jobKey(name);
+      const state = this.caches.of(key).recordsOf(key)?.state;
+      return state && [state, slotsOf(platform, state)];
+    });
     this.reports = new Reports(platform);
     this.caches = new JobCaches(this.#connection, {
       onLoaded: (callMs, key) => {
