@@ -108,6 +108,11 @@ export async function openMemberStore(
   }
 }
 
+function placeOf(replica: MemberStore["replica"]): () => { readonly clusterId: string } {
+  let clusterId: string | undefined;
+  return () => ({ clusterId: (clusterId ??= replica.status().clusterId) });
+}
+
 async function openOver(
   options: AnyStoreOptions,
   isOfService: boolean,
@@ -130,6 +135,7 @@ async function openOver(
   if (options.isStandIn !== true) exitAtFailure(store, running, exitPolicy);
   show(member, { replica, overview, warn, stopped, currentDirectory });
   offerMember(store, { replica, member, observe: running.observe });
+  hooksOf(store).place = placeOf(replica);
   if (spanHook !== undefined) hooksOf(store).set("spans", spanHook);
   const parts = { raw: member, replica, status: () => storeStatusOf(member) };
   return { store: Object.assign(store, parts), running };

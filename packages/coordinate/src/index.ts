@@ -19,13 +19,16 @@ export { beforeClose, CloseHooks, type HookedRawStore } from "./front/close-hook
 export { isStructured, type ValueCodec } from "./front/codec.ts";
 export { CallScope, Connection, type StoreWriteOptions } from "./front/connection.ts";
 export {
+  type CallName,
   codeOf,
   decisionOf,
   type Hook,
   type Hooks,
   hooksKey,
   hooksOf,
+  isOwnError,
   type Observed,
+  type Place,
 } from "./front/hooks.ts";
 export { type JobSuccess, knownSuccess } from "./jobs/success.ts";
 export { type AdapterCounters, countersKey } from "./limits/tolerance.ts";

@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import {
   checkTolerance,
   DefaultFollower,
+  type CallName,
   hooksOf,
   invalid,
   type RateLimit,
@@ -261,7 +262,7 @@ export class VisitorWindows {
   }
 
   /** Makes a call that the hooks see as one. Once the store is open, they also see the breaker's refusals. */
-  #observedCall<T>(name: string, path: string, work: (store: Store) => Promise<T>): Promise<T> {
+  #observedCall<T>(name: CallName, path: string, work: (store: Store) => Promise<T>): Promise<T> {
     const known = this.#current();
     return known
       ? hooksOf(known).call(name, () => this.#call(path, work))

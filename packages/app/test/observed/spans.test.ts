@@ -120,6 +120,36 @@ test.for(stores)("%s makes one span for a call, whatever that does inside", asyn
   expect(paths()).toEqual(Object.keys(calls));
 });
 
+test("a span names its group at a member, and its member at a client", async () => {
+  await (await member({ tracer })).put("a", 1);
+  const ofCall = { "db.system.name": "quorate", "db.operation.name": "put" };
+  expect(spanOf("put")?.attributes).toEqual({ ...ofCall, "db.namespace": "default" });
+  const url = await served();
+  // With two endpoints, the client has chosen none when its first call begins.
+  const client = await connectStore({ endpoints: [url, url], tracer });
+  onTestFinished(() => client.close());
+  await client.put("a", 1);
+  const server = { "server.address": "127.0.0.1", "server.port": Number(new URL(url).port) };
+  expect(spanOf("put")?.attributes).toEqual({ ...ofCall, ...server });
+});
+
+test("the spans of withLock and update are not those of a database", async () => {
+  const store = await member({ tracer });
+  await store.put("text", "a");
+  await expect(store.withLock("a", () => store.increment("text"))).rejects.toThrow("malformed");
+  await expect(store.update("a", () => store.increment("text"))).rejects.toThrow("malformed");
+  for (const name of ["withLock", "update"]) {
+    expect(spanOf(name)?.kind).toBe(SpanKind.INTERNAL);
+    expect(spanOf(name)?.attributes).toEqual({ "error.type": "RaftError" });
+  }
+  await expect(store.update("a", () => undefined)).rejects.toThrow("invalid_argument");
+  expect(spanOf("update")?.attributes).toEqual({
+    "error.type": "invalid_argument",
+    "quorate.code": "invalid_argument",
+    "quorate.outcome": "not-applied",
+  });
+});
+
 test("a loop over a listing is one call, which the loop's body is no part of", async () => {
   const store = await member({ tracer });
   await Promise.all([store.put("a", 1), store.put("b", 2)]);

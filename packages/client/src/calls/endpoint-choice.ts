@@ -34,7 +34,8 @@ const probePaths: Record<Need, string> = { ready: "/readyz", alive: "/healthz" }
 export class EndpointChoice {
   readonly #endpoints: readonly URL[];
   readonly #connections: ClientConnections;
-  #current: URL | undefined;
+  /** The endpoint that calls go to; undefined until one was found. Only this class changes it. */
+  current: URL | undefined;
   /** Searches in progress, by what is needed and which endpoint is avoided. */
   readonly #searches = new Map<string, Promise<Choice>>();
   /**
@@ -49,7 +50,7 @@ export class EndpointChoice {
     this.#endpoints = endpoints;
     this.#connections = connections;
     // With a single endpoint there is no choice, so it is never asked.
-    if (endpoints.length === 1) this.#current = endpoints[0];
+    if (endpoints.length === 1) this.current = endpoints[0];
   }
 
   /**
@@ -65,7 +66,7 @@ export class EndpointChoice {
       readonly signal?: CallOptions["signal"];
     },
   ): Promise<Choice> {
-    if (this.#current !== undefined) return { endpoint: this.#current };
+    if (this.current !== undefined) return { endpoint: this.current };
     const { timeoutMs, avoid, isLeaving = false, signal } = options;
     const choice = await networkScope(signal).within(timeoutMs, this.#search(need, avoid));
     if (choice?.endpoint !== undefined) return choice;
@@ -83,8 +84,8 @@ export class EndpointChoice {
     { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: CallOptions["signal"] },
   ): Promise<Choice> {
     if (this.#endpoints.length === 1) return { endpoint: overdue };
-    if (this.#current !== undefined && this.#current !== overdue) {
-      return { endpoint: this.#current };
+    if (this.current !== undefined && this.current !== overdue) {
+      return { endpoint: this.current };
     }
     const scope = networkScope(signal);
     const probe = this.#probe(overdue, probePaths[need]).catch(ignoreError);
@@ -99,7 +100,7 @@ export class EndpointChoice {
 
   /** `endpoint` has served a call that another node has not: the next calls go there. */
   prefer(endpoint: URL): void {
-    this.#current = endpoint;
+    this.current = endpoint;
   }
 
   /** Asks all nodes except `avoid`. All calls with the same needs share one search, however many they are. */
@@ -115,7 +116,7 @@ export class EndpointChoice {
 
   /** `endpoint` did not serve a call: another one will be searched for next time. */
   forget(endpoint: URL): void {
-    if (this.#current === endpoint && this.#endpoints.length > 1) this.#current = undefined;
+    if (this.current === endpoint && this.#endpoints.length > 1) this.current = undefined;
   }
 
   /** The first of `endpoints` that answers in time that it can serve. */
@@ -156,7 +157,7 @@ export class EndpointChoice {
       const { status } = await exchange(this.#connections, call);
       if (status !== 200) return { reason: `answered ${status}` };
       // Also if no search waits for it any longer.
-      if (path === probePaths.ready) this.#current ??= endpoint;
+      if (path === probePaths.ready) this.current ??= endpoint;
       return "serves";
     } catch (error) {
       if (error instanceof ExchangeError) return { reason: error.message };

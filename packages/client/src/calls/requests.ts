@@ -62,7 +62,7 @@ export class ClientRequests {
   readonly #outage: Outage;
   readonly #batches: Batches;
   protected readonly connections: ClientConnections;
-  readonly #choice: EndpointChoice;
+  readonly choice: EndpointChoice;
   readonly #load = new EndpointLoad();
   /** A write keeps its place in the window while it is retried, so retries do not add to an overload. */
   readonly #writes = new CallQueue(networkClock, { faultOf });
@@ -76,7 +76,7 @@ export class ClientRequests {
       throw new ApiError("invalid_argument", "endpoints must be a list of URLs");
     }
     this.connections = new ClientConnections(options, idleMs, policy.context);
-    this.#choice = new EndpointChoice(endpoints.map(parseEndpoint), this.connections);
+    this.choice = new EndpointChoice(endpoints.map(parseEndpoint), this.connections);
     this.#timeoutMs = timeoutMs;
     this.#attemptMs = attemptMs;
     this.#onRetry = inCurrentContext({ captureContext }, onRetry);
@@ -107,7 +107,7 @@ export class ClientRequests {
 
   /** `endpoint` has failed after it had answered: the next call looks for a node again. */
   forget(endpoint: URL): void {
-    this.#choice.forget(endpoint);
+    this.choice.forget(endpoint);
   }
 
   /** Closes all connections. Calls in progress fail. */
@@ -146,7 +146,7 @@ export class ClientRequests {
   async call(request: ClientRequest, options: AttemptOptions): Promise<Served> {
     const needsGroup = request.need === "ready";
     const host = {
-      choice: this.#choice,
+      choice: this.choice,
       load: this.#load,
       send: (call: ClientRequest & Exchange, attemptMs: number) => this.attempt(call, attemptMs),
       isClosed: () => this.isClosed,

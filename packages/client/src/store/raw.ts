@@ -1,4 +1,10 @@
-import { CloseHooks, type HookedRawStore, hooksOf, type Store } from "@quorate/coordinate";
+import {
+  CloseHooks,
+  type HookedRawStore,
+  hooksOf,
+  type Place,
+  type Store,
+} from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import { guestStore, loadSpanHook, untraced, warnThrough } from "@quorate/node";
 import { type CallOptions, checkCallOptions, type Context } from "@quorate/runtime";
@@ -40,6 +46,7 @@ import { type Relay, setRelay } from "../api/relay.ts";
 import { incrementJson } from "../api/store/increment-json.ts";
 import { operationJson } from "../api/store/operation-json.ts";
 import { targetOf } from "../api/store/query-fields.ts";
+import { directoryOf } from "../calls/dir.ts";
 import type { Reply } from "../calls/exchange.ts";
 import { type ClientRequest, jsonBody, resultBytesMax } from "../calls/request.ts";
 import { ClientRequests } from "../calls/requests.ts";
@@ -71,6 +78,7 @@ export async function httpStore(options: ConnectStoreOptions): Promise<Store> {
     const raw = new HttpRawStore(requests, options.silenceMs ?? 3_000);
     setRelay(raw, relayThrough(requests));
     const store = guestStore(raw, { warn });
+    hooksOf(store).place = () => placeAt(requests.choice.current);
     const { tracer } = options;
     if (tracer !== undefined) hooksOf(store).set("spans", await loadSpanHook(tracer, warn));
     return store;
@@ -79,6 +87,15 @@ export async function httpStore(options: ConnectStoreOptions): Promise<Store> {
       ? new RaftError("invalid_options", cause.message, { cause })
       : cause;
   }
+}
+
+function placeAt(endpoint: URL | undefined): Place {
+  if (endpoint === undefined) return {};
+  const directory = directoryOf(endpoint);
+  if (directory !== undefined) return { address: directory };
+  const { hostname, port, protocol } = endpoint;
+  const address = hostname.replace(/^\[(.*)]$/, "$1");
+  return { address, port: Number(port || (protocol === "https:" ? 443 : 80)) };
 }
 
 class HttpRawStore implements HookedRawStore {

@@ -142,8 +142,8 @@ class StoreView {
     change: (value: Untyped) => unknown,
     options: StoreUpdateOptions = noOptions,
   ): Promise<StoreEntry> {
-    return this.#hooks.call("update", () =>
-      update(this.#parts, this.#entries, key, change, options),
+    return this.#hooks.callWithFunction("update", (note) =>
+      update(this.#parts, this.#entries, key, change, options, note),
     );
   }
 
@@ -250,7 +250,7 @@ function coordinationOn(connection: Connection): Coordination {
     lock: (name, options = {}) => hooks.call("lock", () => locks.lock(name, options)),
     tryLock: (name, options = {}) => hooks.call("tryLock", () => locks.tryLock(name, options)),
     withLock: (name, work, options = {}) =>
-      hooks.call("withLock", () => locks.withLock(name, work, options)),
+      hooks.callWithFunction("withLock", (note) => locks.withLock(name, work, options, note)),
     lead: (name, work, options = {}) => leaders.lead(name, work, options),
     join: (name, value = null, options = {}) =>
       hooks.call("join", () => presences.join(name, value, options)),

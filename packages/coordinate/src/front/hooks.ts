@@ -1,9 +1,59 @@
 import { type ErrorCode, isErrorCode, RaftError } from "@quorate/core";
 
+/** The calls of a store that hooks see. */
+export type CallName =
+  | "get"
+  | "put"
+  | "expire"
+  | "delete"
+  | "update"
+  | "increment"
+  | "rateLimit"
+  | "refundRateLimit"
+  | "list"
+  | "count"
+  | "transaction"
+  | "mirror"
+  | "lease"
+  | "compact"
+  | "limitHistory"
+  | "lock"
+  | "tryLock"
+  | "withLock"
+  | "join"
+  | "members"
+  | "jobs"
+  | "job"
+  | "runJob"
+  | "pauseJob"
+  | "resumeJob"
+  | "forgetJob"
+  | "locks"
+  | "leaders"
+  | "presence"
+  | "leases";
+
+/** Where the calls of a store go, as far as it knows without asking. */
+export interface Place {
+  readonly clusterId?: string | undefined;
+  /** The host, or the data directory, of the member that a client uses at the moment. */
+  readonly address?: string;
+  readonly port?: number;
+}
+
+/** Is told an error that has come from the application's own function, and not from the store. */
+export type NoteOwnError = (error: unknown) => void;
+
 /** Something that a store does for the application. It has no key, no value, and no name of a lock. */
 export type Observed =
   /** A call that the application has made, such as `put`. */
-  | { readonly kind: "call"; readonly name: string }
+  | {
+      readonly kind: "call";
+      readonly name: CallName;
+      readonly place?: (() => Place) | undefined;
+      /** Only a call that runs a function of the application's has this: what that function has thrown. */
+      readonly ownErrors?: ReadonlySet<unknown>;
+    }
   /** The time until a call of `lock` or `withLock` has the lock. */
   | { readonly kind: "lock-wait" }
   /** The time for which a lock is held. It fails if the lock is lost, or if the work under it fails. */
@@ -27,6 +77,7 @@ export const hooksKey: unique symbol = Symbol.for("quorate.hooks");
 export class Hooks {
   /** The names of the jobs that the store has scheduled, and not stopped. */
   readonly jobNames: Set<string> = new Set();
+  place: (() => Place) | undefined;
   readonly #byPurpose = new Map<Purpose, Hook>();
   /** All hooks as one. */
   #hook: Hook | undefined;
@@ -50,8 +101,18 @@ export class Hooks {
     return this.#hook === undefined ? work() : this.#hook(observed, work);
   }
 
-  call<T>(name: string, work: () => Promise<T>): Promise<T> {
-    return this.#hook === undefined ? work() : this.#hook({ kind: "call", name }, work);
+  call<T>(name: CallName, work: () => Promise<T>): Promise<T> {
+    if (this.#hook === undefined) return work();
+    return this.#hook({ kind: "call", name, place: this.place }, work);
+  }
+
+  /** Makes a call that runs a function of the application's. `work` gets `note` only if it is observed. */
+  callWithFunction<T>(name: CallName, work: (note?: NoteOwnError) => Promise<T>): Promise<T> {
+    if (this.#hook === undefined) return work();
+    const ownErrors = new Set<unknown>();
+    return this.#hook({ kind: "call", name, ownErrors }, () =>
+      work((error) => ownErrors.add(error)),
+    );
   }
 
   /** Hides the calls that `step` makes before it returns, since they are part of a call that is observed. */
@@ -79,6 +140,11 @@ export function hooksOf(store: object & { readonly [hooksKey]?: Hooks | undefine
 /** Returns the code of an error of Quorate. The application may throw anything, even a code of its own. */
 export function codeOf(error: unknown): ErrorCode | undefined {
   return error instanceof RaftError && isErrorCode(error.code) ? error.code : undefined;
+}
+
+/** Whether a call has only passed on what the application's own function has thrown. */
+export function isOwnError(observed: Observed, error: unknown): boolean {
+  return observed.kind === "call" && observed.ownErrors?.has(error) === true;
 }
 
 /** Says whether a call of `rateLimit` was allowed. An adapter does not always know the limit. */

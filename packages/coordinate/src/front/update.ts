@@ -4,6 +4,7 @@ import type { Bytes, ByteString, KeyValue, Revision, TurnRequest } from "@quorat
 import { callFields, checkFields, type Fields, invalid } from "./checks.ts";
 import { CallScope, type Connection } from "./connection.ts";
 import type { Entries, StoreEntry } from "./entries.ts";
+import type { NoteOwnError } from "./hooks.ts";
 import { keyOf, type StoreKey } from "./keys.ts";
 import { Contender } from "./update-contender.ts";
 import { QueuedUpdate, type Turn, UpdateQueue, type Updates } from "./update-queue.ts";
@@ -41,13 +42,33 @@ export async function update(
   given: StoreKey,
   change: Change,
   options: StoreUpdateOptions,
+  note?: NoteOwnError,
 ): Promise<StoreEntry<unknown>> {
   checkFields("the options of update", options, updateFields);
   if (typeof change !== "function") {
     throw invalid("update takes a function, such as (n = 0) => n + 1");
   }
   const key = keyOf(entries.platform, given);
-  return entries.entry(await new Update(deps, entries, key, change, options).run());
+  const own = note === undefined ? change : noting(change, note);
+  return entries.entry(await new Update(deps, entries, key, own, options).run());
+}
+
+/** Returns `change`, whose errors also go to `note`. A proxy still shows whether the function is `async`. */
+function noting(change: Change, note: NoteOwnError): Change {
+  const rethrow = (error: unknown): never => {
+    note(error);
+    throw error;
+  };
+  return new Proxy(change, {
+    apply(_, __, [value]) {
+      try {
+        const changed = change(value);
+        return isPromiseLike(changed) ? Promise.resolve(changed).catch(rethrow) : changed;
+      } catch (error) {
+        return rethrow(error);
+      }
+    },
+  });
 }
 
 class Update {

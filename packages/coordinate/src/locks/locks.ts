@@ -1,7 +1,7 @@
 import { asError, assert, ignoreError, inSection, RaftError, shown } from "@quorate/core";
 import { type AlertOptions, Alerts, type Timer } from "@quorate/runtime";
 import { callFields, checkFields, type Fields, invalid } from "../front/checks.ts";
-import type { Hooks, Observed } from "../front/hooks.ts";
+import { codeOf, type Hooks, type NoteOwnError, type Observed } from "../front/hooks.ts";
 import { disposable, type Flow } from "../front/platform.ts";
 import type { KeyClaim } from "./claim.ts";
 import type { KeyClaims } from "./claims.ts";
@@ -52,7 +52,12 @@ export class Locks {
     return claim && this.#handOut(claim);
   }
 
-  async withLock<T>(name: string, work: Work<T>, options: LockOptions): Promise<T> {
+  async withLock<T>(
+    name: string,
+    work: Work<T>,
+    options: LockOptions,
+    note?: NoteOwnError,
+  ): Promise<T> {
     if (typeof work !== "function") {
       throw invalid(`withLock takes a name, a function, and then options: got ${shown(work)}`);
     }
@@ -64,7 +69,15 @@ export class Locks {
     try {
       return await this.#hooks.around(lockHeld, async () => {
         checkSignal(claim.signal);
-        const result = await (this.#flow?.run([...outer, call], run) ?? run());
+        let result: T;
+        try {
+          result = await (this.#flow?.run([...outer, call], run) ?? run());
+        } catch (error) {
+          // Work that passes on the loss of its lock has failed because of the store.
+          const { aborted, reason } = claim.signal;
+          if (!aborted || codeOf(error) !== codeOf(reason)) note?.(error);
+          throw error;
+        }
         checkSignal(claim.signal);
         return result;
       });

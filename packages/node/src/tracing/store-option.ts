@@ -10,6 +10,9 @@ export interface TracingOptions {
    * Pass the result of OpenTelemetry's `trace.getTracer`. No span has a key, a value, the name of a lock or
    * the message of an error. If the tracer throws, the work goes on, and `onError` gets the error.
    *
+   * In `defaultStore`, the tracer applies from that call on, even to jobs that are already scheduled. A client
+   * with a tracer hides its HTTP requests from the SDK, since their URLs contain keys.
+   *
    * @default no spans
    */
   readonly tracer?: Tracer | undefined;

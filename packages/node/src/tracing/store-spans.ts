@@ -1,4 +1,4 @@
-import { codeOf, decisionOf, type Hook, type Observed } from "@quorate/coordinate";
+import { codeOf, decisionOf, type Hook, isOwnError, type Observed } from "@quorate/coordinate";
 import { isError } from "@quorate/core";
 import { Alerts } from "@quorate/runtime";
 import { NodeClock } from "../system/clock.ts";
@@ -47,6 +47,8 @@ export function spanHook(tracer: Tracer, warn: Warn): Hook {
       attempt(() => fail(attempted, observed, error));
       throw error;
     } finally {
+      // A client may have chosen its member only during the call.
+      for (const [key, value] of placeOf(observed)) attempt(() => span.setAttribute(key, value));
       attempt(() => span.end());
     }
   };
@@ -55,7 +57,13 @@ export function spanHook(tracer: Tracer, warn: Warn): Hook {
 function start(tracer: Tracer, observed: Observed): Span {
   switch (observed.kind) {
     case "call": {
-      const attributes = { "db.system.name": "quorate", "db.operation.name": observed.name };
+      // The time and the errors of the application's function are not those of a database.
+      if (observed.ownErrors !== undefined) return tracer.startSpan(observed.name);
+      const attributes = {
+        "db.system.name": "quorate",
+        "db.operation.name": observed.name,
+        ...Object.fromEntries(placeOf(observed)),
+      };
       return tracer.startSpan(observed.name, { kind: client, attributes });
     }
     case "lock-wait":
@@ -73,10 +81,21 @@ function start(tracer: Tracer, observed: Observed): Span {
   }
 }
 
+/** The attributes that say where a call goes. */
+function placeOf(observed: Observed): (readonly [string, string | number])[] {
+  const place = observed.kind === "call" ? observed.place?.() : undefined;
+  return Object.entries({
+    "db.namespace": place?.clusterId,
+    "server.address": place?.address,
+    "server.port": place?.port,
+  }).filter((entry): entry is [string, string | number] => entry[1] !== undefined);
+}
+
 /** The message of an error is left out, since it may quote a key or a value. */
-function fail(span: Span, { kind }: Observed, error: unknown): void {
-  const code = codeOf(error);
+function fail(span: Span, observed: Observed, error: unknown): void {
+  const code = isOwnError(observed, error) ? undefined : codeOf(error);
   failSpan(span, code === undefined ? undefined : error);
   span.setAttribute("error.type", code ?? ((isError(error) && error.constructor.name) || "_OTHER"));
-  if (code !== undefined && kind === "call") span.setAttribute("db.response.status_code", code);
+  const isOfDatabase = observed.kind === "call" && observed.ownErrors === undefined;
+  if (code !== undefined && isOfDatabase) span.setAttribute("db.response.status_code", code);
 }
