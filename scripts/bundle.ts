@@ -23,7 +23,8 @@ import { v8Flags } from "./suite/v8-flags.ts";
 //   package has each large text once, as an ES module.
 // - At its top level, a module of the library only declares names. A bundler may drop each one that is
 //   unused, so no declaration may be there for its side effect. Code that is loaded late is written `const
-//   { name } = await import(…)`. install/sizes.ts limits what small programs may weigh in a bundle.
+//   { name } = await import(…)`, except for `loadedOnCall` of bundle/chunks.ts. install/sizes.ts limits what
+//   small programs may weigh in a bundle.
 // - A bundled library goes into the `devDependencies` of the package that imports it. The build collects
 //   its licence.
 // - The script `prepare` builds the bundle. It is the only script that npm runs in all of these cases: at

@@ -2,6 +2,12 @@ import type { CodeSplittingGroup } from "rolldown";
 
 // Left alone, the bundler makes a file for each set of importers, and each file takes a block of a disk.
 
+/**
+ * The chunk that is loaded when one of its functions is first called, although it is imported statically.
+ * `metricsOf` cannot await its code, since a scrape may follow at once.
+ */
+export const loadedOnCall = "measure";
+
 /** Code that is mostly loaded together. */
 export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   // Scripts call `quorate put` in loops, so the little that a client needs of a package stands apart.
@@ -49,6 +55,8 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   client: /packages\/client\/src\/(index|(calls|api)\/(?!directory|store\/(?!result)))/,
   "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,
   http: /packages\/server\/src\/(http|operation|mount|hosts)\//,
+  metrics: /packages\/server\/src\/metrics\/(?!measure|node)/,
+  [loadedOnCall]: /packages\/server\/src\/metrics\/measure\./,
   shell:
     /\/commander\/|cli\/src\/(shell\/(?!address|data|help|native|near)|keys\/(single|arguments|lines|with))/,
   "group-commands": /picocolors\/|cli\/src\/(group\/|shell\/(?!near)|campaigns\/settings)/,

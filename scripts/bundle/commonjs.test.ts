@@ -37,6 +37,12 @@ test("asCommonJs loads a chunk late without import(), which Jest does not allow"
   );
 });
 
+test("asCommonJs loads the chunk of metricsOf only when one of its functions is called", () => {
+  const code = 'import { a as measure } from "./measure-1.cjs"; export { measure };';
+  const { measure } = exportsOf(code) as { measure: () => void };
+  expect(measure).toThrow("Cannot find module './measure-1.cjs'");
+});
+
 test.for([
   [
     "let count = 0; const add = () => count++; export { count, add };",

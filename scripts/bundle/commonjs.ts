@@ -5,6 +5,7 @@
 import { isBuiltin } from "node:module";
 import { compileFunction } from "node:vm";
 import { type ESTree, parseSync, Visitor } from "rolldown/utils";
+import { loadedOnCall } from "./chunks.ts";
 import { type Edit, edited } from "./edits.ts";
 
 // The bundler can write CommonJS too, but then each use of another chunk's name goes through a getter, also
@@ -55,6 +56,7 @@ function required(specifier: string): string {
 
 function importOf({ source, specifiers }: ESTree.ImportDeclaration): string {
   const module = required(source.value);
+  if (source.value.startsWith(`./${loadedOnCall}-`)) return importOnCall(module, specifiers);
   if (specifiers.length === 0) return `${module};`;
   const wholes = specifiers.filter(({ type }) => type !== "ImportSpecifier");
   const names = specifiers
@@ -63,6 +65,17 @@ function importOf({ source, specifiers }: ESTree.ImportDeclaration): string {
   const targets = wholes.map(({ local }) => local.name);
   if (names.length > 0) targets.push(`{${names.join(",")}}`);
   return `const ${targets.map((target) => `${target}=${module}`).join(",")};`;
+}
+
+/** Makes each imported name a function that loads `module`, and calls the function of that name there. */
+function importOnCall(module: string, specifiers: ESTree.ImportDeclaration["specifiers"]): string {
+  return specifiers
+    .filter((each) => each.type === "ImportSpecifier")
+    .map(
+      ({ imported, local }) =>
+        `const ${local.name}=(...all)=>${module}.${nameOf(imported)}(...all);`,
+    )
+    .join("");
 }
 
 /** Of `export { a } from "b"`, the part that imports. */

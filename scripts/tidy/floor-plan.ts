@@ -311,7 +311,8 @@ export const floorPlan: FloorPlan = {
     "mount/":
       "holds `createDashboard`, the page in an application's server. It decides " +
       "who may ask, and passes requests on through the store or the host.",
-    "metrics/": "collects the metrics of a node, a host, or the calls of an application.",
+    "metrics/":
+      "collects the metrics of a node, a host, or the calls of an application, and gives them to prom-client, to OpenTelemetry, or as a text.",
   },
   app: {
     "start/":

@@ -61,8 +61,9 @@ export { openSession, proposeOnce, whileLeader } from "@quorate/node";
 export { explain, explainGroup, explainIndex, findingCodes, findingKey } from "@quorate/runtime";
 export { none } from "@quorate/core";
 
-// Add the metrics of a store to those of an application, for Prometheus.
+// Add the metrics of a store or a replica to those of an application, in prom-client or OpenTelemetry.
 export { metricsOf, type StoreMetrics } from "./metrics.ts";
+export type { MetricsOptions } from "@quorate/server/internal";
 
 // Trace the calls of a replica with OpenTelemetry. A store has the option `tracer`.
 export { withTracing, registeredTracer } from "@quorate/node";

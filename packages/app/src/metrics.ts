@@ -1,32 +1,30 @@
-import {
-  decisionOf,
-  type Hooks,
-  hooksOf,
-  invalid,
-  type Observed,
-  type Store,
-} from "@quorate/coordinate";
-import { ignoreError, processWide, shown } from "@quorate/core";
-import type { ApplicationMetrics, Ending } from "@quorate/server/internal";
-import { memberOf } from "./measured-member.ts";
+import { hooksOf, invalid, type Store } from "@quorate/coordinate";
+import { shown } from "@quorate/core";
+import { observeOf, type Replica } from "@quorate/runtime";
+import { measure, type MetricsOptions, type Subject } from "@quorate/server/internal";
+import { memberOf, storeOver } from "./measured-member.ts";
 
-/** The metrics of a store, for an application's own endpoint. */
+/** The metrics of a store or a replica. */
 export interface StoreMetrics {
   /**
-   * Resolves with the metrics in the text format of Prometheus. All their names begin with `quorate_`, and
-   * the text ends with a line break, so it can be joined with that of another registry. The call does not
-   * need the group to answer.
+   * Resolves with the metrics in the text format of Prometheus, whose content type is
+   * `text/plain; version=0.0.4; charset=utf-8`. All their names begin with `quorate_`. To serve them with
+   * other metrics, use the option `registry`, since a text in OpenMetrics cannot be joined with this one. The
+   * call does not need the group to answer.
    */
   text(): Promise<string>;
 }
 
 /**
- * Begins to measure what this process asks of `store`: the count, time and errors of calls, the waits for
- * locks, the decisions of rate limits, and the runs of jobs. A member also reports on its replica and its
- * keys. No label has a key, a value or the name of a lock.
+ * Begins to measure a store, or a replica of `startReplica`. Of a store, it measures what this process asks:
+ * the count, time and errors of calls, the waits for locks, the decisions of rate limits, and the runs of
+ * jobs. A member also reports on its replica and its keys. No label has a key, a value or the name of a lock.
  *
- * Counting begins with the first call for a store. Later calls, also for its views, return the same object.
- * In a `testGroup`, an instance that restarts is a new store.
+ * Counting begins with the first call for a store. Later calls, also for its views, share its counts, and may
+ * name the same registry or meter again. Once the store is closed, those keep its last counts, and drop its
+ * gauges. In a `testGroup`, an instance that restarts is a new store.
+ *
+ * Throws `invalid_argument` or `invalid_options`.
  *
  * @example
  * ```ts
@@ -39,47 +37,32 @@ export interface StoreMetrics {
  * await store.close();
  * ```
  */
-export function metricsOf(store: Store): StoreMetrics {
-  if (typeof store?.get !== "function") {
-    const remedy = "await the promise of one first";
-    throw invalid(`metricsOf takes an open store: ${remedy}. It got ${shown(store)}`);
+export function metricsOf(
+  measured: Store | Replica<never, unknown>,
+  options: MetricsOptions = {},
+): StoreMetrics {
+  return measure(subjectOf(measured), options);
+}
+
+function subjectOf(given: Store | Replica<never, unknown>): Subject {
+  if (isStore(given)) {
+    const [hooks, member] = [hooksOf(given), memberOf(given)];
+    return { identity: hooks, hooks, member };
   }
-  const known = processWide("storeMetrics", () => new WeakMap<Hooks, StoreMetrics>());
-  const hooks = hooksOf(store);
-  const metrics = known.get(hooks) ?? measure(store, hooks);
-  known.set(hooks, metrics);
-  return metrics;
+  // Otherwise a registry that has both would count the member twice.
+  const store = storeOver(given);
+  if (store !== undefined) return subjectOf(store);
+  const observe = observeOf(given ?? {});
+  if (observe !== undefined) return { identity: observe, member: { replica: given, observe } };
+  const remedy =
+    given instanceof Promise
+      ? "await the promise first"
+      : "for a host and its groups, use NodeMetrics of quorate/server";
+  throw invalid(
+    `metricsOf takes an open store, or a replica of startReplica: ${remedy}. It got ${shown(given)}`,
+  );
 }
 
-/** The hook is set at once, so that the very next call counts. The code that keeps the counts loads later. */
-function measure(store: Store, hooks: Hooks): StoreMetrics {
-  let loaded: ApplicationMetrics | undefined;
-  const loading = load(store, hooks).then((metrics) => (loaded = metrics));
-  // `text` reports a failure.
-  loading.catch(ignoreError);
-  const count = (observed: Observed, startMs: number, ending: Ending): void => {
-    const ms = performance.now() - startMs;
-    if (loaded !== undefined) loaded.count(observed, ms, ending);
-    else loading.then((metrics) => metrics.count(observed, ms, ending), ignoreError);
-  };
-  hooks.set("metrics", async (observed, work) => {
-    const startMs = performance.now();
-    try {
-      const result = await work();
-      count(observed, startMs, { decision: decisionOf(observed, result) });
-      return result;
-    } catch (error) {
-      count(observed, startMs, { error });
-      throw error;
-    }
-  });
-  return { text: async () => (await loading).text() };
-}
-
-async function load(store: Store, hooks: Hooks): Promise<ApplicationMetrics> {
-  const { ApplicationMetrics: Metrics } = await import("./http.ts");
-  const metrics = new Metrics(hooks.jobNames);
-  const measured = memberOf(store);
-  measured?.observe(metrics.watch(measured.replica, measured.member));
-  return metrics;
+function isStore(given: unknown): given is Store {
+  return typeof Reflect.get(Object(given), "get") === "function";
 }

@@ -134,7 +134,7 @@ async function openOver(
   // A script reaches its store through a client, which outlasts the member that stands in.
   if (options.isStandIn !== true) exitAtFailure(store, running, exitPolicy);
   show(member, { replica, overview, warn, stopped, currentDirectory });
-  offerMember(store, { replica, member, observe: running.observe });
+  offerMember(store, { replica, store: member, observe: running.observe });
   hooksOf(store).place = placeOf(replica);
   if (spanHook !== undefined) hooksOf(store).set("spans", spanHook);
   const parts = { raw: member, replica, status: () => storeStatusOf(member) };

@@ -121,12 +121,15 @@ test("what strangers do is counted under one label, whatever they call themselve
 
 test("what has not happened yet is counted as 0, so that an alert sees the first time", async () => {
   const metrics = new NodeMetrics();
-  metrics.watch(new MemoryReplica());
+  const replica = new MemoryReplica();
+  replica.state = { confState: confStateOf([1, 2]) };
+  metrics.watch(replica);
   const { text } = await metrics.text();
   for (const what of ["taken", "failed", "sent", "given-up", "received", "restored"]) {
     expect(text).toContain(`\nquorate_snapshots_total{what="${what}"} 0\n`);
   }
   expect(text).toContain('\nquorate_leaderships_ended_total{reason="disk-stuck"} 0\n');
+  expect(text).toContain('\nquorate_peer_disconnects_total{peer="2"} 0\n');
 });
 
 test("there are the promised metrics, with their labels and a help text, and no others", async () => {

@@ -1,6 +1,7 @@
 // @module-tag long
 import { join } from "node:path";
 import type { Store } from "@quorate/coordinate";
+import { RaftError } from "@quorate/core";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
 import { promisedMetrics, withoutHelp } from "../../../../scripts/reference/metrics.ts";
@@ -51,7 +52,6 @@ test.for(sampled(kinds, 1))("%s counts calls, waits and decisions", async ([, op
     'call_seconds_count{method="put"}': 2,
     'call_seconds_count{method="update"}': 1,
     'call_errors_total{method="increment",code="malformed"}': 1,
-    'call_errors_total{method="update",code="other"}': 1,
     'call_errors_total{method="withLock",code="unavailable"}': 1,
     'lock_wait_seconds_count{outcome="acquired"}': 1,
     'lock_wait_seconds_count{outcome="failed"}': 1,
@@ -59,6 +59,7 @@ test.for(sampled(kinds, 1))("%s counts calls, waits and decisions", async ([, op
     'rate_limit_decisions_total{decision="allowed"}': 2,
     'rate_limit_decisions_total{decision="refused"}': 1,
   });
+  expect(series).not.toHaveProperty(['call_errors_total{method="update",code="other"}']);
   expect(series['lock_wait_seconds_sum{outcome="failed"}']).toBeGreaterThan(0.15);
   const text = await metrics.text();
   expect(text).not.toContain("secret");
@@ -89,7 +90,7 @@ test("the text has the promised metrics of applications, with their labels", asy
   await store.withLock("a", () => store.increment("a", 0.5)).catch(() => {});
   store.schedule(never, "job", () => {});
   await runJob(store, "job");
-  await untilSeries(store, 'job_runs_total{job_name="job"}', 1);
+  await untilSeries(store, 'job_last_success_timestamp_seconds{job_name="job"}', 1);
   const text = await metricsOf(store).text();
   const all = Array.from(text.matchAll(/^# TYPE (\w+) (\w+)\n(.*)/gm), ([, name, type, first]) => {
     const labels = first?.match(/\w+(?==")/g)?.filter((label) => label !== "le") ?? [];
@@ -97,6 +98,89 @@ test("the text has the promised metrics of applications, with their labels", asy
   });
   const { applications } = promisedMetrics();
   expect(all.slice(0, applications.length).toSorted()).toEqual(applications);
+});
+
+test("counters and histograms are there before their first event", async () => {
+  const store = await member();
+  store.schedule(never, "job", () => {});
+  const series = await seriesOf(store);
+  expect(series).toMatchObject({
+    'call_seconds_count{method="forgetJob"}': 0,
+    'call_seconds_bucket{le="+Inf",method="put"}': 0,
+    'call_errors_total{method="put",code="unavailable"}': 0,
+    'call_errors_total{method="get",code="deadline_exceeded"}': 0,
+    'call_errors_total{method="rateLimit",code="busy"}': 0,
+    'job_run_seconds_count{job_name="job"}': 0,
+    'snapshot_seconds_count{what="sent"}': 0,
+    'peer_disconnects_total{peer="other"}': 0,
+  });
+  expect(Object.keys(series).filter((one) => one.startsWith("call_errors"))).toHaveLength(210);
+});
+
+test("what the application's function throws is no error of the store", async () => {
+  const store = await member();
+  await store.put("text", "a");
+  metricsOf(store);
+  const errors = async () =>
+    Object.entries(await seriesOf(store)).filter(
+      ([one, count]) => one.startsWith("call_err") && count > 0,
+    );
+  const fail = (): never => {
+    throw new RaftError("unavailable", "of another store");
+  };
+  for (const own of [fail, async () => fail(), () => store.increment("text")]) {
+    await expect(store.withLock("a", own)).rejects.toThrow(RaftError);
+    await expect(store.update("a", own)).rejects.toThrow(RaftError);
+  }
+  expect(await errors()).toEqual([['call_errors_total{method="increment",code="malformed"}', 2]]);
+
+  await expect(store.update("a", () => undefined)).rejects.toThrow("invalid_argument");
+  const losing = store.withLock("a", async ({ key, signal }) => {
+    await store.raw.revoke((await store.get(key))?.lease ?? "");
+    await until("the lock is lost", () => signal.aborted);
+    throw signal.reason;
+  });
+  await expect(losing).rejects.toThrow("lease_not_found");
+  expect((await errors()).slice(1)).toEqual([
+    ['call_errors_total{method="update",code="invalid_argument"}', 1],
+    ['call_errors_total{method="withLock",code="lease_not_found"}', 1],
+  ]);
+});
+
+test("a job's last success outlasts its history and every process", async () => {
+  const now = Date.UTC(2030, 0, 1, 0, 30);
+  const group = await testGroup({ instances: 1, now, onError() {} });
+  onTestFinished(() => group.close());
+  const [store] = group.stores;
+  let isBroken = false;
+  const work = async (): Promise<void> => {
+    if (isBroken) throw new Error("broken");
+    await group.sleep("10s");
+  };
+  const known = async (): Promise<unknown[]> => {
+    const series = await seriesOf(store);
+    const names = ["last_success_timestamp", "success_interval"];
+    return names.map((name) => series[`job_${name}_seconds{job_name="job"}`]?.toFixed(0));
+  };
+  store.schedule("0 * * * *", "job", work);
+  await group.advance("1m");
+  expect(await known()).toEqual([undefined, undefined]);
+  await group.advance("1h");
+  const expected = [String(Date.UTC(2030, 0, 1, 1, 0, 10) / 1000), "3600"];
+  expect(await known()).toEqual(expected);
+  isBroken = true;
+  await group.advance("2h");
+  expect(await known()).toEqual(expected);
+
+  await group.advance("10h");
+  await group.restart(0);
+  store.schedule("0 * * * *", "job", work);
+  await group.advance("1m");
+  expect((await store.job("job"))?.recent.map(({ outcome }) => outcome)).not.toContain("succeeded");
+  expect(await known()).toEqual([expected[0], "3590"]);
+  await store.pauseJob("job");
+  await group.advance("1s");
+  expect(await known()).toEqual([expected[0], undefined]);
 });
 
 test("the runs of a job count from 0, under a name that stays text", async () => {

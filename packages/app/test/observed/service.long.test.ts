@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { freePorts } from "@quorate/node";
 import { build } from "rolldown";
 import { expect, test } from "vitest";
@@ -72,6 +73,42 @@ const roles: Readonly<Record<string, () => Promise<Record<string, string>>>> = {
   "a client": async () => ({ QUORATE_ENDPOINTS: await served() }),
 };
 
+/** Lets a real Prometheus scrape `target`, and waits until each of the `queries` has a result. */
+async function expectScraped(
+  processes: ProcessGroup,
+  target: string,
+  queries: readonly string[],
+): Promise<void> {
+  const folder = processes.directory();
+  const config = {
+    global: { scrape_interval: "1s" },
+    rule_files: [join(root, "examples/deploy/prometheus-alerts.yaml")],
+    scrape_configs: [{ job_name: "shop", static_configs: [{ targets: [target] }] }],
+  };
+  writeFileSync(join(folder, "prometheus.yml"), JSON.stringify(config));
+  const address = `127.0.0.1:${(await freePorts(1)).join()}`;
+  processes.start(
+    join(await prometheusFolder(), "prometheus"),
+    [
+      "--config.file=prometheus.yml",
+      "--storage.tsdb.path=series",
+      `--web.listen-address=${address}`,
+    ],
+    { cwd: folder },
+  );
+  for (const query of queries) {
+    const url = `http://${address}/api/v1/query?${new URLSearchParams({ query }).toString()}`;
+    await until(query, async () => (await textAt(url)).includes('"value"'));
+  }
+}
+
+const ofOrders = [
+  "process_cpu_seconds_total > 0",
+  'quorate_call_seconds_count{method="put"} == 2',
+  'quorate_lock_wait_seconds_count{outcome="acquired"} == 2',
+  'quorate_rate_limit_decisions_total{decision="refused"} == 1',
+];
+
 test.for(Object.entries(roles))(
   "%s has the guide's trace, and is scraped",
   async ([role, envOf]) => {
@@ -81,41 +118,52 @@ test.for(Object.entries(roles))(
     const service = await orderFrom(processes, savedBlock(page, "app.mjs", folder), await envOf());
     await expectTrace(service);
 
-    const tools = await prometheusFolder();
-    const text = await textAt(`http://${service.address}/metrics`);
+    const response = await fetchFresh(`http://${service.address}/metrics`);
+    expect(response.headers.get("content-type")).toMatch(/^text\/plain; .*version=0\.0\.4/);
+    const text = await response.text();
     // The linter has objections to the names of prom-client's own metrics.
     const input = text.slice(text.indexOf("# HELP quorate_"));
-    execFileSync(join(tools, "promtool"), ["check", "metrics"], { input });
-
-    const config = {
-      global: { scrape_interval: "1s" },
-      rule_files: [join(root, "examples/deploy/prometheus-alerts.yaml")],
-      scrape_configs: [{ job_name: "shop", static_configs: [{ targets: [service.address] }] }],
-    };
-    writeFileSync(join(folder, "prometheus.yml"), JSON.stringify(config));
-    const address = `127.0.0.1:${(await freePorts(1)).join()}`;
-    processes.start(
-      join(tools, "prometheus"),
-      [
-        "--config.file=prometheus.yml",
-        "--storage.tsdb.path=series",
-        `--web.listen-address=${address}`,
-      ],
-      { cwd: folder },
-    );
-    const expected = [
-      "process_cpu_seconds_total > 0",
-      'quorate_call_seconds_count{method="put"} == 2',
-      'quorate_lock_wait_seconds_count{outcome="acquired"} == 2',
-      'quorate_rate_limit_decisions_total{decision="refused"} == 1',
+    execFileSync(join(await prometheusFolder(), "promtool"), ["check", "metrics"], { input });
+    await expectScraped(processes, service.address, [
+      ...ofOrders,
       role === "a client" ? "absent(quorate_leader)" : "quorate_disk_sync_seconds_count > 0",
-    ];
-    for (const query of expected) {
-      const url = `http://${address}/api/v1/query?${new URLSearchParams({ query }).toString()}`;
-      await until(query, async () => (await textAt(url)).includes('"value"'));
-    }
+    ]);
   },
 );
+
+test("the guide's service is scraped in OpenMetrics, with an exemplar of its own", async () => {
+  needs("Linux");
+  const processes = testProcesses();
+  const own = `
+    import { Counter, Registry } from "prom-client";
+    register.setContentType(Registry.OPENMETRICS_CONTENT_TYPE);
+    const visits = new Counter({ name: "visits", help: "Visits.", enableExemplars: true });
+    visits.inc({ value: 1, exemplarLabels: { traceId: "1" } });`;
+  const edit = (code: string): string => code.replace("collectDefaultMetrics();", `${own} $&`);
+  const program = savedBlock(page, "app.mjs", emptyProject(processes), { edit });
+  const { address } = await orderFrom(processes, program, local);
+  const response = await fetchFresh(`http://${address}/metrics`);
+  expect(response.headers.get("content-type")).toMatch(/^application\/openmetrics-text/);
+  expect(await response.text()).toMatch(/traceId[^]*\n# EOF\n$/);
+  await expectScraped(processes, address, [...ofOrders, "visits_total == 1", "quorate_leader > 0"]);
+});
+
+test("the workers of node:cluster are scraped as one, with sums only of their counts", async () => {
+  needs("Linux");
+  const processes = testProcesses();
+  const [port] = await freePorts(1);
+  const program = fileURLToPath(new URL("workers.mjs", import.meta.url));
+  const options = inProject(emptyProject(processes), { ...local, PORT: String(port) });
+  await processes.node([program], options).printed(/(wrote[^]*){3}/);
+  await expectScraped(processes, `127.0.0.1:${port}`, [
+    'quorate_call_seconds_count{method="put"} == 3',
+    'quorate_call_seconds_bucket{method="put",le="+Inf"} == 3',
+    'quorate_rate_limit_decisions_total{decision="refused"} == 2',
+    "quorate_voters == 3",
+    'quorate_state{state="running"} == 1',
+    "count(quorate_info == 1) == 3",
+  ]);
+});
 
 test.for(["0", "1"])(
   "QUORATE_HTTP and metricsOf both time commits (thread: %s)",

@@ -27,7 +27,8 @@ export async function served(): Promise<string> {
   return `http://127.0.0.1:${await http.listen("127.0.0.1", 0)}`;
 }
 
-async function client(options: Options = {}): Promise<Store> {
+/** Connects to a member of its own, until the end of the test. */
+export async function client(options: Options = {}): Promise<Store> {
   const store = await connectStore({ endpoints: [await served()], ...options });
   onTestFinished(() => store.close());
   return store;

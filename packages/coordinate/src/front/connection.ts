@@ -235,6 +235,7 @@ export class Connection {
     this.#closing ??= Promise.resolve()
       .then(() => allEnded([...this.#endings].map(async (end) => end())))
       .then(() => this.raw.close())
+      .finally(() => (this.hooks.isClosed = true))
       .finally(this.platform.hold?.("stopping"));
     return this.#closing;
   }

@@ -78,6 +78,8 @@ export class Hooks {
   /** The names of the jobs that the store has scheduled, and not stopped. */
   readonly jobNames: Set<string> = new Set();
   place: (() => Place) | undefined;
+  /** Whether the store has been closed. */
+  isClosed = false;
   readonly #byPurpose = new Map<Purpose, Hook>();
   /** All hooks as one. */
   #hook: Hook | undefined;

@@ -1,20 +1,8 @@
 import type { ReplicaStatus } from "@quorate/runtime";
+import type { FigureMetric } from "./metric.ts";
 
-/** A value of a metric, with its labels in the order of their names. */
-type Sample = readonly [value: number, ...labels: string[]];
-
-/** A metric that is read from what a replica counts and measures. */
-export interface FigureMetric<Figures = ReplicaStatus> {
-  readonly name: string;
-  /** A counter only increases while the replica is running. */
-  readonly type: "gauge" | "counter";
-  readonly help: string;
-  readonly labels: readonly string[];
-  readonly read: (figures: Figures) => readonly Sample[];
-}
-
-/** All metrics that are read from the figures of a replica. */
-export const figureMetrics: readonly FigureMetric[] = [
+/** The metrics of what a replica counts and measures by itself. */
+export const figureMetrics: readonly FigureMetric<ReplicaStatus>[] = [
   count("quorate_elections_started_total", "Elections started by this node.", ({ counters }) => {
     return counters.elections.started;
   }),
@@ -90,25 +78,9 @@ export const figureMetrics: readonly FigureMetric[] = [
     read: ({ logBytes }) => [[logBytes]],
   },
   {
-    name: "quorate_memory_bytes",
-    type: "gauge",
-    help: "Memory that the state and the log each take.",
-    labels: ["what"],
-    read: ({ memory: { stateBytes, logBytes } }) => [
-      [stateBytes, "state"],
-      [logBytes, "log"],
-    ],
-  },
-  {
-    name: "quorate_memory_limit_bytes",
-    type: "gauge",
-    help: "Limit on the memory that the state and the log may take together.",
-    labels: [],
-    read: ({ memory: { bytesMax } }) => (bytesMax === undefined ? [] : [[bytesMax]]),
-  },
-  {
     name: "quorate_certificate_expiry_seconds",
     type: "gauge",
+    aggregator: "min",
     help: "Time at which a certificate that the node uses expires, in seconds since 1970.",
     labels: ["use", "part", "subject", "serial"],
     read: ({ certificates }) =>
@@ -119,6 +91,7 @@ export const figureMetrics: readonly FigureMetric[] = [
   {
     name: "quorate_peer_connected",
     type: "gauge",
+    aggregator: "min",
     help: "Whether the node has a connection to the peer.",
     labels: ["peer"],
     read: ({ links, connected }) =>
@@ -149,6 +122,10 @@ export const figureMetrics: readonly FigureMetric[] = [
 ];
 
 /** A counter without labels. */
-function count(name: string, help: string, read: (status: ReplicaStatus) => number): FigureMetric {
+function count(
+  name: string,
+  help: string,
+  read: (status: ReplicaStatus) => number,
+): FigureMetric<ReplicaStatus> {
   return { name, type: "counter", help, labels: [], read: (status) => [[read(status)]] };
 }

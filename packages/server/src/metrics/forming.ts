@@ -5,16 +5,14 @@ import {
   nextLoss,
   type ReplicaStatus,
 } from "@quorate/runtime";
-import type { FigureMetric } from "./figures.ts";
-
-type Samples = ReturnType<FigureMetric["read"]>;
+import type { FigureMetric, Sample } from "./metric.ts";
 
 const phases = ["seeking", "joining", "joined", "stranded"] as const;
 const arbiters = ["target", "folders", "none"] as const;
 const healths = ["healthy", "behind", "silent"] as const;
 
 /** The metrics of a group that forms itself. They have no values in any other. */
-export const formingMetrics: readonly FigureMetric[] = [
+export const formingMetrics: readonly FigureMetric<ReplicaStatus>[] = [
   ofInstance(
     "quorate_instance_phase",
     "The phase of this instance: 1 for the current one. It is seeking without a group, joining while it " +
@@ -118,8 +116,8 @@ function ofInstance(
   name: string,
   help: string,
   labels: readonly string[],
-  read: (forming: FormingStatus, status: ReplicaStatus) => Samples,
-): FigureMetric {
+  read: (forming: FormingStatus, status: ReplicaStatus) => readonly Sample[],
+): FigureMetric<ReplicaStatus> {
   return {
     name,
     type: "gauge",
@@ -134,8 +132,8 @@ function ofGroup(
   name: string,
   help: string,
   labels: readonly string[],
-  read: (loss: NextLoss, status: ReplicaStatus) => Samples,
-): FigureMetric {
+  read: (loss: NextLoss, status: ReplicaStatus) => readonly Sample[],
+): FigureMetric<ReplicaStatus> {
   return ofInstance(name, help, labels, (_, status) => {
     const loss = nextLoss(status);
     return loss === undefined ? [] : read(loss, status);

@@ -7,7 +7,7 @@ import {
   type ReplicaEvent,
   type ReplicaStatus,
 } from "@quorate/runtime";
-import type { FigureMetric } from "./figures.ts";
+import { type FigureMetric, gauge, type Sample } from "./metric.ts";
 
 /** What the metrics of a host are read from. */
 interface HostFigures extends HostStatus {
@@ -65,7 +65,7 @@ export class MeasuredHost {
 
   /**
    * Returns the host's figures. They are kept until the next microtask, so all metrics of one
-   * answer see the same ones: a registry collects them before any promise goes on.
+   * answer see the same ones.
    */
   figures(): HostFigures {
     if (this.#figures !== undefined) return this.#figures;
@@ -120,8 +120,6 @@ function summedStatus(
   };
 }
 
-type Samples = ReturnType<FigureMetric["read"]>;
-
 /** What is counted over copies: for the host as `quorate_host_…` and for a set as `quorate_group_…`. */
 const overCopies: readonly (readonly [string, string, (status: ReplicaStatus) => number])[] = [
   ["leaders", "Copies that lead their group.", ({ role }) => Number(role === "leader")],
@@ -157,7 +155,7 @@ export const hostMetrics: readonly FigureMetric<HostFigures>[] = [
     findings.map(({ code, severity }) => [1, code, severity]),
   ),
   ...overCopies.flatMap(([name, help, read]) => [
-    gauge(`quorate_host_${name}`, help, [], ({ sets }) => [
+    gauge<HostFigures>(`quorate_host_${name}`, help, [], ({ sets }) => [
       [sum([...sets.values()], ({ copies }) => sum(copies, read))],
     ]),
     ofSets(`quorate_group_${name}`, help, ({ copies }) => sum(copies, read)),
@@ -180,22 +178,13 @@ export const hostMetrics: readonly FigureMetric<HostFigures>[] = [
   ),
 ];
 
-function gauge(
-  name: string,
-  help: string,
-  labels: readonly string[],
-  read: (figures: HostFigures) => Samples,
-): FigureMetric<HostFigures> {
-  return { name, type: "gauge", help, labels, read };
-}
-
 /** A metric with a series for each set that was asked for. */
 function ofSets(
   name: string,
   help: string,
   read: (set: SetFigures) => number,
 ): FigureMetric<HostFigures> {
-  const samples = ({ sets }: HostFigures): Samples =>
+  const samples = ({ sets }: HostFigures): Sample[] =>
     [...sets].filter(([key]) => key !== others).map(([key, set]) => [read(set), key]);
   const type = name.endsWith("_total") ? "counter" : "gauge";
   return { name, type, help, labels: ["group"], read: samples };

@@ -1,30 +1,18 @@
-import { Gauge, type Registry } from "prom-client";
 import type { JobSurvey } from "../jobs/survey.ts";
+import { type FigureMetric, gauge } from "./metric.ts";
 
-/** Adds the metrics of jobs, which have no values while `survey` gives none. Names of jobs are no labels. */
-export function addJobMetrics(
-  registry: Registry,
-  survey: () => Promise<JobSurvey | undefined> | undefined,
-): void {
-  const jobs: Gauge = new Gauge({
-    name: "quorate_jobs",
-    help: "Number of scheduled jobs in the group. Every member counts all jobs, so aggregate with max.",
-    registers: [registry],
-    async collect() {
-      const known = await survey();
-      if (known === undefined) jobs.remove({});
-      else jobs.set(known.jobCount);
-    },
-  });
-  const findings: Gauge = new Gauge({
-    name: "quorate_job_findings",
-    help: "Number of jobs in the group that have the finding with this code. Aggregate with max.",
-    labelNames: ["code"],
-    registers: [registry],
-    async collect() {
-      const known = await survey();
-      findings.reset();
-      for (const [code, { count }] of known?.found ?? []) findings.set({ code }, count);
-    },
-  });
-}
+/** The metrics of all jobs of a group. Names of jobs are no labels, since a scraper may not read keys. */
+export const surveyMetrics: readonly FigureMetric<JobSurvey>[] = [
+  gauge(
+    "quorate_jobs",
+    "Number of scheduled jobs in the group. Every member counts all jobs, so aggregate with max.",
+    [],
+    ({ jobCount }) => [[jobCount]],
+  ),
+  gauge(
+    "quorate_job_findings",
+    "Number of jobs in the group that have the finding with this code. Aggregate with max.",
+    ["code"],
+    ({ found }) => Array.from(found, ([code, { count }]) => [count, code]),
+  ),
+];

@@ -3,17 +3,20 @@ import type { Host } from "@quorate/host";
 import { isBun } from "@quorate/node";
 import type { ReplicaObserver, ReplicaStatus } from "@quorate/runtime";
 import type { StoreStatus } from "@quorate/store";
-import { collectDefaultMetrics, Counter, Registry } from "prom-client";
+import { collectDefaultMetrics, Registry } from "prom-client";
 import type { RefusedClient } from "../http/admission/connections.ts";
+import { Collection } from "./collection.ts";
+import { Counter } from "./instruments.ts";
 import { type MeasuredReplica, ReplicaMetrics } from "./replica.ts";
+import { register } from "./to-registry.ts";
 
 /**
  * What a node reports to Prometheus about its replica: gauges, which are read on request, and counters of
  * what has happened since the process started. Pass `observer` to the replica when starting it, and then
  * call `watch` with the replica. Uses a registry of its own, so that an application can have others.
  *
- * The registry also has the default metrics of Node.js. To add a store to an endpoint that has those
- * already, use `metricsOf` of `quorate`.
+ * The registry also has the default metrics of Node.js. To add a store or a replica to an endpoint that has
+ * those already, use `metricsOf` of `quorate`.
  *
  * For a host, pass `observer` among its `limits`, and watch the host. Counters, histograms, queues and sizes
  * are then sums over its copies, so the series do not grow with the groups, and no counter falls when a copy
@@ -37,7 +40,14 @@ export class NodeMetrics {
   readonly registry: Registry = new Registry();
   readonly observer: ReplicaObserver;
   readonly #replica: ReplicaMetrics;
-  readonly #refusedClients: Counter;
+  readonly #refusedClients = new Counter(
+    "quorate_http_refused_connections_total",
+    "Connections of clients closed because of a limit: of their address, or in total.",
+    ["limit"],
+  );
+  readonly #collection = new Collection();
+  /** The status that `text` was given, until the registry has begun to read. */
+  #status: ReplicaStatus | undefined;
 
   /**
    * `groups` are the names of a host's groups, or sets of shards, that get series of their own, named
@@ -59,15 +69,21 @@ export class NodeMetrics {
     for (const size of isBun() ? ["total", "used", "available"] : []) {
       registry.removeSingleMetric(`nodejs_heap_space_size_${size}_bytes`);
     }
-    this.#refusedClients = new Counter({
-      name: "quorate_http_refused_connections_total",
-      help: "Connections of clients closed because of a limit: of their address, or in total.",
-      labelNames: ["limit"],
-      registers: [registry],
-    });
-    for (const limit of ["client", "total"]) this.#refusedClients.inc({ limit }, 0);
-    this.#replica = new ReplicaMetrics(registry, groups.map(String));
-    this.observer = this.#replica.observer;
+    for (const limit of ["client", "total"]) this.#refusedClients.of(limit);
+    const replica = (this.#replica = new ReplicaMetrics(groups.map(String)));
+    this.observer = replica.observer;
+    const metrics = [this.#refusedClients, ...replica.metrics];
+    this.#collection.add(
+      {
+        metrics,
+        // A node may be given another replica, and until then says that this one is closed.
+        isClosed: () => false,
+        read: () => [this.#refusedClients.read(), ...replica.read(this.#status)],
+        survey: () => replica.survey(this.#status),
+      },
+      {},
+    );
+    register(registry, metrics, this.#collection);
   }
 
   /**
@@ -76,11 +92,12 @@ export class NodeMetrics {
    */
   watch(replica: MeasuredReplica | Host, store?: { status(): StoreStatus }): void {
     this.#replica.watch(replica, store);
+    register(this.registry, this.#replica.metrics, this.#collection);
   }
 
   /** Counts a connection that `createHttpServer` closed: call this from its `onRefusedClient`. */
   countRefusedClient({ limit }: RefusedClient): void {
-    this.#refusedClients.inc({ limit });
+    this.#refusedClients.of(limit).count++;
   }
 
   /**
@@ -90,6 +107,9 @@ export class NodeMetrics {
   async text(
     status?: ReplicaStatus,
   ): Promise<{ readonly contentType: string; readonly text: string }> {
-    return { contentType: this.registry.contentType, text: await this.#replica.text(status) };
+    this.#status = status;
+    const text = this.registry.metrics();
+    this.#status = undefined;
+    return { contentType: this.registry.contentType, text: await text };
   }
 }

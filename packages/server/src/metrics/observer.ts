@@ -1,29 +1,27 @@
 import type { ReplicaObserver } from "@quorate/runtime";
-import { Counter, Histogram, type Registry } from "prom-client";
-import { DeferredValues, type RecordValue } from "./deferred.ts";
+import { Counter, type Distribution, Histogram, secondsBuckets } from "./instruments.ts";
 
-/** From a tenth of a millisecond to ten seconds. */
-export const secondsBuckets: number[] = [
-  0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10,
-];
 const countBuckets = [1, 4, 16, 64, 256, 1024, 4096, 16_384];
 
-/** An observer that reports to `registry` what passes through a replica. */
-export function observerOf(registry: Registry): ReplicaObserver {
-  const deferred = new DeferredValues();
-  const shared = { registers: [registry], collect: deferred.collect };
-  const histogram = (name: string, help: string, buckets: number[]): RecordValue => {
-    const metric = new Histogram({ name, help, buckets, ...shared });
-    return deferred.defer((value) => metric.observe(value));
+/** Returns an observer, and the instruments in which it counts what passes through a replica. */
+export function measuringObserver(): {
+  readonly observer: ReplicaObserver;
+  readonly instruments: readonly (Counter | Histogram)[];
+} {
+  const instruments: (Counter | Histogram)[] = [];
+  const histogram = (name: string, help: string, buckets = secondsBuckets): Distribution => {
+    const metric = new Histogram(name, help, buckets);
+    instruments.push(metric);
+    return metric.of();
   };
-  const counter = (name: string, help: string): RecordValue => {
-    const metric = new Counter({ name, help, ...shared });
-    return deferred.defer((value) => metric.inc(value));
+  const counter = (name: string, help: string): { count: number } => {
+    const metric = new Counter(name, help);
+    instruments.push(metric);
+    return metric.of();
   };
   const disk = histogram(
     "quorate_disk_sync_seconds",
     "Duration of a write to the log and its data sync.",
-    secondsBuckets,
   );
   const batch = histogram(
     "quorate_disk_batch_entries",
@@ -37,42 +35,38 @@ export function observerOf(registry: Registry): ReplicaObserver {
   const apply = histogram(
     "quorate_apply_seconds",
     "Time the state machine took to apply one batch of commands.",
-    secondsBuckets,
   );
   const applied = counter("quorate_applied_commands_total", "Commands applied.");
   const commit = histogram(
     "quorate_commit_seconds",
     "Time from the write of a batch until it was committed and handed to the state machine. " +
       "Only on the leader is this the round trip to a majority, since followers learn of a commit later.",
-    secondsBuckets,
   );
-  const stages = new Histogram({
-    name: "quorate_proposal_stage_seconds",
-    help: "Latency of commands proposed on this leader, by stage; one command is followed at a time.",
-    labelNames: ["stage"],
-    buckets: secondsBuckets,
-    ...shared,
-  });
-  const stage = (name: string): RecordValue =>
-    deferred.defer((value) => stages.observe({ stage: name }, value));
-  const [queuing, persisting] = [stage("queued"), stage("persisted")];
-  const [committing, applying] = [stage("committed"), stage("applied")];
-  return {
+  const stages = new Histogram(
+    "quorate_proposal_stage_seconds",
+    "Latency of commands proposed on this leader, by stage; one command is followed at a time.",
+    secondsBuckets,
+    ["stage"],
+  );
+  const [queuing, persisting] = [stages.of("queued"), stages.of("persisted")];
+  const [committing, applying] = [stages.of("committed"), stages.of("applied")];
+  const observer: ReplicaObserver = {
     onPersisted: ({ entryCount, bytes, ms }) => {
-      disk(ms / 1000);
-      batch(entryCount);
-      written(bytes);
+      disk.observe(ms / 1000);
+      batch.observe(entryCount);
+      written.count += bytes;
     },
     onApplied: ({ entryCount, ms }) => {
-      apply(ms / 1000);
-      applied(entryCount);
+      apply.observe(ms / 1000);
+      applied.count += entryCount;
     },
-    onCommitted: ({ ms }) => commit(ms / 1000),
+    onCommitted: ({ ms }) => commit.observe(ms / 1000),
     onProposal: ({ queuedMs, persistedMs, committedMs, appliedMs }) => {
-      queuing(queuedMs / 1000);
-      persisting(persistedMs / 1000);
-      committing(committedMs / 1000);
-      applying(appliedMs / 1000);
+      queuing.observe(queuedMs / 1000);
+      persisting.observe(persistedMs / 1000);
+      committing.observe(committedMs / 1000);
+      applying.observe(appliedMs / 1000);
     },
   };
+  return { observer, instruments: [...instruments, stages] };
 }

@@ -1,5 +1,5 @@
-import { Counter, Gauge, type Registry } from "prom-client";
 import type { StoreStatus } from "@quorate/store";
+import { type FigureMetric, gauge } from "./metric.ts";
 
 const gauges: readonly (readonly [name: string, help: string, (status: StoreStatus) => number])[] =
   [
@@ -30,50 +30,38 @@ const gauges: readonly (readonly [name: string, help: string, (status: StoreStat
     ["history_limit_bytes", "Limit on the size of the history.", ({ history }) => history.bytesMax],
   ];
 
-const counters: typeof gauges = [
-  [
-    "windows_dropped",
-    "Windows of rate limits that the group has dropped before their end, for lack of memory.",
-    ({ windows }) => windows?.droppedCount ?? 0,
-  ],
-  [
+/** The metrics of a member's store. */
+export const storeMetrics: readonly FigureMetric<StoreStatus>[] = [
+  ...gauges.map(([name, help, read]) =>
+    gauge<StoreStatus>(`quorate_store_${name}`, help, [], (status) => [[read(status)]]),
+  ),
+  {
+    ...counter(
+      "windows_dropped",
+      "Windows of rate limits that the group has dropped before their end, for lack of memory.",
+      ({ windows }) => windows?.droppedCount ?? 0,
+    ),
+    // Every member has the count of the whole group.
+    aggregator: "max",
+  },
+  counter(
     "tolerant_calls",
     "Calls of rate limits with a tolerance that this process has made.",
     ({ tolerance }) => tolerance?.callCount ?? 0,
-  ],
-  [
+  ),
+  counter(
     "tolerant_calls_at_once",
     "Calls of rate limits with a tolerance that this process has answered at once, without waiting " +
       "for the group or for the store's thread.",
     ({ tolerance }) => tolerance?.atOnceCount ?? 0,
-  ],
+  ),
 ];
 
-/** Adds the metrics of a store, which have no values while `statusOf` knows none. */
-export function addStoreMetrics(registry: Registry, statusOf: () => StoreStatus | undefined): void {
-  for (const [name, help, read] of gauges) {
-    const gauge: Gauge = new Gauge({
-      name: `quorate_store_${name}`,
-      help,
-      registers: [registry],
-      collect: () => {
-        const status = statusOf();
-        if (status === undefined) gauge.remove({});
-        else gauge.set(read(status));
-      },
-    });
-  }
-  for (const [name, help, read] of counters) {
-    const counter: Counter = new Counter({
-      name: `quorate_store_${name}_total`,
-      help,
-      registers: [registry],
-      collect: () => {
-        const status = statusOf();
-        counter.reset();
-        if (status === undefined) counter.remove({});
-        else counter.inc(read(status));
-      },
-    });
-  }
+function counter(
+  what: string,
+  help: string,
+  read: (status: StoreStatus) => number,
+): FigureMetric<StoreStatus> {
+  const name = `quorate_store_${what}_total`;
+  return { name, type: "counter", help, labels: [], read: (status) => [[read(status)]] };
 }

@@ -124,10 +124,12 @@ export class MemberContext {
     if (this.#former !== undefined) return { ...this.#former.status, watchCount };
     const waitsFor = this.parts?.formats.waitsFor ?? [];
     const restore = restoreOf(this.admin);
+    const bytesMax = this.options.objectBytesMax;
     return {
       ...(restore && !isFounding(restore) && { restoredRevision: restore.revision }),
       format: { used: this.machine.format, newest: this.options.formatMax, waitsFor },
       ...this.machine.figures(),
+      ...(bytesMax < Infinity && { heap: { bytes: this.machine.objectBytes, bytesMax } }),
       watchCount,
     };
   }

@@ -20,6 +20,11 @@ export interface StoreStatus {
    * how many of those it answered at once. Undefined before the first such call.
    */
   readonly tolerance?: { readonly callCount: number; readonly atOnceCount: number } | undefined;
+  /**
+   * How many bytes of this member's JavaScript heap the keys take, and at how many it refuses writes.
+   * Undefined if the member has no such limit.
+   */
+  readonly heap?: { readonly bytes: number; readonly bytesMax: number } | undefined;
   /** The number of watches that this member serves. */
   readonly watchCount: number;
   readonly history: HistoryLimits & { readonly count: number; readonly bytes: number };

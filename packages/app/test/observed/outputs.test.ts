@@ -1,0 +1,250 @@
+// The options of `metricsOf`, with the real prom-client and OpenTelemetry's real SDK.
+import { trace } from "@opentelemetry/api";
+import { PrometheusExporter, PrometheusSerializer } from "@opentelemetry/exporter-prometheus";
+import { MeterProvider } from "@opentelemetry/sdk-metrics";
+import { withTracing } from "@quorate/node";
+import { AggregatorRegistry, Gauge, Registry } from "prom-client";
+import { expect, onTestFinished, test } from "vitest";
+import { replicaOf, World } from "../../../forming/test/world.ts";
+import { Cluster } from "../../../runtime/test/cluster.ts";
+import { metricsOf, type MetricsOptions } from "../../src/index.ts";
+import { seriesIn } from "./series.ts";
+import { client, member } from "./stores.ts";
+
+const puts = 'quorate_call_seconds_count{method="put"}';
+
+/** A meter, and what its SDK exports for Prometheus. */
+function sdk() {
+  const reader = new PrometheusExporter({ preventServerStart: true });
+  const provider = new MeterProvider({ readers: [reader] });
+  onTestFinished(() => provider.shutdown());
+  const exported = async () => {
+    const { resourceMetrics, errors } = await reader.collect();
+    expect(errors).toEqual([]);
+    return seriesIn(new PrometheusSerializer().serialize(resourceMetrics));
+  };
+  return { meter: provider.getMeter("shop"), exported };
+}
+
+/** Each output's name, and a function that returns its options and a way to read it. */
+const outputs: readonly [string, () => [MetricsOptions, () => Promise<Record<string, number>>]][] =
+  [
+    [
+      "a registry",
+      () => {
+        const registry = new Registry();
+        return [{ registry }, async () => seriesIn(await registry.metrics())];
+      },
+    ],
+    [
+      "a meter",
+      () => {
+        const { meter, exported } = sdk();
+        return [{ meter }, exported];
+      },
+    ],
+  ];
+
+test("the text, a registry in both formats and a meter have the same values", async () => {
+  const cluster = await Cluster.ready(3);
+  const { replica } = cluster.leader;
+  const registry = new Registry();
+  const open = new Registry<typeof Registry.OPENMETRICS_CONTENT_TYPE>();
+  open.setContentType(Registry.OPENMETRICS_CONTENT_TYPE);
+  const { meter, exported } = sdk();
+  const metrics = metricsOf(replica, { registry, meter });
+  expect(metricsOf(replica, { registry: open })).toBe(metrics);
+  for (const text of ["a", "b"]) await cluster.write(cluster.leader, text);
+
+  const series = seriesIn(await metrics.text());
+  expect(series).toMatchObject({
+    'quorate_proposals_total{outcome="applied"}': 2,
+    quorate_applied_commands_total: 2,
+    quorate_commit_seconds_count: 2,
+    'quorate_disk_batch_entries_bucket{le="1"}': 2,
+    'quorate_proposal_stage_seconds_count{stage="applied"}': 2,
+    'quorate_role{role="leader"}': 1,
+  });
+  expect(await registry.metrics()).toBe(await metrics.text());
+  for (let count = 0; count < 2; count++) expect(seriesIn(await open.metrics())).toEqual(series);
+  const families = (await open.metrics()).match(/^# TYPE \w+/gm);
+  expect([...new Set(families)]).toEqual(families);
+  // The SDK has no histogram without a value.
+  const withValues = Object.entries(series).filter(
+    ([name]) => !name.startsWith("quorate_snapshot_sec"),
+  );
+  expect(await exported()).toEqual(Object.fromEntries(withValues));
+});
+
+test.for(outputs)("%s counts a store once, however it is registered", async ([, open]) => {
+  const [options, read] = open();
+  const store = await member();
+  for (const each of [store, store.as("text"), store.replica]) metricsOf(each, options);
+  await store.put("a", 1);
+  expect(await read()).toMatchObject({
+    [puts]: 1,
+    'quorate_call_errors_total{code="busy",method="put"}': 0,
+    quorate_applied_commands_total: seriesIn(await metricsOf(store).text())[
+      "quorate_applied_commands_total"
+    ],
+  });
+});
+
+test.for(outputs)(
+  "%s combines two stores, and keeps the counts of a closed one",
+  async ([name, open]) => {
+    const [options, read] = open();
+    const [one, other] = [await member(), await member()];
+    for (const store of [one, other]) {
+      metricsOf(store, options);
+      await store.put("a", 1);
+      await store.rateLimit("limit", { limit: 1, windowMs: 60_000 });
+    }
+    await one.put("b", 1);
+    const counts = { [puts]: 3, 'quorate_rate_limit_decisions_total{decision="allowed"}': 2 };
+    const keyCount = other.status().keyCount;
+    expect(await read()).toMatchObject({ ...counts, quorate_store_keys: keyCount + 1 });
+    await one.close();
+    expect(await read()).toMatchObject({ ...counts, quorate_store_keys: keyCount });
+    await other.close();
+    metricsOf(one, options);
+    const series = await read();
+    expect(series).toMatchObject(counts);
+    expect(series["quorate_store_keys"]).toBe(name === "a meter" ? -1 : undefined);
+  },
+);
+
+test.for(outputs)("%s tells stores apart by the labels that were asked for", async ([, open]) => {
+  const [options, read] = open();
+  for (const name of ["a", 'b"\n']) {
+    const store = await member();
+    const metrics = metricsOf(store, { ...options, labels: { store: name } });
+    await store.put("a", 1);
+    expect(await metrics.text()).toContain(`quorate_store_keys{store=${JSON.stringify(name)}} 1\n`);
+  }
+  expect(await read()).toMatchObject({
+    'quorate_call_seconds_count{method="put",store="a"}': 1,
+    'quorate_call_seconds_count{method="put",store="b\\"\\n"}': 1,
+    'quorate_store_keys{store="a"}': 1,
+  });
+});
+
+test.for(outputs)(
+  "%s has all of a member that follows a client and a replica",
+  async ([, open]) => {
+    const [options, read] = open();
+    metricsOf(await client(), options);
+    metricsOf((await Cluster.ready(1)).leader.replica, options);
+    const store = await member();
+    metricsOf(store, options);
+    await store.put("a", 1);
+    expect(await read()).toMatchObject({ [puts]: 1, quorate_store_keys: 1 });
+  },
+);
+
+test("a meter ends the gauges that only a leader has, when it no longer leads", async () => {
+  const cluster = await Cluster.ready(3);
+  const { replica } = cluster.leader;
+  const { meter, exported } = sdk();
+  metricsOf(replica, { meter });
+  const lag = `quorate_peer_lag_entries{peer="${cluster.followers[0]?.id}"}`;
+  expect((await exported())[lag]).toBe(0);
+  await cluster.done(replica.transferLeadership());
+  expect((await exported())[lag]).toBe(-1);
+});
+
+test("a registry has the metrics at once, and through all that an application does with it", async () => {
+  const store = await member();
+  const registry = new Registry();
+  new Gauge({ name: "quorate_leader", help: "The application's.", registers: [registry] }).set(7);
+  metricsOf(store, { registry });
+  expect(seriesIn(await registry.metrics())).toMatchObject({ [puts]: 0, quorate_leader: 7 });
+  await store.put("a", 1);
+  registry.resetMetrics();
+  registry.setDefaultLabels({ app: "shop" });
+  expect(await registry.getSingleMetricAsString("quorate_voters")).toContain('{app="shop"} 1');
+  expect(seriesIn(await Registry.merge([registry]).metrics())).toMatchObject({ [puts]: 1 });
+
+  registry.clear();
+  metricsOf(await member(), { registry });
+  expect(seriesIn(await registry.metrics())).toMatchObject({ [puts]: 0, quorate_leader: 1 });
+});
+
+test("of the metrics of workers, only counters and histograms are summed", async () => {
+  const cluster = await Cluster.ready(3);
+  const registries = cluster.nodes.map(({ replica }) => {
+    const registry = new Registry();
+    metricsOf(replica, { registry });
+    return registry;
+  });
+  for (const each of cluster.nodes) await cluster.write(each, "a");
+  const [one = 0, other = 0] = cluster.followers.map(({ id }) => id);
+  cluster.hub.cut(one, other);
+  await cluster.run(500);
+  const sent = structuredClone(
+    await Promise.all(registries.map((each) => each.getMetricsAsJSON())),
+  );
+  expect(seriesIn(await AggregatorRegistry.aggregate(sent).metrics())).toMatchObject({
+    'quorate_proposals_total{outcome="applied"}': 3,
+    'quorate_disk_batch_entries_bucket{le="+Inf"}': 9,
+    quorate_leader: cluster.leader.id,
+    quorate_voters: 3,
+    [`quorate_peer_connected{peer="${one}"}`]: 0,
+  });
+});
+
+test("neither a meter that throws nor a replica that does fails a call or a scrape", async () => {
+  const fail = (): never => {
+    throw new Error("broken");
+  };
+  const { meter } = sdk();
+  meter.createHistogram = () => ({ record: fail });
+  const registry = new Registry();
+  const store = await member();
+  metricsOf(store, { meter, registry });
+  const { replica } = (await Cluster.ready(1)).leader;
+  metricsOf(replica, { registry });
+  replica.status = fail;
+  await store.put("a", 1);
+  expect(seriesIn(await registry.metrics())).toMatchObject({ [puts]: 1 });
+});
+
+test("an instance is measured through its wrappers, and after it has joined again", async () => {
+  const world = new World();
+  const [voter] = await world.joined(3);
+  const [learner] = await world.joined(1);
+  const replica = replicaOf(learner);
+  const metrics = metricsOf(replica);
+  expect(metricsOf(withTracing(replica, trace.getTracer("none")))).toBe(metrics);
+  const { id } = replica;
+  await world.done(replicaOf(voter).members.remove(id));
+  await world.until(() => replica.id !== id && replica.status().forming?.phase === "joined", 50);
+  await world.write(learner, "a");
+  expect(await world.read(learner)).toBe("a");
+  expect(seriesIn(await metrics.text())).toMatchObject({ quorate_applied_commands_total: 1 });
+});
+
+test.for<[unknown, string]>([
+  [null, "must be an object"],
+  [new Registry(), "pass the registry as"],
+  [new MeterProvider().getMeter("shop"), "pass the meter as"],
+  [{ register: new Registry() }, 'no option "register"'],
+  [{ registry: Registry }, "registry must be a registry"],
+  [{ meter: new MeterProvider() }, "meter must be a meter"],
+  [{ labels: "sessions" }, "labels must be an object"],
+  [{ labels: new Map([["store", "a"]]) }, "labels must be an object"],
+  [{ labels: { "my-store": "a" } }, "the name of a label"],
+  [{ labels: { __name__: "a" } }, "the name of a label"],
+  [{ labels: { le: "a" } }, 'a label "le" already'],
+  [{ labels: { cluster: "a" } }, 'a label "cluster" already'],
+  [{ labels: { store: 1 } }, "must be a string"],
+  [{ labels: { store: "" } }, "must be a string"],
+])("options %# are refused", async ([options, message]) => {
+  const { replica } = (await Cluster.ready(1)).leader;
+  const refused = new RegExp(`^invalid_options: .*${message}`);
+  expect(() => metricsOf(replica, options as never)).toThrow(refused);
+});
+
+test.for([undefined, null, "store", {}])("%s cannot be measured", (given) => {
+  expect(() => metricsOf(given as never)).toThrow(/^invalid_argument: metricsOf takes/);
+});
