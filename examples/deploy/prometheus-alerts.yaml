@@ -3,6 +3,8 @@
 #
 # If one Prometheus scrapes several groups, add a label selector to each expression, so that a healthy group
 # does not hide a broken one. Keep your usual alert for a service that is down.
+#
+# A gauge that comes through OpenTelemetry is -1 once it has no value, so some expressions leave that out.
 groups:
   # For every group.
   - name: quorate
@@ -13,6 +15,9 @@ groups:
       - alert: QuorateJobInTrouble # a job fails, hangs or does not run
         expr: max by (code) (quorate_job_findings{code!="job_paused"}) > 0
         for: 5m
+      - alert: QuorateJobHasNotSucceeded # a success is an hour overdue, however rarely the job runs
+        expr: time() - max by (job_name) (quorate_job_last_success_timestamp_seconds != -1) > 3600 + max by (job_name) (quorate_job_success_interval_seconds != -1)
+        for: 1m
       - alert: QuorateMemoryLow # at the limit, writes are refused
         expr: sum by (instance) (quorate_memory_bytes) > on (instance) 0.75 * quorate_memory_limit_bytes
         for: 1m
@@ -27,15 +32,15 @@ groups:
         for: 5m
       - alert: QuorateBackupsFail
         expr: max(quorate_backup_failing) == 1
-      - alert: QuorateHasTwoGroups # jobs may run twice
-        expr: max(quorate_other_group_seen) == 1
-      - alert: QuorateWasFoundedAgain # data may have been lost in the last hour
-        expr: count(count by (origin) (last_over_time(quorate_origin_info[1h]))) > 1
+      - alert: QuorateHasTwoGroups # jobs may run twice. One group may yield to the other between two scrapes
+        expr: max(quorate_other_group_seen) == 1 or sum(increase(quorate_instance_events_total{event="met"}[10m])) > 0
+      - alert: QuorateWasFoundedAgain # a group that is new in the last hour has replaced one of the last two weeks
+        expr: group by (origin) (last_over_time(quorate_origin_info[1h])) unless group by (origin) (last_over_time(quorate_origin_info[2w] offset 1h)) and on () count(group by (origin) (last_over_time(quorate_origin_info[2w]))) > 1
       - alert: QuorateInstanceStranded # it has lost contact with its group
         expr: quorate_instance_phase{phase="stranded"} == 1
         for: 30s
-      - alert: QuorateInstanceNotReady
-        expr: quorate_instance_phase{phase="joining"} == 1
+      - alert: QuorateInstanceNotReady # it waits for its group, or still copies the data
+        expr: quorate_instance_phase{phase="joined"} == 0 or quorate_state{state="running"} == 0
         for: 5m
       - alert: QuorateDependsOnOneZone # losing that zone stops the group
         expr: min(quorate_fatal_places{kind="zone"}) > 0
@@ -70,8 +75,8 @@ groups:
   # Lesser troubles of any group. Keep those that you need.
   - name: quorate-more
     rules:
-      - alert: QuorateLeaderKeepsChanging # a deploy also changes the leader
-        expr: increase(quorate_leader_changes_total[10m]) > 5
+      - alert: QuorateLeaderKeepsChanging # a handover counts twice, and a deploy may make one for each instance
+        expr: increase(quorate_leader_changes_total[10m]) > 10
       - alert: QuorateWritesFail
         expr: sum(rate(quorate_proposals_total{outcome!="applied"}[5m])) > 0
         for: 5m
@@ -91,7 +96,7 @@ groups:
       - alert: QuorateClientsTurnedAway
         expr: increase(quorate_http_refused_connections_total[10m]) > 0
       - alert: QuorateCertificateExpires # within a week
-        expr: quorate_certificate_expiry_seconds - time() < 7 * 86400
+        expr: (quorate_certificate_expiry_seconds != -1) - time() < 7 * 86400
       - alert: QuorateUpgradeUnfinished
         expr: quorate_store_format < quorate_store_format_max
         for: 1d

@@ -27,9 +27,17 @@ test("the guide has the first alerts of the shipped rules, with their metrics", 
     ([alert = "", metrics = ""]) => codeIn(alert + metrics),
   );
   const shipped = [...textOf(rules).matchAll(/- alert: (\w+).*\n +expr: (.*)/g)].map(
-    ([, alert, expression = ""]) => [alert].concat(expression.match(/quorate_\w+/g) ?? []),
+    ([, alert, expression = ""]) => [alert, ...new Set(expression.match(/quorate_\w+/g))],
   );
-  expect(listed).toEqual(shipped.slice(0, 8));
+  expect(listed).toEqual(shipped.slice(0, 9));
+});
+
+test("every shipped alert has a test in which it fires", () => {
+  const tests = ["fixed-members", "instances", "services"]
+    .map((name) => textOf(`packages/app/test/observed/alerts/${name}.long.test.ts`))
+    .join();
+  const alerts = textOf(rules).match(/(?<=- alert: Quorate)\w+/g) ?? ["none"];
+  expect(alerts.filter((name) => !tests.includes(`"${name}"`))).toEqual([]);
 });
 
 test("a metric lacks help if it is missing, or if its help is no sentence", () => {
