@@ -58,8 +58,9 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   metrics: /packages\/server\/src\/metrics\/(?!measure|node)/,
   [loadedOnCall]: /packages\/server\/src\/metrics\/measure\./,
   shell:
-    /\/commander\/|cli\/src\/(shell\/(?!address|data|help|native|near)|keys\/(single|arguments|lines|with))/,
-  "group-commands": /picocolors\/|cli\/src\/(group\/|shell\/(?!near)|campaigns\/settings)/,
+    /\/commander\/|cli\/src\/(shell\/(?!address|data|help|native|error-text|near|status-hint)|keys\/(single|arguments|lines|with))/,
+  "group-commands":
+    /picocolors\/|cli\/src\/(group\/|shell\/(?!error-text|near|status-hint)|campaigns\/settings)/,
   "key-commands": /cli\/src\/keys\//,
   "oversight-commands": /cli\/src\/oversight\//,
   // `--help` loads what describes these commands, but not the simulator.

@@ -42,6 +42,7 @@ export async function runCommandLine(
     }
     if (error instanceof CommandError) return complain(error.message, error.status);
     if (error instanceof ApiError) {
+      const { describe } = await import("./shell/error-text.ts");
       return complain(await describe(error, running), exitStatusOf(error));
     }
     if (error instanceof RaftError && error.code === "invalid_options") {
@@ -108,19 +109,4 @@ function neededBy(
 function complain(message: string, status: number): number {
   process.stderr.write(`quorate: ${message}\n`);
   return status;
-}
-
-async function describe(error: ApiError, command: Command | undefined): Promise<string> {
-  const text = `${error.code}: ${error.message}`;
-  if (error.code === "unauthenticated" && process.env["QUORATE_TOKEN"] === "") {
-    return `${text}\nThe variable QUORATE_TOKEN is empty.`;
-  }
-  if (error.needsLogin === true) {
-    return `${text}\nGive --user NAME, with its password in QUORATE_PASSWORD.`;
-  }
-  if (error.code === "catch_up_failed") return text;
-  if (error.outcome === "unknown") return `${text}\nIt may or may not take effect.`;
-  if (error.code !== "unavailable") return text;
-  const { statusCommandBeside } = await import("./shell/status-hint.ts");
-  return `${text}\nTo see why, run: ${statusCommandBeside(command)}`;
 }

@@ -1,4 +1,4 @@
-// This has a file of its own so that only a command that fails loads it.
+// This has a file of its own so that only a command that finds its group unavailable loads the adapters.
 import { shellWord } from "@quorate/node";
 import type { Command } from "commander";
 
