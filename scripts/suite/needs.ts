@@ -15,7 +15,9 @@ type Need =
   /** `unshare` and `nsenter`. Some distributions allow them only to root, so they are for long tests. */
   | "user namespaces"
   /** For machines with slow links and disks. The user must be allowed to open `/dev/net/tun`. */
-  | "gcc, iproute2 and TUN devices";
+  | "gcc, iproute2 and TUN devices"
+  /** For disks that lose their power. */
+  | "root, loop devices, mkfs and eatmydata";
 
 const metBy: Partial<Record<NodeJS.Platform, readonly Need[]>> = {
   darwin: ["a POSIX shell", "POSIX files", "signals"],

@@ -44,6 +44,7 @@ const listedSeeds = /^packages\/sim\/test\/known-faults\.long\./;
 const installation = /^scripts\/install\//;
 /** These tests demand rates of links or disks, or keep seven members quiet, so nothing runs beside them. */
 const demandingRates = /\/(slow-network[^/]*|app\/test\/service)\.long\./;
+const powerFailures = /^packages\/cli\/test\/e2e\/power-failures\.long\./;
 const onNewestLts =
   /^packages\/(node\/src\/network\/|node\/test\/tcp-network\.|cli\/test\/e2e\/kill\.)/;
 
@@ -72,6 +73,7 @@ export function tiersOf(paths: readonly string[]): Tiers {
       build,
       ...realTests(files),
       ...platformStages(),
+      ...disksAndProcessors(files),
       ...realPlatforms(),
       ...campaigns(),
       ...computations(files),
@@ -98,7 +100,7 @@ function firstTier(files: readonly string[]): readonly TierStage[] {
 }
 
 function realTests(files: readonly string[]): readonly TierStage[] {
-  const apart = [upgrades, installation, demandingRates];
+  const apart = [upgrades, installation, demandingRates, powerFailures];
   const rest = files.filter((path) => !apart.some((pattern) => pattern.test(path)));
   const parts = realParts.map(([name]): TierStage => {
     const own = long(rest.filter((path) => realPartOf(path) === name));
@@ -155,6 +157,13 @@ function realPlatforms(): readonly TierStage[] {
   return [
     stage("confinement", "beside", 10, onRealPlatform("confinement"), ["real-platforms"]),
     { ...stage("kubernetes", "waits", 45, kubernetes, ["real-platforms"]), isSkippable: true },
+  ];
+}
+
+function disksAndProcessors(files: readonly string[]): readonly TierStage[] {
+  const of = (pattern: RegExp): Work => onProduct(long(matching(files, pattern)));
+  return [
+    { ...stage("power-failures", "waits", 30, of(powerFailures), ["disks"]), isSkippable: true },
   ];
 }
 

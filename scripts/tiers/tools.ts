@@ -20,6 +20,7 @@ export type Tool =
   | "gcc"
   | "valgrind"
   | "wine"
+  | "disks"
   | "go"
   | "schemas"
   | "docker"
@@ -56,6 +57,17 @@ const installers: Readonly<Record<Tool, (env: Variables) => Promise<unknown>>> =
     await installers.namespaces(env);
     await fromSystem("nft --version", ["nftables"]);
     await fromSystem("openssl version", ["openssl"]);
+  },
+  async disks(env) {
+    if (process.getuid?.() !== 0) {
+      throw new Error(
+        "the power failures need root in order to mount their images. Run them with sudo",
+      );
+    }
+    await installers.namespaces(env);
+    await fromSystem("/sbin/mkfs.ext4 -V", ["e2fsprogs"]);
+    await fromSystem("/sbin/mkfs.xfs -V", ["xfsprogs"]);
+    await fromSystem("eatmydata true", ["eatmydata"]);
   },
   async namespaces() {
     if (process.platform !== "linux") return;

@@ -9,7 +9,7 @@ import {
 } from "../../../scripts/processes/group.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { until } from "../../node/test/until.ts";
-import { startCommand } from "./command-process.ts";
+import { type CommandSetting, startCommand } from "./command-process.ts";
 
 /** Whether `text` has the code of a finding that any node may have while the machine is busy. */
 export function isAboutLoad(text: string): boolean {
@@ -33,6 +33,8 @@ export class ClusterNode {
   /** Where the others reach it. */
   readonly address: string;
   readonly dataDir: string;
+  /** What its next lives find around them. */
+  setting: Pick<CommandSetting, "within" | "node"> = {};
   readonly #commandLine: readonly string[];
   readonly #processes: ProcessGroup;
   readonly #lives: Subprocess[] = [];
@@ -72,7 +74,8 @@ export class ClusterNode {
   start(options: readonly string[] = [], other?: string): void {
     if (this.isRunning) throw new Error(`node ${this.id} is running`);
     const commandLine = [...this.#commandLine, ...options, "--exit-with-parent"];
-    const life = startCommand(commandLine, { ipc: true, program: other }, this.#processes);
+    const setting = { ipc: true, program: other, ...this.setting };
+    const life = startCommand(commandLine, setting, this.#processes);
     this.#lives.push(life);
     loading.add(life);
   }

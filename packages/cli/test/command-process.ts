@@ -16,15 +16,22 @@ export interface CommandSetting extends ProcessOptions {
   readonly program?: string | undefined;
   /** The words of a command that runs the rest of its command line: on another file system, say. */
   readonly within?: readonly string[];
+  /** The path of another Node.js. */
+  readonly node?: string;
 }
 
 /** Starts the command, by default until the running test is over. `--exit-with-parent` needs `ipc`. */
 export function startCommand(
   commandLine: readonly string[],
-  { within = [], program: path = program, ...options }: CommandSetting = {},
+  {
+    within = [],
+    node = process.execPath,
+    program: path = program,
+    ...options
+  }: CommandSetting = {},
   processes: ProcessGroup = testProcesses(),
 ): Subprocess {
-  const [command = "", ...args] = [...within, process.execPath, path, ...commandLine];
+  const [command = "", ...args] = [...within, node, path, ...commandLine];
   return processes.start(command, args, { input: new Uint8Array(0), ...options });
 }
 

@@ -1,0 +1,155 @@
+// Servers write to real file systems, whose power fails while writes, snapshots and new files are under way.
+import { randomBytes, randomInt } from "node:crypto";
+import { join } from "node:path";
+import { ApiError, Client } from "@quorate/client";
+import { at } from "@quorate/core";
+import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/suite/effort.ts";
+import { until } from "../../../node/test/until.ts";
+import { Cluster } from "../cluster.ts";
+import { type FileSystem, PoweredDisk } from "../powered-disk.ts";
+
+const writerCount = 8;
+const timeoutMs = 60_000;
+const options = [
+  ...["--snapshot-every-count", "100", "--snapshot-tail-count", "20"],
+  // On a busy machine, three members that start together need this long to elect a leader.
+  ...["--election-timeout-ticks", "30"],
+];
+
+/**
+ * Members on disks of their own, and writers that each overwrite a key of their own. Unlike those of `Load`, the writers
+ * stop with the power, so that no later write can hide a lost one.
+ */
+class Site {
+  readonly #cluster: Cluster;
+  readonly #disks: readonly PoweredDisk[];
+  /** For each key, the last value that was acknowledged, and the last one that was sent. */
+  readonly #keys = new Map<string, { acknowledged: string; begun: string }>();
+
+  private constructor(cluster: Cluster, disks: readonly PoweredDisk[]) {
+    this.#cluster = cluster;
+    this.#disks = disks;
+  }
+
+  static async create(kind: FileSystem, memberCount: number): Promise<Site> {
+    const creating = Array.from({ length: memberCount }, () => PoweredDisk.create(kind));
+    const disks = await Promise.all(creating);
+    return new Site(await Cluster.prepare(memberCount, options), disks);
+  }
+
+  /** Mounts the disks and starts the members, with these `words` before their commands. */
+  async powerOn(words: readonly string[] = []): Promise<void> {
+    const { nodes } = this.#cluster;
+    await Promise.all(this.#disks.map((disk) => disk.powerOn()));
+    for (const [offset, node] of nodes.entries()) {
+      const { within, path } = at(this.#disks, offset);
+      node.setting = { within: [...within, ...words] };
+      node.start(["--data-dir", join(path, "data")]);
+    }
+    // A member with a damaged log looks for a repair for a minute, and then ends.
+    const isDecided = async (): Promise<boolean> =>
+      nodes.some(({ isRunning }) => !isRunning) ||
+      (await Promise.all(nodes.map((node) => node.status()))).every((status) => status?.leader);
+    await until("all members have a leader, or one has ended", isDecided, 3 * timeoutMs);
+  }
+
+  /** Cuts the power of all members once `count` writes were acknowledged, while further ones are under way. */
+  async failAfter(count: number): Promise<void> {
+    const client = new Client({ endpoints: this.#cluster.endpoints, timeoutMs });
+    const stop = new AbortController();
+    let leftCount = count;
+    const writing = Array.from({ length: writerCount }, async () => {
+      while (!stop.signal.aborted) await this.#overwrite(client, stop.signal, () => leftCount--);
+    });
+    try {
+      while (leftCount > 0) {
+        const before = leftCount;
+        await until("another write is acknowledged", () => leftCount < before);
+      }
+      await Promise.all(this.#disks.map((disk) => disk.cutPower()));
+      await Promise.all(this.#cluster.nodes.map((node) => node.kill()));
+    } finally {
+      stop.abort();
+      await Promise.all(writing);
+      client.close();
+    }
+    await Promise.all(this.#disks.map((disk) => disk.unmount()));
+  }
+
+  /** Names the members that do not start, or each key that has neither its acknowledged value nor the next. */
+  async losses(): Promise<string[]> {
+    const ended = this.#cluster.nodes.filter(({ isRunning }) => !isRunning);
+    if (ended.length > 0) {
+      return ended.map(({ id, log }) => `node ${id} refuses its data: ${log.slice(-1000)}`);
+    }
+    const losses: string[] = [];
+    for (const { id, url } of this.#cluster.nodes) {
+      const client = new Client({ endpoints: [url], timeoutMs });
+      for (const [key, { acknowledged, begun }] of this.#keys) {
+        const value = Buffer.from((await client.get(key)).value ?? []).toString();
+        if (value === acknowledged || value === begun) continue;
+        const [found, wanted] = [value, acknowledged].map((each) => each.slice(0, 20));
+        losses.push(`node ${id} has "${found}" in ${key}, but "${wanted}" was acknowledged`);
+      }
+      client.close();
+    }
+    return losses;
+  }
+
+  /** Overwrites a new key until a write fails. That write may still land, so no other may follow it. */
+  async #overwrite(client: Client, signal: AbortSignal, onDone: () => void): Promise<void> {
+    const [key, values] = [`key-${this.#keys.size}`, { acknowledged: "", begun: "" }];
+    this.#keys.set(key, values);
+    try {
+      for (let count = 1; ; count++) {
+        // Most values are short, and a few span many blocks.
+        const filler = randomBytes(Math.floor(Math.random() ** 6 * 30_000)).toString("hex");
+        values.begun = `write ${count} ${filler}`;
+        await client.put(key, values.begun, { signal });
+        values.acknowledged = values.begun;
+        onDone();
+      }
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+    }
+  }
+}
+
+const sites = [
+  ["ext4", 1],
+  ["ext4", 3],
+  ["xfs", 1],
+  ["xfs", 3],
+] as const;
+
+test.for(sites)("on %s, a group of %i loses no write in power failures", async ([kind, count]) => {
+  const site = await Site.create(kind, count);
+  await site.powerOn();
+  const failureCount = count === 1 ? sized(10, 10, 100) : sized(4, 4, 40);
+  for (let failure = 0; failure < failureCount; failure++) {
+    await site.failAfter(randomInt(1, 250));
+    // A direct write reaches the device even without a sync, so every other life uses the page cache.
+    await site.powerOn(["env", `QUORATE_DIRECT_WRITES=${failure % 2}`]);
+    expect(await site.losses()).toEqual([]);
+  }
+});
+
+test.for(sites)(
+  "on %s, a group of %i loses writes if its syncs are dropped",
+  async ([kind, count]) => {
+    const site = await Site.create(kind, count);
+    // The files are on the disks before the syncs are dropped, so that only later writes can be lost.
+    await site.powerOn();
+    await site.failAfter(1);
+    await site.powerOn(["eatmydata", "env", "QUORATE_DIRECT_WRITES=0"]);
+    await site.failAfter(50);
+    await site.powerOn();
+    expect((await site.losses()).join()).toMatch(/was acknowledged|refuses its data/);
+  },
+);
+
+test("a disk refuses to shut down a file system that is not its image", async () => {
+  const disk = await PoweredDisk.create("ext4");
+  await expect(disk.cutPower()).rejects.toThrow("is not shut down");
+});
