@@ -17,7 +17,9 @@ type Need =
   /** For machines with slow links and disks. The user must be allowed to open `/dev/net/tun`. */
   | "gcc, iproute2 and TUN devices"
   /** For disks that lose their power. */
-  | "root, loop devices, mkfs and eatmydata";
+  | "root, loop devices, mkfs and eatmydata"
+  /** With the C and C++ libraries of arm64 in /usr/aarch64-linux-gnu. */
+  | "qemu-aarch64";
 
 const metBy: Partial<Record<NodeJS.Platform, readonly Need[]>> = {
   darwin: ["a POSIX shell", "POSIX files", "signals"],

@@ -45,6 +45,7 @@ const installation = /^scripts\/install\//;
 /** These tests demand rates of links or disks, or keep seven members quiet, so nothing runs beside them. */
 const demandingRates = /\/(slow-network[^/]*|app\/test\/service)\.long\./;
 const powerFailures = /^packages\/cli\/test\/e2e\/power-failures\.long\./;
+const onArm64 = /^packages\/cli\/test\/e2e\/arm64\.long\./;
 const onNewestLts =
   /^packages\/(node\/src\/network\/|node\/test\/tcp-network\.|cli\/test\/e2e\/kill\.)/;
 
@@ -100,7 +101,7 @@ function firstTier(files: readonly string[]): readonly TierStage[] {
 }
 
 function realTests(files: readonly string[]): readonly TierStage[] {
-  const apart = [upgrades, installation, demandingRates, powerFailures];
+  const apart = [upgrades, installation, demandingRates, powerFailures, onArm64];
   const rest = files.filter((path) => !apart.some((pattern) => pattern.test(path)));
   const parts = realParts.map(([name]): TierStage => {
     const own = long(rest.filter((path) => realPartOf(path) === name));
@@ -164,6 +165,7 @@ function disksAndProcessors(files: readonly string[]): readonly TierStage[] {
   const of = (pattern: RegExp): Work => onProduct(long(matching(files, pattern)));
   return [
     { ...stage("power-failures", "waits", 30, of(powerFailures), ["disks"]), isSkippable: true },
+    { ...stage("arm64", "waits", 30, of(onArm64), ["qemu"]), isSkippable: true },
   ];
 }
 

@@ -20,6 +20,7 @@ export type Tool =
   | "gcc"
   | "valgrind"
   | "wine"
+  | "qemu"
   | "disks"
   | "go"
   | "schemas"
@@ -68,6 +69,12 @@ const installers: Readonly<Record<Tool, (env: Variables) => Promise<unknown>>> =
     await fromSystem("/sbin/mkfs.ext4 -V", ["e2fsprogs"]);
     await fromSystem("/sbin/mkfs.xfs -V", ["xfsprogs"]);
     await fromSystem("eatmydata true", ["eatmydata"]);
+  },
+  async qemu() {
+    // Unlike qemu-user-static, this package registers no handler of programs with the kernel.
+    await fromSystem("qemu-aarch64 --version", ["qemu-user"]);
+    const library = "/usr/aarch64-linux-gnu/lib/libstdc++.so.6";
+    await fromSystem(`test -e ${library}`, ["libstdc++6-arm64-cross"]);
   },
   async namespaces() {
     if (process.platform !== "linux") return;
