@@ -1,7 +1,7 @@
 # Three fixed members on one machine. They need lasting names, which the replicas of one service do not
 # have, so there are three services. Put this file beside app.mjs and its node_modules, and run:
 #
-#   echo "QUORATE_SECRET=$(npx --no-install quorate secret)" >> .env     # once; keep this file out of git
+#   (umask 077; echo "QUORATE_SECRET=$(npx --no-install quorate secret)" >> .env)  # once; not for git
 #   docker compose --file compose-fixed-members.yaml up
 #
 # Do not make one service depend on the health of another: none is healthy until two of them run.

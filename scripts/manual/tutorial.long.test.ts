@@ -1,5 +1,4 @@
-// Follows the tutorial with real processes. Its containers are processes with the variables of its file.
-import { mkdirSync, readFileSync } from "node:fs";
+// Follows the tutorial with real processes. scripts/real-platforms/docker follows its last step.
 import { join } from "node:path";
 import { freePorts } from "quorate/testing";
 import { describe, type TestContext, test } from "vitest";
@@ -30,7 +29,7 @@ class Shop {
   constructor(context: TestContext) {
     this.#processes = testProcesses(context);
     this.folder = emptyProject(this.#processes);
-    for (const name of ["app.mjs", "shop.test.mjs", "compose.yaml"]) {
+    for (const name of ["app.mjs", "shop.test.mjs"]) {
       savedBlock(page, name, this.folder);
     }
   }
@@ -56,29 +55,6 @@ class Shop {
 
   quorate(command: string): Promise<string> {
     return this.run(join(root, "bin/quorate.js"), command);
-  }
-
-  /** Starts three instances as `docker compose up` does after `down`: only their backups are old. */
-  async up(secret: string): Promise<Instance[]> {
-    const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
-    const backups = join(this.folder, "backups");
-    mkdirSync(backups, { recursive: true });
-    const names = readFileSync(join(this.folder, "compose.yaml"), "utf8").match(
-      /QUORATE_\w+(?=: )/g,
-    );
-    return Promise.all(
-      addresses.map((QUORATE_LISTEN) => {
-        const here: Variables = {
-          QUORATE_DISCOVER: addresses.join(),
-          QUORATE_SECRET: secret,
-          QUORATE_DATA_DIR: this.#processes.directory(),
-          QUORATE_DATA_DIR_LASTS: "1",
-          QUORATE_BACKUP: backups,
-        };
-        const variables = Object.fromEntries((names ?? []).map((name) => [name, here[name] ?? ""]));
-        return this.start({ QUORATE_LISTEN, ...variables });
-      }),
-    );
   }
 }
 
@@ -114,15 +90,5 @@ describe.concurrent("the tutorial", () => {
 
   test("has a test that passes", async (context) => {
     context.expect(await new Shop(context).run("--test")).toMatch(/pass 1\b/);
-  });
-
-  test("keeps its orders when all containers are replaced", async (context) => {
-    const shop = new Shop(context);
-    const secret = (await shop.quorate("secret")).trim();
-    const old = await shop.up(secret);
-    context.expect(await old[0]?.post("/orders/bob")).toBe("order 1\n");
-    await Promise.all(old.map(({ process }) => process.stop("SIGTERM")));
-    const [next] = await shop.up(secret);
-    context.expect(await next?.post("/orders/bob")).toBe("order 2\n");
   });
 });

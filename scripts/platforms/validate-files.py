@@ -1,7 +1,7 @@
 """Checks files in examples/deploy with their platforms' own schemas. It uses no network.
 The files that scripts/real-platforms runs need no such check.
 
-    pip install botocore                         # and put docker, docker-compose and systemd-analyze on the PATH
+    pip install botocore                         # and put docker and systemd-analyze on the PATH
     python3 scripts/platforms/validate-files.py  # 3.11 or newer
 """
 
@@ -28,7 +28,7 @@ def tool(*words, name="file.yaml"):
             path = Path(folder, name)
             path.write_text(text)
             # Docker is to ask no engine.
-            env = {**os.environ, "DOCKER_HOST": f"unix://{folder}/none", "QUORATE_SECRET": "a"}
+            env = {**os.environ, "DOCKER_HOST": f"unix://{folder}/none"}
             command = [str(path) if word == "FILE" else word for word in words]
             ended = subprocess.run(command, env=env, capture_output=True, text=True, timeout=300)
             assert ended.returncode == 0, ended.stdout + ended.stderr
@@ -49,13 +49,10 @@ def fly(text):
     assert served and served <= set(config["processes"]), "the service must name its processes"
 
 
-compose = tool("docker-compose", "--file", "FILE", "config")
 swarm = tool("docker", "stack", "config", "--compose-file", "FILE")
 systemd = tool("systemd-analyze", "verify", "--recursive-errors=no", "FILE", name="app.service")
 
 FILES = [
-    ("compose.yaml", compose),
-    ("compose-fixed-members.yaml", compose),
     ("swarm.yaml", swarm),
     ("ecs-task.json", ecs),
     ("fly.toml", fly),

@@ -105,6 +105,9 @@ export async function baseImage(layer: string): Promise<Image> {
 export async function addProgram(layer: string, program: string, path: string): Promise<void> {
   cpSync(program, join(layer, path), { dereference: true });
   for (const library of (await outputOf("ldd", [program])).match(/\/\S+/g) ?? []) {
-    cpSync(library, join(layer, library), { dereference: true });
+    // Native modules, such as the bundler's, also load a part of the C library that Node.js does not.
+    for (const part of new Set([library, library.replace(/\/libc\.so\.6$/, "/librt.so.1")])) {
+      cpSync(part, join(layer, part), { dereference: true });
+    }
   }
 }

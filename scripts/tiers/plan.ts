@@ -134,12 +134,7 @@ function platformStages(): readonly TierStage[] {
   const validate = { command: ["python3", validator], reads: [validator, "examples/deploy"] };
   return [
     {
-      ...stage("platform-files", "waits", 10, validate, [
-        "schemas",
-        "docker",
-        "compose",
-        "systemd",
-      ]),
+      ...stage("platform-files", "waits", 10, validate, ["schemas", "docker", "systemd"]),
       isSkippable: true,
     },
     stage("runtimes", "waits", 30, onPlatforms(runtimes)),
@@ -155,9 +150,14 @@ function platformStages(): readonly TierStage[] {
 
 function realPlatforms(): readonly TierStage[] {
   const kubernetes = onProduct(onRealPlatform("kubernetes"));
+  const docker = onProduct(onRealPlatform("docker"));
   return [
     stage("confinement", "beside", 10, onRealPlatform("confinement"), ["real-platforms"]),
     { ...stage("kubernetes", "waits", 45, kubernetes, ["real-platforms"]), isSkippable: true },
+    {
+      ...stage("docker", "waits", 45, docker, ["real-platforms", "iptables", "curl"]),
+      isSkippable: true,
+    },
   ];
 }
 

@@ -20,12 +20,13 @@ export type Tool =
   | "gcc"
   | "valgrind"
   | "wine"
+  | "iptables"
+  | "curl"
   | "qemu"
   | "disks"
   | "go"
   | "schemas"
   | "docker"
-  | "compose"
   | "systemd";
 
 type Variables = Record<string, string>;
@@ -39,10 +40,11 @@ const installers: Readonly<Record<Tool, (env: Variables) => Promise<unknown>>> =
   gcc: () => fromSystem("gcc --version", ["gcc", "libc6-dev"]),
   valgrind: () => fromSystem("valgrind --version", ["valgrind"]),
   wine: () => fromSystem("wine --version", ["wine", "wine64"]),
+  iptables: () => fromSystem("iptables --version", ["iptables"]),
+  curl: () => fromSystem("curl --version", ["curl"]),
   systemd: () => fromSystem("systemd-analyze --version", ["systemd"]),
   go: (env) => fromConda("go version", "go-nocgo", "1.26", env),
   docker: (env) => fromConda("docker --version", "docker-cli", "29.5.2", env),
-  compose: (env) => fromConda("docker-compose --version", "docker-compose", "5.5.1", env),
   async schemas(env) {
     await fromSystem("python3 -m pip --version", ["python3-pip"]);
     const wanted = "botocore==1.45.11";
