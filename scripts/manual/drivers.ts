@@ -79,7 +79,7 @@ const drivers: readonly Driver[] = [
   },
   {
     path: /\/monitor\.md/,
-    has: '"fastify"',
+    has: "metricsOf(",
     drive: webServer(`
       await ask(origin + "/orders", "POST"); // => answer: ordered
       await ask(origin + "/metrics"); // => # TYPE quorate_`),
