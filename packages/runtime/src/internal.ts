@@ -31,6 +31,7 @@ export { instancesOf, type NextLoss, nextLoss, type InstanceWithRole } from "./e
 export { blockedPeerHint } from "./network/contacts.ts";
 export { spareVoters } from "./base/majority.ts";
 export { isOneGroup } from "./explain/group.ts";
+export { aboutHosts, findingAboutHosts, hostIdMax, hostOf } from "./explain/hosted.ts";
 export { repairWarning } from "./explain/repair.ts";
 export { sectionOfFinding } from "./explain/sections.ts";
 export { slowMemberMemoryMs } from "./explain/slowness.ts";

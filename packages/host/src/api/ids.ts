@@ -1,10 +1,10 @@
 import type { NodeId } from "@quorate/core";
+import { hostIdMax } from "@quorate/runtime";
+
+export { hostIdMax, hostOf } from "@quorate/runtime";
 
 /** Numbers the groups of a cluster of hosts, from 1. A number is never used again, though a name may be. */
 export type GroupId = number;
-
-/** The highest id of a host. */
-export const hostIdMax = 9999;
 
 /**
  * The id of a copy within its group. A group never uses an id again, so a copy that returns to a host needs
@@ -17,9 +17,4 @@ export function nodeIdOf(host: NodeId, generation: number): NodeId {
 /** The generation of the copy `node`. */
 export function generationOf(node: NodeId): number {
   return Math.floor(node / (hostIdMax + 1));
-}
-
-/** The host that holds the copy `node`. */
-export function hostOf(node: NodeId): NodeId {
-  return node % (hostIdMax + 1);
 }

@@ -19,6 +19,7 @@ export function absentStatus(id: NodeId, route: Route): ReplicaStatus {
   return {
     ...nothing(),
     id,
+    hosted: "absent",
     clusterId: place.name,
     leader,
     term,

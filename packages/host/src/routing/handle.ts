@@ -33,6 +33,7 @@ import type { GroupLimits } from "../api/host.ts";
 import type { ValueBytes } from "../api/ports.ts";
 import { absentMembers, absentStatus } from "./absent.ts";
 import { proposing, reading, snapshotting, transferring } from "./calls.ts";
+import { errorOfCall } from "./errors.ts";
 import { type Route, withoutEnd } from "./route.ts";
 import { type GroupCall, Search, type SearchDeps } from "./search.ts";
 
@@ -133,7 +134,7 @@ export class Handle implements Replica<unknown, unknown> {
       try {
         return await copy.read(query, options);
       } catch (error) {
-        if (route.copy === copy && withoutEnd(error) === error) throw error;
+        if (route.copy === copy && withoutEnd(error) === error) throw errorOfCall(error);
         spentMs = clock.now() - startMs;
       }
     }
@@ -157,17 +158,24 @@ export class Handle implements Replica<unknown, unknown> {
   forgetLeader(): NodeId {
     if (this.#end !== undefined) throw this.#refusal();
     const { copy, leader } = this.#route;
-    if (copy !== undefined) return copy.forgetLeader();
+    try {
+      if (copy !== undefined) return copy.forgetLeader();
+    } catch (error) {
+      throw errorOfCall(error);
+    }
     this.#route.doubt(leader);
     return leader;
   }
 
   status(): ReplicaStatus {
-    const status = this.#route.copy?.status() ?? {
-      ...absentStatus(this.#deps.id, this.#route),
-      pending: { ...this.#pending },
-      proposalBytes: this.#proposalBytes,
-    };
+    const own = this.#route.copy?.status();
+    const status: ReplicaStatus = own
+      ? { hosted: "copy", ...own }
+      : {
+          ...absentStatus(this.#deps.id, this.#route),
+          pending: { ...this.#pending },
+          proposalBytes: this.#proposalBytes,
+        };
     return this.#end === undefined ? status : { ...withoutLeadership(status), state: this.#end };
   }
 
@@ -212,7 +220,7 @@ export class Handle implements Replica<unknown, unknown> {
     const scope = Scope.ofCall(clock, options, limits.callTimeoutMs ?? defaultCallTimeoutMs);
     const { ifTerm } = options;
     const refusal = ifTerm === undefined ? undefined : checkTerm(this.status(), ifTerm);
-    if (refusal !== undefined) throw refusal;
+    if (refusal !== undefined) throw errorOfCall(refusal);
     const command = bytesOf("a command", given);
     if (command instanceof RaftError) throw command;
     const { length } = command;
@@ -243,7 +251,7 @@ export class Handle implements Replica<unknown, unknown> {
   /** A command with `ifTerm` keeps its place among the others, but never leaves this host. */
   async #proposeHere(call: GroupCall<Applied>, left: CallOptions, ifTerm: Term): Promise<Applied> {
     const { copy } = this.#route;
-    if (copy === undefined) throw notLeaderOf(this.status(), ifTerm);
+    if (copy === undefined) throw errorOfCall(notLeaderOf(this.status(), ifTerm));
     const options: CallOptions & TermOption = { ...left, ifTerm };
     return call.here(copy, options).catch(this.#rethrow);
   }
@@ -271,6 +279,8 @@ export class Handle implements Replica<unknown, unknown> {
     if (kind !== undefined) this.#pending[kind] += 1;
     try {
       return await search.result;
+    } catch (error) {
+      throw errorOfCall(error);
     } finally {
       this.#searches.delete(search);
       if (kind !== undefined) this.#pending[kind] -= 1;
@@ -331,7 +341,7 @@ export class Handle implements Replica<unknown, unknown> {
   }
 
   readonly #rethrow = (error: unknown): never => {
-    throw this.#end === undefined ? withoutEnd(error) : error;
+    throw errorOfCall(this.#end === undefined ? withoutEnd(error) : error);
   };
 }
 

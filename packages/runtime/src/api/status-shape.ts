@@ -303,6 +303,7 @@ export const statusShape: Shape<ReplicaStatus> = objectOf<ReplicaStatus>({
   format: optional(format),
   forming: optional(forming),
   slowMembers: optional(slowMembersShape),
+  hosted: optional(oneOf("copy", "absent")),
   lastHandover: optional(handoverShape),
   isWitness: optional(flag),
   witnesses: optional(ids),

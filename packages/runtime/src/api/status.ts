@@ -69,6 +69,8 @@ export interface ReplicaStatus extends Status, ReplicaFigures, Observations {
   readonly refusesFounding?: boolean | undefined;
   /** What this leader knows to be wrong with a witness. @internal */
   readonly witnessTrouble?: WitnessTrouble | undefined;
+  /** In a replica that a host has given out: whether this is the status of a copy on that host. @internal */
+  readonly hosted?: "copy" | "absent" | undefined;
   /** The latest handover that this replica has begun or was told of, unless it has failed. @internal */
   readonly lastHandover?: HandoverNews | undefined;
 }

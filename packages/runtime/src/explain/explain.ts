@@ -4,6 +4,7 @@ import { explainBackground } from "./background.ts";
 import { explainCertificates } from "./certificates.ts";
 import { explainFiles } from "./files.ts";
 import { explainForming } from "./forming.ts";
+import { explainHosted } from "./hosted.ts";
 import { explainLeader } from "./leader.ts";
 import { explainIdempotency } from "./idempotency.ts";
 import { explainMemory } from "./memory.ts";
@@ -30,11 +31,19 @@ const nothingKnown = {
  * applied, why calls are refused or wait, who is missing, and what is in progress, each with what to do
  * about it. The most important finding comes first. Empty if all is well. The same status always gives the
  * same text. The status may come from a node of another version.
+ *
+ * For a group of a host, the findings name hosts. They are those of the copy on that host, so there are none
+ * if the host has no copy that runs and votes.
  */
 export function explain(given: ReplicaStatus): readonly Finding[] {
   // A host explains a thousand at a time, and copying one would take most of that.
   const isWhole = Object.keys(nothingKnown).every((name) => name in given);
   const status: ReplicaStatus = isWhole ? given : { ...nothingKnown, ...given };
+  if (status.hosted !== undefined) return explainHosted(status, () => explainReplica(status));
+  return explainReplica(status);
+}
+
+function explainReplica(status: ReplicaStatus): readonly Finding[] {
   const end = explainEnd(status);
   if (end !== undefined) return [end];
   // A node that has withdrawn from its group knows nothing more about it.

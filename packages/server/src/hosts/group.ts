@@ -3,7 +3,7 @@ import { networkScope } from "@quorate/client/internal";
 import { type NodeId, none, punctuated, RaftError, shown } from "@quorate/core";
 import type { Host } from "@quorate/host";
 import { NodeClock } from "@quorate/node";
-import { allEnded, type GroupUpdate, type MemberSilence } from "@quorate/runtime";
+import { aboutHosts, allEnded, type GroupUpdate, type MemberSilence } from "@quorate/runtime";
 import { Cursors, viewOf } from "../overview/group-view.ts";
 import { Source } from "../overview/source.ts";
 import { times } from "./survey.ts";
@@ -42,8 +42,16 @@ export class GroupSurvey {
     const view = viewOf(reporter, this.#sources, Date.now(), (source) =>
       this.#silenceOf(source, hosts.get(source) ?? none),
     );
+    // The page finds the members of a finding by their ids, so only its texts name hosts.
+    const findings = view.findings.map((finding) => {
+      return {
+        ...finding,
+        message: aboutHosts(finding.message),
+        remedy: aboutHosts(finding.remedy),
+      };
+    });
     // The hosts choose its members and its leader.
-    return this.#cursors.updateOf(view, false);
+    return this.#cursors.updateOf({ ...view, findings }, false);
   }
 
   #ask(source: Source, host: NodeId): Promise<void> {
