@@ -96,7 +96,8 @@ export const floorPlan: FloorPlan = {
       "holds the rules that spread copies and leaders, as pure functions. " +
       "It also carries out a move, and hands back a leadership.",
     "observe/":
-      "sums up all copies in status, findings and reports, and tells each cause once. It works only when it is asked.",
+      "sums up all copies in status, findings and reports, and tells each cause once. " +
+      "It also follows the start of a host, and asks whether a damaged copy is needed.",
     "copies/":
       "holds the copies on one host, with their directories, state " +
       "machines and memory, and makes them follow the catalog.",

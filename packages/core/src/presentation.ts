@@ -40,6 +40,7 @@ export type Section =
   | "a-feature-is-refused-during-an-upgrade"
   | "a-change-of-members-does-not-finish"
   | "a-host-is-down-or-its-groups-do-not-run"
+  | "a-copy-on-a-host-is-damaged"
   | "an-instance-does-not-shut-down-gracefully"
   | "quorate-warns-about-the-platform-or-a-variable";
 

@@ -1,4 +1,5 @@
 // @module-tag long
+import { markDiverged } from "@quorate/wal";
 import { expect, test } from "vitest";
 import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { turnBitOf } from "../../runtime/test/rot.ts";
@@ -50,4 +51,27 @@ longTest("a copy with an onMissing of its own tells only that", async () => {
   await cluster.run(5000);
   expect(places).toHaveLength(1);
   expect(cluster.errors).toEqual([]);
+});
+
+test("the advice for a damaged copy follows whether the others have a majority", async () => {
+  const cluster = await Cluster.start(3, { groups: () => words });
+  await cluster.onAll((host) => host.replica("orders", words));
+  await cluster.run(1000);
+  cluster.kill(3);
+  await markDiverged(found(cluster.disksOf(3).directories.get("group-1-3")), "it differs");
+  const host = await cluster.start(3);
+  const advice = (): string[] => [
+    found(host.explain().find(({ code }) => code === "state_diverged")).remedy,
+    found(cluster.errors.findLast((error) => error.startsWith("3 diverged"))),
+  ];
+  await cluster.run(8000);
+  const steps: unknown = expect.stringContaining(
+    "Stop host 3, move the folder host-logs/group-1-3 out of",
+  );
+  expect(advice()).toEqual([steps, steps]);
+  expect(cluster.errors).toEqual([expect.not.stringMatching(/replace this|new id/)]);
+  cluster.kill(2);
+  await cluster.run(8000);
+  const keep: unknown = expect.stringContaining("Keep the folder host-logs/group-1-3 ");
+  expect(advice()).toEqual([keep, keep]);
 });

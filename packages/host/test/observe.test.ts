@@ -56,9 +56,13 @@ longTest("hosts that are down are told once, with what that costs", async () => 
     `error host_down: Host 1 does not hear from hosts 2, 3. That leaves ${names} without a majority.`,
     expect.stringMatching(/^error catalog_unavailable: Host 1 hears 1 of the catalog's 3 voters/),
   ]);
-  expect([false, true].map((isLocal) => cluster.node(1).inspector.isReady(isLocal))).toEqual([
-    false,
-    true,
+  const all = Array.from({ length: 12 }, (_, shard) => `carts/${shard}`);
+  const remedy: unknown = expect.stringMatching(/groups\.md#if-most-hosts-are-lost\.$/);
+  expect(cluster.node(1).explain()).toMatchObject([{ remedy, groups: all }, { remedy }]);
+  await cluster.run(6000);
+  expect(cluster.errors.filter((error) => error.startsWith("1 ")).slice(-2)).toEqual([
+    remedy,
+    remedy,
   ]);
   await cluster.done(cluster.node(1).close());
   expect(said(cluster.node(1))).toEqual(["error replica_closed: Host 1 is closed."]);

@@ -15,7 +15,7 @@ export interface HostInspector {
   readonly catalog: InspectedCopy["replica"];
   /** The host of a copy. With this, the server need not load the code of hosts. */
   readonly hostOf: (copy: NodeId) => NodeId;
-  /** Whether it is open, and hears a majority of some group or of the catalog; with `isLocal`, only open. */
+  /** Whether it is open, and its copies have caught up since its start, as far as they can; with `isLocal`, only open. */
   isReady(isLocal: boolean): boolean;
   /** Calls `onOpen` for each copy that is open or opens later, and its result when that copy has closed. */
   followCopies(onOpen: (copy: InspectedCopy) => () => void): void;

@@ -97,6 +97,11 @@ export function hostsOf({ copies }: GroupRecord): NodeId[] {
   return [...new Set(copies.map(({ node }) => hostOf(node)))].sort((a, b) => a - b);
 }
 
+/** The hosts whose copies vote, or did before the move. */
+export function votersOf({ copies, move }: GroupRecord): NodeId[] {
+  return copies.filter(({ node }) => node !== move?.to).map(({ node }) => hostOf(node));
+}
+
 /** The copy of `host`. It has two while a lost one is replaced: this is the newer. */
 export function copyOn({ copies }: GroupRecord, host: NodeId): CopyRecord | undefined {
   return copies.findLast(({ node }) => hostOf(node) === host);

@@ -28,7 +28,9 @@ import {
   nameOf,
   type NameRecord,
 } from "../catalog/state.ts";
+import { isDamage } from "../observe/damage.ts";
 import type { Turns } from "../placement/turns.ts";
+import { aboutCopy } from "../routing/errors.ts";
 import { type Directories, directoryOf } from "./directories.ts";
 import type { Endings } from "./endings.ts";
 import type { GivenMachine, Machine, Machines } from "./machines.ts";
@@ -153,6 +155,11 @@ export class HostedGroup implements GroupPlace {
     const isBlocked =
       this.waitsFor === "replacement" || (own?.state === "new" && !catalog.hasMajority);
     return !isBlocked && this.state === "opening";
+  }
+
+  /** The directory of the copy here, if the copy has failed by what that holds, and the host keeps it. */
+  get damagedDirectory(): string | undefined {
+    return isDamage(this.failure) && !this.#isUnfit ? directoryOf(this.id, this.#node) : undefined;
   }
 
   /** The copy that should be on this host now. */
@@ -446,7 +453,10 @@ export class HostedGroup implements GroupPlace {
       this.#isUnfit = true;
       void catalog.submit({ kind: "decline", group: this.id, host }, () => this.#isUnfit);
     }
-    this.#noteStopped(error, mayPass ? "" : " Restart the host once that is mended.", trouble);
+    // `Watch` warns of damage, once it knows whether the group can do without this copy.
+    if (this.damagedDirectory === undefined) {
+      this.#noteStopped(error, mayPass ? "" : " Restart the host once that is mended.", trouble);
+    }
     this.#tell();
   }
 
@@ -458,7 +468,7 @@ export class HostedGroup implements GroupPlace {
     const savedPath = trouble?.savedPath;
     warnings.note(savedPath ?? `${code} ${reason.replaceAll(/\d+/g, "")}`, this.name, (groups) => {
       const message =
-        `the copy of ${groups} on host ${host} has stopped, and calls go to other copies: ${reason} ` +
+        `the copy of ${groups} on host ${host} has stopped, and calls go to other copies: ${aboutCopy(reason)} ` +
         `(in ${directoryOf(this.id, node)}).${remedy}`;
       return new RaftError(code, message, { cause: error });
     });

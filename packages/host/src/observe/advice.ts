@@ -1,6 +1,17 @@
 // The advice of a replica, put right for a host: that has no command line, and places its copies itself.
 import { type NodeId, none, RaftError } from "@quorate/core";
-import { type Finding, nodeWithOtherLog, type ReplicaStatus, reworded } from "@quorate/runtime";
+import {
+  aboutHosts,
+  type Finding,
+  nodeWithOtherLog,
+  type ReplicaStatus,
+  reworded,
+} from "@quorate/runtime";
+
+/** What is left to do once a majority is lost for good, as the end of a sentence. */
+export const wayBack: string =
+  "recover the copies that are left, and restore them into new hosts: " +
+  "quorate/docs/guides/groups.md#if-most-hosts-are-lost.";
 
 /** How a host that cannot go on with its data is replaced. `old` stands for its id. */
 function replacement(old: string): string {
@@ -29,9 +40,11 @@ const corrections: readonly (readonly [RegExp, string])[] = [
   [/--join\b( or `join: true`)?/g, "`join: true`"],
 ];
 
-/** `text`, with the advice that is right for a host. */
+/** `text`, about hosts, and with the advice that is right for them. */
 function advisedForHosts(text: string): string {
-  return corrections.reduce((result, [wrong, right]) => result.replaceAll(wrong, right), text);
+  return aboutHosts(
+    corrections.reduce((result, [wrong, right]) => result.replaceAll(wrong, right), text),
+  );
 }
 
 /** Returns `finding` with the advice that is right for a host in its message and its remedy. */
@@ -45,7 +58,8 @@ export function findingForHosts(finding: Finding): Finding {
  * returned as it is.
  */
 export function errorForHosts<Thrown>(error: Thrown): Thrown | RaftError {
-  return error instanceof RaftError ? reworded(error, advisedForHosts(error.reason)) : error;
+  if (!(error instanceof RaftError) || error.code === "state_machine_failed") return error;
+  return reworded(error, advisedForHosts(error.reason));
 }
 
 /** The hosts that have come back without their data, according to a host's status in the catalog's group. */

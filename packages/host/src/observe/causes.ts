@@ -1,9 +1,11 @@
 // What is wrong with the hosts, as far as it follows from the catalog and the links.
 import { type NodeId, none, punctuated, quorum, RaftError } from "@quorate/core";
 import type { Finding, ReplicaStatus } from "@quorate/runtime";
-import { aboutEmptied, emptiedHosts } from "./advice.ts";
+import { aboutCopy } from "../routing/errors.ts";
+import { aboutEmptied, emptiedHosts, wayBack } from "./advice.ts";
+import { remedyForDamage } from "./damage.ts";
 import { downIn, type GroupFacts, type HostFacts, hostStatusOf, spareOf } from "./facts.ts";
-import { groupsNamed, hostsNamed } from "./words.ts";
+import { groupsNamed, hostsNamed, listing } from "./words.ts";
 
 /** From how many copies on, and which share of the fuller host's, a difference is worth telling. */
 const uneven = { countMin: 8, shareMin: 1 / 4 };
@@ -15,7 +17,7 @@ export function causesIn(facts: HostFacts, catalog: ReplicaStatus): Finding[] {
   if (emptied.includes(facts.id)) return [cameBackEmpty(facts.id)];
   return [
     ...emptied.map(cameBackEmpty),
-    ...hostsDown(facts),
+    ...hostsDown(facts, catalog),
     ...catalogUnavailable(facts, catalog),
     ...unclaimed(facts, catalog),
     ...failed(facts),
@@ -42,7 +44,7 @@ function sentence(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 }
 
-function hostsDown(facts: HostFacts): Finding[] {
+function hostsDown(facts: HostFacts, catalog: ReplicaStatus): Finding[] {
   const down = downIn(facts);
   if (down.size === 0) return [];
   const peers = [...down];
@@ -58,6 +60,7 @@ function hostsDown(facts: HostFacts): Finding[] {
     ...(bare.length > 0 ? [`${groupsNamed(bare)} without a spare copy`] : []),
   ];
   const cost = costs.length > 0 ? `That leaves ${costs.join(", and ")}.` : "No group is at risk.";
+  const lacksMajority = stopped.length > 0 || spareOf(catalog.voters, down) < 0;
   const isSpared = facts.hosts.every(({ isAlive, isDrained }) => isAlive || isDrained);
   return [
     {
@@ -66,10 +69,12 @@ function hostsDown(facts: HostFacts): Finding[] {
       message: `Host ${facts.id} does not hear from ${hostsNamed(peers)}. ${cost}`,
       remedy:
         `Start ${hostsNamed(peers)}, or fix the connection. ` +
-        (stopped.length > 0
-          ? "No data is lost as long as the disks of a majority of each group come back."
+        (lacksMajority
+          ? "No data is lost as long as the disks of a majority of each group come back. " +
+            `If they are lost for good, ${wayBack}`
           : "If a host is gone for good, call members.remove: the others then replace its copies."),
       peers,
+      ...listing([...stopped, ...bare]),
     },
   ];
 }
@@ -86,7 +91,7 @@ function catalogUnavailable(facts: HostFacts, { voters }: ReplicaStatus): Findin
         `Host ${facts.id} hears ${voters.length - peers.length} of the catalog's ${voters.length} voters, ` +
         `and ${quorum(voters.length)} are needed. No group can be created, moved or removed, and no host ` +
         "added. Groups with a majority of their own keep working.",
-      remedy: `Bring back ${hostsNamed(peers)}, or enough of them.`,
+      remedy: `Bring back ${hostsNamed(peers)}, or enough of them. If they are lost for good, ${wayBack}`,
       peers,
     },
   ];
@@ -103,27 +108,38 @@ function unclaimed({ id, groups }: HostFacts, { electionTimeoutMs }: ReplicaStat
       severity: isLate ? "warning" : "info",
       message: `Host ${id} has no state machine for ${groupsNamed(waiting)}, and runs no copy until then.`,
       remedy: `On host ${id}, call replica or shards for every name, or set the option groups.`,
+      ...listing(waiting),
     },
   ];
 }
 
-/** One finding for each code of error. */
+/** One finding for each code of error, and for each remedy. */
 function failed({ id, groups }: HostFacts): Finding[] {
   const all = groups.filter(({ state }) => state === "failed");
   const codeOf = ({ failure }: GroupFacts): string =>
     failure instanceof RaftError ? failure.code : "unknown";
-  return Array.from(new Set(all.map(codeOf)), (subject) => {
-    const same = all.filter((group) => codeOf(group) === subject);
-    const reason = same[0]?.failure?.message.replace(/\.$/, "") ?? "it does not say why";
+  const causeOf = (group: GroupFacts): string =>
+    `${codeOf(group)} ${String(group.damage?.isSpare)}`;
+  const firsts = new Map(all.toReversed().map((group) => [causeOf(group), group]));
+  return Array.from(firsts, ([cause, first]) => {
+    const same = all.filter((group) => causeOf(group) === cause);
+    const code = codeOf(first);
+    const reason = aboutCopy(first.failure?.message ?? "it does not say why");
+    const folders = same.flatMap(({ damage }) => damage?.folder ?? []);
     const which = same.length > 1 ? "copies" : "copy";
     return {
-      code: subject === "diverged" ? "state_diverged" : "replica_failed",
+      code: code === "diverged" ? "state_diverged" : "replica_failed",
       severity: "error",
       message:
         `On host ${id}, the ${which} of ${groupsNamed(same)} stopped` +
         `${same.length > 1 ? ". The first says" : ""}: ${punctuated(reason)}`,
-      remedy: `Fix what the reason names, then start host ${id} again.`,
-      subject,
+      remedy:
+        first.damage === undefined
+          ? `Fix what the reason names, then start host ${id} again.`
+          : remedyForDamage(id, code, folders, first.damage.isSpare),
+      subject:
+        first.damage === undefined || first.damage.isSpare === true ? code : `${code}-needed`,
+      ...listing(same),
     };
   });
 }
@@ -138,6 +154,7 @@ function lostLogs({ id, groups }: HostFacts): Finding[] {
       message: `Host ${id} has lost its copy of ${groupsNamed(lacking)}, and waits for a new one.`,
       remedy: `Check the disk of host ${id}. A new copy needs a majority of the group, and of the catalog.`,
       subject: "lost",
+      ...listing(lacking),
     },
   ];
 }
@@ -166,6 +183,7 @@ function moves({ groups }: HostFacts): Finding[] {
           ? "Unless the state is large, look at the findings of those hosts, and at the status of the group."
           : "",
       peers: [],
+      ...listing(told),
     },
   ];
 }
@@ -192,6 +210,7 @@ function unplaceable({ hosts, groups }: HostFacts): Finding[] {
       remedy: "Add a host. Or call members.remove, after which these groups have a copy less.",
       peers,
       subject: "drain",
+      ...listing(stuck),
     },
   ];
 }
@@ -221,6 +240,7 @@ function unevenSpread(facts: HostFacts): Finding[] {
       remedy: "Nothing, if you meant that. Otherwise let every host run every group.",
       peers: [most.id, least.id],
       subject: "uneven",
+      ...listing(fixed),
     },
   ];
 }

@@ -1,6 +1,7 @@
 import { type NodeId, none, quorum } from "@quorate/core";
 import type { GroupId } from "../api/ids.ts";
 import type { HostStatus } from "../api/status.ts";
+import type { Damage } from "./damage.ts";
 
 /** What the catalog and the copies here say, at one moment. Nothing in it costs more than a look. */
 export interface HostFacts {
@@ -24,6 +25,8 @@ export interface GroupFacts extends Omit<HostStatus["groups"][number], "isMoving
   readonly waitedMs: number;
   /** Why the copy here has failed. */
   readonly failure: Error | undefined;
+  /** Present if that failure lies in what the copy has stored. */
+  readonly damage: Damage | undefined;
 }
 
 /** The hosts between which a copy moves. `from` is `none` if the group grows, and `to` if it shrinks. */

@@ -13,12 +13,15 @@ import type { Requests } from "../api/ports.ts";
 import type { HostStatus } from "../api/status.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { groupsInUse } from "../catalog/retirement.ts";
-import { type GroupRecord, hostsOf, nameOf } from "../catalog/state.ts";
+import { type GroupRecord, hostsOf, nameOf, votersOf } from "../catalog/state.ts";
+import { aboutCopy } from "../routing/errors.ts";
 import { emptiedHosts, findingForHosts } from "./advice.ts";
 import { causesIn } from "./causes.ts";
-import { downIn, type GroupFacts, type HostFacts, hostStatusOf, spareOf } from "./facts.ts";
+import type { Damage } from "./damage.ts";
+import { downIn, type GroupFacts, type HostFacts, hostStatusOf } from "./facts.ts";
 import type { Journals } from "./journals.ts";
 import { decodeCopyQuestion, jsonOf } from "./question.ts";
+import type { Startup } from "./startup.ts";
 import { type GroupFindings, summedUp, unexplained } from "./summary.ts";
 
 /** What an inspector looks at. */
@@ -33,6 +36,8 @@ export interface InspectorDeps {
     find(group: GroupId): LocalGroup | undefined;
     waitedMs(group: LocalGroup): number;
   };
+  readonly startup: Startup;
+  damageOf(group: GroupId): Damage | undefined;
   isOverdue(group: GroupId): boolean;
   isClosed(): boolean;
 }
@@ -61,6 +66,7 @@ export class Inspector implements HostInspector {
 
   /** Looks at every copy. */
   report(): HostReport {
+    const { startup } = this.#deps;
     const facts = this.#facts();
     const down = downIn(facts);
     const own = this.catalog.status();
@@ -77,7 +83,10 @@ export class Inspector implements HostInspector {
         copies.push({ name, term: 0, leader, appliedIndex: 0, severity });
         continue;
       }
-      const findings = unexplained(explain(status), group, down);
+      const findings = unexplained(explain(status), group, down).filter(
+        // The read that waits is the one by which the host learns that the copy has caught up.
+        ({ code }) => code !== "reads_stalled" || !startup.isBehind(group.id),
+      );
       if (findings.length > 0) told.push({ name, findings });
       const { term, appliedIndex } = status;
       copies.push({ name, term, leader, appliedIndex, severity: findings[0]?.severity });
@@ -89,7 +98,11 @@ export class Inspector implements HostInspector {
       : unexplained(explain(own), { voters: own.voters, move: undefined }, down);
     const findings = this.#deps.isClosed()
       ? [endOf(own)]
-      : ranked([...causesIn(facts, own), ...summedUp([...told, { findings: ofCatalog }])]);
+      : ranked([
+          ...causesIn(facts, own),
+          ...startup.findings(),
+          ...summedUp([...told, { findings: ofCatalog }]),
+        ]);
     return {
       atMs: this.#deps.clock.now(),
       findings: findings.map(findingForHosts),
@@ -100,12 +113,7 @@ export class Inspector implements HostInspector {
 
   isReady(isLocal: boolean): boolean {
     if (this.#deps.isClosed() || this.catalog.fileWatch?.trouble?.isDeleted === true) return false;
-    if (isLocal) return true;
-    const { links, catalog } = this.#deps;
-    const { members, confState } = this.catalog.members.list();
-    const down = new Set(members.map(({ id }) => id).filter((id) => !links.isAlive(id)));
-    const works = (voters: readonly NodeId[]): boolean => spareOf(voters, down) >= 0;
-    return works(confState.voters) || groupsInUse(catalog.state).map(votersOf).some(works);
+    return isLocal || this.#deps.startup.isReady();
   }
 
   followCopies(onOpen: Parameters<HostInspector["followCopies"]>[0]): void {
@@ -127,7 +135,7 @@ export class Inspector implements HostInspector {
     const local = record && this.#deps.copies.find(record.id);
     const journal = record && this.#deps.journals.of(record.id);
     if (local?.copy === undefined || journal === undefined) {
-      const why = local?.failure === undefined ? "" : `: ${local.failure.message}`;
+      const why = local?.failure === undefined ? "" : `: ${aboutCopy(local.failure.message)}`;
       throw new RaftError("unavailable", `its copy is ${local?.state ?? "elsewhere"}${why}`);
     }
     const status = local.copy.status();
@@ -179,13 +187,10 @@ export class Inspector implements HostInspector {
       move: move && { from: hostOf(move.from), to: hostOf(move.to), isOverdue },
       state,
       failure: local?.failure,
+      damage: state === "failed" ? this.#deps.damageOf(id) : undefined,
       waitedMs,
     };
   }
-}
-
-function votersOf({ copies, move }: GroupRecord): NodeId[] {
-  return copies.filter(({ node }) => node !== move?.to).map(({ node }) => hostOf(node));
 }
 
 function sizesOf({ memory, logBytes }: ReplicaStatus): { memoryBytes: number; logBytes: number } {

@@ -1,6 +1,7 @@
 import type { Finding } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { summedUp } from "./summary.ts";
+import { listing } from "./words.ts";
 
 function stalled(node: number): Finding {
   const message = `Node ${node} answers but makes no progress.`;
@@ -24,4 +25,10 @@ test("summedUp tells a cause once for each host, whatever the ids of its copies"
     ['In the group "a": Host 2 answers but makes no progress.', "Check host 2.", [2]],
     ["Host 1.", "", undefined],
   ]);
+  expect(found.map(({ groups }) => groups)).toEqual([["a", "b"], ["a"], ["a", "b"]]);
+});
+
+test("a finding lists at most 1,000 groups", () => {
+  const names = Array.from({ length: 1001 }, (_, at) => `tenant-${at}`);
+  expect([listing(names), listing([])]).toEqual([{ groups: names.slice(0, 1000) }, {}]);
 });

@@ -1,8 +1,8 @@
 import type { NodeId } from "@quorate/core";
-import { type Finding, type FindingCode, ranked } from "@quorate/runtime";
+import { aboutHosts, type Finding, type FindingCode, ranked } from "@quorate/runtime";
 import { hostOf } from "../api/ids.ts";
 import { type GroupFacts, spareOf } from "./facts.ts";
-import { aboutHosts, groupsNamed, placeNamed } from "./words.ts";
+import { groupsNamed, listing, placeNamed } from "./words.ts";
 
 /** What is about the process or its links, whichever group has noticed. */
 const ofProcess: ReadonlySet<FindingCode> = new Set([
@@ -100,6 +100,7 @@ export function summedUp(all: readonly GroupFindings[]): Finding[] {
       message: ofProcess.has(code) ? words : `In ${place}: ${words}${others}`,
       remedy: remedies[code] ?? aboutHosts(worst.remedy),
       ...(peers && { peers }),
+      ...listing(groups),
       ...(subject !== undefined && { subject }),
     };
   });

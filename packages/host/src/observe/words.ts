@@ -1,14 +1,25 @@
 import type { NodeId } from "@quorate/core";
-import { hostOf } from "../api/ids.ts";
+import type { Finding } from "@quorate/runtime";
 
 /** How many groups a finding or an error names. */
 const nameCountMax = 3;
+/** How many groups a finding lists in its field `groups`. */
+const listedCountMax = 1000;
+
+type Groups = readonly (string | { readonly name: string })[];
+
+function namesOf(groups: Groups, countMax: number): string[] {
+  return groups.slice(0, countMax).map((group) => (typeof group === "string" ? group : group.name));
+}
+
+/** The field of a finding that lists `groups`, unless there are none. */
+export function listing(groups: Groups): Pick<Finding, "groups"> {
+  return groups.length === 0 ? {} : { groups: namesOf(groups, listedCountMax) };
+}
 
 /** Any number of groups, or their names, as part of a sentence. */
-export function groupsNamed(groups: readonly (string | { readonly name: string })[]): string {
-  const names = groups
-    .slice(0, nameCountMax)
-    .map((group) => JSON.stringify(typeof group === "string" ? group : group.name));
+export function groupsNamed(groups: Groups): string {
+  const names = namesOf(groups, nameCountMax).map((name) => JSON.stringify(name));
   if (groups.length === 1) return `the group ${names.join()}`;
   const more = groups.length > nameCountMax ? ` and ${groups.length - nameCountMax} more` : "";
   return `${groups.length} groups (${names.join(", ")}${more})`;
@@ -22,13 +33,4 @@ export function placeNamed(name: string | undefined): string {
 /** The hosts `ids`, as part of a sentence. */
 export function hostsNamed(ids: readonly NodeId[]): string {
   return `${ids.length === 1 ? "host" : "hosts"} ${ids.join(", ")}`;
-}
-
-/** What a replica says about nodes, said about their hosts: nobody knows a copy by its id. */
-export function aboutHosts(text: string): string {
-  return text.replaceAll(
-    /\b([Nn])ode(s?) (\d+(?:, \d+\b)*)/g,
-    (_, first: string, plural: string, ids: string) =>
-      `${first === "N" ? "H" : "h"}ost${plural} ${ids.split(", ").map(Number).map(hostOf).join(", ")}`,
-  );
 }

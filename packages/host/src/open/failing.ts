@@ -1,5 +1,6 @@
 import { type ErrorCode, presented, RaftError } from "@quorate/core";
 import {
+  aboutHosts,
   explain,
   type Finding,
   type FindingCode,
@@ -9,7 +10,7 @@ import {
 } from "@quorate/runtime";
 import type { HostWarnings } from "../copies/warnings.ts";
 import { causeOf } from "../observe/summary.ts";
-import { aboutHosts, placeNamed } from "../observe/words.ts";
+import { placeNamed } from "../observe/words.ts";
 
 /** How long a copy may be in trouble without a warning, and how long it may restore. */
 const patienceMs = 10_000;

@@ -58,6 +58,8 @@ export class RunningHost implements Host {
     this.#watch = new Watch(parts);
     this.inspector = new Inspector({
       ...parts,
+      startup: this.#watch.startup,
+      damageOf: (id) => this.#watch.damageOf(id),
       isOverdue: (id) => this.#watch.isOverdue(id),
       isClosed: () => this.#closing !== undefined,
     });

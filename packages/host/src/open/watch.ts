@@ -3,13 +3,15 @@ import { type Clock, explain, routinely, type Timer } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
 import type { Links } from "../api/links.ts";
 import type { Catalog } from "../catalog/catalog.ts";
-import { isRetired } from "../catalog/retirement.ts";
-import { nameOf } from "../catalog/state.ts";
+import { groupsInUse, isRetired } from "../catalog/retirement.ts";
+import { type GroupRecord, nameOf, votersOf } from "../catalog/state.ts";
 import { type Copies, waitTimeouts } from "../copies/copies.ts";
 import type { HostWarnings } from "../copies/warnings.ts";
-import { aboutEmptied, emptiedHosts } from "../observe/advice.ts";
+import { aboutEmptied, emptiedHosts, wayBack } from "../observe/advice.ts";
+import { type Damage, damageWarning, isDamage, SpareCopies } from "../observe/damage.ts";
+import { spareOf } from "../observe/facts.ts";
+import { Startup } from "../observe/startup.ts";
 import { Planner } from "../placement/planner.ts";
-import { aboutHosts } from "../observe/words.ts";
 import { noteFailing } from "./failing.ts";
 import type { Removals } from "./removals.ts";
 
@@ -25,6 +27,9 @@ export interface WatchDeps {
   readonly warnings: HostWarnings;
 }
 
+/** Where `startHost` keeps the directories of copies, within its data directory. */
+const hostFolderName = "host-logs";
+
 /** After how many election timeouts a move is overdue. */
 const overdueTimeouts = 60;
 
@@ -34,7 +39,11 @@ const overdueTimeouts = 60;
  * for the status.
  */
 export class Watch {
+  readonly startup: Startup;
   readonly #deps: WatchDeps;
+  readonly #spares: SpareCopies;
+  /** The failures by damage that were warned of. */
+  readonly #warned = new WeakSet<Error>();
   readonly #planner: Planner;
   /** When this host first saw each move. */
   readonly #moves = new Map<GroupId, { readonly generation: number; readonly sinceMs: number }>();
@@ -46,6 +55,8 @@ export class Watch {
   constructor(deps: WatchDeps) {
     const { catalog, clock, links } = deps;
     this.#deps = deps;
+    this.startup = new Startup(deps);
+    this.#spares = new SpareCopies(deps);
     this.#planner = new Planner({
       catalog,
       clock,
@@ -66,7 +77,16 @@ export class Watch {
     return clock.now() - sinceMs >= overdueTimeouts * electionMs;
   }
 
+  /** Undefined unless the copy of the group `id` has failed by what it has stored. */
+  damageOf(id: GroupId): Damage | undefined {
+    const directory = this.#deps.copies.find(id)?.damagedDirectory;
+    if (directory === undefined) return undefined;
+    return { folder: `${hostFolderName}/${directory}`, isSpare: this.#spares.isSpare(id) };
+  }
+
   stop(): void {
+    this.#warnOfDamage(true);
+    this.startup.stop();
     this.#timer?.cancel();
     this.#planner.stop();
   }
@@ -90,6 +110,8 @@ export class Watch {
     const { catalog, copies, removals, warnings } = this.#deps;
     copies.onLook();
     removals.onLook();
+    this.startup.onLook();
+    this.#spares.ask(this.#warnOfDamage(false));
     this.#planner.onLook();
     if (!catalog.isCurrent) void catalog.catchUp();
     void catalog.save();
@@ -116,6 +138,24 @@ export class Watch {
     }
   }
 
+  /** Returns the groups whose copies are damaged. A warning waits for its remedy, unless this `isLastLook`. */
+  #warnOfDamage(isLastLook: boolean): GroupRecord[] {
+    const { id: host, copies, warnings } = this.#deps;
+    const damaged: GroupRecord[] = [];
+    for (const group of copies.all()) {
+      const { id, name, failure } = group;
+      const damage = this.damageOf(id);
+      if (!isDamage(failure) || damage === undefined || group.record === undefined) continue;
+      damaged.push(group.record);
+      if (damage.isSpare === undefined && (!isLastLook || this.#warned.has(failure))) continue;
+      this.#warned.add(failure);
+      warnings.note(`damage ${damage.folder} ${String(damage.isSpare)}`, name, () =>
+        damageWarning(host, name, failure, damage),
+      );
+    }
+    return damaged;
+  }
+
   /** Returns whether a host has been silent for long. */
   #lookAtHosts(): boolean {
     const { id, catalog, links, warnings } = this.#deps;
@@ -128,11 +168,17 @@ export class Watch {
     for (const host of emptied) {
       warnings.note(`empty ${host}`, undefined, () => cameBackEmpty(host));
     }
+    const down = new Set(silent);
+    const lacksMajority =
+      long.length > 0 &&
+      [status.voters, ...groupsInUse(catalog.state).map(votersOf)].some(
+        (voters) => voters.some((host) => down.has(host)) && spareOf(voters, down) < 0,
+      );
     for (const host of long) {
       if (emptied.includes(id) || emptied.includes(host)) continue;
-      warnings.note(`silent ${host}`, undefined, () => {
+      warnings.note(`silent ${host} ${lacksMajority}`, undefined, () => {
         const peer = status.peers.find((each) => each.id === host);
-        if (host !== none) return unheard(id, host, peer?.lostReason);
+        if (host !== none) return unheard(id, host, peer?.lostReason, lacksMajority);
         if (!isMember(status.confState, id)) return unadded(id);
         const [finding] = explain(status);
         const detail = finding === undefined ? "" : ` ${finding.message} ${finding.remedy}`;
@@ -159,11 +205,18 @@ export class Watch {
   }
 }
 
-function unheard(self: NodeId, host: NodeId, reason: string | undefined): RaftError {
+function unheard(
+  self: NodeId,
+  host: NodeId,
+  reason: string | undefined,
+  lacksMajority: boolean,
+): RaftError {
+  const remedy = lacksMajority
+    ? `start it, since a group or the catalog has no majority. If too many hosts are lost for good, ${wayBack}`
+    : `start it, or call members.remove(${host}) if it is lost, so that its copies are made again`;
   return new RaftError(
     "unavailable",
-    `host ${self} does not hear host ${host}${reason === undefined ? "" : ` (${reason})`}: start it, or ` +
-      `call members.remove(${host}) if it is lost, so that its copies are made again`,
+    `host ${self} does not hear host ${host}${reason === undefined ? "" : ` (${reason})`}: ${remedy}`,
   );
 }
 
@@ -178,7 +231,7 @@ function unadded(self: NodeId): RaftError {
 }
 
 function overdue(groups: string, failure: string | undefined): RaftError {
-  const last = failure === undefined ? "" : `. The last attempt failed with ${aboutHosts(failure)}`;
+  const last = failure === undefined ? "" : `. The last attempt failed with ${failure}`;
   return new RaftError(
     "catch_up_failed",
     `a copy of ${groups} has been moving for a long time, and the move continues: ` +

@@ -38,6 +38,7 @@ export const findingCodes = [
   // What keeps the copies of many groups on hosts from working.
   "host_down",
   "catalog_unavailable",
+  "host_starting",
   "copy_unclaimed",
   // Why there is no leader, or no stable one.
   "too_many_witnesses",
@@ -120,8 +121,16 @@ export interface Finding {
   readonly message: string;
   /** What to do about the finding. Empty if there is nothing to do. */
   readonly remedy: string;
-  /** The nodes that the finding is about. Absent if it is only about the reporting node. */
+  /**
+   * The nodes that the finding is about, or the hosts if a host reports it. Absent if it is only about the
+   * reporting node.
+   */
   readonly peers?: readonly NodeId[];
+  /**
+   * In a finding of a host, the names of the groups that it concerns: all of them, up to 1,000. A shard has a
+   * name such as `carts/7`. Absent if the finding concerns no particular group.
+   */
+  readonly groups?: readonly string[];
   /** The index of the entry that the finding is about. */
   readonly index?: LogIndex;
   /**

@@ -32,6 +32,7 @@ const findings: readonly (readonly [Section, ...FindingCode[]])[] = [
     "a-host-is-down-or-its-groups-do-not-run",
     "host_down",
     "catalog_unavailable",
+    "host_starting",
     "copy_unclaimed",
     "copies_not_spread",
     "move_under_way",

@@ -39,7 +39,8 @@ export interface Dashboard {
   readonly fetch: (request: Request) => Promise<Response>;
   /**
    * Resolves with what `readyz` reports. A store or a replica is ready if it is open and its group serves
-   * reads and writes. A host is ready if it is open and hears from a majority of some group.
+   * reads and writes. A host is ready once its copies have caught up after its start, and from then on for as
+   * long as it is open. It does not wait for copies that have failed, or lack a majority or a state machine.
    */
   readonly isReady: () => Promise<boolean>;
 }

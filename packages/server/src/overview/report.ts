@@ -92,6 +92,7 @@ export const findingShape: Shape<Finding> = objectOf<Finding>({
   message: reportText,
   remedy: reportText,
   peers: optional(shortListOf(whole)),
+  groups: optional(shortListOf(reportText)),
   index: optional(whole),
   subject: optional(reportText),
 });
