@@ -2,9 +2,11 @@ import {
   applyChange,
   type CatalogState,
   type Change,
+  decodeBackupRequest,
   decodeCatalog,
   decodeChanges,
   decodeCopyQuestion,
+  encodeBackupRequest,
   encodeCatalog,
   encodeChanges,
   newCatalogState,
@@ -32,6 +34,12 @@ const rest: Change[] = [
   { kind: "remove", group: 3 },
 ];
 
+const restoring: Change[] = [
+  { kind: "restore", name: "c", count: 0, copies: 1, hosts: [], host: 1, token: 7, declined: [2] },
+  { kind: "finish", group: 4 },
+  { kind: "abandon", group: 1 },
+];
+
 function after(changes: readonly Change[]): CatalogState {
   const state = newCatalogState();
   for (const change of changes) applyChange(state, change);
@@ -42,7 +50,7 @@ function after(changes: readonly Change[]): CatalogState {
 function decodeAndApply(bytes: Uint8Array): Change[] {
   const changes = decodeChanges(bytes);
   // Thousands of shards would only take time.
-  if (changes.some((change) => change.kind === "create" && change.count > 16)) return changes;
+  if (changes.some((change) => "count" in change && change.count > 16)) return changes;
   const snapshot = encodeCatalog(after([...begin, ...changes]));
   try {
     decodeCatalog(snapshot);
@@ -58,15 +66,23 @@ const question = { group: "carts/7", run: "a1", fromMs: 12, eventCount: 3 };
 
 /** The commands and snapshots of the hosts' catalog, and questions about its groups. */
 export const catalogTargets: readonly Target[] = [
-  target(decodeAndApply, [begin, rest].map(encodeChanges), {
+  target(decodeAndApply, [begin, rest, restoring].map(encodeChanges), {
     name: "decodeChanges",
     codes,
     share: 0.5,
     encode: encodeChanges,
   }),
-  target(decodeCatalog, [after(begin), after([...begin, ...rest])].map(encodeCatalog), {
+  target(
+    decodeCatalog,
+    [after(begin), after([...begin, ...rest, ...restoring])].map(encodeCatalog),
+    {
+      codes,
+      encode: encodeCatalog,
+    },
+  ),
+  target(decodeBackupRequest, [encodeBackupRequest({ method: "check", name: "grüß", count: 2 })], {
     codes,
-    encode: encodeCatalog,
+    encode: encodeBackupRequest,
   }),
   target(decodeCopyQuestion, [Buffer.from(JSON.stringify(question))], { codes: ["malformed"] }),
 ];

@@ -56,6 +56,9 @@ const decoders: Readonly<Record<DecoderOf<typeof wire>, Target>> = {
     name: "decodeRecord",
     share: 0.2,
   }),
+  decodeGroupLabel: target(wire.decodeGroupLabel, [
+    wire.encodeGroupLabel({ name: "grüß", id: 7, count: 2, shard: 1, copies: 3, hosts: [] }),
+  ]),
   decodeHello: target(wire.decodeHello, payloads.hello, { encode: wire.encodeHello }),
   decodeWelcome: target(wire.decodeWelcome, payloads.welcome, { encode: wire.encodeWelcome }),
   decodeProbe: target(wire.decodeProbe, payloads.probe, { encode: wire.encodeProbe }),

@@ -91,7 +91,7 @@ export const floorPlan: FloorPlan = {
       "or by a search for one elsewhere. It also has the hash of shards.",
     "catalog/":
       "records which groups exist and where their copies are to be. It holds that " +
-      "state, its changes and bytes, and a host's member of the catalog's group.",
+      "state, its changes and bytes, a host's member of the catalog's group, and the calls that wait for it.",
     "placement/":
       "holds the rules that spread copies and leaders, as pure functions. " +
       "It also carries out a move, and hands back a leadership.",
@@ -101,6 +101,7 @@ export const floorPlan: FloorPlan = {
     "copies/":
       "holds the copies on one host, with their directories, state " +
       "machines and memory, and makes them follow the catalog.",
+    "backups/": "saves a group through any host, and restores one, with streams between the hosts.",
     "open/": "holds `openHost`, the calls of a `Host`, and the one timer that looks at what waits.",
   },
   forming: {

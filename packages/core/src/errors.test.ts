@@ -50,6 +50,8 @@ const outcomes: Record<ErrorCode, Outcome> = {
   key_not_found: "not-applied",
   lease_not_found: "not-applied",
   lease_exists: "not-applied",
+  group_not_found: "not-applied",
+  group_exists: "not-applied",
   permission_denied: "not-applied",
   quota_exceeded: "not-applied",
   precondition_failed: "not-applied",

@@ -116,6 +116,10 @@ export type ErrorCode =
   | "lease_not_found"
   /** There already is a lease with this id. */
   | "lease_exists"
+  /** The hosts have no group of this name. */
+  | "group_not_found"
+  /** The hosts already have a group of the name that was to be restored. */
+  | "group_exists"
   /** The store has access control enabled, and no role of the user permits the call. */
   | "permission_denied"
   /** The store has outgrown its quota, and takes nothing new until its alarm is cleared. */
@@ -195,6 +199,8 @@ const codes: Record<ErrorCode, readonly [outcome: Outcome, transience?: Transien
   key_not_found: refused,
   lease_not_found: refusedBriefly,
   lease_exists: refused,
+  group_not_found: refused,
+  group_exists: refused,
   permission_denied: refused,
   quota_exceeded: refused,
   precondition_failed: refused,

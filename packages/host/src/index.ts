@@ -8,6 +8,8 @@ export type {
   Shards,
   ShardsOptions,
 } from "./api/host.ts";
+export type { GroupBackup, HostBackups, RestoredName, SavedState } from "./api/backups.ts";
+export { decodeBackupRequest, encodeBackupRequest } from "./backups/messages.ts";
 export { type GroupId, hostOf, nodeIdOf } from "./api/ids.ts";
 export { catalogName } from "./copies/directories.ts";
 export type { HostSettings, OpenHostOptions } from "./api/options.ts";

@@ -98,7 +98,11 @@ export class RoutedGroup<Query, Answer> extends MemoryGroup<Replica<Query, Answe
   handle(host: NodeId, limits: GroupLimits = {}): Replica<Query, Answer> {
     const found = this.#routers.get(host);
     assert(found !== undefined, "there is such a host");
-    return found.router.replicaOf(found.place, { ...limits, host });
+    const handle: Replica<unknown, unknown> = found.router.newHandle(found.place, {
+      ...limits,
+      host,
+    });
+    return handle as Replica<Query, Answer>;
   }
 
   #tell(): void {

@@ -186,3 +186,8 @@ export { SendWindow } from "./network/window.ts";
 export { decodeQuestion, decodeRoom, encodeQuestion, encodeRoom } from "./witness/messages.ts";
 export { type FlightGlance, FlightReplay, type FlightStep } from "./flight/replay.ts";
 export { onceKeyBytesMax } from "./sessions/limits.ts";
+export { pipeBackup } from "./disk/piped-backup.ts";
+export { Pipe } from "./time/pipe.ts";
+export { setTarget, targetOf } from "./sessions/target.ts";
+export { newSnapshotId } from "./snapshots/source.ts";
+export { randomUint52 } from "./base/random.ts";

@@ -128,3 +128,4 @@ export {
   type StateDigest,
 } from "./state-digest.ts";
 export { addressBytesMax } from "./utf8.ts";
+export { decodeGroupLabel, encodeGroupLabel, type GroupLabel } from "./group-label.ts";

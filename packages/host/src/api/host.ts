@@ -8,6 +8,7 @@ import type {
   StateMachine,
 } from "@quorate/runtime";
 import type { StateMachineMaker } from "@quorate/typed";
+import type { HostBackups } from "./backups.ts";
 import type { HostInspector } from "./overview.ts";
 import type { HostStatus } from "./status.ts";
 
@@ -72,6 +73,14 @@ export type GroupMachine<Query, Answer> =
 export interface GroupOptions<Query, Answer> extends GroupLimits, CallOptions {
   readonly stateMachine: GroupMachine<Query, Answer>;
   /**
+   * With `false`, the call never creates the group, and rejects with `group_not_found` if there is none.
+   * What any host has created before the call is found. Without a majority of the hosts, only a name that
+   * this host already knows is found, and the call otherwise waits.
+   *
+   * @default true
+   */
+  readonly create?: boolean | undefined;
+  /**
    * How many hosts hold a copy, and vote: at most 9.
    *
    * @default 3, or all hosts while there are fewer
@@ -92,6 +101,14 @@ export interface ShardsOptions<Query, Answer> extends GroupLimits, CallOptions {
   readonly count: number;
   /** The result of `replicated`, or a function that makes the state machine of a shard. */
   readonly stateMachine: StateMachineMaker<Query, Answer> | NewGroupMachine<Query, Answer>;
+  /**
+   * With `false`, the call never creates the shards, and rejects with `group_not_found` if there are none.
+   * What any host has created before the call is found. Without a majority of the hosts, only a name that
+   * this host already knows is found, and the call otherwise waits.
+   *
+   * @default true
+   */
+  readonly create?: boolean | undefined;
   /**
    * How many hosts hold a copy of each shard, and vote: at most 9.
    *
@@ -149,16 +166,23 @@ export interface Host {
    */
   readonly inspector: HostInspector;
   /**
+   * For `backUpGroup`, `restoreGroup` and the command.
+   *
+   * @internal
+   */
+  readonly backups: HostBackups;
+  /**
    * Opens the group `name`, and creates it if it does not exist. The result works wherever the
-   * copies are, even while they move. If this host has no copy, calls go to a host that has one.
+   * copies are, even while they move. If this host has no copy, calls go to a host that has one. A program may
+   * call this for each request, and need not close the results. While the name is being restored, the call waits.
    *
    * Without a copy here, queries and answers must be plain data, and a `local` read sees the host that was
    * asked. `status` and `members.list` then know only the voters, the last leader found, and the calls in
    * progress. Commands keep their order only while the same host leads and answers. They can also change
    * their order while a copy arrives here or leaves, or while the disk of this host is full.
    *
-   * `close` ends only the returned object, and changes through `members` reject with `invalid_change`. The
-   * id of a copy is that of its host, plus a multiple of 10,000 if the copy was added later.
+   * `close` ends only the returned object, whose calls in progress go on. Changes through `members` reject
+   * with `invalid_change`. The id of a copy is that of its host, plus a multiple of 10,000 if it was added later.
    * `transferLeadership` takes either, and its choice holds for 600 election timeouts. Otherwise leaders
    * are spread evenly: a host that returns gets its share back within seconds, unless it is slow or keeps
    * failing. There are no priorities.

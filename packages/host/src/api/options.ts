@@ -90,6 +90,8 @@ export interface HostSettings {
 export interface OpenHostOptions extends HostSettings, HostPorts {
   /** Called when an open copy, whose log is in `directory`, has failed. Must not throw. */
   readonly onCopyFailed?: CopyFailureListener | undefined;
+  /** Is shown the options of each group, to warn of unknown ones. `caller` names the call or the option. */
+  readonly onGroupOptions?: ((caller: string, options: object) => void) | undefined;
   /** Called once the host has ended, also by itself, and uses no disk any more. `close` waits for it. */
   readonly onClosed?: (() => Promise<void>) | undefined;
 }

@@ -29,7 +29,10 @@ export interface HostPorts {
 }
 
 /** What one host may ask of another. Each kind has one handler. */
-export type RequestKind = "route" | "overview";
+export type RequestKind = "route" | "overview" | "backup";
+
+/** Every version refuses a kind that it does not know with these words, so they are part of the protocol. */
+export const unknownKindWords = "does not take such requests";
 
 /** Answers a request of the host `from`. The asker gets the `RaftError` that it rejects with. */
 export type RequestHandler = (

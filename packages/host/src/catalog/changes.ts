@@ -9,6 +9,7 @@ import {
   groupIdsOf,
   type GroupRecord,
   type GroupWish,
+  type Restore,
 } from "./state.ts";
 
 /** The group that a change is meant for, and the generation that it must still have. */
@@ -44,6 +45,11 @@ export type GroupChange =
 export type Change =
   | GroupChange
   | ({ readonly kind: "create" } & GroupWish)
+  /** Like `create`, for groups that begin with a state. The hosts in `declined` cannot run them. */
+  | ({ readonly kind: "restore"; readonly declined: readonly NodeId[] } & GroupWish & Restore)
+  /** Ends the restore of the name whose first group is `group`. Only the first of these two has an effect. */
+  | { readonly kind: "finish"; readonly group: GroupId }
+  | { readonly kind: "abandon"; readonly group: GroupId }
   /** Frees the name whose first group is `group`, and forgets its groups. */
   | { readonly kind: "remove"; readonly group: GroupId }
   | { readonly kind: "drain"; readonly host: NodeId; readonly drain: Drain | undefined };
@@ -51,6 +57,11 @@ export type Change =
 /** Applies `change`, and returns the groups that it has added, changed, retired or removed. */
 export function applyChange(state: CatalogState, change: Change): readonly GroupId[] {
   if (change.kind === "create") return create(state, change);
+  if (change.kind === "restore") return restore(state, change);
+  if (change.kind === "finish") return finish(state, change.group);
+  if (change.kind === "abandon") {
+    return state.restores.has(change.group) ? remove(state, change.group) : [];
+  }
   if (change.kind === "remove") return remove(state, change.group);
   if (change.kind === "drain") {
     if (change.drain === undefined) state.drains.delete(change.host);
@@ -67,7 +78,11 @@ export function applyChange(state: CatalogState, change: Change): readonly Group
   return isRetired(state, group.named) === wasRetired ? [group.id] : groupIdsOf(group.named);
 }
 
-function create(state: CatalogState, { name, count, copies, hosts }: GroupWish): GroupId[] {
+function create(
+  state: CatalogState,
+  { name, count, copies, hosts }: GroupWish,
+  declined: readonly NodeId[] = [],
+): GroupId[] {
   if (state.names.has(name)) return [];
   const named = { name, count, copies, hosts, first: state.nextId };
   const ids = groupIdsOf(named);
@@ -83,9 +98,28 @@ function create(state: CatalogState, { name, count, copies, hosts }: GroupWish):
       copies: [],
       move: undefined,
       leader: none,
-      declined: [],
+      declined,
     });
   }
+  return ids;
+}
+
+function restore(state: CatalogState, change: Change & { kind: "restore" }): GroupId[] {
+  const ids = create(state, change, change.declined);
+  const [first] = ids;
+  if (first !== undefined) state.restores.set(first, { host: change.host, token: change.token });
+  return ids;
+}
+
+/** Every founder must have its log, since one that is still new would afterwards get an empty one. */
+function finish(state: CatalogState, first: GroupId): GroupId[] {
+  const named = state.groups.get(first)?.named;
+  if (named === undefined || !state.restores.has(first)) return [];
+  const ids = groupIdsOf(named);
+  const isWhole = (group: GroupRecord | undefined): boolean =>
+    group?.hasBegun === true && group.copies.every((copy) => copy.state === "ready");
+  if (!ids.every((id) => isWhole(state.groups.get(id)))) return [];
+  state.restores.delete(first);
   return ids;
 }
 
@@ -94,6 +128,7 @@ function remove(state: CatalogState, first: GroupId): GroupId[] {
   if (named?.first !== first) return [];
   const ids = groupIdsOf(named);
   state.names.delete(named.name);
+  state.restores.delete(first);
   for (const id of ids) state.groups.delete(id);
   return ids;
 }
@@ -105,6 +140,9 @@ function changedGroup(
   change: GroupChange,
 ): GroupRecord | undefined {
   const { declined, move } = group;
+  // A restore sends its state once, to the first founders.
+  const isFixed = state.restores.has(group.named.first) && group.founders.length > 0;
+  if (isFixed && (change.kind === "place" || change.kind === "move")) return undefined;
   switch (change.kind) {
     case "place":
       if (change.hosts.some((host) => state.drains.has(host))) return undefined;

@@ -4,12 +4,12 @@ import { ByteReader, encodeUtf8 } from "@quorate/wire";
 /** A number, text, or a list of numbers. */
 export type Field = number | string | readonly number[];
 
-/** The first byte of every command and snapshot of the catalog. */
-const version = 1;
+/** The first byte of a command or a snapshot is its version. Only one that mentions a restore has version 2. */
+const versions = { plain: 1, withRestores: 2 };
 
 /** The version, followed by `fields`. */
-export function encodeFields(fields: readonly Field[]): Uint8Array {
-  const bytes = [version];
+export function encodeFields(fields: readonly Field[], hasRestores = false): Uint8Array {
+  const bytes = [hasRestores ? versions.withRestores : versions.plain];
   const write = (value: number): void => {
     let rest = value;
     for (; rest > 0x7f; rest = Math.floor(rest / 0x80)) bytes.push((rest % 0x80) + 0x80);
@@ -35,12 +35,13 @@ export function malformed(problem: string): RaftError {
 }
 
 /** Returns a reader of the fields that `encodeFields` wrote. Throws `malformed` or `unsupported_version`. */
-export function openFields(bytes: Uint8Array): ByteReader {
+export function openFields(bytes: Uint8Array): { reader: ByteReader; hasRestores: boolean } {
   const reader = new ByteReader(bytes, { malformed });
   const found = reader.number();
-  if (found === version) return reader;
+  const hasRestores = found === versions.withRestores;
+  if (hasRestores || found === versions.plain) return { reader, hasRestores };
   throw new RaftError(
     "unsupported_version",
-    `the catalog has format ${found}, and this version knows only ${version}: upgrade this host`,
+    `the catalog has format ${found}, and this version knows only 1 and 2: upgrade this host`,
   );
 }

@@ -22,5 +22,18 @@ test("commands and snapshots of the catalog are as FORMAT.md shows them", () => 
   expect(decodeChanges(example("changes"))).toEqual(changes);
   expect(encodeCatalog(state)).toEqual(example("catalog"));
   expect(decodeCatalog(example("catalog"))).toEqual(state);
-  expect(() => decodeCatalog(Uint8Array.of(2))).toThrow("unsupported_version");
+  expect(() => decodeCatalog(Uint8Array.of(3))).toThrow("unsupported_version");
+});
+
+test("only what mentions a restore has version 2, as FORMAT.md shows it", () => {
+  const wish = { name: "a", count: 0, copies: 1, hosts: [] };
+  const restore: Change = { kind: "restore", ...wish, host: 2, token: 9, declined: [3] };
+  const state = newCatalogState();
+  applyChange(state, restore);
+  expect(encodeChanges([restore])).toEqual(example("restore"));
+  expect(decodeChanges(example("restore"))).toEqual([restore]);
+  expect(encodeCatalog(state)).toEqual(example("restoring"));
+  expect(decodeCatalog(example("restoring"))).toEqual(state);
+  applyChange(state, { kind: "abandon", group: 1 });
+  expect(encodeCatalog(state)[0]).toBe(1);
 });

@@ -13,10 +13,11 @@ import {
   nameBytesMax,
   type NameRecord,
   newCatalogState,
+  type Restore,
   shardCountMax,
 } from "./state.ts";
 
-const kinds = [
+const plainKinds = [
   "create",
   "remove",
   "drain",
@@ -31,6 +32,7 @@ const kinds = [
   "decline",
   "accept",
 ] as const;
+const kinds = [...plainKinds, "restore", "finish", "abandon"] as const;
 const drains = ["drained", "leaving"] as const;
 const copyStates = ["new", "ready", "lost"] as const;
 const moveStates = ["none", "going", "cancelled"] as const;
@@ -44,6 +46,7 @@ const groupIdMax = 2 ** 52;
 export function encodeChanges(changes: readonly Change[]): Uint8Array {
   return encodeFields(
     changes.flatMap((change) => [kinds.indexOf(change.kind), ...fieldsOf(change)]),
+    changes.some(({ kind }) => kinds.indexOf(kind) >= plainKinds.length),
   );
 }
 
@@ -51,6 +54,10 @@ function fieldsOf(change: Change): Field[] {
   switch (change.kind) {
     case "create":
       return fieldsOfWish(change);
+    case "restore":
+      return [...fieldsOfWish(change), change.host, change.token, change.declined];
+    case "finish":
+    case "abandon":
     case "remove":
       return [change.group];
     case "drain":
@@ -81,18 +88,22 @@ function fieldsOfWish({ name, count, copies, hosts }: GroupWish): Field[] {
 
 /** The changes of a command. Throws `malformed` or `unsupported_version`. */
 export function decodeChanges(bytes: Uint8Array): Change[] {
-  const reader = openFields(bytes);
-  return reader.rest(() => readChange(reader));
+  const { reader, hasRestores } = openFields(bytes);
+  return reader.rest(() => readChange(reader.choice(hasRestores ? kinds : plainKinds), reader));
 }
 
-function readChange(reader: ByteReader): Change {
-  const kind = reader.choice(kinds);
+function readChange(kind: Change["kind"], reader: ByteReader): Change {
   if (kind === "create") return { kind, ...readWish(reader) };
+  if (kind === "restore") {
+    return { kind, ...readWish(reader), ...readRestore(reader), declined: readHosts(reader) };
+  }
   if (kind === "drain") {
     return { kind, host: readHost(reader), drain: drains[reader.number(drains.length) - 1] };
   }
   const group = reader.numberFrom(1);
   switch (kind) {
+    case "finish":
+    case "abandon":
     case "remove":
       return { kind, group };
     case "place": {
@@ -129,6 +140,10 @@ function readWish(reader: ByteReader): GroupWish {
   };
 }
 
+function readRestore(reader: ByteReader): Restore {
+  return { host: readHost(reader), token: reader.number() };
+}
+
 function readName(reader: ByteReader): string {
   return decodeUtf8(reader.bytes(reader.numberFrom(1, nameBytesMax)));
 }
@@ -147,6 +162,9 @@ function readHosts(reader: ByteReader): NodeId[] {
 export function encodeCatalog(state: CatalogState): Uint8Array {
   const fields: Field[] = [state.nextId, state.drains.size];
   for (const [host, drain] of state.drains) fields.push(host, drains.indexOf(drain));
+  const hasRestores = state.restores.size > 0;
+  if (hasRestores) fields.push(state.restores.size);
+  for (const [first, { host, token }] of state.restores) fields.push(first, host, token);
   for (const group of state.groups.values()) {
     const { id, named, generation, founders, hasBegun, copies, move, leader, declined } = group;
     if (id === named.first) fields.push(id, ...fieldsOfWish(named));
@@ -155,15 +173,16 @@ export function encodeCatalog(state: CatalogState): Uint8Array {
     if (move === undefined) fields.push(0);
     else fields.push(move.isCancelled ? 2 : 1, move.from, move.to);
   }
-  return encodeFields(fields);
+  return encodeFields(fields, hasRestores);
 }
 
 /** The state in a snapshot. Throws `malformed` or `unsupported_version`. */
 export function decodeCatalog(bytes: Uint8Array): CatalogState {
-  const reader = openFields(bytes);
+  const { reader, hasRestores } = openFields(bytes);
   const state = newCatalogState();
   state.nextId = reader.numberFrom(1, groupIdMax);
   reader.list(() => state.drains.set(readHost(reader), reader.choice(drains)));
+  if (hasRestores) reader.list(() => state.restores.set(reader.numberFrom(1), readRestore(reader)));
   for (let free = 1; reader.left > 0;) {
     const named = { first: reader.numberFrom(free, groupIdMax), ...readWish(reader) };
     if (state.names.has(named.name)) throw malformed("a name is used twice");
@@ -173,6 +192,9 @@ export function decodeCatalog(bytes: Uint8Array): CatalogState {
       free = id + 1;
     }
     if (free > state.nextId) throw malformed("a group has an id that was not given out");
+  }
+  for (const first of state.restores.keys()) {
+    if (state.groups.get(first)?.named.first !== first) throw malformed("a restore has no name");
   }
   return state;
 }

@@ -61,6 +61,14 @@ export interface GroupRecord {
 /** Why a host takes no copies. For one that is `leaving`, a group may shrink. */
 export type Drain = "drained" | "leaving";
 
+/** The call that is restoring a name. Until it has finished, no program gets the groups of that name. */
+export interface Restore {
+  /** The host that has the call, and sends the states. */
+  readonly host: NodeId;
+  /** A random number, by which that host knows its call. */
+  readonly token: number;
+}
+
 /** Which groups exist, and where their copies are to be. */
 export interface CatalogState {
   nextId: GroupId;
@@ -68,6 +76,8 @@ export interface CatalogState {
   readonly names: Map<string, NameRecord>;
   readonly groups: Map<GroupId, GroupRecord>;
   readonly drains: Map<NodeId, Drain>;
+  /** The names that are being restored, by the ids of their first groups. */
+  readonly restores: Map<GroupId, Restore>;
 }
 
 /** The longest name, in bytes of UTF-8. */
@@ -79,7 +89,7 @@ export const copyCountMax = 9;
 
 /** A catalog without groups. */
 export function newCatalogState(): CatalogState {
-  return { nextId: 1, names: new Map(), groups: new Map(), drains: new Map() };
+  return { nextId: 1, names: new Map(), groups: new Map(), drains: new Map(), restores: new Map() };
 }
 
 /** The ids of the groups of a name. */

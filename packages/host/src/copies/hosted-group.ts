@@ -5,12 +5,15 @@ import {
   createLog,
   type Disk,
   type FileTrouble,
+  type LogContent,
+  newIncarnation,
   type Random,
   registryOf,
   type Replica,
   type ReplicaEvent,
   Scope,
   StopSignal,
+  writeLog,
 } from "@quorate/runtime";
 import { clusterIdBytesMax, decodeUtf8, encodeUtf8 } from "@quorate/wire";
 import type { GroupPlace } from "../api/groups.ts";
@@ -119,6 +122,10 @@ export class HostedGroup implements GroupPlace {
   #givenName: string | undefined;
   /** Set while the work on a removed group goes on. It lets a new group of the same name begin. */
   #onEnded: (() => void) | undefined;
+  /** Whether the last record of the group was that of a restore in progress. */
+  #isRestoring = false;
+  /** What the log of a restored founder begins with, until the one attempt to write it. */
+  #beginning: LogContent | undefined;
   readonly #reviewAgain = (): void => void this.review();
 
   constructor(id: GroupId, deps: GroupDeps) {
@@ -189,7 +196,10 @@ export class HostedGroup implements GroupPlace {
     this.#open?.follow(record);
     if (this.#own?.node !== this.#node) this.#opening?.abort();
     if (record === undefined) this.#onEnded ??= this.#deps.endings.begin(this.#givenName);
-    else [this.name, this.#givenName] = [nameOf(record), record.named.name];
+    else {
+      [this.name, this.#givenName] = [nameOf(record), record.named.name];
+      this.#isRestoring = this.#deps.catalog.state.restores.has(record.named.first);
+    }
     this.isProvisional = record?.hasBegun !== true;
     const hosts = record === undefined ? [] : hostsOf(record);
     if (hosts.join() !== this.hosts.join()) {
@@ -198,6 +208,12 @@ export class HostedGroup implements GroupPlace {
     }
     this.#isDue = true;
     return (this.#working ??= Promise.resolve().then(() => this.#work()));
+  }
+
+  /** Gives the founder here, whose group is being restored, the state that its log begins with. */
+  beginWith(beginning: LogContent): void {
+    this.#beginning = beginning;
+    void this.review();
   }
 
   /** Tries again what has failed for lack of room or of a definition, or with a passing error of the disk. */
@@ -323,11 +339,20 @@ export class HostedGroup implements GroupPlace {
     // An earlier run may have seen it ready, and have voted with a log that is lost.
     if (!catalog.isCurrent || !this.#is("new")) return;
     if (signal.aborted || this.#machine !== undefined) return;
-    const node = this.#node;
+    const [node, beginning] = [this.#node, this.#beginning];
+    // No founder of a restored group starts empty. Its restore cannot finish while the founder is new.
+    if (this.#isRestoring && beginning === undefined) return;
+    this.#beginning = undefined;
     const disk = await directories.open(this.id, node);
     const setup = await this.#setup(record, definition, disk, true);
-    const founding = record.founders.includes(node) && { voters: record.founders, join: false };
-    await createLog({ ...setup, ...founding, clock });
+    if (beginning === undefined) {
+      const founding = record.founders.includes(node) && { voters: record.founders, join: false };
+      await createLog({ ...setup, ...founding, clock });
+    } else {
+      const identity = { clusterId: setup.clusterId, nodeId: node };
+      const incarnation = newIncarnation(setup.random, record.founders);
+      await writeLog(disk, { identity, incarnation }, beginning);
+    }
     void catalog.submit({ kind: "ready", group: this.id, node });
   }
 
@@ -445,6 +470,8 @@ export class HostedGroup implements GroupPlace {
     }
     const node = this.#node;
     this.failure = error;
+    // The caller of the restore gets the error, and the group is abandoned.
+    if (this.#isRestoring && this.#open === undefined) return this.#tell();
     const mayPass = (isDiskFull(error) || isPassingDiskError(error)) && this.#open === undefined;
     this.#wait(mayPass ? "disk" : undefined);
     // A copy that has voted stays, with its directory, for somebody to look at.

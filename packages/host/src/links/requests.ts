@@ -9,12 +9,12 @@ import {
   type Frame,
   type FrameType,
 } from "@quorate/wire";
-import type { RequestHandler, RequestKind } from "../api/ports.ts";
+import { type RequestHandler, type RequestKind, unknownKindWords } from "../api/ports.ts";
 import { Flow } from "./fair-queue.ts";
 import type { Session } from "./session.ts";
 
 /** The kinds of requests. Their numbers in `FORMAT.md` are positions in this list plus one. */
-const kinds: readonly RequestKind[] = ["route", "overview"];
+const kinds: readonly RequestKind[] = ["route", "overview", "backup"];
 
 /** How many requests to one host may be pending, and how many from it may be handled, at a time. */
 const requestCountMax = 65_536;
@@ -122,9 +122,12 @@ export class HostRequests {
 
   async #handle(from: NodeId, call: Call): Promise<Uint8Array | RaftError> {
     const kind = kinds[call.method - 1];
-    const handler = kind && this.#handlers.get(kind);
+    if (kind === undefined) {
+      return new RaftError("unavailable", `host ${this.#id} ${unknownKindWords} now`);
+    }
+    const handler = this.#handlers.get(kind);
     if (handler === undefined) {
-      return new RaftError("unavailable", `host ${this.#id} does not take such requests now`);
+      return new RaftError("unavailable", `host ${this.#id} is starting or stopping`);
     }
     try {
       return await handler(from, call.payload, call.timeoutMs);

@@ -11,11 +11,12 @@ import type { OpenHostOptions } from "../api/options.ts";
 import type { Definition } from "../copies/hosted-group.ts";
 import { checkGiven, type GivenMachine, isSingle } from "../copies/machines.ts";
 import { copyDefaults } from "../copies/memory.ts";
-import { checkObject } from "./wishes.ts";
+import { checkObject } from "../catalog/wishes.ts";
 
 /** The options of a call, or of a host, that are no limits of a replica. */
 const notLimits: ReadonlySet<string> = new Set([
   "stateMachine",
+  "create",
   "count",
   "copies",
   "hosts",
@@ -50,7 +51,9 @@ export class Definitions {
   of<Query, Answer>(
     options: GroupLimits & { readonly stateMachine: GroupMachine<Query, Answer> },
     isShards: boolean,
+    caller: string,
   ): Definition {
+    this.#options.onGroupOptions?.(caller, options);
     const stateMachine: GivenMachine = options.stateMachine;
     checkGiven(stateMachine);
     if (isShards && isSingle(stateMachine)) {
@@ -71,7 +74,7 @@ export class Definitions {
       const options = this.#options.groups?.(name);
       if (options === undefined) return undefined;
       checkObject(options);
-      return this.of(options, isShards);
+      return this.of(options, isShards, "the result of groups");
     });
   }
 

@@ -1,8 +1,17 @@
-import { assert, expected, ignoreError, membersOf, type NodeId, RaftError } from "@quorate/core";
+import {
+  assert,
+  checkFlag,
+  expected,
+  ignoreError,
+  membersOf,
+  type NodeId,
+  RaftError,
+} from "@quorate/core";
 import {
   allEnded,
   type CallOptions,
   type Finding,
+  type Random,
   refuse,
   type Replica,
   type ReplicaEvent,
@@ -11,6 +20,7 @@ import {
 } from "@quorate/runtime";
 import type { GroupOptions, Host, HostMembers, Shards, ShardsOptions } from "../api/host.ts";
 import type { HostStatus } from "../api/status.ts";
+import { Backups } from "../backups/backups.ts";
 import { isRetired, retirementSignature } from "../catalog/retirement.ts";
 import { groupIdsOf, type GroupWish, type NameRecord } from "../catalog/state.ts";
 import type { Directories } from "../copies/directories.ts";
@@ -19,15 +29,24 @@ import { Inspector } from "../observe/inspector.ts";
 import type { Journals } from "../observe/journals.ts";
 import type { Router } from "../routing/router.ts";
 import { shardsOf } from "../routing/shards.ts";
-import { type CallDeps, catchUp, runCall, submit, untilHolds } from "./call.ts";
+import {
+  type CallDeps,
+  catchUp,
+  findName,
+  runCall,
+  submit,
+  untilHolds,
+  untilRestored,
+} from "../catalog/call.ts";
 import type { Definitions } from "./definitions.ts";
 import { Members } from "./members.ts";
 import { Watch, type WatchDeps } from "./watch.ts";
-import { checkFits, checkName, checkObject, type PlaceOptions, wishOf } from "./wishes.ts";
+import { checkFits, checkName, checkObject, type PlaceOptions, wishOf } from "../catalog/wishes.ts";
 
 /** The parts of a host. */
 export interface HostParts extends WatchDeps {
   readonly router: Router;
+  readonly random: Random;
   readonly definitions: Definitions;
   readonly directories: Directories;
   readonly journals: Journals;
@@ -39,10 +58,9 @@ export class RunningHost implements Host {
   readonly id: NodeId;
   readonly members: HostMembers;
   readonly inspector: Inspector;
+  readonly backups: Backups;
   readonly #parts: HostParts & CallDeps;
   readonly #watch: Watch;
-  /** The handle of each group, so that a program may ask for it as often as it likes. */
-  readonly #handles = new WeakMap<HostedGroup, Replica<unknown, unknown>>();
   #closing: Promise<void> | undefined;
 
   /** The catalog and the copies of a host that `openHost` has made, for the simulator's checkers. */
@@ -62,6 +80,11 @@ export class RunningHost implements Host {
       damageOf: (id) => this.#watch.damageOf(id),
       isOverdue: (id) => this.#watch.isOverdue(id),
       isClosed: () => this.#closing !== undefined,
+    });
+    this.backups = new Backups({
+      ...this.#parts,
+      votingCopyOf: (place) => parts.router.votingCopyOf(place),
+      canRun: (name, isShards) => parts.definitions.named(name, isShards) !== undefined,
     });
     parts.router.serve((id) => parts.copies.find(id));
     parts.catalog.replica.subscribe((event) => this.#onEvent(event));
@@ -100,6 +123,10 @@ export class RunningHost implements Host {
       const named = catalog.state.names.get(name);
       if (named === undefined) return;
       const group = named.first;
+      // Nobody has used the groups of an unfinished restore, so they need not be stopped first.
+      if (catalog.state.restores.has(group)) {
+        await submit(call, catalog, { kind: "abandon", group });
+      }
       await submit(
         call,
         catalog,
@@ -129,6 +156,7 @@ export class RunningHost implements Host {
     const { signal, router, copies, catalog, warnings } = this.#parts;
     signal.abort();
     this.#watch.stop();
+    this.backups.close();
     router.close();
     await copies.close();
     // It closes the links, which the copies needed to hand over.
@@ -145,16 +173,24 @@ export class RunningHost implements Host {
     const { catalog, copies, definitions } = this.#parts;
     checkObject(options);
     const wish = wishOf(name, options, isShards);
-    const definition = definitions.of(options, isShards);
+    const { create = true } = options;
+    checkFlag("create", create);
+    const definition = definitions.of(options, isShards, isShards ? "host.shards" : "host.replica");
     return runCall(this.#parts, options, async (call) => {
       // Without a majority, the groups that exist must work all the same.
-      await catalog.catchUp(call.left);
+      if (create) await catalog.catchUp(call.left);
       for (;;) {
-        const named = catalog.state.names.get(name) ?? (await this.#create(wish, definition, call));
+        const named = create
+          ? (catalog.state.names.get(name) ?? (await this.#create(wish, definition, call)))
+          : await findName(call, this.#parts, name);
         call.checkOpen();
         if (named === undefined) continue;
+        if (catalog.state.restores.has(named.first)) {
+          await untilRestored(call, catalog, named);
+          continue;
+        }
         if (isRetired(catalog.state, named)) {
-          await this.#untilFree(named, call);
+          if (create) await this.#untilFree(named, call);
           continue;
         }
         checkFits(wish, named);
@@ -171,7 +207,7 @@ export class RunningHost implements Host {
         await Promise.all([saved, this.#opened(groups, call)]);
         call.checkOpen();
         // Otherwise somebody has removed it meanwhile.
-        if (groups[0]?.record !== undefined) return groups.map((group) => this.#handleOf(group));
+        if (groups[0]?.record !== undefined) return groups.map((group) => this.#viewOf(group));
       }
     });
   }
@@ -211,14 +247,8 @@ export class RunningHost implements Host {
     }
   }
 
-  #handleOf<Query, Answer>(group: HostedGroup): Replica<Query, Answer> {
-    let handle = this.#handles.get(group);
-    if (handle === undefined || handle.status().state === "closed") {
-      handle = this.#parts.router.replicaOf(group, { host: this.id, ...group.definition?.limits });
-      this.#handles.set(group, handle);
-    }
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- its state machine has these types
-    return handle as Replica<Query, Answer>;
+  #viewOf<Query, Answer>(group: HostedGroup): Replica<Query, Answer> {
+    return this.#parts.router.viewOf(group, { host: this.id, ...group.definition?.limits });
   }
 
   /** Without the catalog's replica, a host has no links. */

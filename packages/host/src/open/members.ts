@@ -15,7 +15,7 @@ import { groupsInUse } from "../catalog/retirement.ts";
 import { copyOn, type Drain, type GroupRecord, nameOf } from "../catalog/state.ts";
 import { groupsNamed } from "../observe/words.ts";
 import { voterCountMax } from "../placement/voters.ts";
-import { type CallDeps, catchUp, newCall, runCall, submit, untilHolds } from "./call.ts";
+import { type CallDeps, catchUp, newCall, runCall, submit, untilHolds } from "../catalog/call.ts";
 
 /** The codes after which a change of the catalog's members is simply asked for again. */
 const passing: ReadonlySet<string> = new Set([

@@ -22,7 +22,7 @@ import { Router } from "../routing/router.ts";
 import { Definitions } from "./definitions.ts";
 import { RunningHost } from "./host.ts";
 import { Removals } from "./removals.ts";
-import { checkObject, upTo } from "./wishes.ts";
+import { checkObject, upTo } from "../catalog/wishes.ts";
 
 /**
  * Starts a host from its disks, or as a new one if they are empty. It needs no other host for that. Each copy
@@ -79,6 +79,7 @@ export async function openHost(options: OpenHostOptions): Promise<Host> {
     definitions,
     directories,
     router,
+    random,
     onClosed,
   });
 }

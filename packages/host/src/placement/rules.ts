@@ -62,7 +62,10 @@ class Plan {
   }
 
   make(): GroupChange[] {
-    const groups = this.#groups;
+    // A group that is being restored is placed once, and then left alone until its restore is finished.
+    const groups = this.#groups.filter(
+      ({ named, founders }) => founders.length === 0 || !this.#state.restores.has(named.first),
+    );
     for (const group of groups) if (!group.hasBegun) this.#place(group);
     const moving = groups.filter(({ move }) => move !== undefined);
     for (const group of moving) this.#cancelIfHopeless(group);

@@ -28,7 +28,7 @@ import {
   type TermOption,
   withoutLeadership,
 } from "@quorate/runtime";
-import { withLocalCopy } from "@quorate/typed";
+import { type LocalCopy, withLocalCopy } from "@quorate/typed";
 import type { GroupLimits } from "../api/host.ts";
 import type { ValueBytes } from "../api/ports.ts";
 import { absentMembers, absentStatus } from "./absent.ts";
@@ -59,6 +59,8 @@ type CallKind = "proposals" | "reads" | "calls";
  */
 export class Handle implements Replica<unknown, unknown> {
   readonly members: ReplicaMembers;
+  readonly localCopy: LocalCopy;
+  readonly callTimeoutMs: number | undefined;
   readonly #deps: HandleDeps;
   readonly #route: Route;
   readonly #events: Events;
@@ -96,8 +98,9 @@ export class Handle implements Replica<unknown, unknown> {
       onChange: () => this.#onChange(),
       onEvent: (event) => this.#onEvent(event),
     });
-    setCallTimeout(this, deps.limits.callTimeoutMs);
-    withLocalCopy(this, {
+    this.callTimeoutMs = deps.limits.callTimeoutMs;
+    setCallTimeout(this, this.callTimeoutMs);
+    this.localCopy = {
       name: route.place.name,
       current: () => (this.#end === undefined ? route.copy : undefined),
       plan: () => {
@@ -108,11 +111,17 @@ export class Handle implements Replica<unknown, unknown> {
         this.#watchers.add(watcher);
         return () => void this.#watchers.delete(watcher);
       },
-    });
+    };
+    withLocalCopy(this, this.localCopy);
   }
 
   get id(): NodeId {
     return this.#route.copy?.id ?? this.#deps.id;
+  }
+
+  /** Whether this handle is closed, or its group was removed. */
+  get hasEnded(): boolean {
+    return this.#end !== undefined;
   }
 
   propose(command: Uint8Array | string, options?: CallOptions & TermOption): Promise<Applied> {
@@ -192,7 +201,7 @@ export class Handle implements Replica<unknown, unknown> {
     if (copy !== undefined) return backUpTo(copy, disk, options).catch(this.#rethrow);
     throw new RaftError(
       "unavailable",
-      "this host has no voting copy of the group: back it up on a host that has one",
+      "this host has no voting copy of the group: use backUpGroup, which works on every host",
     );
   }
 

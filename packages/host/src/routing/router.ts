@@ -8,6 +8,7 @@ import { decodeRouted, encodeReply, type Reply, type Routed } from "./codec.ts";
 import { Handle } from "./handle.ts";
 import { type Copy, Route, transferOn, withoutEnd } from "./route.ts";
 import { encodeThrown, encodeValue } from "./values.ts";
+import { HandleView } from "./view.ts";
 
 /** The limits of a group, which also hold for the calls that go to other hosts. */
 export interface HandleOptions extends GroupLimits {
@@ -22,6 +23,8 @@ export class Router {
   readonly #deadlines: Deadlines;
   readonly #routes = new WeakMap<GroupPlace, Route>();
   readonly #handles = new Set<Handle>();
+  /** The handle that the views of each group share. */
+  readonly #shared = new WeakMap<GroupPlace, Handle>();
   readonly #path: SharedPath = { userCount: 0 };
 
   constructor(requests: Requests, ports: Pick<HostPorts, "clock" | "random" | "values">) {
@@ -39,8 +42,22 @@ export class Router {
     });
   }
 
-  /** A new handle of the group. To close it ends neither other handles nor the copy here. */
-  replicaOf<Query, Answer>(place: GroupPlace, options: HandleOptions): Replica<Query, Answer> {
+  /**
+   * A new view of the group. Closing it ends neither other views nor the copy here. The `options` of the
+   * first view count for all.
+   */
+  viewOf<Query, Answer>(place: GroupPlace, options: HandleOptions): Replica<Query, Answer> {
+    const shared = this.#shared.get(place) ?? this.newHandle(place, options);
+    this.#shared.set(place, shared);
+    const view: Replica<unknown, unknown> = new HandleView(shared, () =>
+      this.newHandle(place, options),
+    );
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- its state machine has these types
+    return view as Replica<Query, Answer>;
+  }
+
+  /** A new handle of the group. Closing it ends its calls, but neither other handles nor the copy here. */
+  newHandle(place: GroupPlace, options: HandleOptions): Handle {
     const { clock, random, values } = this.#ports;
     const handle: Handle = new Handle({
       id: options.host,
@@ -56,8 +73,14 @@ export class Router {
       onEnd: () => this.#handles.delete(handle),
     });
     this.#handles.add(handle);
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- its state machine has these types
-    return handle as Replica<Query, Answer>;
+    return handle;
+  }
+
+  /** Returns the copy of the group here if it votes, and throws `unavailable` otherwise. */
+  votingCopyOf(place: GroupPlace): Copy {
+    const route = this.#routeOf(place);
+    if (route.copy === undefined) throw route.absence();
+    return route.copy;
   }
 
   /** Closes all handles. Call it before the copies are closed, so that their callers learn of the end. */

@@ -77,6 +77,17 @@ function warnOfUnusedSettings(options: HostOptions): void {
   warnOfUnreadVariables("startHost", options);
 }
 
+const groupOptionNames = {
+  ...memberOptionNames,
+  stateMachine: true,
+  create: true,
+  count: true,
+  copies: true,
+  hosts: true,
+  timeoutMs: true,
+  signal: true,
+};
+
 /** See `startHost`. */
 export async function openInProcess(options: HostOptions): Promise<Host> {
   if (typeof options !== "object" || options === null) {
@@ -114,6 +125,7 @@ export async function openInProcess(options: HostOptions): Promise<Host> {
     address: advertise,
     tickMs: options.tickMs,
     groups: options.groups,
+    onGroupOptions: (caller, given) => warnOfUnknownOptions(caller, given, groupOptionNames),
     signal: options.signal,
     memoryBytesMax: options.memoryBytesMax ?? memoryBytesMax,
     limits: {

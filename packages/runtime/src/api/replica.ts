@@ -332,7 +332,7 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
    * Writes a snapshot with content, which has all acknowledged writes, to the empty `disk`.
    * @internal
    */
-  backUpTo?(disk: Disk, options: CallOptions): Promise<SnapshotTaken>;
+  backUpTo?(disk: Disk, options: BackupOptions): Promise<SnapshotTaken>;
 
   /** The current status of the replica. */
   status(): ReplicaStatus;
@@ -358,4 +358,10 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
    * In a group of one, a pending write may be rejected with an unknown outcome, so await writes first.
    */
   close(): Promise<void>;
+}
+
+/** The options of `Replica.backUpTo`, which is not published. */
+export interface BackupOptions extends CallOptions {
+  /** The result of `encodeGroupLabel`, for the backup of a group on hosts. */
+  readonly label?: Uint8Array | undefined;
 }

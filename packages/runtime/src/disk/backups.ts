@@ -1,7 +1,7 @@
-import { assert, RaftError } from "@quorate/core";
+import { assert, joinChunks, RaftError } from "@quorate/core";
 import { type Disk, DiskSnapshotStore } from "@quorate/wal";
 import type { RoomsWith } from "../base/rooms.ts";
-import type { CallOptions, Replica, SnapshotTaken } from "../api/replica.ts";
+import type { BackupOptions, CallOptions, Replica, SnapshotTaken } from "../api/replica.ts";
 import { type DurableSnapshots, type PinnedState, withRestore } from "../api/state-machine.ts";
 import { type Capture, captureState, writeSnapshot } from "../snapshots/capture.ts";
 import { orFailed } from "../snapshots/content.ts";
@@ -56,10 +56,12 @@ export class Backups {
   }
 
   /** See `Replica.backUpTo`. */
-  async write(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
+  async write(disk: Disk, options: BackupOptions): Promise<SnapshotTaken> {
     const refusal = this.#rooms.loop.refusalOf(options);
     if (refusal !== undefined) throw refusal;
-    return this.#run(disk, options, (scope) => this.#holdCurrent(options, scope));
+    const hold = async (scope: Scope): Promise<HeldState> =>
+      labelled(await this.#holdCurrent(options, scope), options.label);
+    return this.#run(disk, options, hold);
   }
 
   /**
@@ -214,6 +216,12 @@ function overtaken(): RaftError {
   return new RaftError("snapshot_failed", reason);
 }
 
+function labelled(held: HeldState, label: Uint8Array | undefined): HeldState {
+  if (label === undefined) return held;
+  const members = joinChunks([held.metadata.members, label]);
+  return { ...held, metadata: { ...held.metadata, members } };
+}
+
 /** Calls `chunks` only when the state is read, so that the state is released even if that call throws. */
 async function* chunksOf(pinned: PinnedState): AsyncGenerator<Uint8Array, void> {
   yield* pinned.chunks();
@@ -223,7 +231,7 @@ async function* chunksOf(pinned: PinnedState): AsyncGenerator<Uint8Array, void> 
 export async function backUpTo(
   replica: Pick<Replica<never, unknown>, "backUpTo">,
   disk: Disk,
-  options: CallOptions,
+  options: BackupOptions,
 ): Promise<SnapshotTaken> {
   if (typeof replica?.backUpTo === "function") return replica.backUpTo(disk, options);
   throw new RaftError(

@@ -19,6 +19,7 @@ import {
   type Submitter,
   throwNotApplied,
 } from "./submission.ts";
+import { targetOf } from "./target.ts";
 import { uint48Max } from "./uint48.ts";
 
 /** How long an idempotency key is remembered after its last use, in milliseconds: a day. */
@@ -43,14 +44,15 @@ export function idempotencyKeyOf(given: unknown): Uint8Array {
 
 /** Does what `proposeOnce` of `quorate` describes, with the time of `clock`. */
 export async function proposeWithKey(
-  { replica, clock }: { readonly replica: Proposer; readonly clock: Clock },
+  { replica: view, clock }: { readonly replica: Proposer; readonly clock: Clock },
   idempotencyKey: Uint8Array | string,
   given: Uint8Array | string,
   options: CallOptions & TermOption = {},
 ): Promise<AppliedOnce> {
-  if (typeof replica?.propose !== "function") {
+  if (typeof view?.propose !== "function") {
     throw invalid("proposeOnce needs a replica: await startReplica(…) first");
   }
+  const replica = targetOf(view);
   const key = idempotencyKeyOf(idempotencyKey);
   const command = bytesOf("a command", given);
   if (command instanceof RaftError) throw command;

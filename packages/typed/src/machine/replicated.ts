@@ -4,6 +4,7 @@ import {
   inCurrentContext,
   type ReadOptions,
   type StateMachineMaker,
+  targetOf,
   type TermOption,
   withRegistry,
   makersKeepingNoCommands,
@@ -157,11 +158,16 @@ export function replicatedWith<State extends object, Commands, Queries>(
       return withRegistry(exactlyOnce(machine), machine.registry);
     },
     on(replica, callOptions = {}) {
-      const caller = callerOf(checked(replica));
+      checked(replica);
       return typed(
-        methods((name, args) =>
-          caller[definition.commands.has(name) ? "command" : "query"](name, args, callOptions),
-        ),
+        methods((name, args) => {
+          const caller = callerOf(targetOf(replica));
+          return caller[definition.commands.has(name) ? "command" : "query"](
+            name,
+            args,
+            callOptions,
+          );
+        }),
       );
     },
     async onApplied(replica, listener) {

@@ -3,7 +3,7 @@ import { isSafe, type NodeId, RaftError, shown, shownForNumber } from "@quorate/
 import { refuse } from "@quorate/runtime";
 import { nameProblem } from "@quorate/wire";
 import { hostIdMax } from "../api/ids.ts";
-import { copyCountMax, type GroupWish, nameBytesMax, shardCountMax } from "../catalog/state.ts";
+import { copyCountMax, type GroupWish, nameBytesMax, shardCountMax } from "./state.ts";
 
 const copyCountDefault = 3;
 

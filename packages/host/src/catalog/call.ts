@@ -1,7 +1,9 @@
-import { withUnknownOutcome } from "@quorate/core";
+import { RaftError, shown, withUnknownOutcome } from "@quorate/core";
 import { type CallOptions, type Clock, Scope, type StopSignal } from "@quorate/runtime";
-import type { Catalog } from "../catalog/catalog.ts";
-import type { Change } from "../catalog/changes.ts";
+import type { Catalog } from "./catalog.ts";
+import type { Change } from "./changes.ts";
+import { isRetired } from "./retirement.ts";
+import type { NameRecord } from "./state.ts";
 
 /** What a call to a host works with. */
 export interface CallDeps {
@@ -18,8 +20,12 @@ const timeoutMsDefault = 60_000;
 const noMajority = "a majority of the hosts: start them, or add this one if it was started to join";
 
 /** Starts the scope of a call to a host. */
-export function newCall({ clock, signal }: CallDeps, options: CallOptions): Scope {
-  return Scope.ofCall(clock, options, timeoutMsDefault, { name: "the host", signal });
+export function newCall(
+  { clock, signal }: CallDeps,
+  options: CallOptions,
+  defaultMs: number = timeoutMsDefault,
+): Scope {
+  return Scope.ofCall(clock, options, defaultMs, { name: "the host", signal });
 }
 
 /**
@@ -68,4 +74,30 @@ export async function untilHolds(
 ): Promise<void> {
   if (holds()) return;
   await call.wait<void>(what, (resolve) => source.onChange(() => holds() && resolve()));
+}
+
+/** Waits until the restore of `named`, if it has one, is finished or abandoned. */
+export function untilRestored(call: Scope, catalog: Catalog, named: NameRecord): Promise<void> {
+  const what = (): string => `the restore of ${shown(named.name)} to end`;
+  return untilHolds(call, catalog, () => !catalog.state.restores.has(named.first), what);
+}
+
+/**
+ * Finds a name that is in use. A name that this host knows is found without a majority of the hosts. But only
+ * a majority can tell that a name does not exist, and then this rejects with `group_not_found`.
+ */
+export async function findName(call: Scope, deps: CallDeps, name: string): Promise<NameRecord> {
+  const { catalog } = deps;
+  for (let isCurrent = await catalog.catchUp(call.left); ;) {
+    call.checkOpen();
+    const named = catalog.state.names.get(name);
+    if (named !== undefined && catalog.state.restores.has(named.first)) {
+      await untilRestored(call, catalog, named);
+    } else if (named !== undefined && !isRetired(catalog.state, named)) return named;
+    else if (isCurrent) throw new RaftError("group_not_found", `there is no group ${shown(name)}`);
+    else {
+      await catchUp(call, deps);
+      isCurrent = true;
+    }
+  }
 }
