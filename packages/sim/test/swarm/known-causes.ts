@@ -167,10 +167,10 @@ export const knownCauses: readonly KnownCause[] = [
     service: "overload",
     cause:
       "If each call of apply suddenly takes 300 ms, a member takes that for the cost of its commands, and " +
-      "applies two at a time for up to 16 calls. A follower's reads time out behind that backlog, and a " +
-      "leader refuses writes.",
-    seeds: [952_828_950_907, 306_974_622_511, 121_464_951_674],
-    frequency: { count: 3, among: searched.overload },
+      "applies two at a time for up to 16 calls. A follower's reads time out behind that backlog, and " +
+      "writes are refused.",
+    seeds: [952_828_950_907, 306_974_622_511, 121_464_951_674, 991_922_163_269],
+    frequency: { count: 4, among: searched.overload },
     stall: ["read-not-answered", "write-not-applied"],
     isMetBy: underLoad((_, { rises }, what) => {
       // The delay rises 4 s after the episode has begun.
@@ -179,7 +179,8 @@ export const knownCauses: readonly KnownCause[] = [
         /\(read failed unavailable\) within \d+ ms, 0 of them at the leader|\(write failed busy\)/;
       const firstMs = numberIn(what, /first made at ([\d.]+) ms/) - riseMs;
       const lastMs = firstMs + numberIn(what, /\) within (\d+) ms/);
-      return rises === "applyCallMs" && failed.test(what) && firstMs >= -500 && lastMs <= 3000;
+      // The 16 calls take 4.8 s.
+      return rises === "applyCallMs" && failed.test(what) && firstMs >= -500 && lastMs <= 4800;
     }),
   },
   {
