@@ -188,6 +188,8 @@ class Interruption {
     };
     const { floodsOnMs } = this.#plan;
     const bound = await this.#clients.demandService({ ...aftermath, floodsOnMs, isExcused });
+    // A new leader may have served once, just before it applied a change that leaves too few voters.
+    if (!world.hasMajorityWithout(faulty)) needed = faulty;
     if (needed.length === 0) return bound;
     if (needed !== faulty) world.count("wait-reported");
     for (const id of needed) {

@@ -92,3 +92,7 @@ test.for([
   const played = await witnessSimulation().play(lines.join("\n"));
   expect(played).toEqual({ outcome: "holds", expect: "holds" });
 });
+
+test("a group that has shrunk to a lost member and a witness need not replace that member", async () => {
+  await expect(witnessSimulation().simulate(292_011_980_145)).resolves.toBeDefined();
+});
