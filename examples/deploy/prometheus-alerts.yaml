@@ -65,6 +65,9 @@ groups:
       - alert: QuorateGroupHasNoLeader
         expr: sum(quorate_host_leaders) < max(quorate_groups)
         for: 1m
+      - alert: QuorateGroupInTrouble # the label `group` names the tenant or the shard
+        expr: max by (group) (quorate_group_findings) > 0
+        for: 5m
       - alert: QuorateHostError # something does not work
         expr: quorate_host_findings{severity="error"} > 0
         for: 1m

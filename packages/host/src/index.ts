@@ -16,6 +16,7 @@ export type { HostSettings, OpenHostOptions } from "./api/options.ts";
 export type {
   CopyReport,
   GroupSummary,
+  GroupTrouble,
   HostReport,
   HostsUpdate,
   HostUpdate,

@@ -1,11 +1,16 @@
+// @module-tag long
 // The options of `metricsOf`, with the real prom-client and OpenTelemetry's real SDK.
 import { trace } from "@opentelemetry/api";
 import { PrometheusExporter, PrometheusSerializer } from "@opentelemetry/exporter-prometheus";
 import { MeterProvider } from "@opentelemetry/sdk-metrics";
 import { withTracing } from "@quorate/node";
+import { NodeMetrics } from "@quorate/server";
 import { AggregatorRegistry, Gauge, Registry } from "prom-client";
 import { expect, onTestFinished, test } from "vitest";
+import { longTest } from "../../../../scripts/suite/effort.ts";
 import { replicaOf, World } from "../../../forming/test/world.ts";
+import { Cluster as Hosts, words } from "../../../host/test/cluster.ts";
+import { damageSnapshot } from "../../../host/test/damage.ts";
 import { Cluster } from "../../../runtime/test/cluster.ts";
 import { metricsOf, type MetricsOptions } from "../../src/index.ts";
 import { seriesIn } from "./series.ts";
@@ -247,4 +252,53 @@ test.for<[unknown, string]>([
 
 test.for([undefined, null, "store", {}])("%s cannot be measured", (given) => {
   expect(() => metricsOf(given as never)).toThrow(/^invalid_argument: metricsOf takes/);
+});
+
+const ofGroups = (series: Record<string, number>): string[] =>
+  Object.keys(series).filter((name) => name.startsWith("quorate_group_") && series[name] !== -1);
+
+test.for(outputs)(
+  "%s has series for the sick groups of a host, while they are",
+  async ([, make]) => {
+    const [options, read] = make();
+    const cluster = await Hosts.start(3, { groups: () => words });
+    for (const name of ["acme", "sound"]) await cluster.onAll((host) => host.replica(name, words));
+    await damageSnapshot(cluster, 3, "acme");
+    const host = await cluster.start(3);
+    const metrics = metricsOf(host, options);
+    const named = new NodeMetrics({ groups: ["acme", "sound"] });
+    named.watch(host);
+    await cluster.run(5000);
+    await cluster.done((await cluster.done(host.replica("sound", words))).propose("a"));
+
+    const sick = 'quorate_group_findings{code="replica_failed",group="acme",severity="error"}';
+    for (const series of [await read(), seriesIn(await metrics.text())]) {
+      expect(ofGroups(series)).toEqual([sick]);
+      expect(series).toMatchObject({ [sick]: 1, quorate_host_troubled_groups: 1 });
+      expect(series["quorate_disk_sync_seconds_count"]).toBeGreaterThan(0);
+    }
+    expect(seriesIn((await named.text()).text)).toMatchObject({
+      'quorate_group_troubled_copies{group="acme"}': 1,
+      'quorate_group_troubled_copies{group="sound"}': 0,
+    });
+    await cluster.done(host.remove("acme"));
+    expect(ofGroups(await read())).toEqual([]);
+    expect(() => metricsOf(host, { labels: { group: "a" } })).toThrow("invalid_options");
+  },
+);
+
+longTest("a host has series for at most 100 groups, and none for a lost spare copy", async () => {
+  const cluster = await Hosts.start(3);
+  await cluster.onAll((host) => host.shards("carts", { ...words, count: 101 }));
+  const metrics = metricsOf(cluster.node(1));
+  const counts = async (): Promise<unknown[]> => {
+    const series = seriesIn(await metrics.text());
+    return [ofGroups(series).length, series["quorate_host_troubled_groups"]];
+  };
+  cluster.kill(3);
+  await cluster.run(8000);
+  expect(await counts()).toEqual([0, 0]);
+  cluster.kill(2);
+  await cluster.run(5000);
+  expect(await counts()).toEqual([100, 101]);
 });

@@ -15,14 +15,24 @@ export interface HostInspector {
   readonly catalog: InspectedCopy["replica"];
   /** The host of a copy. With this, the server need not load the code of hosts. */
   readonly hostOf: (copy: NodeId) => NodeId;
-  /** Whether it is open, and its copies have caught up since its start, as far as they can; with `isLocal`, only open. */
+  /** Whether it is open and, unless `isLocal`, its copies have caught up after its start as far as they can. */
   isReady(isLocal: boolean): boolean;
+  /** The findings of `Host.explain`, and what they say about each group, most serious first. */
+  diagnose(): { readonly findings: readonly Finding[]; readonly troubles: readonly GroupTrouble[] };
   /** Calls `onOpen` for each copy that is open or opens later, and its result when that copy has closed. */
   followCopies(onOpen: (copy: InspectedCopy) => () => void): void;
   /** The copies of the group `name`, by their ids in it; undefined if there is no such group. */
   copiesOf(name: string): readonly { readonly id: NodeId; readonly host: NodeId }[] | undefined;
   /** Asks a host, possibly this one, for JSON: the report of one copy, or else a `HostReport`. */
   ask(to: NodeId, question: CopyQuestion | undefined, timeoutMs: number): Promise<Uint8Array>;
+}
+
+/** A warning or an error about one group. `set` is that of `InspectedCopy`. */
+export interface GroupTrouble extends Pick<Finding, "code" | "severity"> {
+  readonly name: string;
+  readonly set: string;
+  /** Whether this host should have a copy of the group, and has none open. */
+  readonly lacksCopy: boolean;
 }
 
 /** Asks for what a member of the store would report, and says what the asker has from earlier reports. */

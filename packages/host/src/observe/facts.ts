@@ -13,6 +13,10 @@ export interface HostFacts {
 /** One group. */
 export interface GroupFacts extends Omit<HostStatus["groups"][number], "isMoving"> {
   readonly id: GroupId;
+  /** The name that the program gave: that of the group, or of all its shards. */
+  readonly set: string;
+  /** Whether this host should have a copy, and has none open. */
+  readonly lacksCopy: boolean;
   /** The hosts whose copies vote, or did before the move. */
   readonly voters: readonly NodeId[];
   /** The hosts whose copies have lost their logs, and those that say that they cannot run one. */

@@ -23,6 +23,8 @@ import type { Journals } from "./journals.ts";
 import { decodeCopyQuestion, jsonOf } from "./question.ts";
 import type { Startup } from "./startup.ts";
 import { type GroupFindings, summedUp, unexplained } from "./summary.ts";
+import { troublesIn } from "./troubles.ts";
+import { limited } from "./words.ts";
 
 /** What an inspector looks at. */
 export interface InspectorDeps {
@@ -66,8 +68,21 @@ export class Inspector implements HostInspector {
 
   /** Looks at every copy. */
   report(): HostReport {
-    const { startup } = this.#deps;
+    const report = this.#reportOn(this.#facts());
+    return { ...report, findings: report.findings.map(limited) };
+  }
+
+  diagnose(): ReturnType<HostInspector["diagnose"]> {
     const facts = this.#facts();
+    const { findings } = this.#reportOn(facts);
+    // A host that has stopped hears nobody, which says nothing about the groups.
+    const troubles = this.#deps.isClosed() ? [] : troublesIn(facts, findings);
+    return { findings: findings.map(limited), troubles };
+  }
+
+  /** Its findings list all their groups. */
+  #reportOn(facts: HostFacts): HostReport {
+    const { startup } = this.#deps;
     const down = downIn(facts);
     const own = this.catalog.status();
     const told: GroupFindings[] = [];
@@ -178,6 +193,8 @@ export class Inspector implements HostInspector {
     return {
       id,
       name: nameOf(record),
+      set: named.name,
+      lacksCopy: state !== "elsewhere" && local?.copy === undefined,
       hosts,
       voters: votersOf(record),
       leader: hostOf(journal?.leader ?? none),

@@ -1,7 +1,7 @@
 import type { Finding } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { summedUp } from "./summary.ts";
-import { listing } from "./words.ts";
+import { limited } from "./words.ts";
 
 function stalled(node: number): Finding {
   const message = `Node ${node} answers but makes no progress.`;
@@ -30,5 +30,6 @@ test("summedUp tells a cause once for each host, whatever the ids of its copies"
 
 test("a finding lists at most 1,000 groups", () => {
   const names = Array.from({ length: 1001 }, (_, at) => `tenant-${at}`);
-  expect([listing(names), listing([])]).toEqual([{ groups: names.slice(0, 1000) }, {}]);
+  expect(limited({ ...stalled(2), groups: names }).groups).toEqual(names.slice(0, 1000));
+  expect(limited(stalled(2))).toStrictEqual(stalled(2));
 });

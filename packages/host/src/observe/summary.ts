@@ -5,7 +5,7 @@ import { type GroupFacts, spareOf } from "./facts.ts";
 import { groupsNamed, listing, placeNamed } from "./words.ts";
 
 /** What is about the process or its links, whichever group has noticed. */
-const ofProcess: ReadonlySet<FindingCode> = new Set([
+export const ofProcess: ReadonlySet<FindingCode> = new Set([
   "thread_pool_full",
   "loop_late",
   "certificate_expires",

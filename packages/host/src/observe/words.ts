@@ -14,7 +14,12 @@ function namesOf(groups: Groups, countMax: number): string[] {
 
 /** The field of a finding that lists `groups`, unless there are none. */
 export function listing(groups: Groups): Pick<Finding, "groups"> {
-  return groups.length === 0 ? {} : { groups: namesOf(groups, listedCountMax) };
+  return groups.length === 0 ? {} : { groups: namesOf(groups, Infinity) };
+}
+
+/** `finding`, with no more groups than a host tells. */
+export function limited(finding: Finding): Finding {
+  return { ...finding, ...listing(finding.groups?.slice(0, listedCountMax) ?? []) };
 }
 
 /** Any number of groups, or their names, as part of a sentence. */

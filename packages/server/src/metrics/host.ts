@@ -1,5 +1,5 @@
 import { none } from "@quorate/core";
-import type { Host, HostStatus, InspectedCopy } from "@quorate/host";
+import type { GroupTrouble, Host, HostStatus, InspectedCopy } from "@quorate/host";
 import {
   explain,
   type Finding,
@@ -12,6 +12,7 @@ import { type FigureMetric, gauge, type Sample } from "./metric.ts";
 /** What the metrics of a host are read from. */
 interface HostFigures extends HostStatus {
   readonly findings: readonly Finding[];
+  readonly troubles: readonly GroupTrouble[];
   /** By the names of the groups and sets of shards that have series of their own, and `others`. */
   readonly sets: ReadonlyMap<string, SetFigures>;
   /**
@@ -26,6 +27,9 @@ interface SetFigures {
   readonly copies: ReplicaStatus[];
   readonly counters: ReplicaCounters[];
 }
+
+/** How many groups get series for their trouble. */
+const troubledCountMax = 100;
 
 /** Stands for all sets without series of their own. */
 const others = "";
@@ -82,7 +86,7 @@ export class MeasuredHost {
     }
     const host = this.#host;
     const summed = summedStatus(host.inspector, [...sets.values()]);
-    return (this.#figures = { ...host.status(), findings: host.explain(), sets, summed });
+    return (this.#figures = { ...host.status(), ...host.inspector.diagnose(), sets, summed });
   }
 
   #keyOf({ set }: InspectedCopy): string {
@@ -154,6 +158,23 @@ export const hostMetrics: readonly FigureMetric<HostFigures>[] = [
   gauge("quorate_host_findings", "Findings of this host.", ["code", "severity"], ({ findings }) =>
     findings.map(({ code, severity }) => [1, code, severity]),
   ),
+  gauge(
+    "quorate_host_troubled_groups",
+    "Groups with a warning or an error.",
+    [],
+    ({ troubles }) => [[namesIn(troubles).length]],
+  ),
+  gauge(
+    "quorate_group_findings",
+    `Warnings and errors of the ${troubledCountMax} groups with the most serious ones.`,
+    ["group", "code", "severity"],
+    ({ troubles }) => {
+      const shown = new Set(namesIn(troubles).slice(0, troubledCountMax));
+      return troubles
+        .filter(({ name }) => shown.has(name))
+        .map(({ name, code, severity }) => [1, name, code, severity]);
+    },
+  ),
   ...overCopies.flatMap(([name, help, read]) => [
     gauge<HostFigures>(`quorate_host_${name}`, help, [], ({ sets }) => [
       [sum([...sets.values()], ({ copies }) => sum(copies, read))],
@@ -161,8 +182,12 @@ export const hostMetrics: readonly FigureMetric<HostFigures>[] = [
     ofSets(`quorate_group_${name}`, help, ({ copies }) => sum(copies, read)),
   ]),
   ofSets("quorate_group_copies", "Copies that are open here.", ({ copies }) => copies.length),
-  ofSets("quorate_group_troubled_copies", "Copies with a warning or an error.", ({ copies }) =>
-    sum(copies, (status) => Number(explain(status).some(({ severity }) => severity !== "info"))),
+  ofSets(
+    "quorate_group_troubled_copies",
+    "Copies with a warning or an error.",
+    ({ copies }, name, { troubles }) =>
+      sum(copies, (status) => Number(explain(status).some(({ severity }) => severity !== "info"))) +
+      namesIn(troubles.filter(({ set, lacksCopy }) => set === name && lacksCopy)).length,
   ),
   ofSets("quorate_group_log_bytes", "Total size of the logs' files.", ({ copies }) =>
     sum(copies, ({ logBytes }) => logBytes),
@@ -182,12 +207,19 @@ export const hostMetrics: readonly FigureMetric<HostFigures>[] = [
 function ofSets(
   name: string,
   help: string,
-  read: (set: SetFigures) => number,
+  read: (set: SetFigures, name: string, host: HostFigures) => number,
 ): FigureMetric<HostFigures> {
-  const samples = ({ sets }: HostFigures): Sample[] =>
-    [...sets].filter(([key]) => key !== others).map(([key, set]) => [read(set), key]);
+  const samples = (host: HostFigures): Sample[] =>
+    [...host.sets]
+      .filter(([key]) => key !== others)
+      .map(([key, set]) => [read(set, key, host), key]);
   const type = name.endsWith("_total") ? "counter" : "gauge";
   return { name, type, help, labels: ["group"], read: samples };
+}
+
+/** The groups that have `troubles`, in their order. */
+function namesIn(troubles: readonly GroupTrouble[]): string[] {
+  return [...new Set(troubles.map(({ name }) => name))];
 }
 
 function sum<Item>(items: readonly Item[], read: (item: Item) => number): number {

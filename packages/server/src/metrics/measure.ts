@@ -2,8 +2,10 @@
 // nothing that other code needs (scripts/bundle/chunks.ts).
 import type { Hooks } from "@quorate/coordinate";
 import { processWide } from "@quorate/core";
+import type { Host } from "@quorate/host";
 import type { ReplicaObserver } from "@quorate/runtime";
 import { ApplicationMetrics } from "./application.ts";
+import { hostMetrics } from "./host.ts";
 import type { MetricSource } from "./metric.ts";
 import { checkedLabels, checkMetricsOptions, type MetricsOptions } from "./options.ts";
 import { type MeasuredReplica, type MeasuredStore, ReplicaMetrics } from "./replica.ts";
@@ -11,7 +13,7 @@ import { addToMeter } from "./to-meter.ts";
 import { addToRegistry } from "./to-registry.ts";
 import { textOf } from "./to-text.ts";
 
-/** What can be measured of a store or a replica. */
+/** What can be measured of a store, a replica or a host. */
 export interface Subject {
   /** The same for every view or wrapper of the subject. */
   readonly identity: object;
@@ -20,7 +22,7 @@ export interface Subject {
   /** A client has none. */
   readonly member?:
     | {
-        readonly replica: MeasuredReplica;
+        readonly replica: MeasuredReplica | Host;
         readonly store?: MeasuredStore | undefined;
         readonly observe: (observer: ReplicaObserver) => void;
       }
@@ -36,7 +38,7 @@ interface Measured {
 /** See `metricsOf`. Throws `invalid_options`, and has then changed nothing. */
 export function measure(subject: Subject, options: MetricsOptions): Measured["plain"] {
   checkMetricsOptions(options);
-  const labels = checkedLabels(options, options.labels === undefined ? [] : takenLabels());
+  const labels = checkedLabels(options, options.labels === undefined ? [] : takenLabels(subject));
   const all = processWide("measuredSubjects", () => new WeakMap<object, Measured>());
   const measured = all.get(subject.identity) ?? begin(subject);
   all.set(subject.identity, measured);
@@ -68,8 +70,9 @@ function begin({ hooks, member }: Subject): Measured {
   return { source, plain: { text: () => textOf(source, {}) } };
 }
 
-/** Those of every kind of subject, so that what a client accepts does not fail at a member. */
-function takenLabels(): readonly string[] {
-  const all = [...new ApplicationMetrics().metrics, ...new ReplicaMetrics().metrics];
+/** Those of clients and members alike, so that what a client accepts does not fail at a member. */
+function takenLabels({ member }: Subject): readonly string[] {
+  const ofHost = member !== undefined && "inspector" in member.replica ? hostMetrics : [];
+  const all = [...new ApplicationMetrics().metrics, ...new ReplicaMetrics().metrics, ...ofHost];
   return all.flatMap(({ labels }) => labels);
 }

@@ -1,5 +1,6 @@
 // Each shipped alert is tested on the metrics of a group that has its trouble. No other alert may fire.
 import type { Store } from "@quorate/coordinate";
+import type { Host } from "@quorate/host";
 import type { Replica } from "@quorate/runtime";
 import type { NodeMetrics } from "@quorate/server";
 import { expect, test } from "vitest";
@@ -32,7 +33,7 @@ export function fires(
 export function watch(
   scraper: Scraper,
   name: unknown,
-  measured: Store | Replica<never, unknown>,
+  measured: Store | Replica<never, unknown> | Host,
 ): void {
   const metrics = metricsOf(measured);
   scraper.targets.set(String(name), () => metrics.text());

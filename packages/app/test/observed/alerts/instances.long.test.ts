@@ -4,6 +4,7 @@ import { expect } from "vitest";
 import { backedUp, saved } from "../../../../forming/test/backed-up.ts";
 import { type Process, replicaOf, World } from "../../../../forming/test/world.ts";
 import { Cluster as Hosts, Words, words } from "../../../../host/test/cluster.ts";
+import { damageSnapshot } from "../../../../host/test/damage.ts";
 import { calm, day, fires, hour, lasting, minute, watch, watchNode } from "./fires.ts";
 import type { Scraper } from "./scraper.ts";
 
@@ -124,7 +125,7 @@ async function hosts(scraper: Scraper, stateMachine = words.stateMachine) {
     host.replica("orders", { stateMachine, hosts: [2, 3, 4] }),
   );
   await cluster.run(8000);
-  for (const host of cluster.nodes) watchNode(scraper, host.id, new NodeMetrics()).watch(host);
+  for (const host of cluster.nodes) watch(scraper, host.id, host);
   await calm(scraper);
   return { cluster, orders };
 }
@@ -134,6 +135,15 @@ fires(["HostWarning"], "when a host is down", "hosts", async (scraper) => {
   cluster.kill(4);
   scraper.targets.delete("4");
   await lasting(scraper, cluster, 10 * minute);
+});
+
+fires(["GroupInTrouble", "HostError"], "when one copy is corrupt", "hosts", async (scraper) => {
+  const { cluster } = await hosts(scraper);
+  await cluster.onAll((host) => host.replica("sound", words));
+  await damageSnapshot(cluster, 4, "orders");
+  watch(scraper, 4, await cluster.start(4, { groups: () => words }));
+  await lasting(scraper, cluster, 5 * minute);
+  scraper.expectNamed("orders");
 });
 
 fires(["HostError", "GroupHasNoLeader"], "when all copies fail", "hosts", async (scraper) => {

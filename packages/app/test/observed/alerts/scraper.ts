@@ -24,7 +24,8 @@ export class Scraper {
   /** The time of the first scrape, in seconds since 1970. To `promtool`, that is the time 0. */
   startsAt = 0;
   readonly #scrapes: ReadonlyMap<string, number>[] = [];
-  readonly #expected: { readonly at: number; readonly alerts: readonly string[] }[] = [];
+  readonly #expected: { readonly at: number; readonly by: string; readonly values: string[] }[] =
+    [];
 
   async scrape(): Promise<void> {
     const values = new Map<string, number>();
@@ -57,7 +58,19 @@ export class Scraper {
 
   /** Demands that exactly these alerts fire at the last scrape. Their names are without `Quorate`. */
   expectFiring(...alerts: string[]): void {
-    this.#expected.push({ at: (this.#scrapes.length - 1) * this.interval, alerts });
+    this.#expect(
+      "alertname",
+      alerts.map((name) => `Quorate${name}`),
+    );
+  }
+
+  /** Demands that the alerts which fire at the last scrape name exactly these groups. */
+  expectNamed(...groups: string[]): void {
+    this.#expect("group", groups);
+  }
+
+  #expect(by: string, values: string[]): void {
+    this.#expected.push({ at: (this.#scrapes.length - 1) * this.interval, by, values });
   }
 
   /** Resolves with what `promtool` has to say against the demands, which is nothing if all are met. */
@@ -73,10 +86,10 @@ export class Scraper {
       {
         interval,
         input_series: Array.from(names, (series) => ({ series, values: this.#valuesOf(series) })),
-        promql_expr_test: this.#expected.map(({ at, alerts }) => ({
-          expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
+        promql_expr_test: this.#expected.map(({ at, by, values }) => ({
+          expr: `group by (${by}) (ALERTS{alertstate="firing",${by}!=""})`,
           eval_time: `${at}s`,
-          exp_samples: alerts.map((name) => ({ labels: `{alertname="Quorate${name}"}`, value: 1 })),
+          exp_samples: values.map((value) => ({ labels: `{${by}="${value}"}`, value: 1 })),
         })),
       },
     ];
