@@ -173,6 +173,27 @@ test.for(
   },
 );
 
+longTest("copies that wait for the state of a restore are no trouble", async () => {
+  const cluster = await Cluster.start(3, { groups });
+  await cluster.done(cluster.node(1).shards("s", { ...options, count: 2 }));
+  const saved = await cluster.done(save(cluster.node(1), "s"));
+  await cluster.done(cluster.node(1).remove("s"));
+  const { gate, stalling } = paused(saved);
+  void restore(cluster.node(1), stalling).catch(() => {});
+  await cluster.until(() => gate.isReached);
+  await cluster.run(5000);
+  expect(cluster.nodes.flatMap((host) => host.explain())).toEqual([]);
+  // The restore is given up then, so its groups are not among those that the absence of a host costs.
+  cluster.kill(1);
+  await cluster.run(3000);
+  expect(cluster.node(2).explain()).toMatchObject([{ code: "host_down" }]);
+  expect(cluster.node(2).explain()[0]?.groups).toBeUndefined();
+  cluster.kill(2);
+  const host = await cluster.start(2);
+  await cluster.within(5000, () => host.inspector.isReady(false));
+  expect(host.status().groups).toHaveLength(2);
+});
+
 longTest("a removal ends a restore, which then cannot finish", async () => {
   const { cluster, saved } = await withBackup();
   const { gate, stalling } = paused(saved);

@@ -68,12 +68,12 @@ export class Inspector implements HostInspector {
 
   /** Looks at every copy. */
   report(): HostReport {
-    const report = this.#reportOn(this.#facts());
+    const report = this.#reportOn(this.#factsInService());
     return { ...report, findings: report.findings.map(limited) };
   }
 
   diagnose(): ReturnType<HostInspector["diagnose"]> {
-    const facts = this.#facts();
+    const facts = this.#factsInService();
     const { findings } = this.#reportOn(facts);
     // A host that has stopped hears nobody, which says nothing about the groups.
     const troubles = this.#deps.isClosed() ? [] : troublesIn(facts, findings);
@@ -167,7 +167,13 @@ export class Inspector implements HostInspector {
     return groupsInUse(this.#deps.catalog.state).find((group) => nameOf(group) === name);
   }
 
-  #facts(): HostFacts {
+  /** Leaves out the groups that are being restored. Whatever goes wrong with those fails their restore. */
+  #factsInService(): HostFacts {
+    const { state } = this.#deps.catalog;
+    return this.#facts(groupsInUse(state).filter(({ named }) => !state.restores.has(named.first)));
+  }
+
+  #facts(groups: readonly GroupRecord[] = groupsInUse(this.#deps.catalog.state)): HostFacts {
     const { id, catalog, links } = this.#deps;
     const hosts = this.catalog.members.list().members.map(({ id: host, address }) => ({
       id: host,
@@ -178,7 +184,7 @@ export class Inspector implements HostInspector {
     return {
       id,
       hosts,
-      groups: groupsInUse(catalog.state).map((group) => this.#factsOf(group)),
+      groups: groups.map((group) => this.#factsOf(group)),
     };
   }
 

@@ -142,11 +142,15 @@ export class Startup {
     );
   }
 
-  /** Returns whether the group `id` has a copy here on which it counts. One that moves here has no vote yet. */
+  /**
+   * Returns whether the group `id` has a copy here on which it counts. One that moves here has no vote yet,
+   * and a group that is being restored serves nobody.
+   */
   #follow(id: GroupId): boolean {
     const { id: host, catalog, copies } = this.#deps;
     const [record, group] = [catalog.state.groups.get(id), copies.find(id)];
     if (record === undefined || group === undefined || group.state === "elsewhere") return false;
+    if (catalog.state.restores.has(record.named.first)) return false;
     if (hostOf(record.move?.to ?? none) === host && !votersOf(record).includes(host)) return false;
     this.#behind.set(id, new LateCopy(group, () => this.#behind.delete(id)));
     return true;
