@@ -22,7 +22,7 @@ test("a healthy group has no findings on a host without a copy", async () => {
   const replica = await cluster.done(cluster.node(4).replica("a", { ...words, hosts: [1, 2, 3] }));
   expect(explain(replica.status())).toEqual([]);
   await cluster.done(replica.propose("one"));
-  expect(explain(JSON.parse(JSON.stringify(replica.status())))).toEqual([]);
+  expect(explain(structuredClone(replica.status()))).toEqual([]);
   await cluster.done(cluster.node(1).remove("a"));
   await cluster.until(() => replica.status().state === "removed");
   expect(explain(replica.status())).toMatchObject([
