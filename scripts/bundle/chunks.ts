@@ -43,11 +43,14 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   // A client loads these only when it looks into a data directory.
   "node-sockets":
     /node\/src\/(disk\/(data-directory|member-sockets|temporary-directory)|addresses\/reachability)/,
-  node: /packages\/node\/src\/(?!index|addresses\/free-ports|host\/)/,
+  node: /packages\/node\/src\/(?!index|addresses\/free-ports|host\/|recovery\/store-summary)/,
+  // Loaded when a group on hosts is saved or restored, which the command does without the code of hosts.
+  "group-files":
+    /node\/src\/(host\/(backup-calls|save-files|restore-files)|recovery\/store-summary)/,
   // What both a host and the overview of a single group need.
   load: /packages\/runtime\/src\/observe\//,
   // Loaded when `startHost` is called.
-  host: /packages\/(host\/src\/|node\/src\/host\/(?!start-host))/,
+  host: /packages\/(host\/src\/|node\/src\/host\/(?!start-host|group-backups))/,
   // The main entry point needs these, and must not load HTTP for them.
   connect:
     /client\/src\/\w+\/(loopback|relay|text|user|tls|connect|dir)\.|server\/src\/(http\/.*tokens|version)\./,

@@ -257,7 +257,7 @@ export const floorPlan: FloorPlan = {
       "holds `Logins`, which checks the passwords and tokens of " +
       "the store's users for every server in front of the store.",
     "host/":
-      "holds `startHost`, a host of many groups with these adapters, and the directories of its logs.",
+      "holds `startHost`, a host of many groups with these adapters, the directories of its logs, and the files of its backups.",
   },
   client: {
     "api/":

@@ -39,7 +39,7 @@ export { RaftNode } from "./raft-node.ts";
 export { emptyStorage, newConfChange, decodeConfChange, isJoint } from "@quorate/core";
 
 // Many groups in one process, and shards over many hosts.
-export { startHost } from "@quorate/node";
+export { startHost, backUpGroup, restoreGroup } from "@quorate/node";
 
 // What calls reject with.
 export { RaftError } from "@quorate/core";
@@ -198,7 +198,7 @@ export type { RaftOptions } from "@quorate/core";
 export type { HardState, Message, ReadState, Ready, Snapshot, Storage } from "@quorate/core";
 
 // Hosts of many groups.
-export type { HostOptions } from "@quorate/node";
+export type { HostOptions, RestoreGroupOptions } from "@quorate/node";
 export type { GroupOptions, Host, HostStatus, Shards, ShardsOptions } from "@quorate/host";
 
 // Calling a replica.

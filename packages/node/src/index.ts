@@ -46,7 +46,8 @@ export {
   warnOfUnusedVariables,
 } from "./forming/unused-variables.ts";
 export { discoverOptionsIn, secretIn } from "./forming/variables.ts";
-export type { HostOptions } from "./host/options.ts";
+export { backUpGroup, restoreGroup } from "./host/group-backups.ts";
+export type { HostOptions, RestoreGroupOptions } from "./host/options.ts";
 export { startHost } from "./host/start-host.ts";
 export { Logins } from "./logins/logins.ts";
 export { parseLoginToken } from "./logins/tokens.ts";
@@ -88,6 +89,7 @@ export {
   type SnapshotArchive,
   type SnapshotInfo,
 } from "./recovery/snapshot-archive.ts";
+export { summarizeStore } from "./recovery/store-summary.ts";
 export { openSession, type SessionOptions } from "./replica/open-session.ts";
 export { proposeOnce } from "./replica/propose-once.ts";
 export { whileLeader } from "./replica/while-leader.ts";

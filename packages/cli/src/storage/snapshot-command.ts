@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { access, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
-import { type NodeId, RaftError } from "@quorate/core";
+import type { NodeId } from "@quorate/core";
 import {
   type Address,
   formatAddress,
@@ -10,15 +10,18 @@ import {
   privateFileMode,
   restoreSnapshot,
   type SnapshotArchive,
+  type SnapshotInfo,
+  summarizeStore,
 } from "@quorate/node";
-import { readSessions, type SnapshotTaken } from "@quorate/runtime";
-import { type SnapshotSummary, summarizeSnapshot } from "@quorate/store";
+import type { SnapshotTaken } from "@quorate/runtime";
+import type { SnapshotSummary } from "@quorate/store";
 import { type ClientSettings, withClient } from "../shell/client.ts";
 import { describeConfState, describeOrigin, witnessMark } from "../group/member-command.ts";
 import { formatCluster } from "../shell/addresses.ts";
 import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
 import { print } from "../shell/output.ts";
+import { printableJson } from "../shell/printable.ts";
 import { instanceSteps, serveLine } from "./recovery-text.ts";
 
 /** The settings of `snapshot restore`. */
@@ -183,37 +186,11 @@ async function verify(path: string): Promise<Verified> {
     throw new CommandError(`there is no snapshot in ${path}`, exitStatus.notFound);
   }
   try {
-    return { archive, store: await summarize(archive) };
+    return { archive, store: await summarizeStore(archive.content()) };
   } catch (error) {
     await archive.close();
     throw error;
   }
-}
-
-/** Reads the content to its end, whatever it is, and says what store it holds. */
-async function summarize(archive: SnapshotArchive): Promise<SnapshotSummary | undefined> {
-  const chunks = archive.content()[Symbol.asyncIterator]();
-  async function* state(): AsyncIterable<Uint8Array> {
-    // The sessions come first; a state from before sessions existed is read as it is.
-    yield (await readSessions(chunks)).left;
-    for (let next = await chunks.next(); next.done !== true; next = await chunks.next()) {
-      yield next.value;
-    }
-  }
-  try {
-    return await summarizeSnapshot(state());
-  } catch (error) {
-    if (!isForeign(error)) throw error;
-    // Only the checksum at the end tells damage from another kind of state.
-    while ((await chunks.next()).done !== true);
-    return undefined;
-  }
-}
-
-/** Whether `error` means that a content is not that of a key-value store, rather than that it is damaged. */
-function isForeign(error: unknown): boolean {
-  if (!(error instanceof RaftError)) return false;
-  return error.code === "malformed" || error.code === "unsupported_version";
 }
 
 function render(
@@ -226,6 +203,7 @@ function render(
   const state = info.external ? "kept by the state machine itself" : content;
   const rows: (readonly [string, string])[] = [
     ["file", `${path}, ${fileBytes} bytes`],
+    ...(info.group === undefined ? [] : [["group", describeGroup(info.group)] as const]),
     ["cluster", info.clusterId],
     ["origin", describeOrigin(info.origin)],
     ["node", String(info.nodeId)],
@@ -245,6 +223,11 @@ function render(
   }
   if (store !== undefined) rows.push(["keys", String(store.keyCount)]);
   return rows.map(([name, text]) => `${name.padEnd(8)} ${text}`).join("\n");
+}
+
+function describeGroup({ name, id, count, shard }: NonNullable<SnapshotInfo["group"]>): string {
+  const part = count === 0 ? "" : `, shard ${shard} of ${count}`;
+  return `${printableJson(name)}${part}, id ${id + shard}`;
 }
 
 function jsonOf(

@@ -1,5 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import type { HostSettings } from "@quorate/host";
+import type { CallOptions } from "@quorate/runtime";
 import type { StartOptions } from "../replica/options.ts";
 
 /** The options of `startHost`. */
@@ -54,4 +55,21 @@ export interface HostOptions
    * @default warnings are printed on standard error
    */
   readonly onError?: ((error: Error) => unknown) | undefined;
+}
+
+/** The options of `restoreGroup`. */
+export interface RestoreGroupOptions extends CallOptions {
+  /**
+   * The name of the group whose backup this must be. A file of another group is refused. In a folder, it
+   * picks the files. A file of `backUpReplica` names no group, and so needs this option.
+   *
+   * @default the name in the files, which must all have the same
+   */
+  readonly name?: string | undefined;
+  /**
+   * The name that the restored group gets.
+   *
+   * @default the name that it had
+   */
+  readonly as?: string | undefined;
 }

@@ -23,7 +23,7 @@ import { writeSnapshotFile } from "../disk/snapshot-file.ts";
  * Rejects as `read` does, and with `snapshot_failed`, `disk_full`, `storage_failed`, or `busy` during another
  * backup of this replica. An error in writing the file does not affect the replica.
  *
- * On a host, the group needs a voting copy on this host. To verify a file, read the `content()` of
+ * For a group on hosts, use `backUpGroup`, which needs no copy on this host. To verify a file, read the `content()` of
  * `openSnapshotArchive`.
  */
 export async function backUpReplica(

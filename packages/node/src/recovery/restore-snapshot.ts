@@ -132,7 +132,8 @@ function digest(bytes: Uint8Array, text: string): Buffer {
   return createHash("sha256").update(bytes).update(text).digest();
 }
 
-function noState({ path, info }: SnapshotArchive): RaftError {
+/** The error for a snapshot that has no state of its own. */
+export function noState({ path, info }: Pick<SnapshotArchive, "path" | "info">): RaftError {
   return new RaftError("snapshot_failed", `${path} holds no state: ${whyStateless(info)}`);
 }
 

@@ -8,7 +8,7 @@ import {
   openSnapshotIn,
 } from "@quorate/wal";
 import { type GroupOrigin, isOfWitness, readableOrigin } from "@quorate/runtime";
-import { decodeMembers, type MemberTable } from "@quorate/wire";
+import { decodeGroupLabel, decodeMembers, type MemberTable } from "@quorate/wire";
 import { isRemoved } from "../disk/busy-files.ts";
 import { openFile } from "../disk/disk.ts";
 import { ReadOnlyDisk } from "../disk/read-only.ts";
@@ -52,6 +52,21 @@ export interface SnapshotInfo {
   readonly removed: readonly NodeId[];
   /** The origin of the group. Undefined if the snapshot does not record one. */
   readonly origin?: GroupOrigin | undefined;
+  /** The group on hosts that the snapshot is a backup of. Only the files of `backUpGroup` and the command have it. */
+  readonly group?: {
+    /** The name of the group, or of all its shards. */
+    readonly name: string;
+    /** The id of the group, or of its first shard. A name that is used again has another id. */
+    readonly id: number;
+    /** How many shards there are, or 0 for a single group. */
+    readonly count: number;
+    /** The number of this shard, or 0 for a single group. */
+    readonly shard: number;
+    /** The option `copies` that the group was created with. */
+    readonly copies: number;
+    /** The option `hosts` that the group was created with. Empty if it had none. */
+    readonly hosts: readonly NodeId[];
+  };
   /** The length of the state, in bytes. `checksum` is its CRC-32C. */
   readonly contentBytes: number;
   readonly checksum: number;
@@ -145,7 +160,8 @@ async function isDirectory(path: string): Promise<boolean> {
   }
 }
 
-async function openFileArchive(path: string): Promise<SnapshotArchive> {
+/** Like `openSnapshotArchive`, for a file. */
+export async function openFileArchive(path: string): Promise<SnapshotArchive> {
   const file = await openFile(path, "r", "open");
   try {
     // One descriptor for all reads: the file may be removed before it could be opened again.
@@ -162,6 +178,7 @@ function infoOf({ identity, incarnation, reader }: OpenedSnapshot): SnapshotInfo
   const { index, term, confState } = snapshot;
   const table = decodeMembers(bytes);
   const { removed, origin } = table;
+  const group = decodeGroupLabel(bytes);
   return {
     clusterId: identity.clusterId,
     nodeId: identity.nodeId,
@@ -172,6 +189,7 @@ function infoOf({ identity, incarnation, reader }: OpenedSnapshot): SnapshotInfo
     members: archivedMembers(table),
     removed,
     origin: origin && readableOrigin(origin),
+    ...(group && { group }),
     contentBytes,
     checksum,
     external,
