@@ -280,3 +280,60 @@ longTest("a save goes to another copy if one is down, and fails without a majori
   await cluster.done(restore(host, { ...saved, label: { ...saved.label, name: "b" } }));
   expect(await wordsAt(cluster, 4, "b")).toEqual(["saved"]);
 });
+
+longTest(
+  "a restore whose group was used and removed does not claim to have had no effect",
+  async () => {
+    const { cluster, saved } = await withBackup();
+    const { catalog } = partsOf(cluster.node(1));
+    const submit = catalog.submit.bind(catalog);
+    let answer = (): void => {};
+    const answered = new Promise<void>((resolve) => (answer = resolve));
+    // A host that is cut off hears of its own change only together with those that came after it.
+    catalog.submit = (change, isWanted) =>
+      submit(change, isWanted).then(() => (change.kind === "finish" ? answered : undefined));
+    const failure = restore(cluster.node(1), saved).catch((error: unknown) => error);
+    await cluster.until(() => catalog.state.names.has("a"));
+    expect(await wordsAt(cluster, 2)).toEqual(["saved"]);
+    await cluster.done(cluster.node(2).remove("a"));
+    await untilAbsent(cluster);
+    answer();
+    expect(await cluster.done(failure)).toMatchObject({ outcome: "unknown" });
+  },
+);
+
+longTest("a state that no copy could take is refused, and leaves no empty group", async () => {
+  const { cluster, saved } = await withBackup(1);
+  const early = { ...saved, states: saved.states.map((state) => ({ ...state, index: 0 })) };
+  await expect(cluster.done(restore(cluster.node(1), early))).rejects.toThrow("holds no state");
+  await cluster.stop(1);
+  const stateMachine = { apply: () => [], query: () => [] };
+  await cluster.start(1, { groups: () => ({ stateMachine }) });
+  await expect(cluster.done(restore(cluster.node(1), saved))).rejects.toThrow("could not restore");
+  await untilAbsent(cluster);
+});
+
+longTest(
+  "a founder that fails after a restart is reported, since no restore hears of it",
+  async () => {
+    const { cluster, saved } = await withBackup();
+    const { catalog } = partsOf(cluster.node(1));
+    const submit = catalog.submit.bind(catalog);
+    let finish: (() => void) | undefined;
+    catalog.submit = async (change, isWanted) => {
+      if (change.kind === "finish") await new Promise<void>((resolve) => (finish = resolve));
+      return submit(change, isWanted);
+    };
+    const restoring = restore(cluster.node(1), saved);
+    await cluster.until(() => finish !== undefined);
+    cluster.kill(3);
+    const refusing = new Words();
+    refusing.snapshots.restore = () => Promise.reject(new Error("not my format"));
+    await cluster.start(3, { groups: () => ({ stateMachine: refusing }) });
+    await cluster.run(1000);
+    finish?.();
+    await cluster.done(restoring);
+    await cluster.run(20_000);
+    expect(cluster.errors).toEqual([expect.stringMatching(/^3 .*not my format/)]);
+  },
+);

@@ -54,7 +54,7 @@ export interface HostBackups {
    * `timeoutMs` is an hour by default.
    *
    * Rejects with `group_exists`, with `unavailable` unless every host answers, with `unsupported_version` if one
-   * is too old, with `corrupt`, or with the error of a copy. Only an unknown outcome may have left the groups.
+   * is too old, with `corrupt`, or with the error of a copy. Only after an unknown outcome may a call have reached the groups.
    */
   restore(
     restored: RestoredName,

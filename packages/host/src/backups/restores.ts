@@ -61,10 +61,12 @@ export class Restores {
       const named = await this.#begin(wish, token, this.#stepOf(call));
       const hosts = await this.#send(named, states, call);
       const step = this.#stepOf(call);
+      if (!catalog.state.restores.has(named.first)) throw abandoned();
       mayBeFinished = true;
       await submit(step, catalog, { kind: "finish", group: named.first });
-      mayBeFinished = false;
       const { groups, restores } = catalog.state;
+      // A name that is gone was either abandoned, or finished, used and removed. The catalog keeps no trace.
+      mayBeFinished = !restores.has(named.first);
       if (restores.has(named.first) || !groups.has(named.first)) throw abandoned();
       return hosts;
     } catch (error) {

@@ -124,8 +124,8 @@ export class HostedGroup implements GroupPlace {
   #onEnded: (() => void) | undefined;
   /** Whether the last record of the group was that of a restore in progress. */
   #isRestoring = false;
-  /** What the log of a restored founder begins with, until the one attempt to write it. */
-  #beginning: LogContent | undefined;
+  /** Set if a restore has asked this process for a founder. It has the state until the one attempt to write it. */
+  #asked: { readonly beginning?: LogContent } | undefined;
   readonly #reviewAgain = (): void => void this.review();
 
   constructor(id: GroupId, deps: GroupDeps) {
@@ -212,7 +212,7 @@ export class HostedGroup implements GroupPlace {
 
   /** Gives the founder here, whose group is being restored, the state that its log begins with. */
   beginWith(beginning: LogContent): void {
-    this.#beginning = beginning;
+    this.#asked = { beginning };
     void this.review();
   }
 
@@ -339,10 +339,10 @@ export class HostedGroup implements GroupPlace {
     // An earlier run may have seen it ready, and have voted with a log that is lost.
     if (!catalog.isCurrent || !this.#is("new")) return;
     if (signal.aborted || this.#machine !== undefined) return;
-    const [node, beginning] = [this.#node, this.#beginning];
+    const [node, beginning] = [this.#node, this.#asked?.beginning];
     // No founder of a restored group starts empty. Its restore cannot finish while the founder is new.
     if (this.#isRestoring && beginning === undefined) return;
-    this.#beginning = undefined;
+    this.#asked &&= {};
     const disk = await directories.open(this.id, node);
     const setup = await this.#setup(record, definition, disk, true);
     if (beginning === undefined) {
@@ -470,8 +470,9 @@ export class HostedGroup implements GroupPlace {
     }
     const node = this.#node;
     this.failure = error;
-    // The caller of the restore gets the error, and the group is abandoned.
-    if (this.#isRestoring && this.#open === undefined) return this.#tell();
+    // The caller of the restore gets the error, and the group is abandoned. But a founder that is opened again
+    // after a restart may have answered long ago.
+    if (this.#isRestoring && !this.#open && (this.#asked || this.#is("new"))) return this.#tell();
     const mayPass = (isDiskFull(error) || isPassingDiskError(error)) && this.#open === undefined;
     this.#wait(mayPass ? "disk" : undefined);
     // A copy that has voted stays, with its directory, for somebody to look at.
