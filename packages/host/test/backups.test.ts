@@ -1,5 +1,5 @@
 // @module-tag long
-import { type NodeId, RaftError } from "@quorate/core";
+import { expected, type NodeId, RaftError } from "@quorate/core";
 import { exactlyOnce, openSession, proposeWithKey, type Replica } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { longTest, sampled } from "../../../scripts/suite/effort.ts";
@@ -335,5 +335,44 @@ longTest(
     await cluster.done(restoring);
     await cluster.run(20_000);
     expect(cluster.errors).toEqual([expect.stringMatching(/^3 .*not my format/)]);
+  },
+);
+
+longTest(
+  "a save goes to another copy if one cannot take a snapshot, and says if none can",
+  async () => {
+    const broken = new Set<NodeId>([1]);
+    const cluster = await Cluster.start(3);
+    const replica = await cluster.onAll((host) => {
+      const stateMachine = new Words();
+      const { save: ownSave } = stateMachine.snapshots;
+      stateMachine.snapshots.save = () => {
+        if (broken.has(host.id)) throw new Error("out of luck");
+        return ownSave();
+      };
+      return host.replica("a", { stateMachine: () => stateMachine });
+    });
+    await cluster.done(replica.propose("saved"));
+    expect((await cluster.done(save(cluster.node(1), "a"))).states).toHaveLength(1);
+    await cluster.done(replica.propose("later"));
+    broken.add(2).add(3);
+    await expect(cluster.done(save(cluster.node(1), "a"))).rejects.toMatchObject({
+      code: "snapshot_failed",
+    });
+  },
+);
+
+longTest.for(["crashes", "gives up"])(
+  "a copy is free for the next save at once if the reader of the last one %s",
+  async (how) => {
+    const cluster = await Cluster.start(3, { groups });
+    await cluster.done(cluster.node(1).replica("a", { ...options, hosts: [1] }));
+    const [backup] = (await cluster.done(cluster.node(2).backups.find("a"))).backups;
+    const caller = new AbortController();
+    const first = found(backup).file({ signal: caller.signal })[Symbol.asyncIterator]().next();
+    if (how === "gives up") caller.abort();
+    await cluster.done(first.catch(expected));
+    if (how === "crashes") cluster.kill(2);
+    expect((await cluster.done(save(cluster.node(3), "a"))).states).toHaveLength(1);
   },
 );

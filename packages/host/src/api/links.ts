@@ -23,6 +23,8 @@ export interface Links extends Requests {
   ): Promise<Replica<Query, Answer>>;
   /** For how long `host` must go on being well before it is offered the leaderships that it has lost. */
   returnWaitMs(host: NodeId): number;
+  /** Calls `listener` whenever a link ends, so that the requests to and from that host get no answers. */
+  onLinkEnded(listener: (host: NodeId) => void): void;
   /** Calls `listener` whenever `isAlive` changes for a host, until the returned function is called. */
   onLiveness(listener: (host: NodeId) => void): () => void;
 }

@@ -83,7 +83,7 @@ export class Backups implements HostBackups {
       case "check":
         return encodeNumber(Number(this.#deps.canRun(request.name, request.count > 0)));
       case "save":
-        return encodeNumber(offerBackup(request.group, this.#deps, this.#streams));
+        return encodeNumber(offerBackup(from, request.group, this.#deps, this.#streams));
       case "found":
         await foundCopy(from, request, timeoutMs, this.#deps, this.#streams);
         return noBytes;

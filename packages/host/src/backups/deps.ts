@@ -1,6 +1,7 @@
 import type { NodeId } from "@quorate/core";
 import type { Random, Replica } from "@quorate/runtime";
 import type { GroupPlace } from "../api/groups.ts";
+import type { Links } from "../api/links.ts";
 import type { Requests } from "../api/ports.ts";
 import type { CallDeps } from "../catalog/call.ts";
 import type { Copies } from "../copies/copies.ts";
@@ -9,7 +10,7 @@ import type { Copies } from "../copies/copies.ts";
 export interface BackupDeps extends CallDeps {
   readonly id: NodeId;
   readonly random: Random;
-  readonly links: Requests;
+  readonly links: Requests & Pick<Links, "onLinkEnded">;
   readonly copies: Pick<Copies, "find">;
   /** Returns the copy here if it votes, and throws `unavailable` otherwise. */
   votingCopyOf(place: GroupPlace): Replica<unknown, unknown>;

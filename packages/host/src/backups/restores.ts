@@ -155,7 +155,7 @@ export class Restores {
         if (group === undefined) throw abandoned();
         const pipes = group.founders.map((node) => {
           const pipe = new Pipe();
-          const stream = this.#streams.offer(pipe);
+          const stream = this.#streams.offer(pipe, hostOf(node));
           offered.add(stream);
           all.add(hostOf(node));
           const founding = this.#found(hostOf(node), { group: group.id, stream }, state, call);

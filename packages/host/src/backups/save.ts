@@ -1,6 +1,6 @@
 // Any host saves any group: it reads the file from a host that has a voting copy, which may be itself.
-import { expected, isTransient, type NodeId, RaftError, shown } from "@quorate/core";
-import { type CallOptions, pipeBackup } from "@quorate/runtime";
+import { ignoreError, isTransient, type NodeId, RaftError, shown } from "@quorate/core";
+import { type CallOptions, pipeBackup, type Scope } from "@quorate/runtime";
 import { encodeGroupLabel } from "@quorate/wire";
 import type { GroupId } from "../api/ids.ts";
 import { newCall } from "../catalog/call.ts";
@@ -9,7 +9,7 @@ import { type GroupRecord, hostsOf, nameOf } from "../catalog/state.ts";
 import { waitTimeouts } from "../copies/copies.ts";
 import { type BackupDeps, transferMsDefault } from "./deps.ts";
 import { decodeNumber, encodeBackupRequest } from "./messages.ts";
-import type { Streams } from "./streams.ts";
+import { pauseMsMax, type Streams } from "./streams.ts";
 
 /** See `GroupBackup.file`. */
 export async function* readBackup(
@@ -18,36 +18,62 @@ export async function* readBackup(
   deps: BackupDeps,
   streams: Streams,
 ): AsyncGenerator<Uint8Array, void> {
-  const { links, clock, electionMs } = deps;
+  const { clock, electionMs } = deps;
   const call = newCall(deps, options, transferMsDefault);
-  const request = encodeBackupRequest({ method: "save", group: id });
   const giveUpMs = clock.now() + waitTimeouts * electionMs;
   for (;;) {
     const group = recordOf(id, deps);
-    const reasons: string[] = [];
+    const failures = new Map<NodeId, RaftError>();
     for (const host of ownFirst(group, deps.id)) {
       let hasBegun = false;
       try {
-        const asking = links.ask(host, "backup", request, call.leftMs);
-        const stream = decodeNumber(await call.wait(`host ${host}`, asking));
+        const stream = await askForBackup(host, id, call, deps, streams);
         for await (const chunk of streams.receive(host, stream, call)) {
           hasBegun = true;
           yield chunk;
         }
         return;
       } catch (error) {
-        if (hasBegun || !call.isRunning || !mayAskAnother(error)) throw error;
-        reasons.push(`host ${host}: ${expected(error).reason}`);
+        const isOver = !call.isRunning || call.isOverdue();
+        if (hasBegun || isOver || !(error instanceof RaftError)) throw error;
+        failures.set(host, error);
       }
     }
+    const errors = [...failures.values()];
+    if (errors[0] !== undefined && !errors.some(mayPass)) throw errors[0];
+    const reasons = [...failures].map(([host, { reason }]) => `host ${host}: ${reason}`);
     const what = `the group ${shown(nameOf(group))} (${reasons.join("; ")})`;
     if (clock.now() >= giveUpMs) throw new RaftError("unavailable", `no host could save ${what}`);
     await call.pause(`a host to save ${what}`, electionMs / 4);
   }
 }
 
-/** Begins a backup of the copy here, for the host that has asked. Returns the number of its stream. */
-export function offerBackup(id: GroupId, deps: BackupDeps, streams: Streams): number {
+/** Resolves with the stream that `host` offers. One whose number comes too late for `call` is declined. */
+async function askForBackup(
+  host: NodeId,
+  group: GroupId,
+  call: Scope,
+  { links }: BackupDeps,
+  streams: Streams,
+): Promise<number> {
+  const request = encodeBackupRequest({ method: "save", group });
+  // The request may outlast the call, so that its answer still arrives.
+  const asking = links.ask(host, "backup", request, pauseMsMax).then(decodeNumber);
+  try {
+    return await call.wait(`host ${host}`, asking);
+  } catch (error) {
+    asking.then((stream) => streams.decline(host, stream), ignoreError);
+    throw error;
+  }
+}
+
+/** Begins a backup of the copy here, for the host `reader`. Returns the number of its stream. */
+export function offerBackup(
+  reader: NodeId,
+  id: GroupId,
+  deps: BackupDeps,
+  streams: Streams,
+): number {
   const group = deps.copies.find(id);
   const named = group?.record?.named;
   if (group === undefined || named === undefined) {
@@ -55,7 +81,7 @@ export function offerBackup(id: GroupId, deps: BackupDeps, streams: Streams): nu
   }
   const { name, first, count, copies, hosts } = named;
   const label = encodeGroupLabel({ name, id: first, count, shard: id - first, copies, hosts });
-  return streams.offer(pipeBackup(deps.votingCopyOf(group), { label }));
+  return streams.offer(pipeBackup(deps.votingCopyOf(group), { label }), reader);
 }
 
 function recordOf(id: GroupId, { catalog: { state } }: BackupDeps): GroupRecord {
@@ -68,8 +94,7 @@ function ownFirst(group: GroupRecord, own: NodeId): NodeId[] {
   return hostsOf(group).sort((a, b) => Number(b === own) - Number(a === own));
 }
 
-/** Whether `error` may be that of one copy only, or may pass. */
-function mayAskAnother(error: unknown): boolean {
-  if (!(error instanceof RaftError)) return false;
+/** Whether the host that has failed with `error`, or one that takes its place, may succeed later. */
+function mayPass(error: RaftError): boolean {
   return isTransient(error) || ["closed", "stopped", "removed", "disk_full"].includes(error.code);
 }

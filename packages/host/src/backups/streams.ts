@@ -8,6 +8,7 @@ import {
   type Timer,
 } from "@quorate/runtime";
 import type { Requests } from "../api/ports.ts";
+import type { BackupDeps } from "./deps.ts";
 import { encodeBackupRequest } from "./messages.ts";
 
 /** How long the reader of a stream may pause, in milliseconds. After that, it is taken to be gone. */
@@ -15,6 +16,7 @@ export const pauseMsMax = 60_000;
 
 interface Offer {
   readonly pipe: Pipe;
+  readonly reader: NodeId;
   /** Runs while nobody reads. */
   timer: Timer | undefined;
 }
@@ -29,16 +31,23 @@ export class Streams {
   readonly #random: Random;
   readonly #offers = new Map<number, Offer>();
 
-  constructor({ links, clock, random }: { links: Requests; clock: Clock; random: Random }) {
+  constructor({ links, clock, random }: Pick<BackupDeps, "links" | "clock" | "random">) {
     this.#links = links;
     this.#clock = clock;
     this.#random = random;
+    // A copy makes one backup at a time, so one whose reader is gone must not wait for the timer.
+    links.onLinkEnded((host) => {
+      for (const [stream, { reader }] of this.#offers) {
+        if (reader !== host) continue;
+        this.drop(stream, new RaftError("unavailable", `the link to host ${host} has ended`));
+      }
+    });
   }
 
-  /** Lets another host read `pipe`. The number is random, so that none of an earlier process fits. */
-  offer(pipe: Pipe): number {
+  /** Lets the host `reader` read `pipe`. The number is random, so that none of an earlier process fits. */
+  offer(pipe: Pipe, reader: NodeId): number {
     const stream = randomUint52(this.#random);
-    const offer: Offer = { pipe, timer: undefined };
+    const offer: Offer = { pipe, reader, timer: undefined };
     this.#offers.set(stream, offer);
     this.#awaitReader(stream, offer);
     return stream;
@@ -79,19 +88,24 @@ export class Streams {
     scope: Scope,
     chunkMsMax: number = Infinity,
   ): AsyncGenerator<Uint8Array, void> {
-    const ask = (method: "read" | "drop", timeoutMs: number): Promise<Uint8Array> =>
-      this.#links.ask(from, "backup", encodeBackupRequest({ method, stream }), timeoutMs);
+    const request = encodeBackupRequest({ method: "read", stream });
     let isWhole = false;
     try {
       while (!isWhole) {
-        const asking = ask("read", Math.min(chunkMsMax, scope.leftMs));
+        const asking = this.#links.ask(from, "backup", request, Math.min(chunkMsMax, scope.leftMs));
         const chunk = await scope.wait(`the state from host ${from}`, asking);
         isWhole = chunk.length === 0;
         if (!isWhole) yield chunk;
       }
     } finally {
-      if (!isWhole) ask("drop", pauseMsMax).catch(ignoreError);
+      if (!isWhole) this.decline(from, stream);
     }
+  }
+
+  /** Tells the host `from` that nobody will read its `stream` any further. */
+  decline(from: NodeId, stream: number): void {
+    const request = encodeBackupRequest({ method: "drop", stream });
+    this.#links.ask(from, "backup", request, pauseMsMax).catch(ignoreError);
   }
 
   #awaitReader(stream: number, offer: Offer): void {

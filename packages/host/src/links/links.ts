@@ -24,6 +24,7 @@ export function openLinks(options: LinksOptions): Links {
     serve: (kind, handler) => board.requests.serve(kind, handler),
     isAlive: (host) => board.isAlive(host),
     returnWaitMs: (host) => board.health.waits.waitMs(host),
+    onLinkEnded: (listener) => void board.endListeners.push(listener),
     onLiveness: (listener) => {
       // The listener is wrapped, since the same one may be added twice, and each is removed separately.
       const added = (host: number): void => listener(host);

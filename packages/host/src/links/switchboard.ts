@@ -45,6 +45,8 @@ export class Switchboard implements Tap, CopyDeps {
   readonly requests: HostRequests;
   /** Who wants to hear whenever `isAlive` changes for a host. */
   readonly listeners: Set<(host: NodeId) => void> = new Set();
+  /** Who wants to hear whenever the session with a host ends. */
+  readonly endListeners: ((host: NodeId) => void)[] = [];
   /** How the disk, the event loop and the links of this host fare. */
   readonly health: ProcessHealth;
   readonly #options: LinksOptions;
@@ -93,6 +95,7 @@ export class Switchboard implements Tap, CopyDeps {
       onEnded: (session, reason) => {
         this.requests.onEnded(session, reason);
         for (const copy of this.#copies.values()) copy.onEnded(session, reason);
+        for (const listener of this.endListeners) listener(session.peer);
       },
       onLiveness: (link) => this.#onLiveness(link),
     };
