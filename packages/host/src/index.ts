@@ -26,6 +26,7 @@ export type { Disks, ValueBytes } from "./api/ports.ts";
 export type { HostStatus } from "./api/status.ts";
 export { applyChange, type Change } from "./catalog/changes.ts";
 export { decodeCatalog, decodeChanges, encodeCatalog, encodeChanges } from "./catalog/format.ts";
+export { isRetired } from "./catalog/retirement.ts";
 export { type CatalogState, type GroupRecord, newCatalogState } from "./catalog/state.ts";
 export { directoryOf } from "./copies/directories.ts";
 export { decodeBundle, frameBundle } from "./links/bundle.ts";

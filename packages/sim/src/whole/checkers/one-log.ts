@@ -92,6 +92,12 @@ export class OneLog<Query, Answer> {
     return this.#strays;
   }
 
+  /** The log begins with `commands`, whose state its machines get from a snapshot. Call it before any other. */
+  beginWith(commands: readonly Committed[]): void {
+    assert(this.#commands.length === 0, "nothing was applied yet");
+    this.#commands.push(...commands);
+  }
+
   /** Alters the state of the machine of `node`. Returns false if that is not possible. */
   leaveStray(node: NodeId): boolean {
     const machine = this.#machines.get(node);

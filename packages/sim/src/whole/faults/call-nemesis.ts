@@ -11,6 +11,8 @@ import type { FaultTargets } from "./fault-nemesis.ts";
 /** What clients know of the group that they call. */
 export interface CallTargets<Query, Answer> extends FaultTargets {
   readonly app: App<Query, Answer>;
+  /** The numbers of the calls begin after this one, or else with 1. */
+  readonly numberBase?: number;
   host(node: NodeId): { readonly replica: object | undefined };
 }
 
@@ -20,7 +22,7 @@ export class CallNemesis<Query, Answer> {
   readonly #faultRates: FaultRates;
   readonly #draw: Draw;
   readonly #chooser: Chooser;
-  #callCount = 0;
+  #callCount: number;
 
   constructor(
     world: CallTargets<Query, Answer>,
@@ -32,6 +34,7 @@ export class CallNemesis<Query, Answer> {
     this.#faultRates = faultRates;
     this.#draw = draw;
     this.#chooser = chooser;
+    this.#callCount = world.numberBase ?? 0;
   }
 
   /** Starts all clients. They go on for as long as they are told that their calls have ended. */

@@ -22,6 +22,7 @@ import type { FaultWorld } from "../world/perform-fault.ts";
 import { HostComputer, type HostComputerWorld } from "./computer.ts";
 import type { HostsCoverageKind } from "./context.ts";
 import { Group } from "./group.ts";
+import { NameChecker } from "./name-checker.ts";
 import { OverlapCoverage } from "./overlap-coverage.ts";
 import type { ClusterPlan, Wish } from "./plan.ts";
 import { Troubles } from "./troubles.ts";
@@ -39,9 +40,12 @@ export class Cluster
   readonly computers: readonly HostComputer[];
   readonly network: FrameNetwork;
   readonly wishes: Map<string, Wish>;
+  /** The last wish for each name that was ever wanted. */
+  readonly everWished: Map<string, Wish>;
   /** All groups that there have been. */
   readonly groups: Map<GroupId, Group> = new Map();
   readonly givenUp: Set<NodeId> = new Set();
+  readonly names: NameChecker = new NameChecker((id) => this.group(id));
   readonly troubles: Troubles = new Troubles(this);
   /** Draws the fate of a frame. Undefined while there are no faults. */
   drawFate: (() => FrameFate | undefined) | undefined;
@@ -51,6 +55,7 @@ export class Cluster
   /** For each link, the frame that it is sending in pieces. */
   readonly #assemblies = new Map<string, Assembly>();
   readonly #overlaps: OverlapCoverage = new OverlapCoverage(this);
+  readonly #watchers = new Set<() => void>();
   #healedCount = 0;
 
   constructor(clusterPlan: ClusterPlan, writer: Writer) {
@@ -60,6 +65,7 @@ export class Cluster
     this.plan = plan;
     this.electionMs = electionMsOf(plan);
     this.wishes = new Map(wishes.map((wish) => [wish.name, wish]));
+    this.everWished = new Map(this.wishes);
     this.founders = Array.from({ length: plan.nodes }, (_, offset) => offset + 1);
     const spares = Array.from({ length: plan.spares }, (_, offset) => spareIdBase + 1 + offset);
     const ids = [...this.founders, ...spares];
@@ -109,9 +115,16 @@ export class Cluster
   /** Lets the programs ask for `wish` from now on. */
   want(wish: Wish): void {
     this.wishes.set(wish.name, wish);
+    this.everWished.set(wish.name, wish);
     for (const { life, program } of this.computers) {
       if (life !== undefined) this.timeline.reach(life, "call", () => program?.review());
     }
+  }
+
+  /** Calls `watcher` whenever a host has worked, until the returned function is called. */
+  watch(watcher: () => void): () => void {
+    this.#watchers.add(watcher);
+    return () => void this.#watchers.delete(watcher);
   }
 
   later(forMs: number, undo: () => void): void {
@@ -177,6 +190,7 @@ export class Cluster
     for (const { id, named } of catalog.state.groups.values()) this.group(id).name = named.name;
     for (const group of this.groups.values()) group.found(life, copies.find(group.id)?.copy);
     this.#overlaps.look(host, machines.busyGroups);
+    for (const watcher of this.#watchers) watcher();
   }
 
   #sent({ from, to }: Link, frame: Frame): void {

@@ -148,9 +148,10 @@ export class HostComputer extends Computer {
         tickMs: timing.tickMs,
         limits: { ...limitsOf({ ...plan, ...timing }), flightRecorderBytes: 0 },
       }),
-      groups: world.clusterPlan.knowsAllNames
-        ? (name) => ({ stateMachine: world.machinesOf(name, life) })
-        : undefined,
+      groups: (name) =>
+        world.clusterPlan.knowsAllNames || world.names.isRestorable(name)
+          ? { stateMachine: world.machinesOf(name, life) }
+          : undefined,
       onError: (error) => life.isAlive && this.#onError(process, error),
       network: world.network.network(life),
       disks,
@@ -215,7 +216,11 @@ export class HostComputer extends Computer {
     const { life, clock } = process;
     process.host = host;
     process.program = new Program(this.#world, host, { life, clock: clock.beside });
-    partsOf(host).catalog.replica.subscribe((event) => {
+    const { catalog } = partsOf(host);
+    catalog.onChange(() => {
+      if (life.isAlive) this.#world.check(() => this.#world.names.look(catalog.state));
+    });
+    catalog.replica.subscribe((event) => {
       if (!life.isAlive || (event.kind !== "failed" && event.kind !== "removed")) return;
       if (
         event.kind === "failed" &&

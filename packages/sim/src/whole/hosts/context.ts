@@ -3,7 +3,13 @@ import type { Computer } from "../computers/computer.ts";
 import type { ComputerWorld } from "../computers/world.ts";
 import type { WholeCoverageKind } from "../plan/coverage.ts";
 import { faultNames, type WholePlan } from "../plan/plan.ts";
-import { type ClusterPlan, hostOperationNames, overlapNames, troubleNames } from "./plan.ts";
+import {
+  backupOperationNames,
+  type ClusterPlan,
+  hostOperationNames,
+  overlapNames,
+  troubleNames,
+} from "./plan.ts";
 
 const eventKinds = [
   "call-without-copy",
@@ -24,6 +30,19 @@ const eventKinds = [
   "copy-failed",
   "host-failed",
   "host-stopped-when-removed",
+  "save-without-copy",
+  "save-failed",
+  "restore-meets-crash",
+  "restore-meets-close",
+  "restore-meets-cut",
+  "restore-meets-removal",
+  "restore-failed-half-way",
+  "restore-finished-unanswered",
+  "shards-restored",
+  "durable-state-restored",
+  "restored-command-repeated",
+  "copy-joins-restored-group",
+  "look-up-denied",
 ] as const;
 
 /** What these runs have in common with those of one group. */
@@ -55,6 +74,7 @@ export type HostsCoverageKind =
       | typeof troubleNames
       | typeof hostOperationNames
       | typeof overlapNames
+      | typeof backupOperationNames
       | typeof eventKinds
     )[number];
 
@@ -64,6 +84,7 @@ export const hostsCoverageKinds: readonly HostsCoverageKind[] = [
   ...troubleNames,
   ...hostOperationNames,
   ...overlapNames,
+  ...backupOperationNames,
   ...eventKinds,
 ];
 

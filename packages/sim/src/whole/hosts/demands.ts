@@ -63,20 +63,26 @@ export async function demandRecovery(cluster: Cluster, operator?: HostOperator):
 
 function problemOfNames(
   cluster: Cluster,
-  { names, groups }: CatalogState,
+  { names, groups, restores }: CatalogState,
   operator: HostOperator | undefined,
 ): Problem | undefined {
   const asking = cluster.born.find((id) => cluster.host(id).program?.isAsking !== false);
-  const unwanted = [...names.keys()].find((name) => !cluster.wishes.has(name));
+  // A restore must end by itself, so nobody removes its name.
+  const unwanted = [...names.values()].find(
+    ({ name, first }) => !cluster.wishes.has(name) && !restores.has(first),
+  )?.name;
   // No new host runs a group that no program wants, so such a group would hold up the removal of a host.
   if (unwanted !== undefined && asking === undefined) operator?.removeUnwanted(unwanted);
   const [pending] = operator?.pending ?? [];
   if (pending !== undefined) return ["change-not-finished", pending];
   if (asking !== undefined) return ["call-not-settled", `host ${asking} asks for a group`];
+  const [restoring] = restores.keys();
+  if (restoring !== undefined) return ["not-removed", `the restore of group ${restoring}`];
   const missing = [...cluster.wishes.keys()].find((name) => !names.has(name));
   if (missing !== undefined) return ["not-placed", `there is no group ${missing}`];
-  for (const { id, name, log } of cluster.groups.values()) {
-    if (groups.has(id) || log.commands.length === 0 || operator?.removedNames.has(name)) continue;
+  for (const { id, name, log, inheritance } of cluster.groups.values()) {
+    const isUnused = log.commands.length === (inheritance?.commands.length ?? 0);
+    if (groups.has(id) || isUnused || operator?.removedNames.has(name)) continue;
     throw new Violation("I12", `group ${id} is gone with its commands, and nobody removed it`);
   }
   return unwanted === undefined ? undefined : ["not-removed", `the group ${unwanted}`];

@@ -1,11 +1,12 @@
-import type { NodeId } from "@quorate/core";
+import type { LogIndex, NodeId } from "@quorate/core";
 import { type GroupId, hostOf } from "@quorate/host";
 import type { Replica, ReplicaEvent, StateMachine } from "@quorate/runtime";
 import type { Frame } from "@quorate/wire";
+import { Violation } from "../../checking/checker.ts";
 import type { App } from "../apps/app.ts";
 import type { CallRecord } from "../apps/call.ts";
 import { checkKvHistory, kvApp, type KvQuery } from "../apps/kv-app.ts";
-import { OneLog } from "../checkers/one-log.ts";
+import { type Committed, OneLog } from "../checkers/one-log.ts";
 import { checkCalls } from "../checkers/verdict.ts";
 import type { CallTargets } from "../faults/call-nemesis.ts";
 import type { DurableStore } from "../computers/durable-store.ts";
@@ -28,6 +29,20 @@ export type Copy = Replica<unknown, unknown>;
 /** One call to a group, and how it ended. */
 export type GroupCall = CallRecord<KvQuery, number>;
 
+/** What a restored group has from the one that was saved. */
+export interface Inheritance {
+  /** The last entry that the backup covers. */
+  readonly index: LogIndex;
+  /** The seed that has drawn the calls. */
+  readonly seed: number;
+  readonly commands: readonly Committed[];
+  /** For each of the commands, a call that has asked for it. */
+  readonly calls: readonly GroupCall[];
+}
+
+/** More than the calls that one group gets in a run. */
+const callCountMax = 10_000;
+
 /** Something that a process has, for as long as it lives. */
 interface Held<T> {
   readonly life: Life;
@@ -38,8 +53,11 @@ interface Held<T> {
 export class Group implements CallTargets<KvQuery, number> {
   readonly id: GroupId;
   readonly app: App<KvQuery, number> = kvApp;
-  /** With a seed of its own, so that no other group gets the same commands. */
-  readonly plan: WholePlan;
+  /** With a seed of its own, so that no other group gets the same commands. A restored one has other numbers. */
+  readonly plan: WholePlan & { seed: number };
+  numberBase = 0;
+  /** What it begins with, if it is restored. */
+  inheritance: Inheritance | undefined;
   readonly coverage: WholeCoverage;
   readonly checker: GroupChecker = new GroupChecker();
   readonly log: OneLog<KvQuery, number>;
@@ -97,6 +115,17 @@ export class Group implements CallTargets<KvQuery, number> {
   get leaders(): readonly NodeId[] {
     const statuses = this.copies.map((copy) => copy.status());
     return statuses.flatMap(({ id, role }) => (role === "leader" ? [hostOf(id)] : []));
+  }
+
+  /** The catalog has created it for a restore. Its checkers go on from the history of the saved group. */
+  inherit(name: string, inheritance: Inheritance): void {
+    this.name = name;
+    this.inheritance = inheritance;
+    this.plan.seed = inheritance.seed;
+    this.numberBase = this.id * callCountMax;
+    this.log.beginWith(inheritance.commands);
+    this.callers.inherit(inheritance.calls);
+    this.#tell(() => `is to be restored at ${inheritance.index}`);
   }
 
   /** What the program on a host calls, once it has asked for the group. */
@@ -173,6 +202,10 @@ export class Group implements CallTargets<KvQuery, number> {
     this.#removal?.open(life.node);
     this.#tell(() => `n${copy.id} opens`);
     this.#check(() => this.checker.started(copy.status()));
+    this.#checkInherited(copy);
+    if (this.inheritance !== undefined && copy.status().last.index === 0) {
+      this.#world.count("copy-joins-restored-group");
+    }
     copy.subscribe((event) => life.isAlive && this.#onEvent(copy, event));
   }
 
@@ -204,6 +237,7 @@ export class Group implements CallTargets<KvQuery, number> {
     });
     countEvent(this.coverage, event);
     this.#check(() => this.checker.stepped(copy.status()));
+    this.#checkInherited(copy);
     if (event.kind === "failed") world.count("copy-failed");
     if (event.kind === "members-changed") world.count("copy-moved");
     if (event.kind !== "role-changed") return;
@@ -220,6 +254,18 @@ export class Group implements CallTargets<KvQuery, number> {
     }
     const isIdle = this.callers.records.length === 0;
     if (isIdle && event.role === "leader" && event.term > 1) world.count("idle-leader-replaced");
+  }
+
+  /** A copy of a restored group is either one that joins and has nothing yet, or has the restored state. */
+  #checkInherited(copy: Copy): void {
+    if (this.inheritance === undefined) return;
+    const { id, last, confState } = copy.status();
+    const isJoining = last.index === 0 && confState.voters.length === 0;
+    if (isJoining || last.index >= this.inheritance.index) return;
+    const what = `node ${id} of group ${this.id} has a log up to ${last.index}`;
+    this.#world.broken(
+      new Violation("I12", `${what}, and the group was restored at ${this.inheritance.index}`),
+    );
   }
 
   #callEnded(record: GroupCall): void {

@@ -16,7 +16,8 @@ import { probeClient } from "../world/probe-call.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Group } from "./group.ts";
 import type { HostOperator } from "./operator.ts";
-import type { Episode, OverlapName, TroubleName } from "./plan.ts";
+import type { BackupOperationName, Episode, OverlapName, TroubleName } from "./plan.ts";
+import { Restorer } from "./restorer.ts";
 
 /** What draws the calls to one group, and the faults that are aimed at its leader. */
 interface Aimed {
@@ -29,7 +30,9 @@ export class HostsNemesis {
   readonly #cluster: Cluster;
   readonly #operator: HostOperator;
   readonly #draw: Draw;
+  readonly #restorer: Restorer;
   readonly #frameDraw: Draw;
+  readonly #backupDraw: Draw;
   readonly #diskErrorDraw: Draw | undefined;
   readonly #aimed = new Map<Group, Aimed>();
   /** The episode that is going on. */
@@ -40,6 +43,8 @@ export class HostsNemesis {
     this.#operator = operator;
     this.#draw = new Draw(cluster.plan.seed, 63);
     this.#frameDraw = new Draw(cluster.plan.seed, 64);
+    this.#backupDraw = new Draw(cluster.plan.seed, 68);
+    this.#restorer = new Restorer(cluster, operator);
     this.#diskErrorDraw = diskErrorDrawOf(cluster.plan.seed);
   }
 
@@ -66,6 +71,9 @@ export class HostsNemesis {
     }
     if (overlap !== undefined) {
       this.#after(draw.below(lengthMs * 300), () => this.#beginOverlap(overlap));
+    }
+    for (const kind of episode.backups ?? []) {
+      this.#after(this.#backupDraw.below(lengthMs * 200), () => this.#beginBackup(kind));
     }
     await cluster.pass(lengthMs);
     this.#episode = undefined;
@@ -145,6 +153,38 @@ export class HostsNemesis {
       for (const each of this.#groups) this.#writeEverywhere(each);
       this.#duringApply(group, host, () => this.#operator.refill(name, host));
     } else this.#duringApply(group, host, () => this.#operator.replace(name, group.name, [host]));
+  }
+
+  /** Writes to a name from now on, whichever groups it has, and soon saves it. */
+  #beginBackup(kind: BackupOperationName): void {
+    const { wishes, electionMs } = this.#cluster;
+    const draw = this.#backupDraw;
+    if (kind === "groups-looked-up") return this.#lookUpOnAndOn();
+    if (wishes.size === 0) return;
+    const name = draw.pick([...wishes.keys()]);
+    this.#writeOnAndOn(name);
+    this.#after(draw.below(3 * electionMs * usPerMs), () => {
+      this.#restorer.begin(kind, name, this.#restorer.drawDisturbance());
+    });
+  }
+
+  /** Writes twice in an election timeout or so to each group that is called `name`, or is restored. */
+  #writeOnAndOn(name: string): void {
+    const draw = this.#backupDraw;
+    for (const group of this.#groups) {
+      if (group.name !== name && group.inheritance === undefined) continue;
+      this.#aimAt(group).calls.callOnce(draw.pick(group.born), 0, ({ kind }) => kind === "write");
+    }
+    this.#after(1 + draw.below(this.#cluster.electionMs * usPerMs), () => this.#writeOnAndOn(name));
+  }
+
+  /** Lets every program look up a name: one that exists, that has existed, or that never will. */
+  #lookUpOnAndOn(): void {
+    const cluster = this.#cluster;
+    const draw = this.#backupDraw;
+    const wish = draw.pick([...cluster.everWished.values(), { name: "none", count: 0, copies: 3 }]);
+    for (const { id } of cluster.running) cluster.host(id).program?.lookUp(wish);
+    this.#after(1 + draw.below(2 * cluster.electionMs * usPerMs), () => this.#lookUpOnAndOn());
   }
 
   /** Writes to `group` until its state machine on `host` is in a call, and then does `act`. */

@@ -7,7 +7,9 @@ import { refusalDefect } from "../checkers/settlement.ts";
 import { addressOf } from "../plan/wish-text.ts";
 import { usPerMs } from "../ports/timeline.ts";
 import type { Cluster } from "./cluster.ts";
-import type { HostOperationName, OverlapName } from "./plan.ts";
+import type { BackupOperationName, HostOperationName, OverlapName } from "./plan.ts";
+
+type OperationName = HostOperationName | OverlapName | BackupOperationName;
 
 /** How many hosts the operator leaves to take copies, at least. */
 const hostCountMin = 3;
@@ -44,31 +46,31 @@ export class HostOperator {
     if (kind === "group-created") {
       const name = `new-${this.#begunCount}`;
       const wish = { name, count: draw.pick([0, 0, 2]), copies: 3 };
-      this.#queue("names", kind, async () => cluster.want(wish));
+      this.queue("names", kind, async () => cluster.want(wish));
     } else if (kind === "group-removed" || kind === "group-created-again") {
-      this.#queue("names", kind, async () => {
+      this.queue("names", kind, async () => {
         if (cluster.wishes.size < 2) return;
         const { name, count, copies } = draw.pick([...cluster.wishes.values()]);
-        await this.#removeName(name);
+        await this.removeName(name);
         if (kind === "group-created-again") cluster.want({ name, count, copies });
       });
-    } else if (kind === "host-added") this.#queue("hosts", kind, () => this.#addHost());
-    else this.#queue("hosts", kind, () => this.#emptyHost(kind));
+    } else if (kind === "host-added") this.queue("hosts", kind, () => this.#addHost());
+    else this.queue("hosts", kind, () => this.#emptyHost(kind));
   }
 
   /** Removes `name` through a host that is not among `avoided`, and creates it again at once. */
   replace(kind: OverlapName, name: string, avoided: readonly NodeId[] = []): void {
-    this.#queue("names", kind, async () => {
+    this.queue("names", kind, async () => {
       const wish = this.#cluster.wishes.get(name);
       if (wish === undefined) return;
-      await this.#removeName(name, avoided);
-      this.#cluster.want({ ...wish, hosts: undefined });
+      await this.removeName(name, avoided);
+      this.#cluster.want({ name, count: wish.count, copies: wish.copies });
     });
   }
 
   /** Drains the host `id` and adds it again at once, so that copies leave it and return. */
   refill(kind: OverlapName, id: NodeId): void {
-    this.#queue("hosts", kind, async () => {
+    this.queue("hosts", kind, async () => {
       await this.#emptyHost("host-drained", id);
       if (this.#drained.has(id)) await this.#addHost(id);
     });
@@ -89,14 +91,15 @@ export class HostOperator {
   removeUnwanted(name: string): void {
     if (this.#unwantedNames.has(name)) return;
     this.#unwantedNames.add(name);
-    this.#queue("names", "group-removed", async () => {
+    this.queue("names", "group-removed", async () => {
       // An operation that was queued earlier may have asked for the name again.
-      if (!this.#cluster.wishes.has(name)) await this.#removeName(name);
+      if (!this.#cluster.wishes.has(name)) await this.removeName(name);
       this.#unwantedNames.delete(name);
     });
   }
 
-  async #removeName(name: string, avoided: readonly NodeId[] = []): Promise<void> {
+  /** Ends the wish for `name`, and removes it through a host that is not among `avoided`. */
+  async removeName(name: string, avoided: readonly NodeId[] = []): Promise<void> {
     this.#cluster.wishes.delete(name);
     this.removedNames.add(name);
     const remove = async (host: Host, options: CallOptions): Promise<void> => {
@@ -145,22 +148,19 @@ export class HostOperator {
     this.#cluster.givenUp.add(id);
     await this.#persist(`remove host ${id}`, (host, options) => host.members.remove(id, options));
     const computer = this.#cluster.host(id);
-    await this.#sleep(this.#draw.pick([0, 2]) * this.#cluster.electionMs);
+    await this.sleep(this.#draw.pick([0, 2]) * this.#cluster.electionMs);
     computer.isGone = true;
     computer.crash("power", 0);
   }
 
-  #queue(
-    subject: "names" | "hosts",
-    kind: HostOperationName | OverlapName,
-    work: () => Promise<void>,
-  ): void {
+  /** Begins `work` once the earlier work on `subject` is done. */
+  queue(subject: "names" | "hosts", kind: OperationName, work: () => Promise<void>): void {
     const done = this.#last[subject].then(work);
     this.#last[subject] = done.catch(ignoreError);
     this.#track(kind, done);
   }
 
-  #track(kind: HostOperationName | OverlapName, done: Promise<void>): void {
+  #track(kind: OperationName, done: Promise<void>): void {
     const name = `${kind} (${++this.#begunCount})`;
     this.pending.add(name);
     done.then(
@@ -177,35 +177,53 @@ export class HostOperator {
     call: (host: Host, options: CallOptions) => Promise<void>,
     avoided: readonly NodeId[] = [],
   ): Promise<void> {
-    const cluster = this.#cluster;
-    for (; ; await this.#sleep(cluster.plan.tickMs)) {
-      const hosts = cluster.running.filter(({ id }) => this.#takers.has(id));
-      if (hosts.length === 0) continue;
-      const preferred = hosts.filter(({ id }) => !avoided.includes(id));
-      const host = this.#draw.pick(preferred.length > 0 ? preferred : hosts);
-      const computer = cluster.host(host.id);
-      const { life } = computer;
-      const timeoutMs = 10 * cluster.electionMs;
-      const attempt: { end?: "done" | Error } = {};
-      cluster.tell(() => `operator at host ${host.id}: ${what}`);
-      computer
-        .timed(timeoutMs, () => call(host, { timeoutMs }))
-        .then(
-          () => (attempt.end = "done"),
-          (error: unknown) => (attempt.end = asError(error)),
-        );
-      while (attempt.end === undefined && life?.isAlive === true) {
-        await this.#sleep(cluster.plan.tickMs);
-      }
-      const { end } = attempt;
-      cluster.tell(() => `operator: ${what}: ${String(end ?? "no answer")}`);
+    const timeoutMs = 10 * this.#cluster.electionMs;
+    for (;;) {
+      const end = await this.attempt(what, timeoutMs, (host) => call(host, { timeoutMs }), avoided);
       if (end === "done") return;
       const defect = end instanceof RaftError ? refusalDefect("change", end) : end;
       if (defect !== undefined) throw defect;
     }
   }
 
-  #sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => this.#cluster.timeline.add(ms * usPerMs, "world", resolve));
+  /**
+   * Makes `call` at any host, where it must end within `timeoutMs`. Resolves with its error, after a pause, or
+   * with undefined if the process has ended first.
+   */
+  async attempt(
+    what: string,
+    timeoutMs: number,
+    call: (host: Host) => Promise<void>,
+    avoided: readonly NodeId[] = [],
+  ): Promise<"done" | Error | undefined> {
+    const cluster = this.#cluster;
+    const takers = (): Host[] => cluster.running.filter(({ id }) => this.#takers.has(id));
+    while (takers().length === 0) await this.sleep(cluster.plan.tickMs);
+    const preferred = takers().filter(({ id }) => !avoided.includes(id));
+    const host = this.#draw.pick(preferred.length > 0 ? preferred : takers());
+    const computer = cluster.host(host.id);
+    const { life } = computer;
+    const attempt: { end?: "done" | Error } = {};
+    cluster.tell(() => `operator at host ${host.id}: ${what}`);
+    computer
+      .timed(timeoutMs, () => call(host))
+      .then(
+        () => (attempt.end = "done"),
+        (error: unknown) => (attempt.end = asError(error)),
+      );
+    while (attempt.end === undefined && life?.isAlive === true) {
+      await this.sleep(cluster.plan.tickMs);
+    }
+    const { end } = attempt;
+    cluster.tell(() => `operator: ${what}: ${String(end ?? "no answer")}`);
+    if (end !== "done") await this.sleep(cluster.plan.tickMs);
+    return end;
+  }
+
+  /** Lets `ms` of the world's time pass. */
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) =>
+      this.#cluster.timeline.add(Math.round(ms * usPerMs), "world", resolve),
+    );
   }
 }

@@ -34,6 +34,8 @@ export interface Wish {
   readonly copies: number;
   /** The hosts that it chooses, if any. */
   readonly hosts?: readonly NodeId[] | undefined;
+  /** Whether the name was restored. The program then asks for it with `create: false`. */
+  readonly isRestored?: boolean | undefined;
 }
 
 /** What outlasts the other faults of an episode. The groups must cope with it before it is put right. */
@@ -77,6 +79,17 @@ export const overlapNames = [
  */
 export type OverlapName = (typeof overlapNames)[number];
 
+/** What an operator does with backups, and a program with `create: false`. */
+export const backupOperationNames = [
+  "group-saved",
+  "group-restored",
+  "group-restored-as-another",
+  "groups-looked-up",
+] as const;
+
+/** The name of an operation that saves, restores or looks up groups. */
+export type BackupOperationName = (typeof backupOperationNames)[number];
+
 /** A time with faults, and the calm before it. Times are in election timeouts. */
 export interface Episode {
   readonly idleTimeouts: number;
@@ -88,6 +101,7 @@ export interface Episode {
   readonly trouble: TroubleName | undefined;
   readonly operations: readonly HostOperationName[];
   readonly overlap: OverlapName | undefined;
+  readonly backups?: readonly BackupOperationName[] | undefined;
 }
 
 /** What all runs of hosts have: computers and links as for whole replicas, and a program. */
@@ -140,7 +154,13 @@ export function hostsPlanShape(): Shape<HostsPlan> {
       operationGapMs: figure,
     }),
     wishes: listOf(
-      objectOf<Wish>({ name: text, count, copies: count, hosts: optional(listOf(count)) }),
+      objectOf<Wish>({
+        name: text,
+        count,
+        copies: count,
+        hosts: optional(listOf(count)),
+        isRestored: optional(flag),
+      }),
     ),
     knowsAllNames: flag,
     beginsCalm: flag,
@@ -153,6 +173,7 @@ export function hostsPlanShape(): Shape<HostsPlan> {
         trouble: optional(oneOf(...troubleNames)),
         operations: listOf(oneOf(...hostOperationNames)),
         overlap: optional(oneOf(...overlapNames)),
+        backups: optional(listOf(oneOf(...backupOperationNames))),
       }),
     ),
   });
@@ -160,6 +181,21 @@ export function hostsPlanShape(): Shape<HostsPlan> {
 
 /** The plan of a seed. */
 export function drawHostsPlan(seed: number): HostsPlan {
+  const plan = drawPlanWithoutBackups(seed);
+  const draw = new Draw(seed, 66);
+  return { ...plan, episodes: plan.episodes.map((episode) => withBackups(episode, draw)) };
+}
+
+/** A restore needs every host. So some of these episodes have no faults but those that are aimed at it. */
+function withBackups(episode: Episode, draw: Draw): Episode {
+  if (draw.chance(500)) return episode;
+  const backups = draw.some(backupOperationNames, draw.pick([2, 2, 3]));
+  const calm = draw.chance(400) && { hasFaults: false, trouble: undefined };
+  return { ...episode, ...calm, timeouts: 16, backups };
+}
+
+/** The plan of a seed, before its saves, restores and look-ups are drawn. */
+export function drawPlanWithoutBackups(seed: number): HostsPlan {
   const draw = new Draw(seed, 60);
   const drawn = withUnequalTiming(drawWholePlan(seed), 1);
   const overlapDraw = new Draw(seed, 69);

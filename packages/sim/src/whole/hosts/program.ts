@@ -7,12 +7,14 @@ import { electionMsOf } from "../plan/plan.ts";
 import type { Life } from "../ports/timeline.ts";
 import type { ClusterContext } from "./context.ts";
 import type { Group } from "./group.ts";
+import type { NameChecker } from "./name-checker.ts";
 import type { Wish } from "./plan.ts";
 
 /** What a program needs of its cluster. */
 export interface ProgramWorld extends ClusterContext {
   /** What the program asks for now, by name. */
   readonly wishes: ReadonlyMap<string, Wish>;
+  readonly names: NameChecker;
   group(id: GroupId): Group;
   /** What makes the state machines of the groups called `name` in a process. */
   machinesOf(name: string, life: Life): NewGroupMachine<KvQuery, number>;
@@ -53,13 +55,43 @@ export class Program {
     }
   }
 
-  async #claim({ name, count, copies, hosts }: Wish): Promise<void> {
-    const timeoutMs = 10 * electionMsOf(this.#world.plan);
-    const options = { stateMachine: this.#world.machinesOf(name, this.#life), copies, timeoutMs };
-    const handles: readonly Replica<KvQuery, number>[] =
+  /** Opens `wish` with `create: false`, like a request for it, and closes the result. */
+  lookUp(wish: Wish): void {
+    const world = this.#world;
+    const checkDenial = world.names.lookingUp(wish.name, this.#host.id);
+    this.#open(wish, false)
+      .then(async (handles) => {
+        world.count("groups-looked-up");
+        await Promise.all(handles.map((handle) => handle.close()));
+      })
+      .catch((error: unknown) => {
+        if (!hasCode(error, "group_not_found")) return this.#checkRefusal(wish, error);
+        world.count("look-up-denied");
+        world.check(() => checkDenial(partsOf(this.#host).catalog.state));
+      });
+  }
+
+  async #open(
+    { name, count, copies, hosts }: Wish,
+    create: boolean,
+  ): Promise<readonly Replica<KvQuery, number>[]> {
+    const world = this.#world;
+    const timeoutMs = 10 * electionMsOf(world.plan);
+    const options = { stateMachine: world.machinesOf(name, this.#life), copies, timeoutMs, create };
+    if (create) world.names.mayCreate(name);
+    const handles =
       count === 0
         ? [await this.#host.replica(name, { ...options, hosts })]
         : (await this.#host.shards(name, { ...options, count })).all;
+    if (this.#life.isAlive && handles[0]?.status().state !== "removed") {
+      world.check(() => world.names.resolved(name, partsOf(this.#host).catalog.state));
+    }
+    return handles;
+  }
+
+  async #claim(wish: Wish): Promise<void> {
+    const { name } = wish;
+    const handles = await this.#open(wish, wish.isRestored !== true);
     const first = partsOf(this.#host).catalog.state.names.get(name)?.first;
     if (first === undefined || handles[0]?.status().state === "removed") {
       this.#askAgain(name);
@@ -74,13 +106,15 @@ export class Program {
   #onRefused(wish: Wish, error: unknown): void {
     const { name } = wish;
     if (!this.#life.isAlive || hasCode(error, "closed") || hasCode(error, "stopped")) return;
-    const isOutdated = this.#world.wishes.get(name) !== wish;
-    if (isOutdated || hasCode(error, "unavailable") || hasCode(error, "deadline_exceeded")) {
-      this.#askAgain(name);
-    } else {
-      const what = `host ${this.#host.id} does not get the group ${name}: ${String(error)}`;
-      this.#world.broken(new Violation("contract", what));
-    }
+    if (this.#world.wishes.get(name) === wish) this.#checkRefusal(wish, error);
+    this.#askAgain(name);
+  }
+
+  #checkRefusal({ name }: Wish, error: unknown): void {
+    const passing = ["closed", "stopped", "unavailable", "deadline_exceeded"] as const;
+    if (!this.#life.isAlive || passing.some((code) => hasCode(error, code))) return;
+    const what = `host ${this.#host.id} does not get the group ${name}: ${String(error)}`;
+    this.#world.broken(new Violation("contract", what));
   }
 
   #askAgain(name: string): void {

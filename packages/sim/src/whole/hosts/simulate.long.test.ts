@@ -1,5 +1,9 @@
 import { expect, test } from "vitest";
-import { hostsSimulation } from "./simulate.ts";
+import { drawPlanWithoutBackups } from "./plan.ts";
+import { hostsSimulation, runHosts } from "./simulate.ts";
+
+/** Saves and restores would shift the course in which a seed has met its bug. */
+const runWithoutBackups = (seed: number) => runHosts(drawPlanWithoutBackups(seed));
 
 test("a seed gives the same run each time", async () => {
   expect((await hostsSimulation().simulate(36)).hash).toBe(
@@ -8,31 +12,31 @@ test("a seed gives the same run each time", async () => {
 });
 
 test("a leader that has made way because its state machine hung need not lead again soon", async () => {
-  await expect(hostsSimulation().simulate(83_317_955_998)).resolves.toBeDefined();
+  await expect(runWithoutBackups(83_317_955_998)).resolves.toBeDefined();
 });
 
 test.for([411_647_241_141, 411_647_241_246])(
   "a leadership that was won without a pre-vote is not taken for a transfer, in seed %d",
   async (seed) => {
-    await expect(hostsSimulation().simulate(seed)).resolves.toBeDefined();
+    await expect(runWithoutBackups(seed)).resolves.toBeDefined();
   },
 );
 
 test.for([411_647_241_198, 411_647_241_232])(
   "a host may warn of a snapshot that waits for a stuck disk, in seed %d",
   async (seed) => {
-    await expect(hostsSimulation().simulate(seed)).resolves.toBeDefined();
+    await expect(runWithoutBackups(seed)).resolves.toBeDefined();
   },
 );
 
 test("a host does not blame its disk for a pause of its process", async () => {
-  await expect(hostsSimulation().simulate(280_966_394_658)).resolves.toBeDefined();
+  await expect(runWithoutBackups(280_966_394_658)).resolves.toBeDefined();
 });
 
 test("a host may warn of snapshots that fail on a full disk", async () => {
-  await expect(hostsSimulation().simulate(557_710_046_085)).resolves.toBeDefined();
+  await expect(runWithoutBackups(557_710_046_085)).resolves.toBeDefined();
 });
 
 test("a host that closes just after it has refused a write leaves no timer", async () => {
-  await expect(hostsSimulation().simulate(802_571_398_755)).resolves.toBeDefined();
+  await expect(runWithoutBackups(802_571_398_755)).resolves.toBeDefined();
 });

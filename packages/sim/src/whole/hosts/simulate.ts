@@ -1,11 +1,17 @@
 // The service `hosts` runs three to six real hosts, which two more may join, under the faults of whole
 // replicas. Each group is a few registers with checkers of its own, and clients call it from all hosts.
 // During each episode, an operator creates and removes groups, reuses their names, and adds, drains and
-// removes hosts. Most groups get no calls meanwhile, so that faults hit idle groups. The checkers also demand
+// removes hosts. It also saves groups and restores them, while a crash, a cut or a removal hits a drawn step
+// of the restore. Most groups get no calls meanwhile, so that faults hit idle groups. The checkers also demand
 // these things:
 //
 // - A removed group acknowledges no new call, and its state machine has ended before a successor with the
 //   same name gets one.
+// - A backup has every write that was acknowledged before it began, and is the state after the committed
+//   commands up to its index. Every copy of a restored group begins with that state, and the group's history
+//   goes on linearizably from the saved one, whose sessions and keys its callers use again.
+// - A restore that was not applied is never finished, and one whose call is gone ends by itself.
+// - A call with `create: false` creates nothing, and denies no group that an earlier call has returned.
 // - While a single fault outlasts the others, each group with a majority elects a leader and catches up
 //   without being called, and then sends nothing.
 // - Afterwards, copies and leaders are spread evenly, and no directory is left over.

@@ -95,6 +95,14 @@ export class Callers<Query, Answer> {
     return [...this.#pending];
   }
 
+  /** Takes over calls that have ended, as if they had been made one after the other at the start of time. */
+  inherit(records: readonly CallRecord<Query, Answer>[]): void {
+    for (const record of records) {
+      const [order, endOrder] = [this.#order++, this.#order++];
+      this.#records.push({ ...record, order, endOrder, at: 0, endAt: 0, atLeast: 0 });
+    }
+  }
+
   /** Makes a call. If no process accepts it, it has already ended. */
   make(request: CallRequest, given?: GivenCall<Query>): CallRecord<Query, Answer> {
     const { client, node, number } = request;
