@@ -70,7 +70,7 @@ test("every row has a mutant or a test, and not both", () => {
 });
 
 test("the rows are numbered without gaps, letter by letter", () => {
-  const counts = { E: 27, R: 27, D: 19, S: 10, M: 22, L: 18, K: 53, F: 49, H: 8 };
+  const counts = { E: 27, R: 27, D: 19, S: 10, M: 22, L: 18, K: 53, F: 49, H: 10 };
   const expected = Object.entries(counts).flatMap(([letter, count]) => {
     return Array.from({ length: count }, (_, offset) => `${letter}${offset + 1}`);
   });

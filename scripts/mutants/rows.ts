@@ -311,6 +311,8 @@ const hosts: readonly Row[] = [
   row("H6", "a call that goes to another host takes effect twice"),
   row("H7", "a removed group goes on acknowledging calls"),
   row("H8", "two state machines of one name and shard overlap on a host"),
+  row("H9", "a restored group is not the saved one, or is left half-made"),
+  row("H10", "a call that must not create a group creates one, or denies one that exists"),
 ];
 
 /** The rows about one part of the system. */
