@@ -90,6 +90,20 @@ const decoders: Readonly<Record<DecoderOf<typeof client & typeof etcd & typeof s
   decodeChange: target(server.decodeChange, bodies, ofRequests),
   decodeTransfer: target(server.decodeTransfer, bodies, ofRequests),
   decodeSnapshotRequest: target(server.decodeSnapshotRequest, bodies, ofRequests),
+  decodeHostChange: target(
+    server.decodeHostChange,
+    ['{"kind":"add","id":4,"address":"a:1"}', '{"kind":"drain","id":1}'].map((text) =>
+      Buffer.from(text),
+    ),
+    ofRequests,
+  ),
+  decodeRestoreHead: textTarget(
+    server.decodeRestoreHead,
+    [
+      '{"name":"a","count":0,"copies":3,"hosts":[1],"states":[{"index":3,"term":1,"contentBytes":9,"checksum":7}]}',
+    ],
+    ofRequests,
+  ),
   decodeKey: textTarget(client.decodeKey, ["a%2fb", client.encodeKey(key)], ofRequests),
   decodeForgotten: replyTarget(client.decodeForgotten),
   decodeIndex: textTarget(

@@ -309,7 +309,7 @@ export const floorPlan: FloorPlan = {
     "http/":
       "holds the HTTP server, which turns a request into a call of the replica, and the result into an answer.",
     "operation/":
-      "holds the server through which a replica with any state machine is operated, and its streamed backups.",
+      "holds the server through which a host, or a replica with any state machine, is operated, and its streamed backups.",
     "mount/":
       "holds `createDashboard`, the page in an application's server. It decides " +
       "who may ask, and passes requests on through the store or the host.",
@@ -324,6 +324,7 @@ export const floorPlan: FloorPlan = {
       "counts as a script, and has the script's client (`docs/guides/deploy.md`).",
     "replica/":
       "holds the published `startReplica`, which adds the socket for the command and the way in for the dashboard.",
+    "host/": "holds the published `startHost`, which adds the socket for the command.",
     "thread/":
       "runs the member on a thread of its own. It holds that thread's program, and the " +
       "options, observers and viewers that cross to it (`docs/internals/store.md`).",
@@ -340,7 +341,8 @@ export const floorPlan: FloorPlan = {
   cli: {
     "shell/": "holds what commands share: options, help, output and exit statuses.",
     "logging/": "writes the log lines of a running node.",
-    "group/": "holds the commands `status`, `member`, `transfer` and `forget-leader`.",
+    "group/":
+      "holds the commands `status`, `member`, `group`, `transfer` and `forget-leader`, and the client of a host.",
     "keys/": "holds the commands `put`, `get`, `delete`, `list`, `watch`, `txn` and `compact`.",
     "oversight/": "holds the commands `jobs`, `locks`, `leaders`, `presence` and `leases`.",
     "locks/":

@@ -39,7 +39,8 @@ export { RaftNode } from "./raft-node.ts";
 export { emptyStorage, newConfChange, decodeConfChange, isJoint } from "@quorate/core";
 
 // Many groups in one process, and shards over many hosts.
-export { startHost, backUpGroup, restoreGroup } from "@quorate/node";
+export { startHost } from "./host/start.ts";
+export { backUpGroup, restoreGroup } from "@quorate/node";
 
 // What calls reject with.
 export { RaftError } from "@quorate/core";

@@ -55,7 +55,7 @@ export async function runCommandLine(
 async function createProgram(groups: readonly CommandGroup[], done: Done): Promise<Command> {
   const program = new Command("quorate")
     .description(
-      "A replicated key-value store: writes survive the loss of any minority of its nodes.",
+      "Runs a replicated key-value store, and operates any Raft group or host of Quorate.",
     )
     .version(version)
     .exitOverride()

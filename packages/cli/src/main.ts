@@ -41,10 +41,11 @@ export const commandGroups: readonly CommandGroup[] = [
     load: async () => [(await import("./dashboard/command.ts")).addDashboard],
   },
   {
-    names: ["member", "transfer", "forget-leader"],
+    names: ["member", "group", "transfer", "forget-leader"],
     load: async () => {
-      const { addMember, addTransfer, addForgetLeader } = await import("./group/commands.ts");
-      return [addMember, addTransfer, addForgetLeader];
+      const { addMember, addGroup, addTransfer, addForgetLeader } =
+        await import("./group/commands.ts");
+      return [addMember, addGroup, addTransfer, addForgetLeader];
     },
   },
   {

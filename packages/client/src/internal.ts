@@ -104,6 +104,7 @@ export {
   decodeWritten,
 } from "./calls/decode.ts";
 export { directoryOf, endpointIn } from "./calls/dir.ts";
+export { memberSocketIn } from "./calls/directory-socket.ts";
 export { SilenceError } from "./calls/exchange.ts";
 export { parseEndpoint } from "./calls/endpoint-choice.ts";
 export {

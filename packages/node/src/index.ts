@@ -18,7 +18,7 @@ export {
 } from "./disk/directory-lock.ts";
 export { NodeDisk, openDirectory, openNodeDisk } from "./disk/disk.ts";
 export { type FlightRecordResult, writeFlightRecord } from "./disk/flight-files.ts";
-export { connectInDirectory, listenInDirectory } from "./disk/member-sockets.ts";
+export { connectInDirectory, listenInDirectory, type MemberSocket } from "./disk/member-sockets.ts";
 export { privateFileMode, writePrivateFile } from "./disk/private-files.ts";
 export { orTemporary, temporaryFor } from "./disk/temporary-directory.ts";
 export { askInDirectory, type ControlReport, decodeControlAnswer } from "./forming/control.ts";
@@ -48,6 +48,15 @@ export {
 export { discoverOptionsIn, secretIn } from "./forming/variables.ts";
 export { backUpGroup, restoreGroup } from "./host/group-backups.ts";
 export type { HostOptions, RestoreGroupOptions } from "./host/options.ts";
+export {
+  findGroupFiles,
+  readBackupFolder,
+  restoreGroupFiles,
+  type SavedGroup,
+  savedGroupOf,
+} from "./host/restore-files.ts";
+export { isFolderPath, saveGroupFiles } from "./host/save-files.ts";
+export type { HostBackups } from "@quorate/host";
 export { startHost } from "./host/start-host.ts";
 export { Logins } from "./logins/logins.ts";
 export { parseLoginToken } from "./logins/tokens.ts";
@@ -93,7 +102,12 @@ export { summarizeStore } from "./recovery/store-summary.ts";
 export { openSession, type SessionOptions } from "./replica/open-session.ts";
 export { proposeOnce } from "./replica/propose-once.ts";
 export { whileLeader } from "./replica/while-leader.ts";
-export { DirectoryListener, replicaLabel, type SocketServer } from "./disk/directory-listener.ts";
+export {
+  DirectoryListener,
+  hostLabel,
+  replicaLabel,
+  type SocketServer,
+} from "./disk/directory-listener.ts";
 export type { AnyStartOptions, StartOptions, WitnessStartOptions } from "./replica/options.ts";
 export { openInDirectory, openOnDisk, startGuest, startMember } from "./replica/start.ts";
 export { memberSecretsOf, memberTlsOf } from "./replica/protection.ts";

@@ -9,7 +9,8 @@ export { createInstanceHttpServer, type InstanceHttpServer } from "./http/server
 export { measure, type Subject } from "./metrics/measure.ts";
 export type { MetricsOptions } from "./metrics/options.ts";
 export { relayTo, relayToOperate } from "./mount/relay.ts";
-export { createOperationServer } from "./operation/server.ts";
+export type { HostChange, HostsAnswer } from "./operation/host-requests.ts";
+export { createHostServer, createOperationServer } from "./operation/server.ts";
 export { GroupOverview } from "./overview/overview.ts";
 export { version } from "./version.ts";
 
@@ -17,6 +18,7 @@ export { version } from "./version.ts";
 export { decodeChange, decodeSnapshotRequest, decodeTransfer } from "./http/admin-request.ts";
 export { clientAddressOf } from "./http/admission/client-address.ts";
 export { decodeHostReport } from "./hosts/report.ts";
+export { decodeHostChange, decodeRestoreHead } from "./operation/host-requests.ts";
 export { conditionsOf } from "./http/conditions.ts";
 export { partOf } from "./http/range.ts";
 export { parseLogin } from "./http/admission/login.ts";

@@ -4,7 +4,7 @@ import type { MemberOrNew, MemberWish } from "@quorate/runtime";
 import { type Command, Option } from "commander";
 import { parseMembers, parseNodeId, parsePeerAddress, repeatedMember } from "../shell/addresses.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
-import { forgetLeaderHelp, memberHelp } from "../shell/help.ts";
+import { forgetLeaderHelp, groupHelp, memberHelp } from "../shell/help.ts";
 import {
   addClientOfOneOptions,
   addClientOptions,
@@ -14,6 +14,15 @@ import {
   integer,
 } from "../shell/options.ts";
 import { type ClientSettings, withClient } from "../shell/client.ts";
+import { hostsAmong, needHost } from "./host-client.ts";
+import {
+  groupListCommand,
+  groupRemoveCommand,
+  hostChangeCommand,
+  hostChangeOf,
+  hostListCommand,
+  type JsonSettings,
+} from "./host-commands.ts";
 import { type ChangeSettings, memberChangeCommand, memberListCommand } from "./member-command.ts";
 
 const priorityMax = 1000;
@@ -25,15 +34,17 @@ const transferTimeoutMs = { usual: 10_000, most: adminTimeoutMsMax };
 export function addMember(program: Command, done: Done): void {
   const member = program
     .command("member")
-    .description("list or change the members of a running group")
+    .description("list or change the members of a running group, or the hosts of many groups")
     .addHelpText("after", memberHelp);
   addClientOptions(member.command("list"), transferTimeoutMs)
-    .description("show the members of the group")
+    .description("show the members of the group, or the hosts")
     .option("--json", "print the result as JSON", false)
-    .action(async (settings: ClientSettings & { readonly json: boolean }) =>
-      done(await memberListCommand(settings)),
-    );
+    .action(async (settings: JsonSettings) => {
+      const [host] = await hostsAmong(settings.endpoints);
+      done(await (host ? hostListCommand(host, settings) : memberListCommand(settings)));
+    });
   addAdd(member, done);
+  addDrain(member, done);
   addById(member, done);
   addReplace(member, done);
   addSet(member, done);
@@ -47,29 +58,40 @@ interface AddSettings extends ChangeSettings {
 
 function addAdd(member: Command, done: Done): void {
   change(member.command("add"))
-    .description("add a node that was started with --join, or the option join")
+    .description("add a node or a host that was started with --join, or the option join")
     .argument("<id>", "an id that no node of the group has ever had", checked(parseNodeId))
     .argument("<host:port>", "where the other nodes reach the member", checked(parsePeerAddress))
     .option("--learner", "add the node as a learner, which does not vote", false)
     .addOption(priorityOption())
-    .action(async (id: NodeId, address: string, settings: AddSettings) => {
+    .action(async (id: NodeId, address: string, settings: AddSettings, command: Command) => {
       const { learner, priority } = settings;
       const as = learner ? "learner" : "voter";
-      done(await memberChangeCommand({ kind: "add", id, address, as, priority }, settings));
+      done(await changeCommand({ kind: "add", id, address, as, priority }, command));
+    });
+}
+
+function addDrain(member: Command, done: Done): void {
+  addClientOptions(member.command("drain"), changeTimeoutMs)
+    .description("move all copies off a host, which takes none until it is added again")
+    .argument("<id>", "the host", checked(parseNodeId))
+    .option("--json", "print the result as JSON", false)
+    .action(async (id: NodeId, { endpoints }: ClientSettings, command: Command) => {
+      const host = await needHost(endpoints, "member drain");
+      done(await hostChangeCommand(host, { kind: "drain", id }, command));
     });
 }
 
 function addById(member: Command, done: Done): void {
   for (const [kind, description] of [
-    ["remove", "remove a node for good: its id can never be used again"],
+    ["remove", "remove a node or a host for good: its id can never be used again"],
     ["promote", "make a learner a voter, once it has caught up"],
     ["demote", "make a voter a learner"],
   ] as const) {
     change(member.command(kind))
       .description(description)
       .argument("<id>", "the member", checked(parseNodeId))
-      .action(async (id: NodeId, settings: ChangeSettings) =>
-        done(await memberChangeCommand({ kind, id }, settings)),
+      .action(async (id: NodeId, _: ChangeSettings, command: Command) =>
+        done(await changeCommand({ kind, id }, command)),
       );
   }
 }
@@ -87,9 +109,10 @@ function addReplace(member: Command, done: Done): void {
         newId: NodeId,
         address: string,
         settings: ChangeSettings & { readonly priority?: number },
+        command: Command,
       ) => {
         const by = { id: newId, address, priority: settings.priority };
-        done(await memberChangeCommand({ kind: "replace", id, by }, settings));
+        done(await changeCommand({ kind: "replace", id, by }, command));
       },
     );
 }
@@ -107,13 +130,14 @@ function addSet(member: Command, done: Done): void {
       async (
         voters: readonly MemberOrNew[],
         settings: ChangeSettings & { readonly learners?: readonly MemberOrNew[] },
+        command: Command,
       ) => {
         const { learners } = settings;
         const both = repeatedMember([...voters, ...(learners ?? [])]);
         if (both !== undefined) {
           throw new CommandError(`node ${both} cannot be both a voter and a learner`);
         }
-        done(await memberChangeCommand({ kind: "set", voters, learners }, settings));
+        done(await changeCommand({ kind: "set", voters, learners }, command));
       },
     );
 }
@@ -132,14 +156,42 @@ function addUpdate(member: Command, done: Done): void {
       async (
         id: NodeId,
         settings: ChangeSettings & { readonly address?: string; readonly priority?: number },
+        command: Command,
       ) => {
         const { address, priority } = settings;
         if (address === undefined && priority === undefined) {
           throw new CommandError("give --address, --priority or both");
         }
         const wish: MemberWish = { kind: "update", id, address, priority };
-        done(await memberChangeCommand(wish, settings));
+        done(await changeCommand(wish, command));
       },
+    );
+}
+
+/** Carries out `wish` on the hosts, if one runs at an endpoint of `command`, and otherwise on the group. */
+async function changeCommand(wish: MemberWish, command: Command): Promise<number> {
+  const settings = command.opts<ChangeSettings>();
+  const [host] = await hostsAmong(settings.endpoints);
+  return host
+    ? hostChangeCommand(host, hostChangeOf(wish), command)
+    : memberChangeCommand(wish, settings);
+}
+
+/** Adds the commands for the groups on hosts. */
+export function addGroup(program: Command, done: Done): void {
+  const group = program
+    .command("group")
+    .description("list or remove the groups on hosts")
+    .addHelpText("after", groupHelp);
+  addClientOptions(group.command("list"), transferTimeoutMs)
+    .description("show each group and each shard, with its hosts, its leader and its health")
+    .option("--json", "print the result as JSON", false)
+    .action(async (settings: JsonSettings) => done(await groupListCommand(settings)));
+  addClientOptions(group.command("remove"), changeTimeoutMs)
+    .description("delete a group, or all shards of a name, with all data")
+    .argument("<name>", "the name that the program has given")
+    .action(async (name: string, settings: ClientSettings) =>
+      done(await groupRemoveCommand(name, settings)),
     );
 }
 

@@ -1,24 +1,20 @@
 import { ApiError, Client, type NodeStatus } from "@quorate/client";
 import { directoryOf, endpointIn, parseEndpoint, SilenceError } from "@quorate/client/internal";
-import { type NodeId, pointerTo, RaftError } from "@quorate/core";
+import { RaftError } from "@quorate/core";
 import { askInDirectory, NodeClock } from "@quorate/node";
-import {
-  deservesNotice,
-  explainGroup,
-  type Finding,
-  Scope,
-  sectionOfFinding,
-  type Severity,
-} from "@quorate/runtime";
+import { explainGroup, type Finding, Scope } from "@quorate/runtime";
 import Table from "cli-table3";
 import type { Command } from "commander";
 import colors from "picocolors";
 import { callTimeoutMs, type ClientSettings } from "../shell/client.ts";
 import { readCredentials } from "../shell/credentials.ts";
-import { type Done, exitStatus } from "../shell/exit-status.ts";
+import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
 import { nearbyDirectory } from "../shell/nearby.ts";
 import { addClientOptions, integer } from "../shell/options.ts";
+import { linesOf } from "./finding-lines.ts";
 import { formingLines, waitLines } from "./forming-lines.ts";
+import { hostsAmong } from "./host-client.ts";
+import { exitStatusOfHosts, fetchHostsReports, renderHostsReports } from "./host-status.ts";
 import { describeConfState } from "./member-command.ts";
 import type { NodeReport } from "./node-report.ts";
 import { openingLines } from "./opening-lines.ts";
@@ -40,12 +36,16 @@ const watchMs = 1_000;
 const statusHelp = `
 Exit status, which does not say whether the group is healthy:
   0 at least one member of a group answers    2 wrong usage
-  3 nobody answers, or no instance that answers has joined a group`;
+  3 nobody answers, or no instance that answers has joined a group
+
+For a host of many groups, it does, so a script that restarts hosts can wait for 0:
+  0 the host is ready, every host answers, and there is no finding and no group with trouble
+  1 the host answers, but not all of that holds    3 the host does not answer`;
 
 /** Adds the command that shows the status of the nodes. */
 export function addStatus(program: Command, done: Done): void {
   addClientOptions(program.command("status"), callTimeoutMs, statusHelp)
-    .description("show whether the group is healthy, and what every node is doing")
+    .description("show whether the group is healthy, and what every node or host is doing")
     .option("--json", "print everything as JSON, one line per refresh", false)
     .option("--watch", "refresh every second until interrupted", false)
     .option(
@@ -67,22 +67,50 @@ async function statusCommand(settings: StatusSettings, looksNearby: boolean): Pr
   const interrupted = settings.watch ? onceInterrupted() : undefined;
   try {
     for (;;) {
-      const reports = await withOwnWaits(await fetchReports(client, settings), {
-        looksNearby,
-        timeoutMs: Math.min(timeoutMs, statusTimeoutMs),
-      });
-      const text = settings.json ? `${JSON.stringify(reports)}\n` : renderReports(reports);
+      const { text, status } =
+        (await lookAtHosts(settings)) ?? (await lookAtGroup(client, settings, looksNearby));
       const isScreen = settings.watch && process.stdout.isTTY && !settings.json;
       process.stdout.write(isScreen ? `\u001B[2J\u001B[H${text}` : text);
-      if (interrupted === undefined) {
-        const reached = reports.some((report) => report.kind === "reached");
-        return reached ? exitStatus.ok : exitStatus.unavailable;
-      }
+      if (interrupted === undefined) return status;
       if (await interrupted(watchMs)) return exitStatus.ok;
     }
   } finally {
     client.close();
   }
+}
+
+/** What to print once, and the exit status that goes with it. */
+interface Look {
+  readonly text: string;
+  readonly status: number;
+}
+
+async function lookAtGroup(
+  client: Client,
+  settings: StatusSettings,
+  looksNearby: boolean,
+): Promise<Look> {
+  const reports = await withOwnWaits(await fetchReports(client, settings), {
+    looksNearby,
+    timeoutMs: Math.min(settings.timeoutMs, statusTimeoutMs),
+  });
+  const text = settings.json ? `${JSON.stringify(reports)}\n` : renderReports(reports);
+  const isReached = reports.some((report) => report.kind === "reached");
+  return { text, status: isReached ? exitStatus.ok : exitStatus.unavailable };
+}
+
+/** Resolves with undefined unless a host runs at one of the endpoints. */
+async function lookAtHosts(settings: StatusSettings): Promise<Look | undefined> {
+  const hosts = await hostsAmong(settings.endpoints);
+  if (hosts.length === 0) return undefined;
+  if (settings.index !== undefined) {
+    throw new CommandError(
+      "--index is not for hosts, since each of their groups has a log of its own",
+    );
+  }
+  const reports = await fetchHostsReports(hosts, settings);
+  const text = settings.json ? `${JSON.stringify(reports)}\n` : renderHostsReports(reports);
+  return { text, status: exitStatusOfHosts(reports) };
 }
 
 /** Queries all endpoints at the same time. */
@@ -266,12 +294,6 @@ async function reportIn(directory: string, timeoutMs: number): Promise<NodeRepor
   }
 }
 
-const paint: Record<Severity, (text: string) => string> = {
-  error: colors.red,
-  warning: colors.yellow,
-  info: colors.cyan,
-};
-
 /** What the leader knows about the entry or, if no leader answers, what each node knows. */
 function indexFindings(statuses: readonly NodeStatus[]): readonly Finding[] {
   const [leader] = statuses
@@ -281,16 +303,4 @@ function indexFindings(statuses: readonly NodeStatus[]): readonly Finding[] {
   // Any findings after the first explain why there is no leader, and the findings about the group do that,
   // too.
   return asked.flatMap(({ indexFindings: known = [] }) => known.slice(0, 1));
-}
-
-/** What is the case, what to do and, if something is wrong, where the manual helps: a line for each. */
-function linesOf(
-  { severity, code, message, remedy }: Finding,
-  saidBy: readonly NodeId[],
-): string[] {
-  const source = saidBy.length < 2 ? "" : ` (reported by nodes ${saidBy.join(", ")})`;
-  const lines = [`${paint[severity](severity)} ${code}: ${message}${source}`];
-  if (remedy !== "") lines.push(`  to do: ${remedy}`);
-  if (deservesNotice({ code, severity })) lines.push(`  see: ${pointerTo(sectionOfFinding(code))}`);
-  return lines;
 }

@@ -14,6 +14,8 @@ export const exitStatus = {
   differs: 1,
   /** The request was answered: the group refuses it in its current state. Nothing was done. */
   refused: 1,
+  /** A host has answered, but it is not ready, or something is wrong with the hosts. */
+  unhealthy: 1,
   /** The command line is invalid. */
   usage: 2,
   /** There was no answer in time, and nothing was done. */

@@ -103,7 +103,29 @@ the data and the present leader has led for ten election timeouts, which is ten 
 
 A group that forms itself needs none of these changes: its leader chooses the voters, and may undo yours.
 Start and stop instances instead. There, remove drops a dead instance at once, but one that still runs joins
-again under another id, and list shows only the last 32 of the removed ids.`;
+again under another id, and list shows only the last 32 of the removed ids.
+
+Hosts of many groups have list, add, drain and remove, with --endpoints dir:PATH for any running host. Without
+--timeout-ms, drain and remove wait for as long as copies move, up to an hour.`;
+
+/** The text after the commands of `group`. */
+export const groupHelp = `
+Examples:
+  $ quorate group list --endpoints dir:data/1
+  $ quorate group remove acme --endpoints dir:data/1
+
+Give the data directory of any running host. list needs no majority, and then shows what that host knows.
+remove asks no question, and cannot be undone or cancelled: if it times out, the removal goes on by itself.`;
+
+/** The text after the options of `snapshot save`. */
+export const saveHelp = `
+Examples for hosts, from any one of them:
+  $ quorate snapshot save backups/ --all --endpoints dir:data/1
+  $ quorate snapshot save backups/ --group acme --endpoints dir:data/1
+
+In a folder, each file is named after its group, as acme.snap or carts@7.snap, and replaces an older one once it
+is complete. --all goes on after a group has failed, and then exits with 1. It deletes nothing, but names the
+files of groups that no longer exist. Without --timeout-ms, a file of a host may take an hour.`;
 
 /** The text after the options of `forget-leader`. */
 export const forgetLeaderHelp: string = `
@@ -132,8 +154,17 @@ the same snapshot again for a group of several nodes, give that group another na
 Revisions and fencing tokens continue above those of the old group, with 16 digits. Watches, locks and leases
 from before end with an error.
 
+Examples for running hosts, through any one of them:
+  $ quorate snapshot restore backups/acme.snap --group acme --endpoints dir:data/1
+  $ quorate snapshot restore backups/ --group carts --as old-carts --endpoints dir:data/1
+  $ quorate snapshot restore backups/ --all --endpoints dir:data/1
+
+Every host must be running. A restore never overwrites a group, and after a crash each group is whole or absent.
+--all skips the names that exist, so you can repeat it. Without --timeout-ms, a name may take an hour.
+
 Exit status:
-  0 done    1 the snapshot is damaged, or has no state    2 wrong usage, or the directory is not empty`;
+  0 done    1 the snapshot is damaged or has no state, the name exists, or --all has failed for a name
+  2 wrong usage, or the directory is not empty    3 the hosts are unavailable    4 the outcome is unknown`;
 
 /** The text after the options of `continue`. */
 export const continueHelp = `

@@ -83,7 +83,8 @@ async function findOneNearby(command: Command): Promise<void> {
   command.setOptionValue("endpoints", nearby[0]);
 }
 
-function timeoutOption({ usual, most }: ClientTimeout): Option {
+/** The option `--timeout-ms`. */
+export function timeoutOption({ usual, most }: ClientTimeout): Option {
   return new Option("--timeout-ms <ms>", "how long to keep trying before giving up")
     .argParser(integer(1, most))
     .default(usual);

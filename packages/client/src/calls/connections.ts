@@ -143,8 +143,8 @@ export class ClientConnections {
 }
 
 async function connectTo(directory: string): Promise<Socket> {
-  const { socketIn } = await import("./directory-socket.ts");
-  return socketIn(directory);
+  const { memberSocketIn } = await import("./directory-socket.ts");
+  return (await memberSocketIn(directory)).socket;
 }
 
 /**

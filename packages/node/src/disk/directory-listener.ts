@@ -26,6 +26,9 @@ export interface SocketServerOptions {
 /** The label of the socket of a replica that runs no store. A store's script takes it for another group's. */
 export const replicaLabel = "000000000000000000000000";
 
+/** The label of the socket of a host, by which the command knows what it has found. */
+export const hostLabel = "000000000000000000000001";
+
 /**
  * An HTTP interface at a socket in a data directory. It keeps no process alive, and makes its server at the
  * first request.

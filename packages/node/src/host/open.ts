@@ -58,6 +58,7 @@ function warnOfUnusedSettings(options: HostOptions): void {
     clusterId: true,
     join: true,
     dataDir: true,
+    adminSocket: true,
     listen: true,
     advertise: true,
     secret: true,
@@ -89,7 +90,10 @@ const groupOptionNames = {
 };
 
 /** See `startHost`. */
-export async function openInProcess(options: HostOptions): Promise<Host> {
+export async function openInProcess(
+  options: HostOptions,
+  onEnded: (() => Promise<void>) | undefined,
+): Promise<Host> {
   if (typeof options !== "object" || options === null) {
     throw new RaftError("invalid_options", `options must be an object: got ${shown(options)}`);
   }
@@ -136,6 +140,7 @@ export async function openInProcess(options: HostOptions): Promise<Host> {
       poolWaitMs,
     },
     onError: (error) => warn(aboutGroups(error)),
+    onClosed: onEnded,
     network,
     clock,
     random: new NodeRandom(),
@@ -181,6 +186,7 @@ async function openInDirectory(
       },
       async onClosed() {
         await Promise.all(records);
+        await options.onClosed?.();
         await lock.release();
       },
     });

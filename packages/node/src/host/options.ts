@@ -9,6 +9,7 @@ export interface HostOptions
     Pick<HostSettings, "id" | "join" | "tickMs" | "limits" | "groups" | "signal">,
     Pick<
       StartOptions<never, unknown>,
+      | "adminSocket"
       | "listen"
       | "advertise"
       | "secret"

@@ -6,6 +6,7 @@ import { ignoreError, RaftError, shown } from "@quorate/core";
 import type { HostBackups } from "@quorate/host";
 import type { CallOptions, Disk } from "@quorate/runtime";
 import { fileName, openSnapshot } from "@quorate/wal";
+import { decodeGroupLabel, type GroupLabel } from "@quorate/wire";
 import { openDirectory } from "../disk/disk.ts";
 import { writeSnapshotFile } from "../disk/snapshot-file.ts";
 
@@ -47,18 +48,35 @@ export async function saveGroupFiles(
     );
   }
   const paths: string[] = [];
+  let firstId: number | undefined;
+  const write = async (disk: Disk, backup: (typeof backups)[number]): Promise<void> => {
+    const id = (await store(disk, backup.file(left())))?.id;
+    firstId ??= id;
+    // The command asks for each shard by the name, which may have been given to other shards meanwhile.
+    if (id !== firstId) {
+      throw new RaftError(
+        "group_not_found",
+        `${shown(name)} was removed and created again while it was being saved`,
+      );
+    }
+  };
   for (const backup of backups) {
     const shard = count > 0 ? backup.shard : undefined;
     const file = isFolder ? join(path, groupFileName(name, shard)) : path;
-    const write = (disk: Disk): Promise<void> => store(disk, backup.file(left()));
-    await writeSnapshotFile(file, { openDisk: openDirectory, write });
+    await writeSnapshotFile(file, {
+      openDisk: openDirectory,
+      write: (disk) => write(disk, backup),
+    });
     paths.push(file);
   }
   return paths;
 }
 
-/** Stores `chunks` as the only snapshot on `disk`, and reads it back, which verifies its checksums. */
-async function store(disk: Disk, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+/** Stores `chunks` as the only snapshot on `disk`, verifies it, and resolves with its label. */
+async function store(
+  disk: Disk,
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<GroupLabel | undefined> {
   const name = fileName("snap", 1);
   const file = await disk.create(name);
   try {
@@ -74,6 +92,7 @@ async function store(disk: Disk, chunks: AsyncIterable<Uint8Array>): Promise<voi
   const { reader } = await openSnapshot(disk, name);
   try {
     for await (const _ of reader.chunks());
+    return decodeGroupLabel(reader.stored.members);
   } finally {
     await reader.close();
   }

@@ -98,7 +98,7 @@ export interface StartOptions<Query, Answer> extends Omit<
   readonly memoryBytesMax?: number | undefined;
 
   /**
-   * Whether the `quorate` command can operate this replica with `--endpoints dir:PATH`, through a socket in
+   * Whether the `quorate` command can operate this replica or host with `--endpoints dir:PATH`, through a socket in
    * the data directory. Only the owner of that directory and root can connect.
    *
    * @default true

@@ -24,12 +24,15 @@ interface Heard {
  * only when a viewer opens that group.
  */
 export class HostSurvey {
-  readonly #host: Host;
+  readonly #host: Pick<Host, "id" | "status" | "inspector">;
+  readonly #graceMs: number;
   readonly #heard = new Map<NodeId, Heard>();
   readonly #asked = new Set<NodeId>();
   #poll: { readonly beganMs: number; readonly update: Promise<HostsUpdate> } | undefined;
 
-  constructor(host: Host) {
+  /** A poll waits `graceMs` milliseconds for answers. */
+  constructor(host: Pick<Host, "id" | "status" | "inspector">, graceMs: number = times.graceMs) {
+    this.#graceMs = graceMs;
     this.#host = host;
   }
 
@@ -47,7 +50,7 @@ export class HostSurvey {
     for (const [id, { heardMs }] of this.#heard) {
       if (!alive.includes(id) || performance.now() - heardMs > presentMs) this.#heard.delete(id);
     }
-    await networkScope().within(times.graceMs, allEnded(alive.map((id) => this.#ask(id))));
+    await networkScope().within(this.#graceMs, allEnded(alive.map((id) => this.#ask(id))));
     const summaries = groups.map((group) => this.#summaryOf(group, alive));
     return {
       clusterId: this.#host.inspector.catalog.status().clusterId,

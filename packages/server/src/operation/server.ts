@@ -1,7 +1,9 @@
+import { adminTimeoutMsMax } from "@quorate/client/internal";
 import { noQuery, type Replica } from "@quorate/runtime";
 import type { Operated } from "../http/admin-calls.ts";
 import { BaseHttpServer } from "../http/base-server.ts";
 import type { HttpServerOptions } from "../http/options.ts";
+import { HostService, type HostToOperate } from "./host-service.ts";
 import { OperationService } from "./service.ts";
 
 /** Creates the server through which any replica is operated. It listens nowhere, and checks no token. */
@@ -15,5 +17,16 @@ export function createOperationServer(
   };
   const server = new BaseHttpServer(options);
   server.startService((deps) => new OperationService(operated, options, deps));
+  return server;
+}
+
+/** Creates the server through which a host is operated. It listens nowhere, and checks no token. */
+export function createHostServer(
+  host: HostToOperate,
+  options: Omit<HttpServerOptions, "store">,
+): BaseHttpServer {
+  // The body of a restore is read only as fast as the hosts store it.
+  const server = new BaseHttpServer({ ...options, requestTimeoutMs: adminTimeoutMsMax });
+  server.startService((deps) => new HostService(host, deps));
   return server;
 }
