@@ -184,6 +184,6 @@ longTest(
     await cluster.run(13_000);
     const advice = [...cluster.errors, JSON.stringify(host.explain())].join();
     expect(advice).toContain("`join: true`");
-    expect(advice).not.toMatch(/quorate member|--join/);
+    expect(advice).not.toMatch(/with quorate member|quorate member (?!add|remove)|--join/);
   },
 );

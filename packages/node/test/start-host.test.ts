@@ -100,7 +100,9 @@ longTest(
       ),
     );
     const findings = JSON.stringify(hosts.map((host) => host.explain()));
-    expect([...told, findings].join()).not.toMatch(/quorate member|--join/);
+    expect([...told, findings].join()).not.toMatch(
+      /with quorate member|quorate member (?!add|remove)|--join/,
+    );
   },
 );
 

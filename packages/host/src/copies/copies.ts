@@ -260,6 +260,6 @@ function unreplaced(host: number, groups: string): RaftError {
   return new RaftError(
     "log_lost",
     `host ${host} has lost its copy of ${groups}, and has no new one yet: that needs a majority of the ` +
-      "copies, and of the hosts. If most copies are lost, only host.remove frees the name",
+      "copies, and of the hosts. If most copies are lost, only host.remove frees the name, or quorate group remove",
   );
 }

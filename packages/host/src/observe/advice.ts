@@ -1,4 +1,4 @@
-// The advice of a replica, put right for a host: that has no command line, and places its copies itself.
+// The advice of a replica, put right for a host: that has other commands, and places its copies itself.
 import { type NodeId, none, RaftError } from "@quorate/core";
 import {
   aboutHosts,
@@ -17,7 +17,8 @@ export const wayBack: string =
 function replacement(old: string): string {
   return (
     "start a host with a new id, an empty data directory and `join: true`; then, on one of the others, " +
-    `call members.add for it, and members.remove(${old}), or the other way round if it takes the same address`
+    `call members.add for it, and members.remove(${old}), or run quorate member add and quorate member remove. ` +
+    "Do that the other way round if it takes the same address"
   );
 }
 
@@ -33,7 +34,7 @@ const corrections: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /Add it with quorate member add .*/g,
-    "Nothing for a copy. For a host, call members.add on another.",
+    "Nothing for a copy. For a host, call members.add or run quorate member add on another.",
   ],
   [/Ask for the change of members again: /g, "Nothing: the hosts ask for the change again, and "],
   [/ If it is far away on purpose, give the other voters a higher priority\./g, ""],

@@ -72,7 +72,7 @@ function hostsDown(facts: HostFacts, catalog: ReplicaStatus): Finding[] {
         (lacksMajority
           ? "No data is lost as long as the disks of a majority of each group come back. " +
             `If they are lost for good, ${wayBack}`
-          : "If a host is gone for good, call members.remove: the others then replace its copies."),
+          : "If a host is gone for good, call members.remove or run quorate member remove: the others then replace its copies."),
       peers,
       ...listing([...stopped, ...bare]),
     },
@@ -207,7 +207,8 @@ function unplaceable({ hosts, groups }: HostFacts): Finding[] {
       message:
         `No host can take over ${groupsNamed(stuck)} from ${hostsNamed(peers)}, which should be drained: ` +
         "every other has a copy already, is down, or cannot run one.",
-      remedy: "Add a host. Or call members.remove, after which these groups have a copy less.",
+      remedy:
+        "Add a host. Or call members.remove or run quorate member remove, after which these groups have a copy less.",
       peers,
       subject: "drain",
       ...listing(stuck),

@@ -49,7 +49,8 @@ const ofMove: ReadonlySet<FindingCode> = new Set([
 const remedies: Partial<Record<FindingCode, string>> = {
   peer_unreachable: "That host is up, but these copies do not run there: its own findings say why.",
   no_majority: "Those hosts are up, but these copies do not run there: their own findings say why.",
-  not_a_member: "Nothing, if this host was started to join: call members.add on one of the others.",
+  not_a_member:
+    "Nothing, if this host was started to join: call members.add or run quorate member add on one of the others.",
 };
 
 /** The findings of a copy that neither the hosts that are `down` nor a move explain. */

@@ -115,7 +115,7 @@ export class Members implements HostMembers {
     const what = (): string =>
       `host ${id} to give away its copy of ${groupsNamed(this.#heldBy(id).map(nameOf))}. ` +
       "The moves continue, if a group has a majority and another host can take the copy: ask again, " +
-      "or see explain(). A group that has lost its majority for good can only be removed";
+      "or see explain() or quorate status. A group that has lost its majority for good can only be removed";
     let scope = call;
     for (let count = 1; ; count++) {
       const heldCount = this.#heldBy(id).length;

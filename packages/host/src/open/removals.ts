@@ -63,7 +63,7 @@ export class Removals {
       `${shown(named.name)}, whose name stays taken until most of its copies have stopped. ` +
       "The removal continues by itself: " +
       "start or reconnect a host that is down, and restart one whose state machine hangs. If hosts are " +
-      "lost for good, make sure that they are off, and call members.remove for each"
+      "lost for good, make sure that they are off, and call members.remove for each, or run quorate member remove"
     );
   }
 

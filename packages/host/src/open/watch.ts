@@ -213,7 +213,7 @@ function unheard(
 ): RaftError {
   const remedy = lacksMajority
     ? `start it, since a group or the catalog has no majority. If too many hosts are lost for good, ${wayBack}`
-    : `start it, or call members.remove(${host}) if it is lost, so that its copies are made again`;
+    : `start it, or call members.remove(${host}) if it is lost, so that its copies are made again. The command for that is quorate member remove ${host}`;
   return new RaftError(
     "unavailable",
     `host ${self} does not hear host ${host}${reason === undefined ? "" : ` (${reason})`}: ${remedy}`,
@@ -226,7 +226,7 @@ function cameBackEmpty(host: NodeId): RaftError {
 }
 
 function unadded(self: NodeId): RaftError {
-  const message = `host ${self} was started to join, and waits: call members.add on one of the others`;
+  const message = `host ${self} was started to join, and waits: call members.add or run quorate member add on one of the others`;
   return new RaftError("unavailable", message);
 }
 
@@ -235,6 +235,6 @@ function overdue(groups: string, failure: string | undefined): RaftError {
   return new RaftError(
     "catch_up_failed",
     `a copy of ${groups} has been moving for a long time, and the move continues: ` +
-      `explain() on its hosts says what it waits for${last}`,
+      `quorate status, or explain() on its hosts, says what it waits for${last}`,
   );
 }
