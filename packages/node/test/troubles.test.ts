@@ -46,7 +46,9 @@ longTest("each lack of a majority is told once, and so is a peer that never answ
   const { run } = watched(cluster, await cluster.start(1));
   const noMajority = saying(/^unavailable: There is no leader.*Start any 1 of nodes 2, 3/);
   expect(await run(9)).toEqual([]);
-  expect(await run(30)).toEqual(noMajority);
+  expect(await run(30)).toEqual(
+    saying(/may be the first start.*no leader.*start any 1 of nodes 2, 3/),
+  );
   await cluster.start(2);
   expect(await run(45)).toEqual(saying(/not connected to node 3/));
   await cluster.crash(2);
