@@ -12,15 +12,11 @@ jobs:
   linux:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
-    strategy:
-      fail-fast: false
-      matrix:
-        node: ["20.19", lts/*, latest]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: ${{ matrix.node }}
+          node-version-file: .node-version
           cache: npm
       - name: Allow the user namespaces that tests need
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
@@ -28,18 +24,22 @@ jobs:
       - uses: actions/upload-artifact@v4
         if: always()
         with:
-          name: logs-${{ strategy.job-index }}
+          name: logs
           path: .tiers
           include-hidden-files: true
   # The tests that are left out here send signals, mount disks or read /proc, as only Linux allows.
-  elsewhere:
+  portable:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
         os: [macos-latest, windows-latest]
-        node: ["20.19", latest]
+        node: ["20.19", "26"]
+        include:
+          - { os: ubuntu-24.04, node: "20.19" }
+          - { os: ubuntu-24.04, node: "22" }
+          - { os: ubuntu-24.04, node: "24" }
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4

@@ -14,7 +14,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: "20"
+          node-version-file: .node-version
           cache: npm
       - name: Allow the user namespaces that tests need
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0

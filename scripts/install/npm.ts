@@ -1,7 +1,7 @@
 import { symlinkSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { outputOf } from "../child.ts";
-import { newestLts, ownRuntime, type Runtime } from "../platforms/runtimes.ts";
+import { newestLts, node22, oldestNode, type Runtime } from "../platforms/runtimes.ts";
 import { installed } from "../processes/installed.ts";
 import { root } from "../tree.ts";
 
@@ -16,12 +16,15 @@ export interface Npm {
 export const newestNpm: Npm = { major: 12, version: "12.2.3", runtime: newestLts };
 
 /** Node.js 20 and 22 come with this major version. */
-export const npm10: Npm = { major: 10, version: "10.9.11", runtime: ownRuntime };
+export const npm10: Npm = { major: 10, version: "10.9.11", runtime: node22 };
+
+/** The oldest tools with which a user builds the package. */
+export const oldestNpm: Npm = { ...npm10, runtime: oldestNode };
 
 /** A release of each major version for which the manual's commands are written. */
 export const npms: readonly Npm[] = [
   npm10,
-  { major: 11, version: "11.19.1", runtime: ownRuntime },
+  { major: 11, version: "11.21.3", runtime: newestLts },
   newestNpm,
 ];
 
@@ -62,7 +65,7 @@ async function programsOf(npm: Npm): Promise<string> {
 
 /** Resolves with a `node_modules` that has this npm. */
 export function modulesOf({ version, runtime }: Npm): Promise<string> {
-  return installed(`npm-${version}`, async (folder) => {
+  return installed(`npm-${version}-on-${runtime.name}`, async (folder) => {
     const kept = await modulesWith(`npm@${version}`, folder);
     symlinkSync(await runtime.program(), join(kept, ".bin/node"));
     return kept;

@@ -24,13 +24,13 @@ function lineOfReadme(): string {
   return lines.find((line) => line.includes(part)) ?? "";
 }
 
-/** Follows the README with the newest npm, in a new clone of the last commit. That takes a build. */
-export async function tryUnbuiltClone(folder: string): Promise<void> {
+/** Follows the README in a new clone of the last commit. That takes a build. */
+export async function tryUnbuiltClone(npm: Npm, folder: string): Promise<void> {
   const clone = await cloneInto(folder);
-  await typeCommands(newestNpm, clone, lineOfReadme());
+  await typeCommands(npm, clone, lineOfReadme());
   assert.equal(await outputOf("git", ["status", "--short"], { folder: clone }), "");
   rmSync(clone, { recursive: true });
-  await expectSelfContained(newestNpm, join(folder, "my-app"));
+  await expectSelfContained(npm, join(folder, "my-app"));
 }
 
 /** Installs the last commit by its git URL, with the newest npm. That takes a build. */

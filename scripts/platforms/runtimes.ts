@@ -64,8 +64,11 @@ export const nodeForArm64: () => Promise<string> = installed(
   ["--force"],
 );
 
+/** The oldest release of Node.js on which the package is supported. */
+export const oldestNode: Runtime = node("20.19.0");
+
 /** The oldest release of Node.js that is supported, and the even majors after it. */
-export const olderRuntimes: readonly Runtime[] = [node("20.19.0"), node22, node24];
+export const olderRuntimes: readonly Runtime[] = [oldestNode, node22, node24];
 
 /** Variables with which no runtime calls its makers. */
 export const offline: Readonly<Record<string, string>> = {

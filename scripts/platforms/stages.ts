@@ -3,7 +3,7 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { build } from "rolldown";
 import { run } from "../child.ts";
-import { npms } from "../install/npm.ts";
+import { newestNpm, npms, oldestNpm } from "../install/npm.ts";
 import { newProject, pack } from "../install/project.ts";
 import { sizeLimits } from "../install/sizes.ts";
 import { installByGitUrl, tryNpm, tryPnpm, tryUnbuiltClone, tryYarn1 } from "../install/ways.ts";
@@ -51,7 +51,8 @@ export const platforms: readonly Stage[] = [
   ...newestRuntimes.map(inRuntime),
   stage("browser", fromTarball, tryBrowser),
   stage("git", installByGitUrl, (folder) => tryRuntime({ ...ownRuntime, name: "git" }, folder)),
-  installation("clone", tryUnbuiltClone),
+  installation("clone", (folder) => tryUnbuiltClone(newestNpm, folder)),
+  installation("clone-on-node-20", (folder) => tryUnbuiltClone(oldestNpm, folder)),
   ...npms.map((npm) => installation(`npm-${npm.major}`, (folder) => tryNpm(npm, folder))),
   installation("pnpm", tryPnpm),
   installation("yarn-1", tryYarn1),

@@ -46,7 +46,7 @@ const installation = /^scripts\/install\//;
 const demandingRates = /\/(slow-network[^/]*|app\/test\/service)\.long\./;
 const powerFailures = /^packages\/cli\/test\/e2e\/power-failures\.long\./;
 const onArm64 = /^packages\/cli\/test\/e2e\/arm64\.long\./;
-const onNewestLts =
+const onOldestNode =
   /^packages\/(node\/src\/network\/|node\/test\/tcp-network\.|cli\/test\/e2e\/kill\.)/;
 
 /** The long tests with real processes. A file belongs to the first stage that matches it. */
@@ -85,14 +85,14 @@ export function tiersOf(paths: readonly string[]): Tiers {
 function firstTier(files: readonly string[]): readonly TierStage[] {
   // The stages before `npm test` leave time for the types, which that command then finds checked.
   const checks = ["types", "api", "format", "dead-code", "tidy", "examples", "promise", "tiers"];
-  const onLts = onProduct(onNewestLtsOf(tests("quick", matching(files, onNewestLts))));
+  const onOldest = onProduct(onOldestNodeOf(tests("quick", matching(files, onOldestNode))));
   return [
     {
       ...stage("last-upgrade", "waits", 20, onProduct(long(matching(files, upgrades)))),
       env: { RELEASES: "last" },
     },
-    stage("lts-tests", "beside", 15, onLts),
-    stage("lts-package", "beside", 15, onPlatforms(/^node-26$/)),
+    stage("oldest-tests", "beside", 15, onOldest),
+    stage("oldest-package", "beside", 15, onPlatforms(/^node-20$/)),
     stage("package", "beside", 15, onAnyFile(long(matching(files, installation)))),
     stage("lint", "computes", 30, onAnyFile(script("check", "--only", "lint"))),
     stage("checks", "computes", 30, onAnyFile(script("check", "--only", ...checks))),
@@ -128,7 +128,7 @@ function realPartOf(path: string): string | undefined {
 }
 
 function platformStages(): readonly TierStage[] {
-  const runtimes = /^(node-2[024]|deno|bun|browser|thread-in-.*)$/;
+  const runtimes = /^(node-2[246]|deno|bun|browser|thread-in-.*)$/;
   const tools = /^(nest|jest-29|bundlers|bundled-threads|vitest-and-tsx|pm2)$/;
   const validator = "scripts/platforms/validate-files.py";
   const validate = { command: ["python3", validator], reads: [validator, "examples/deploy"] };
@@ -142,7 +142,7 @@ function platformStages(): readonly TierStage[] {
     stage("frameworks", "waits", 30, onPlatforms(tools)),
     stage("systems", "waits", 20, onPlatforms(/^(windows|macos-branches)$/), ["wine"]),
     {
-      ...stage("git", "waits", 20, onPlatforms(/^(git|clone|npm-\d+|pnpm|yarn-1)$/)),
+      ...stage("git", "waits", 30, onPlatforms(/^(git|clone.*|npm-\d+|pnpm|yarn-1)$/)),
       usesLastCommit: true,
     },
   ];
@@ -259,8 +259,8 @@ function long(files: readonly string[]): Work {
   return tests("long", files);
 }
 
-function onNewestLtsOf({ command: [, ...args], reads = [] }: Work): Work {
-  return reading(script("tiers/newest-lts", ...args), ...reads);
+function onOldestNodeOf({ command: [, ...args], reads = [] }: Work): Work {
+  return reading(script("tiers/oldest-node", ...args), ...reads);
 }
 
 function onPlatforms(pattern: RegExp): Work {

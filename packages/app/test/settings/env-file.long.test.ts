@@ -3,7 +3,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { node24, olderRuntimes, ownRuntime } from "../../../../scripts/platforms/runtimes.ts";
+import { node24, oldestNode, ownRuntime } from "../../../../scripts/platforms/runtimes.ts";
 import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 
 const library = createRequire(import.meta.url).resolve("quorate");
@@ -45,7 +45,7 @@ test.for(["  # Backups", "   "])(
     const output = await run(
       ["PORT=1", "QUORATE_DISCOVER=local", line, `QUORATE_BACKUP=${target}`],
       calling("defaultStore()"),
-      olderRuntimes.find(({ name }) => name === "node-20"),
+      oldestNode,
     );
     expect(readdirSync(target)).not.toEqual([]);
     expect(output).toContain("misreads before QUORATE_BACKUP");
