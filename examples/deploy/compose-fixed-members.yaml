@@ -10,7 +10,7 @@
 # snapshots regularly (docs/guides/backups.md).
 
 x-app: &app
-  image: node:22-slim
+  image: node:26-slim
   command: node /app/app.mjs
   init: true
   restart: unless-stopped

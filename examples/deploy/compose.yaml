@@ -9,7 +9,7 @@
 
 services:
   app:
-    image: node:22-slim
+    image: node:26-slim
     command: node /app/app.mjs
     init: true
     restart: unless-stopped

@@ -3,11 +3,11 @@
 #
 #   docker build --file examples/deploy/servers.Dockerfile --tag registry.example/quorate:1 .
 
-FROM node:22-slim AS build
+FROM node:26-slim AS build
 WORKDIR /quorate
 COPY . .
 RUN npm ci && mv "$(npm pack --silent)" /quorate.tgz
 
-FROM node:22-slim
+FROM node:26-slim
 COPY --from=build /quorate.tgz /
 RUN npm install --global /quorate.tgz

@@ -16,17 +16,16 @@ export interface Npm {
 export const newestNpm: Npm = { major: 12, version: "12.2.3", runtime: newestLts };
 
 /** Node.js 20 and 22 come with this major version. */
-export const npm10: Npm = { major: 10, version: "10.9.11", runtime: node22 };
+const npm10: Npm = { major: 10, version: "10.9.11", runtime: node22 };
 
 /** The oldest tools with which a user builds the package. */
 export const oldestNpm: Npm = { ...npm10, runtime: oldestNode };
 
+/** Node.js 26 comes with this version. */
+export const npm11: Npm = { major: 11, version: "11.21.3", runtime: newestLts };
+
 /** A release of each major version for which the manual's commands are written. */
-export const npms: readonly Npm[] = [
-  npm10,
-  { major: 11, version: "11.21.3", runtime: newestLts },
-  newestNpm,
-];
+export const npms: readonly Npm[] = [npm10, npm11, newestNpm];
 
 /**
  * Runs `commands` in `folder`, in the shell of a user who has this npm. Resolves with their output. Rejects

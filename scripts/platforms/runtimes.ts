@@ -44,13 +44,13 @@ const deno: Runtime = {
   v8Words: (flags) => [`--v8-flags=${flags.join()}`],
 };
 
-/** The newest release of Node.js with long-term support. */
+/** The newest release of Node.js with long-term support. The shipped Dockerfiles name its major version. */
 export const newestLts: Runtime = node("26.15.1");
 
 /** The newest version of each runtime that is supported. */
 export const newestRuntimes: readonly Runtime[] = [newestLts, deno, bun];
 
-/** The shipped Dockerfiles name this major version. */
+/** The newest release of Node.js that comes with npm 10. */
 export const node22: Runtime = node("22.24.0");
 
 /** The benchmarks measure on this version, unless they are started on one that is as new. */

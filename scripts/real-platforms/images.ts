@@ -11,11 +11,11 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { outputOf } from "../child.ts";
-import { modulesOf, npm10 } from "../install/npm.ts";
-import { node22 } from "../platforms/runtimes.ts";
+import { modulesOf, npm11 } from "../install/npm.ts";
+import { newestLts } from "../platforms/runtimes.ts";
 import { debianProgram } from "./programs.ts";
 
 // The checks use no registry of images. They write archives, which `docker load` and `ctr images import` read.
@@ -65,8 +65,8 @@ export async function writeImage(path: string, { names, layers, config }: Image)
 }
 
 /**
- * Fills the new folder `layer`, and resolves with a stand-in for `node:22-slim`. Like that image, it has
- * Node.js 22 and npm 10 in `/usr/local`, dash as `sh`, and the user `node` with the id 1000. Its C library is
+ * Fills the new folder `layer`, and resolves with a stand-in for `node:26-slim`. Like that image, it has
+ * Node.js 26 and npm 11 in `/usr/local`, dash as `sh`, and the user `node` with the id 1000. Its C library is
  * this machine's, its other commands are those of BusyBox, and it has no entry point.
  */
 export async function baseImage(layer: string): Promise<Image> {
@@ -83,7 +83,7 @@ export async function baseImage(layer: string): Promise<Image> {
   writeFileSync(at("etc/group"), "root:x:0:\nnode:x:1000:\n");
   writeFileSync(at("etc/nsswitch.conf"), "hosts: files dns\n");
 
-  await addProgram(layer, await node22.program(), "usr/local/bin/node");
+  await addProgram(layer, await newestLts.program(), "usr/local/bin/node");
   await addProgram(layer, await debianProgram("dash", "dash"), "bin/sh");
   const busybox = await debianProgram("busybox-static", "busybox");
   cpSync(busybox, at("bin/busybox"));
@@ -92,22 +92,24 @@ export async function baseImage(layer: string): Promise<Image> {
   }
   symlinkSync("/bin/busybox", at("usr/bin/env"));
 
-  const npm = join(await modulesOf(npm10), "npm");
+  const npm = join(await modulesOf(npm11), "npm");
   cpSync(npm, at("usr/local/lib/node_modules/npm"), { recursive: true, verbatimSymlinks: true });
   for (const name of ["npm", "npx"]) {
     symlinkSync(`../lib/node_modules/npm/bin/${name}-cli.js`, at(`usr/local/bin/${name}`));
   }
   const config = { Env: ["PATH=/usr/local/bin:/usr/bin:/bin"], Cmd: ["node"] };
-  return { names: ["node:22-slim"], layers: [layer], config };
+  return { names: ["node:26-slim"], layers: [layer], config };
 }
 
-/** Copies `program` to `path` in a layer, and the shared libraries that it loads to their own paths. */
+/** Copies `program` to `path` in a layer, and the shared libraries that it loads to where it finds them. */
 export async function addProgram(layer: string, program: string, path: string): Promise<void> {
   cpSync(program, join(layer, path), { dereference: true });
   for (const library of (await outputOf("ldd", [program])).match(/\/\S+/g) ?? []) {
     // Native modules, such as the bundler's, also load a part of the C library that Node.js does not.
     for (const part of new Set([library, library.replace(/\/libc\.so\.6$/, "/librt.so.1")])) {
-      cpSync(part, join(layer, part), { dereference: true });
+      // An image has no cache of the loader, which therefore searches only the system's own folders.
+      const place = /^(\/usr)?\/lib/.test(part) ? part : join("usr/lib", basename(part));
+      cpSync(part, join(layer, place), { dereference: true });
     }
   }
 }

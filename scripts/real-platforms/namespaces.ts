@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { outputOf } from "../child.ts";
-import { node22 } from "../platforms/runtimes.ts";
+import { newestLts } from "../platforms/runtimes.ts";
 import type { ProcessGroup } from "../processes/group.ts";
 import { root } from "../tree.ts";
 import { debianProgram } from "./programs.ts";
@@ -75,7 +75,7 @@ export function demandRoot(): void {
 }
 
 /**
- * Runs a module with Node.js 22 as the root of new namespaces, which have a loopback interface and an empty
+ * Runs a module with Node.js 26 as the root of new namespaces, which have a loopback interface and an empty
  * `/run`. Resolves with whether it has succeeded, once all processes in them have ended.
  */
 export async function runConfined(
@@ -85,7 +85,7 @@ export async function runConfined(
   demandRoot();
   // Container runtimes leave orphans to the first process, and Node.js would not reap them.
   const init = await debianProgram("tini", "tini-static");
-  const node = await node22.program();
+  const node = await newestLts.program();
   const user = String(firstUser);
   await outputOf("chown", ["--recursive", "--no-dereference", `${user}:${user}`, folder]);
   const first = processes.start(

@@ -19,7 +19,7 @@ if (mark === undefined) {
   const inImage = ["--userspec=1000:1000", "base", "/bin/sh", "-c", "whoami; node -v; npx -v"];
   const env = { PATH: "/usr/local/bin:/usr/sbin:/usr/bin:/bin" };
   const printed = execFileSync("chroot", inImage, { env, encoding: "utf8" });
-  assert.match(printed, /^node\nv22\..*\n10\..*\n$/);
+  assert.match(printed, /^node\nv26\..*\n11\..*\n$/);
 } else {
   const stay = "setInterval(() => {}, 1000)";
   execFileSync("setsid", ["--fork", process.execPath, "-e", stay, mark], { stdio: "ignore" });

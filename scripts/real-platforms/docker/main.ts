@@ -1,9 +1,9 @@
 import { cpSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { installInto } from "../../install/application.ts";
-import { modulesOf, npm10 } from "../../install/npm.ts";
+import { modulesOf, npm11 } from "../../install/npm.ts";
 import { blocksOf } from "../../manual/blocks.ts";
-import { node22 } from "../../platforms/runtimes.ts";
+import { newestLts } from "../../platforms/runtimes.ts";
 import { ProcessGroup } from "../../processes/group.ts";
 import { condaProgram } from "../../processes/installed.ts";
 import { baseImage, writeImage } from "../images.ts";
@@ -39,13 +39,13 @@ async function addPrograms(home: string): Promise<readonly string[]> {
   cpSync(compose, join(home, ".docker/cli-plugins/docker-compose"), { dereference: true });
   cpSync(await debianProgram("tini", "tini-static"), join(home, "bin/docker-init"));
   // The manual's commands also need Node.js and npx.
-  cpSync(await node22.program(), join(home, "bin/node"));
+  cpSync(await newestLts.program(), join(home, "bin/node"));
   const programs = [
     await debianProgram("docker.io", "docker"),
     await debianProgram("docker.io", "dockerd"),
     await debianProgram("containerd", "containerd"),
     await debianProgram("runc", "runc"),
-    join(await modulesOf(npm10), ".bin/npx"),
+    join(await modulesOf(npm11), ".bin/npx"),
   ];
   return [join(home, "bin"), ...programs.map((path) => dirname(path))];
 }
@@ -58,7 +58,7 @@ const ok = await ProcessGroup.with(async (processes) => {
   await addShop(join(folder, "shop"), cache);
   const base = await baseImage(join(layers, "base"));
   await writeImage(join(folder, "node.tar"), {
-    names: [...base.names, "node:22"],
+    names: [...base.names, "node:26"],
     layers: [...base.layers, cache.layer],
     config: { ...base.config, Env: [...(base.config.Env ?? []), ...cache.variables] },
   });

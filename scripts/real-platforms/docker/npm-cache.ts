@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { outputOf } from "../../child.ts";
-import { modulesOf, npm10 } from "../../install/npm.ts";
+import { modulesOf, npm11 } from "../../install/npm.ts";
 import { installed } from "../../processes/installed.ts";
 import { readTree, root } from "../../tree.ts";
 
@@ -27,7 +27,7 @@ export class NpmCache {
       for (const { path } of readTree(root, (each) => /(^|\/)package(-lock)?\.json$/.test(each))) {
         cpSync(join(root, path), join(clone, path));
       }
-      // Even with `--ignore-scripts`, npm 10 would run the script `prepare` of the root, to which a link leads.
+      // Even with `--ignore-scripts`, npm may run the script `prepare` of the root, to which a link leads.
       await npm(clone, cache, "pkg", "delete", "scripts");
       await npm(clone, cache, "ci", "--ignore-scripts");
       return cache;
@@ -49,7 +49,7 @@ function cacheIn(layer: string): string {
 
 /** Runs the npm that the image has, since other versions ask for other entries. */
 async function npm(folder: string, cache: string, ...args: string[]): Promise<string> {
-  const program = join(await modulesOf(npm10), ".bin/npm");
+  const program = join(await modulesOf(npm11), ".bin/npm");
   const flags = [
     "--cache",
     cache,
