@@ -11,17 +11,20 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version-file: .node-version
           cache: npm
+      - uses: actions/setup-python@v7
+        with:
+          python-version-file: .python-version
       - name: Allow the user namespaces that tests need
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: npm ci
       # The checks of real platforms need root.
       - run: sudo --preserve-env env "PATH=$PATH" npm run test:all -- --no-skip
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: logs

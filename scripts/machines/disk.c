@@ -20,15 +20,15 @@ static struct disk {
   _Atomic int64_t idle_ns;
 } *disk;
 
-__attribute__((constructor)) static void map_disk(void) {
+[[gnu::constructor]] static void map_disk() {
   const char *path = getenv("MACHINE_DISK");
-  int fd = path == NULL ? -1 : open(path, O_RDWR);
-  disk = mmap(NULL, sizeof *disk, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  int fd = path == nullptr ? -1 : open(path, O_RDWR);
+  disk = mmap(nullptr, sizeof *disk, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
   if (disk == MAP_FAILED) err(1, "the file in MACHINE_DISK cannot be mapped");
   close(fd);
 }
 
-static int64_t now_ns(void) {
+static int64_t now_ns() {
   struct timespec time;
   clock_gettime(CLOCK_MONOTONIC, &time);
   return time.tv_sec * INT64_C(1000000000) + time.tv_nsec;
@@ -37,7 +37,7 @@ static int64_t now_ns(void) {
 static void sleep_until(int64_t ns) {
   if (ns <= now_ns()) return;
   struct timespec time = {.tv_sec = ns / 1000000000, .tv_nsec = ns % 1000000000};
-  while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, NULL) == EINTR) continue;
+  while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, nullptr) == EINTR) continue;
 }
 
 static void finish_sync(int fd, int64_t start_ns, ssize_t result) {
@@ -58,8 +58,8 @@ static void finish_write(int fd, int64_t start_ns, ssize_t bytes) {
 // time. So the real disk counts only if it is the slower one.
 #define SLOWED(name, finish, ...)                                      \
   {                                                                    \
-    static __typeof__(name) *_Atomic original;                         \
-    if (original == NULL) original = dlsym(RTLD_NEXT, #name);          \
+    static typeof(name) *_Atomic original;                             \
+    if (original == nullptr) original = dlsym(RTLD_NEXT, #name);       \
     int64_t start_ns = now_ns();                                       \
     ssize_t result = original(__VA_ARGS__);                            \
     finish(fd, start_ns, result);                                      \

@@ -190,7 +190,7 @@ function compiled(name: string, flags: readonly string[]): Promise<string> {
   const source = join(root, "scripts/machines", `${name}.c`);
   return installed(`${name}-${hash("sha1", readFileSync(source))}`, async (folder) => {
     const result = join(folder, name);
-    await outputOf("gcc", ["-O2", "-o", result, source, ...flags]);
+    await outputOf("gcc", ["-std=c23", "-O2", "-o", result, source, ...flags]);
     return result;
   });
 }

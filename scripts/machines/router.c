@@ -22,14 +22,12 @@
 #include <time.h>
 #include <unistd.h>
 
-enum {
-  PORTS_MAX = 16,
-  PACKET_BYTES_MAX = 65535,
-  // A link drops a packet that would have to wait longer than this for those before it.
-  QUEUE_MS_MAX = 100,
-  // The other ports get their turn after this many packets from one.
-  BURST_MAX = 64,
-};
+constexpr int PORTS_MAX = 16;
+constexpr int PACKET_BYTES_MAX = 65535;
+// A link drops a packet that would have to wait longer than this for those before it.
+constexpr int QUEUE_MS_MAX = 100;
+// The other ports get their turn after this many packets from one.
+constexpr int BURST_MAX = 64;
 
 struct packet {
   STAILQ_ENTRY(packet) next;
@@ -50,13 +48,13 @@ static int port_count;
 static struct pollfd inputs[PORTS_MAX + 1] = {{.fd = STDIN_FILENO, .events = POLLIN}};
 static struct link links[PORTS_MAX + 1][PORTS_MAX + 1];
 
-static double now_ms(void) {
+static double now_ms() {
   struct timespec time;
   clock_gettime(CLOCK_MONOTONIC, &time);
   return time.tv_sec * 1e3 + time.tv_nsec / 1e6;
 }
 
-static int is_port(int number) { return number >= 1 && number <= port_count; }
+static bool is_port(int number) { return number >= 1 && number <= port_count; }
 
 static void open_port(int port) {
   struct ifreq device = {.ifr_flags = IFF_TUN | IFF_NO_PI};
@@ -70,10 +68,10 @@ static void open_port(int port) {
   }
 }
 
-static void read_setting(void) {
+static void read_setting() {
   char line[200];
   int from, to, rest;
-  if (fgets(line, sizeof line, stdin) == NULL) exit(0);
+  if (fgets(line, sizeof line, stdin) == nullptr) exit(0);
   if (sscanf(line, "%d %d%n", &from, &to, &rest) != 2 || !is_port(from) || !is_port(to)) {
     errx(1, "this line names no link: %s", line);
   }
@@ -92,7 +90,7 @@ static void route(int from, const struct iphdr *packet, ssize_t length) {
   if (link->idle_ms - now > QUEUE_MS_MAX || drand48() < link->loss_share) return;
   link->idle_ms = fmax(link->idle_ms, now) + length / link->bytes_per_ms;
   struct packet *copy = malloc(sizeof *copy + length);
-  if (copy == NULL) err(1, "malloc");
+  if (copy == nullptr) err(1, "malloc");
   memcpy(copy->bytes, packet, length);
   copy->length = length;
   copy->arrival_ms = link->idle_ms + link->delay_ms;
@@ -132,7 +130,7 @@ int main(int count, char **arguments) {
   // By default, Linux may end each wait 50 microseconds late, which is a tenth of a short link's delay.
   prctl(PR_SET_TIMERSLACK, 1);
   // Lines in a buffer of the C library would not wake ppoll.
-  setbuf(stdin, NULL);
+  setbuf(stdin, nullptr);
   dprintf(STDOUT_FILENO, "ready\n");
   for (;;) {
     double now = now_ms(), next_ms = now + 900;
@@ -140,7 +138,7 @@ int main(int count, char **arguments) {
       for (int to = 1; to <= port_count; to++) next_ms = fmin(next_ms, deliver(from, to, now));
     }
     struct timespec timeout = {.tv_nsec = fmax(0, next_ms - now_ms()) * 1e6};
-    if (ppoll(inputs, port_count + 1, &timeout, NULL) <= 0) continue;
+    if (ppoll(inputs, port_count + 1, &timeout, nullptr) <= 0) continue;
     // Settings go first, so that each holds for all packets that are sent after it.
     if (inputs[0].revents != 0) {
       read_setting();

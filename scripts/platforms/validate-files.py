@@ -2,7 +2,7 @@
 The files that scripts/real-platforms runs need no such check.
 
     pip install botocore                         # and put docker and systemd-analyze on the PATH
-    python3 scripts/platforms/validate-files.py  # 3.11 or newer
+    python3 scripts/platforms/validate-files.py  # 3.15 or newer
 """
 
 import json

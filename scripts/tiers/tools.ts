@@ -5,7 +5,7 @@ import { minio } from "../processes/minio.ts";
 import { prometheusFolder } from "../processes/prometheus.ts";
 import { demandRoot } from "../real-platforms/namespaces.ts";
 
-// MinIO, Redis, Prometheus, Go, Docker's clients and a Python library go into node_modules/.cache.
+// MinIO, Redis, Prometheus, Go, GCC, Docker's clients and a Python library go into node_modules/.cache.
 // `MINIO_BIN`, `REDIS_BIN` and `PROMETHEUS_DIR` can name your own copies. The other tools are installed on
 // the system, with `apt-get`.
 
@@ -37,17 +37,18 @@ const installers: Readonly<Record<Tool, (env: Variables) => Promise<unknown>>> =
   redis: () => condaProgram(redis),
   prometheus: prometheusFolder,
   spin: () => fromSystem("spin -V", ["spin"]),
-  gcc: () => fromSystem("gcc --version", ["gcc", "libc6-dev"]),
+  // The compilers of older systems lack C23.
+  gcc: (env) => fromConda("gcc -std=c23 -fsyntax-only -x c /dev/null", "gcc", "16", env),
   valgrind: () => fromSystem("valgrind --version", ["valgrind"]),
   wine: () => fromSystem("wine --version", ["wine", "wine64"]),
   iptables: () => fromSystem("iptables --version", ["iptables"]),
   curl: () => fromSystem("curl --version", ["curl"]),
   systemd: () => fromSystem("systemd-analyze --version", ["systemd"]),
-  go: (env) => fromConda("go version", "go-nocgo", "1.26", env),
+  go: (env) => fromConda("go version", "go-nocgo", "1.27", env),
   docker: (env) => fromConda("docker --version", "docker-cli", "29.5.2", env),
   async schemas(env) {
     await fromSystem("python3 -m pip --version", ["python3-pip"]);
-    const wanted = "botocore==1.45.11";
+    const wanted = "botocore==1.45.15";
     env["PYTHONPATH"] = await installed(wanted, async (folder) => {
       const target = join(folder, "libraries");
       await outputOf("python3", ["-m", "pip", "install", "--target", target, wanted]);
