@@ -127,7 +127,7 @@ impl RaftLogStorage<Types> for LogStore {
     async fn save_vote(&mut self, vote: &VoteOf<Types>) -> io::Result<()> {
         self.write(
             Kind::Vote,
-            &postcard::to_stdvec(vote).map_err(io::Error::other)?,
+            &postcard::to_vec(vote).map_err(io::Error::other)?,
         )
         .await?;
         self.state().vote = Some(*vote);
@@ -143,7 +143,7 @@ impl RaftLogStorage<Types> for LogStore {
         let mut places = Vec::new();
         let mut added = Vec::new();
         for entry in entries {
-            let payload = postcard::to_stdvec(&entry).map_err(io::Error::other)?;
+            let payload = postcard::to_vec(&entry).map_err(io::Error::other)?;
             let offset = encode(Kind::Entry, &payload, &mut bytes) as u64;
             places.push(Place {
                 offset,

@@ -62,7 +62,7 @@ async fn write_frame<T: Serialize>(
     writer: &mut BufWriter<OwnedWriteHalf>,
     value: &T,
 ) -> io::Result<()> {
-    let body = postcard::to_stdvec(value).map_err(io::Error::other)?;
+    let body = postcard::to_vec(value).map_err(io::Error::other)?;
     writer.write_u32(body.len() as u32).await?;
     writer.write_all(&body).await?;
     writer.flush().await
