@@ -49,8 +49,8 @@ export class Holders {
     };
   }
 
-  /** With `knowsEarlierRuns`, it knows of all that were killed, wherever they ran. */
-  start(machine = "here", knowsEarlierRuns = false): Holder {
+  /** With `knowsEarlierRuns`, it knows of all that were killed, wherever they ran. `open` may be that of a release. */
+  start(machine = "here", knowsEarlierRuns = false, open = storeOn): Holder {
     const clock = new ProcessClock(this.members.clock);
     const self = `${machine}-${++this.#count}`;
     const own = {
@@ -77,7 +77,7 @@ export class Holders {
       holder.lookCount += 1;
       return this.#killed.has(process) && (knowsEarlierRuns || isVisible(process));
     };
-    const store = storeOn(
+    const store = open(
       {
         clock,
         random: new SeededRandom(this.#count),

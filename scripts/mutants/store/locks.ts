@@ -3,6 +3,8 @@ import { simulated } from "./catchers.ts";
 
 const claim = "packages/coordinate/src/locks/claim.ts";
 const queues = "packages/coordinate/src/locks/queues.ts";
+const queueWindow = "packages/coordinate/src/locks/queue-window.ts";
+const semaphore = { level: "unit", tests: ["packages/coordinate/test/semaphore.test.ts"] } as const;
 const restored = { level: "unit", tests: ["packages/coordinate/test/restore.test.ts"] } as const;
 
 /** Bugs in locks and leaders. */
@@ -11,10 +13,22 @@ export const lockMutants: readonly Mutant[] = [
     id: "K28-waiter-passes-the-holder",
     property: "LIN",
     ...simulated,
-    patches: [
-      { file: queues, find: "entries.length <= holders", replace: "entries.length <= holders + 1" },
-    ],
+    patches: [{ file: queueWindow, find: "++olderCount >=", replace: "++olderCount >" }],
     why: "A waiter miscounts those ahead of it, and holds the lock beside them.",
+  },
+  {
+    id: "K28-window-taken-for-the-whole-queue",
+    property: "LIN",
+    ...semaphore,
+    patches: [{ file: queueWindow, find: "!older.more", replace: "true" }],
+    why: "When the waiters just ahead give up, the next one overlooks the holders that it has never read.",
+  },
+  {
+    id: "K28-watch-vouches-for-the-own-key",
+    property: "LIN",
+    ...semaphore,
+    patches: [{ file: queues, find: "turn.admit(isFromRead);", replace: "turn.admit(true);" }],
+    why: "A waiter whose watch lags takes the lock after its own key is gone, beside the next holder.",
   },
   {
     id: "K28-signal-waits-for-its-timer",

@@ -1,9 +1,8 @@
 import { assert, at, RaftError } from "@quorate/core";
-import type { AbortSignalLike, CallOptions } from "@quorate/runtime";
+import type { CallOptions } from "@quorate/runtime";
 import {
   type ByteString,
   type Comparison,
-  type KeyValue,
   type LeaseId,
   prefixRange,
   type RangeRequest,
@@ -13,10 +12,9 @@ import { partingMs } from "../front/lease.ts";
 import { type KeyClaim, deletedError } from "./claim.ts";
 import type { ClaimRequest, KeyClaims, Obstacle } from "./claims.ts";
 import { holdersText, type OwnNote, placeOf } from "./places.ts";
-import { backoff, changed } from "./waits.ts";
+import { headOf, type Queue, QueueWindow, type Waiter } from "./queue-window.ts";
+import { backoff } from "./waits.ts";
 
-/** How many waiters at the head of a queue are checked for a process that is gone, besides its holders. */
-const headCount = 16;
 /**
  * A holder that has waited for at least this many milliseconds records when it got the lock. For
  * the others, the time in the key is close enough.
@@ -24,32 +22,37 @@ const headCount = 16;
 const notedWaitMs = 1000;
 
 /** A request to be among the first `holders` of the keys with `prefix`. */
-export interface QueueRequest extends Pick<
-  ClaimRequest,
-  "subject" | "ttlMs" | "outlastsExit" | "activity"
-> {
-  readonly prefix: ByteString;
-  readonly holders: number;
+export interface QueueRequest
+  extends Queue, Pick<ClaimRequest, "subject" | "ttlMs" | "outlastsExit" | "activity"> {
   readonly note: OwnNote;
   readonly waits: boolean;
+}
+
+interface Turn extends Waiter {
+  /** Lets the waiter in. `isFromRead` says whether a read has just found its key. */
+  admit(isFromRead: boolean): void;
+  fail(error: unknown): void;
 }
 
 interface QueuePosition {
   readonly claim: KeyClaim;
   isHeld: boolean;
-  wake?: () => void;
+  /** Is present while the request waits. */
+  turn: Turn | undefined;
+}
+
+/** The requests of one store in one queue, oldest first, and the window of the first that waits. */
+interface Line {
+  readonly places: QueuePosition[];
+  window: QueueWindow | undefined;
 }
 
 /**
  * Fair queues of keys, ordered by the revision of their creation. The oldest `holders` keys of a
- * queue hold the lock. Once its key is put, a request passes through these states, or skips to the
- * last if the lock is free:
- *
- * - *in line*: enough requests of the same store are ahead to keep it out, so it waits without any
- *   call.
- * - *advancing*: it watches only the keys just ahead of it, so a release does not wake every
- *   waiter.
- * - *held*: fewer than `holders` keys are older than its own.
+ * queue hold the lock. If the lock is not free when a request has put its key, the request waits in
+ * the line of its store. The whole line shares one `QueueWindow`, which tells when fewer than `holders`
+ * keys are older than that of the first waiter. So a release wakes one waiter, however many there are.
+ * While enough requests of the same store are ahead to keep that waiter out, the line needs no window.
  *
  * Keys begin with the wall time, so that a waiter need not read the keys behind it. A wrong clock
  * makes that read longer, but never changes the order.
@@ -59,11 +62,7 @@ interface QueuePosition {
  */
 export class Queues {
   readonly #claims: KeyClaims;
-  /**
-   * The requests of this store in each queue, in order. Only the first `holders` of them read and
-   * watch.
-   */
-  readonly #lines = new Map<string, QueuePosition[]>();
+  readonly #lines = new Map<string, Line>();
   /** The reads of holders that are under way. Calls that give up together share one. */
   readonly #lookups = new Map<string, Promise<string | undefined>>();
   #serial = 0;
@@ -100,15 +99,15 @@ export class Queues {
 
   #obstacle(request: QueueRequest): Obstacle {
     const name = lineOf(request);
-    const line = this.#lines.get(name);
-    if (line === undefined) return { text: ": is a majority of the group running?" };
-    if (line.some((place) => place.isHeld)) {
+    const places = this.#lines.get(name)?.places;
+    if (places === undefined) return { text: ": is a majority of the group running?" };
+    if (places.some((place) => place.isHeld)) {
       return {
         text: ", which this process holds itself: locks are not re-entrant, so release it first",
       };
     }
     const remedy = "try again, or raise timeoutMs";
-    const ownRevision = at(line, 0).claim.revision;
+    const ownRevision = at(places, 0).claim.revision;
     const lookUp = async (): Promise<string | undefined> => {
       const reading =
         this.#lookups.get(name) ??
@@ -153,15 +152,9 @@ export class Queues {
     assert(ahead?.kind === "range", "the queue was read");
     const isFree = (ahead.count ?? ahead.entries.length) < holders;
     if (!isFree && !waits) return this.#retry(request, claim);
-    const place: QueuePosition = { claim, isHeld: false };
-    const isFirst = this.#lineUp(request, place);
-    if (!isFree) {
-      if (!isFirst) {
-        await claim.scope.wait("its turn", new Promise<void>((wake) => (place.wake = wake)));
-      }
-      const last = at(ahead.entries, 0).key;
-      await this.#advance(request, claim, last > claim.key ? last : claim.key);
-    }
+    const place: QueuePosition = { claim, isHeld: false, turn: undefined };
+    const line = this.#lineUp(request, place);
+    if (!isFree) await this.#awaitTurn(request, line, place, at(ahead.entries, 0).key);
     place.isHeld = true;
     if (!isFree && clock.now() - askedMs >= notedWaitMs) {
       claim.amend(note.valueSince(Math.floor(clock.wall())));
@@ -176,84 +169,87 @@ export class Queues {
   async #retry(request: QueueRequest, { signal }: KeyClaim): Promise<false> {
     const { reaper } = this.#claims;
     if (!reaper.isAble) return false;
-    const gone = await reaper.reap(await this.#headOf(request, signal), signal);
+    const gone = await reaper.reap(await headOf(this.#claims, request, signal), signal);
     if (gone.length === 0) return false;
     throw new RaftError("superseded", "a process that was in the way is gone");
   }
 
-  async #headOf(
-    { prefix, holders }: QueueRequest,
-    signal: AbortSignalLike,
-  ): Promise<readonly KeyValue[]> {
-    const request = { limit: holders + headCount, ...prefixRange(prefix) };
-    return (await this.#claims.connection.raw.range(request, { signal })).entries;
-  }
-
-  /**
-   * Adds `place` to this store's line, and returns whether fewer than `holders` of that line are
-   * ahead of it. If not, it is woken once that is so.
-   */
-  #lineUp(request: QueueRequest, place: QueuePosition): boolean {
-    const name = lineOf(request);
-    const line = this.#lines.get(name) ?? [];
+  /** Keeps `place` in this store's line until its claim is gone, and returns that line. */
+  #lineUp(queue: Queue, place: QueuePosition): Line {
+    const name = lineOf(queue);
+    const line = this.#lines.get(name) ?? { places: [], window: undefined };
     this.#lines.set(name, line);
-    const aheadCount = line.findLastIndex(({ claim }) => claim.revision < place.claim.revision) + 1;
-    if (aheadCount === line.length) line.push(place);
-    else line.splice(aheadCount, 0, place);
+    const { places } = line;
+    const aheadCount =
+      places.findLastIndex(({ claim }) => claim.revision < place.claim.revision) + 1;
+    if (aheadCount === places.length) places.push(place);
+    else places.splice(aheadCount, 0, place);
     let isInLine = true;
-    const leave = (): void => {
+    place.claim.onGone = (): void => {
       if (!isInLine) return;
       isInLine = false;
-      line.splice(line.indexOf(place), 1);
-      line[request.holders - 1]?.wake?.();
-      if (line.length === 0) this.#lines.delete(name);
+      places.splice(places.indexOf(place), 1);
+      if (places.length === 0) this.#lines.delete(name);
+      if (places.length > 0 || line.window !== undefined) this.#advance(queue, line);
     };
-    place.claim.onGone = leave;
-    return aheadCount < request.holders;
+    return line;
+  }
+
+  /** Waits until fewer than `holders` keys are older than that of `place`. None of them sorts after `last`. */
+  async #awaitTurn(
+    queue: Queue,
+    line: Line,
+    place: QueuePosition,
+    last: ByteString,
+  ): Promise<void> {
+    const { claim } = place;
+    const { key, scope, signal } = claim;
+    const end = `${last > key ? last : key}\0`;
+    const turn = new Promise<boolean>((admit, fail) => (place.turn = { claim, end, admit, fail }));
+    this.#advance(queue, line);
+    if (await scope.wait("its turn", turn)) return;
+    // A watch may lag, so it cannot show that the waiter still has its own key.
+    const { raw } = this.#claims.connection;
+    const { entries } = await scope.retry(() => raw.range({ key }, { signal }), backoff);
+    if (entries.length === 0) throw deletedError();
   }
 
   /**
-   * Waits until fewer than `holders` keys are older than the key of `claim`. Neither that key nor an
-   * older one sorts after `last`.
+   * Admits the waiters of `line` whose turn has come, and gives the next one a window. It must be called after
+   * each change of the line or of its window.
    */
-  async #advance(queue: QueueRequest, claim: KeyClaim, last: ByteString): Promise<void> {
-    const { connection, reaper } = this.#claims;
-    const { prefix, holders } = queue;
-    const { signal } = claim;
-    const request: RangeRequest = {
-      key: prefix,
-      end: `${last}\0`,
-      createRevisionMax: claim.revision,
-      sortBy: "createRevision",
-      descending: true,
-      limit: holders + 1,
-    };
-    for (;;) {
-      const { entries, revision } = await claim.scope.retry(
-        () => connection.raw.range(request, { signal }),
-        backoff,
-      );
-      if (entries[0]?.key !== claim.key) throw deletedError();
-      if (entries.length <= holders) return;
-      const keys = entries.map(({ key }) => key).toSorted();
-      const span = { key: at(keys, 0), end: `${at(keys, holders)}\0` };
-      const moved = changed(
-        connection,
-        signal,
-        { ...span, from: revision + 1, only: "delete" },
-        (change) => keys.includes(change.entry.key),
-      );
-      // The head of the queue is checked for ended processes too, since the waiters in between may
-      // be on other machines and unable to see that.
-      await reaper.during(moved, async (until) => [
-        ...entries,
-        ...(await this.#headOf(queue, until)),
-      ]);
+  #advance(queue: Queue, line: Line, isFromRead = false): void {
+    const { places } = line;
+    for (const [aheadCount, place] of places.entries()) {
+      const { claim, turn } = place;
+      if (turn === undefined) continue;
+      const isAdmitted = line.window?.admits(claim);
+      if (isAdmitted === false) return;
+      if (isAdmitted) {
+        place.turn = undefined;
+        turn.admit(isFromRead);
+        continue;
+      }
+      if (aheadCount >= queue.holders) break;
+      line.window?.close();
+      line.window = new QueueWindow(this.#claims, queue, turn);
+      const last = places.findLast((one) => one.turn)?.turn ?? turn;
+      const onChange = (isRead: boolean): void => this.#advance(queue, line, isRead);
+      void line.window
+        .follow(last, onChange)
+        .catch((error: unknown) => {
+          place.turn = undefined;
+          turn.fail(error);
+        })
+        .then(() => onChange(false));
+      return;
     }
+    line.window?.close();
+    line.window = undefined;
   }
 }
 
-function lineOf({ prefix, holders }: QueueRequest): string {
+function lineOf({ prefix, holders }: Queue): string {
   return `${prefix}${holders}`;
 }
 
