@@ -12,8 +12,12 @@ const writtenCountMax = 65_536;
  */
 export class ArrayDraft extends Draft<unknown[]> implements ProxyHandler<object> {
   readonly face: object = new Proxy(arrayTarget, this);
-  /** The items are the first `#keptCount` of the base, with `#written` over them, and then `#tail`. */
+  /**
+   * The items are `#keptCount` of the base after its first `#droppedCount`, with `#written` over them, and then
+   * `#tail`. While items are dropped, none of the base is written.
+   */
   #keptCount = this.base.length;
+  #droppedCount = 0;
   #written: Pairs;
   #tail: unknown[] | undefined;
 
@@ -37,6 +41,7 @@ export class ArrayDraft extends Draft<unknown[]> implements ProxyHandler<object>
       throw new TypeError(`an array in the state has no field ${shortened(String(key))}`);
     }
     if (index >= this.#length()) this.#resize(index + 1);
+    else if (index < this.#keptCount && this.#droppedCount > 0) this.#detach();
     const held = this.owner.hold(value);
     if (index < this.#keptCount) this.#written = withPair(this.#written, index, held);
     else if (this.#tail !== undefined) this.#tail[index - this.#keptCount] = held;
@@ -75,12 +80,13 @@ export class ArrayDraft extends Draft<unknown[]> implements ProxyHandler<object>
   }
 
   describe(description: unknown[]): void {
-    description.push(this.#keptCount, this.#tail);
+    description.push(this.#droppedCount, this.#keptCount, this.#tail);
     this.#forEachWritten((value, index) => description.push(index, value));
   }
 
   commit(): void {
     const { base } = this;
+    if (this.#droppedCount > 0) base.splice(0, this.#droppedCount);
     this.#forEachWritten((value, index) => (base[index] = value));
     let length = this.#keptCount;
     for (const value of this.#tail ?? []) base[length++] = value;
@@ -93,7 +99,8 @@ export class ArrayDraft extends Draft<unknown[]> implements ProxyHandler<object>
 
   #itemAt(index: number): unknown {
     if (index >= this.#keptCount) return this.#tail?.[index - this.#keptCount];
-    return hasKey(this.#written, index) ? valueAt(this.#written, index) : this.base[index];
+    if (hasKey(this.#written, index)) return valueAt(this.#written, index);
+    return this.base[this.#droppedCount + index];
   }
 
   /** Leaves out the written items that a shorter length has cut off. */
@@ -115,22 +122,39 @@ export class ArrayDraft extends Draft<unknown[]> implements ProxyHandler<object>
   /** Moves all items into the tail, and returns that. */
   #detach(): unknown[] {
     if (this.#keptCount === 0) return (this.#tail ??= []);
-    const kept = this.base.slice(0, this.#keptCount);
+    const kept = this.base.slice(this.#droppedCount, this.#droppedCount + this.#keptCount);
     this.#forEachWritten((value, index) => (kept[index] = value));
     this.#keptCount = 0;
+    this.#droppedCount = 0;
     this.#written = undefined;
     return (this.#tail = this.#tail === undefined ? kept : kept.concat(this.#tail));
   }
 
   /** Through the proxy, these methods would make a draft of every item that they move. */
   #move(method: "shift" | "unshift" | "splice", args: readonly unknown[]): unknown {
-    const tail = this.#detach();
-    if (method === "shift") return this.owner.show(tail.shift(), this, 0);
-    const held = args.map((value) => this.owner.hold(value));
-    const result: unknown = Reflect.apply(tail[method], tail, held);
+    if (method === "shift") {
+      const [first] = this.#drop(1) ?? [this.#detach().shift()];
+      return this.owner.show(first, this, 0);
+    }
+    const isTrim = method === "splice" && args.length === 2 && args[0] === 0;
+    let result: unknown = isTrim ? this.#drop(args[1]) : undefined;
+    if (result === undefined) {
+      const tail = this.#detach();
+      const held = args.map((value) => this.owner.hold(value));
+      result = Reflect.apply(tail[method], tail, held);
+    }
     return Array.isArray(result)
       ? result.map((value, at) => this.owner.show(value, this, at))
       : result;
+  }
+
+  /** Removes the first `count` items and returns them, if that is possible without copying the others. */
+  #drop(count: unknown): unknown[] | undefined {
+    if (typeof count !== "number" || !Number.isInteger(count)) return undefined;
+    if (count < 1 || count > this.#keptCount || this.#written !== undefined) return undefined;
+    this.#keptCount -= count;
+    this.#droppedCount += count;
+    return this.base.slice(this.#droppedCount - count, this.#droppedCount);
   }
 }
 

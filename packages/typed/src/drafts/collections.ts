@@ -60,10 +60,51 @@ const methods = new Map<string | symbol, Method>(
 const ofWholeSets =
   /^(union|intersection|difference|symmetricDifference|is(Sub|Super)setOf|isDisjointFrom)$/;
 
+/** How many iterations of a collection may each skip its deleted keys, before a draft spends memory to avoid that. */
+const skippingCountMax = 16;
+
+/**
+ * The keys of a collection without those that were deleted. An iterator of the collection itself would pass
+ * all deleted keys again each time that a command asks for the oldest key. This reads the collection once, and
+ * only as far as some iteration has come.
+ */
+class RemainingKeys implements Iterable<unknown> {
+  readonly #read = new Set();
+  readonly #unread: Iterator<unknown>;
+  readonly #isInPlace: (key: unknown) => boolean;
+
+  constructor(keys: Iterable<unknown>, isInPlace: (key: unknown) => boolean) {
+    this.#unread = keys[Symbol.iterator]();
+    this.#isInPlace = isInPlace;
+  }
+
+  delete(key: unknown): void {
+    this.#read.delete(key);
+  }
+
+  *[Symbol.iterator](): Generator {
+    // The iterator of a set ends for good at its last key, so each step first adds a further key.
+    this.#readOne();
+    for (const key of this.#read) {
+      yield key;
+      this.#readOne();
+    }
+  }
+
+  #readOne(): void {
+    for (let next; (next = this.#unread.next()).done !== true;) {
+      if (this.#isInPlace(next.value)) return void this.#read.add(next.value);
+    }
+  }
+}
+
 /** The draft of a map or a set, with the traps of its proxy. */
 export class CollectionDraft extends Overlay implements ProxyHandler<object> {
   /** How many more keys it has than its base. */
   #growth = 0;
+  /** How many iterations have begun since the first deletion. It is undefined before that deletion. */
+  #skippingCount: number | undefined;
+  #remaining: RemainingKeys | undefined;
 
   override write(key: unknown, value: unknown): void {
     const isNew = !this.contains(key);
@@ -72,9 +113,18 @@ export class CollectionDraft extends Overlay implements ProxyHandler<object> {
   }
 
   override remove(key: unknown): boolean {
-    const wasThere = super.remove(key);
-    if (wasThere) this.#growth -= 1;
-    return wasThere;
+    if (!super.remove(key)) return false;
+    this.#growth -= 1;
+    this.#skippingCount ??= 0;
+    this.#remaining?.delete(key);
+    return true;
+  }
+
+  protected override baseKeys(): Iterable<unknown> {
+    if (this.#skippingCount === undefined || ++this.#skippingCount <= skippingCountMax) {
+      return super.baseKeys();
+    }
+    return (this.#remaining ??= new RemainingKeys(super.baseKeys(), (key) => this.isInPlace(key)));
   }
 
   get(_: object, key: string | symbol, face: object): unknown {

@@ -39,9 +39,7 @@ export abstract class Overlay extends Draft {
 
   /** In the order in which they were added. Like that of a `Map`, it sees what changes meanwhile. */
   *keys(): Generator {
-    for (const key of isCollection(this.base) ? this.base.keys() : Object.keys(this.base)) {
-      if (!hasKey(this.#deleted, key)) yield key;
-    }
+    for (const key of this.baseKeys()) if (!hasKey(this.#deleted, key)) yield key;
     for (const key of keysIn(this.#written)) if (!this.isInPlace(key)) yield key;
   }
 
@@ -68,6 +66,11 @@ export abstract class Overlay extends Draft {
       isCollection(base) ? base.delete(key) : Reflect.deleteProperty(base, String(key)),
     );
     forEachPair(this.#written, (value, key) => put(base, key, value));
+  }
+
+  /** The keys of the base, in their order. Those that have lost their place may be left out. */
+  protected baseKeys(): Iterable<unknown> {
+    return isCollection(this.base) ? this.base.keys() : Object.keys(this.base);
   }
 
   /** What holds the first change. The keys of a collection need a map, since they can be `NaN` or -0. */

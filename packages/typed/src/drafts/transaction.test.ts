@@ -18,6 +18,7 @@ const onArrays: readonly Act<unknown[]>[] = [
   (list, _, value) => list.unshift(value),
   (list, n, value) => list.splice(n - 2, n % 3, value),
   (list, n) => list.splice(n),
+  (list, n) => list.splice(0, n),
   (list, n, value) => (list[n % (list.length + 1)] = value),
   (list, n) => (list.length = Math.min(n, list.length)),
   (list) => list.reverse(),
@@ -111,6 +112,76 @@ function change<State extends object>(state: State, work: (draft: State) => unkn
   transaction.commit();
   return paths;
 }
+
+test.for([Map, Set])("iterators of a %o see the same as plain ones, however many begin", (kind) => {
+  type Keys = Map<number, unknown> | Set<number>;
+  const keysAtFirst = (): Keys => {
+    const keys = Array.from({ length: 60 }, (_, key) => key);
+    return kind === Map ? new Map(keys.entries()) : new Set(keys);
+  };
+  const play = (keys: Keys, steps: readonly (readonly [number, number])[]): unknown[] => {
+    // After so many iterations, a draft keeps its own list of the keys that remain.
+    for (let count = 0; count < 20; count++) keys.delete(keys.keys().next().value ?? 0);
+    const iterators = [keys.keys(), keys.keys(), keys.keys()];
+    return steps.map(([what, n]) => {
+      if (what === 0) return keys.delete(n);
+      if (what === 1) return (keys instanceof Map ? keys.set(n, 0) : keys.add(n)).size;
+      if (what === 2) return (iterators[n % 3] = keys.keys()).next();
+      if (what === 3) return n < 10 ? keys.clear() : [...keys];
+      const next = iterators[n % 3]?.next();
+      return what === 4 ? keys.delete(next?.value ?? 0) : next;
+    });
+  };
+  fc.assert(
+    fc.property(
+      fc.array(fc.tuple(fc.nat(7), fc.nat(70)), { maxLength: 120, size: "max" }),
+      (steps) => {
+        const [state, model] = [{ keys: keysAtFirst() }, { keys: keysAtFirst() }];
+        change(state, ({ keys }) => expect(play(keys, steps)).toEqual(play(model.keys, steps)));
+        expect(text(state)).toBe(text(model));
+      },
+    ),
+    { numRuns: sized(30, 500, 20_000) },
+  );
+});
+
+test.for([200, 2000])("deleting the oldest key %i times reads each key a few times", (count) => {
+  const numbers = Array.from({ length: 10 * count }, (_, key) => key);
+  for (const base of [new Map(numbers.entries()), new Set(numbers)]) {
+    let readCount = 0;
+    Object.assign(base, {
+      *keys() {
+        for (const key of numbers) {
+          readCount += 1;
+          yield key;
+        }
+      },
+    });
+    change({ base }, (draft) => {
+      while (draft.base.size > 9 * count) draft.base.delete(draft.base.keys().next().value ?? 0);
+    });
+    expect([base.has(count - 1), base.has(count)]).toEqual([false, true]);
+    expect(readCount).toBeLessThan(count + 200);
+  }
+});
+
+test("taking items from the front of an array reads no other item before the commit", () => {
+  const read: string[] = [];
+  const items = Array.from({ length: 1000 }, (_, item) => item);
+  const list = new Proxy(items, {
+    get(target, key): unknown {
+      if (typeof key === "string" && /^\d/.test(key)) read.push(key);
+      return Reflect.get(target, key);
+    },
+  });
+  const transaction = new Transaction({ list });
+  const draft = (transaction.state as { list: number[] }).list;
+  const seen = [draft.shift(), draft.push(-1), draft.splice(0, 2), draft[0]];
+  transaction.prepare();
+  expect([seen, read.join()]).toEqual([[0, 1000, [1, 2], 3], "0,1,2,3"]);
+  transaction.commit();
+  expect([items.length, items[0], items.at(-1)]).toEqual([998, 3, -1]);
+});
 
 test("a Transaction takes a new object as it is at the end, and keeps a copy", () => {
   const state: { list?: number[] } = {};
@@ -230,4 +301,10 @@ test("a Transaction names the first of two faults, as replicas of earlier versio
   expect(() => change({}, (draft) => Object.assign(draft, { faulty }))).toThrow("members of a Set");
   const long = { list: Object.assign([], { length: 2 ** 30 }), pattern: /a/ };
   expect(() => change({}, (draft) => Object.assign(draft, { long }))).toThrow(RangeError);
+  const shifted = (list: unknown[]): void => {
+    list.shift();
+    list[1] = () => 1;
+    list[0] = /a/;
+  };
+  expect(() => change({ list: [1, 2, 3] }, ({ list }) => shifted(list))).toThrow("RegExp");
 });
