@@ -99,6 +99,26 @@ test("a process that joins clears its predecessor for other machines, and leaves
   expect(await members.done(c.count("_quorate/"))).toBe(0);
 });
 
+test.for([5, 50])(
+  "%i joins of a list read it once, and clear it even if the first leaves",
+  async (count) => {
+    const holders = await Holders.ready();
+    const { members } = holders;
+    const [a, b, c] = [holders.start(), holders.start(), holders.start("there")];
+    await members.done(a.join("api", "old"));
+    a.kill();
+    const scan = vi.spyOn(b.raw, "scan");
+    await members.done(b.join("api").then((first) => first.leave()));
+    for (let joined = 0; joined < count; joined++) await members.done(b.join("api"));
+    expect(scan).toHaveBeenCalledTimes(1);
+    expect(await members.done(c.members("api"))).toHaveLength(count);
+    await members.done(b.join("other"));
+    await members.run(5100);
+    await members.done(b.join("api"));
+    expect(scan).toHaveBeenCalledTimes(3);
+  },
+);
+
 test("a user who may not name its process can still join and leave", async () => {
   const holders = await Holders.ready();
   const { members } = holders;

@@ -111,6 +111,11 @@ export class KeyClaim {
     this.#unuse = shared.use(this);
   }
 
+  /** Aborts when the claim's lease ends, which may be some seconds after the claim's release. */
+  get leaseSignal(): AbortSignalLike {
+    return this.#shared.lease.signal;
+  }
+
   /** Aborts the signal. The key stays until `release`, so that the holder has time to stop. */
   abort(reason: unknown): void {
     this.#end(() => reason);

@@ -1,6 +1,7 @@
 import { assert, hasCode, ignoreError, shown } from "@quorate/core";
-import type { CallOptions } from "@quorate/runtime";
+import type { AbortSignalLike, CallOptions } from "@quorate/runtime";
 import {
+  type ByteString,
   type KeyRange,
   type KeyValue,
   newLeaseId,
@@ -19,6 +20,9 @@ import { jsonOf } from "./json.ts";
 import { processKeyOf } from "./reaper.ts";
 import { backoff, changed, onAbort } from "./waits.ts";
 
+/** For this many milliseconds, the joins of a list share one search for the presences of ended processes. */
+const sweepMs = 5000;
+
 /**
  * Implements `join` and `members`. Each presence is one key, which is put again whenever it is
  * lost.
@@ -26,6 +30,9 @@ import { backoff, changed, onAbort } from "./waits.ts";
 export class Presences {
   readonly #claims: KeyClaims;
   readonly #entries: Entries;
+  /** The lists that have been searched since `#sweptSinceMs`, each with the signal that ends its search. */
+  readonly #swept = new Map<ByteString, AbortSignalLike>();
+  #sweptSinceMs = -Infinity;
 
   constructor(claims: KeyClaims) {
     const { platform } = claims.connection;
@@ -70,11 +77,8 @@ export class Presences {
     const stay = async (first: KeyClaim | undefined): Promise<never> => {
       for (let claim = first; ; claim = await claims.make(request, { signal: leaving.signal })) {
         assert(claim !== undefined, "nobody is turned away");
-        const lost = claim.signal;
         claim.endWith(leaving.signal);
-        // If this process is a restart, it deletes the presence of its predecessor. Readers on
-        // other machines cannot see that the predecessor has ended.
-        void claims.reaper.sweep(processKeyOf(prefix), lost);
+        this.#sweep(prefix, claim.leaseSignal);
         await claim.scope.sleep(Infinity);
         await claim.release();
       }
@@ -105,6 +109,21 @@ export class Presences {
       return this.#watch(this.#rangeOf(name, options), options);
     };
     return Object.assign(listing, { watch });
+  }
+
+  /**
+   * If this process is a restart, this deletes the presences of its predecessor under `prefix`. Readers on
+   * other machines cannot see that the predecessor has ended. One search finds all of those presences.
+   */
+  #sweep(prefix: ByteString, signal: AbortSignalLike): void {
+    const nowMs = this.#claims.connection.platform.clock.now();
+    if (nowMs - this.#sweptSinceMs > sweepMs) {
+      this.#swept.clear();
+      this.#sweptSinceMs = nowMs;
+    }
+    if (this.#swept.get(prefix)?.aborted === false) return;
+    this.#swept.set(prefix, signal);
+    void this.#claims.reaper.sweep(processKeyOf(prefix), signal);
   }
 
   async *#watch(range: KeyRange, options: CallOptions): AsyncGenerator<Participant[], undefined> {
