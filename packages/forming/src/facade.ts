@@ -23,6 +23,7 @@ import {
   type CallOptions,
   checkCallOptions,
   type Clock,
+  commandBytesMaxOf,
   type Disk,
   Events,
   type FormingStatus,
@@ -42,6 +43,7 @@ import {
   type ReplicaObserver,
   type ReplicaStatus,
   Scope,
+  setCommandBytesMax,
   setLife,
   setObserve,
   type SnapshotTaken,
@@ -194,6 +196,7 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
   attach(link: LibraryHost<Query, Answer>): void {
     this.#link = link;
     this.forwardTo(link.replica);
+    setCommandBytesMax(this, commandBytesMaxOf(link.replica));
     for (const observer of this.#observers) observeOf(link.replica)?.(observer);
     this.#ledTerms.onReplaced();
     const links = (this.#links = new Links(this.#deps.clock, link.node.id));

@@ -66,6 +66,14 @@ longTest(
   },
 );
 
+test("an argument that is too large is refused before it is encoded", async () => {
+  const cluster = await Cluster.start(3);
+  const counter = counterOf(cluster, "old");
+  const replica = await cluster.done(cluster.node(1).replica("a", { stateMachine: counter }));
+  const call: (text: string) => Promise<number> = counter.on(replica).add;
+  await expect(cluster.done(call("x".repeat(5e6)))).rejects.toThrow("got 5000000 or more");
+});
+
 /** What may happen to the host that leads. Each resolves once that is over. */
 const mishaps: Record<string, (cluster: Cluster, id: NodeId) => Promise<void>> = {
   "is cut off": async (cluster, id) => {

@@ -95,6 +95,11 @@ export { checkWanted, isSignal, listen, whenAborted } from "./options/abort-sign
 export { bytesOf } from "./options/bytes.ts";
 export { retryingTimeoutMsOf, setCallTimeout } from "./options/call-timeout.ts";
 export {
+  checkCommandBytes,
+  commandBytesMaxOf,
+  setCommandBytesMax,
+} from "./options/command-size.ts";
+export {
   checkCallOptions,
   checkTerm,
   defaultCallTimeoutMs,

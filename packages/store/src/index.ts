@@ -100,6 +100,7 @@ export {
   type RangeRequest,
   type RangeResult,
   type TransactionOperation,
+  valueBytesOf,
 } from "./model/operations.ts";
 export {
   bareTurnRequest,

@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { Writer } from "../src/format/writer.ts";
 import { prefixRange } from "../src/model/keys.ts";
 import type { Operation, RangeRequest } from "../src/model/operations.ts";
 import { put, when } from "./driven-machine.ts";
@@ -23,6 +24,32 @@ test.for<[string, RangeRequest[], number]>([
   );
   expect(new Set(written.map(({ index }) => index)).size).toBe(entryCount);
   expect(written.map(({ revision }) => revision)).toEqual([3, 4, 5]);
+});
+
+test("a transaction that is too large is refused unencoded, and no large buffer is kept", async () => {
+  const group = new Members(undefined, [1]);
+  const { store } = await group.start(1);
+  await group.done(store.write(put("a")));
+  const value = "x".repeat(2 ** 20);
+  const write = (count: number): Promise<unknown> =>
+    store.write(
+      when(
+        [],
+        Array.from({ length: count }, (_, number) => put(`${number}`, value)),
+      ),
+    );
+  const raw = vi.spyOn(Writer.prototype, "raw");
+  const lend = vi.spyOn(Writer.prototype, "lend");
+  onTestFinished(() => void vi.restoreAllMocks());
+  const refusal = { code: "too_large", outcome: "not-applied" };
+  await expect(write(100)).rejects.toMatchObject(refusal);
+  expect(raw.mock.calls.length).toBe(0);
+  // Only its keys take this one beyond the limit.
+  await expect(group.done(write(4))).rejects.toMatchObject(refusal);
+  lend.mockClear();
+  await group.done(store.write(put("b")));
+  const [command] = lend.mock.results;
+  expect(command?.type === "return" && command.value.buffer.byteLength).toBeLessThan(1000);
 });
 
 test("the rest of a command that ends early is proposed again, also with a time to live", async () => {

@@ -37,6 +37,7 @@ import {
   type Revision,
   type ScanRequest,
   type StoreReadOptions,
+  valueBytesOf,
   type WatchRequest,
 } from "@quorate/store";
 import { ApiError } from "../api/error.ts";
@@ -138,9 +139,9 @@ class HttpRawStore implements HookedRawStore {
   write(operation: Operation, options: RawWriteOptions = {}): ReturnType<RawStore["write"]> {
     return this.#call(options, async () => {
       checkOperation(operation);
-      const body = jsonBody(operationJson(operation));
+      const body = valueBytesOf(operation) <= jsonBytesMax && jsonBody(operationJson(operation));
       // The server would hang up on it, which leaves the outcome unknown.
-      if (body.length > jsonBytesMax) {
+      if (body === false || body.length > jsonBytesMax) {
         throw new RaftError(
           "too_large",
           `the write has more than ${jsonBytesMax} bytes as JSON: divide it`,

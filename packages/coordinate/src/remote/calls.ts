@@ -1,5 +1,5 @@
 // The calls of a store that have one answer. Their protocol, proxies and handlers follow from this table.
-import { RaftError } from "@quorate/core";
+import { checkCommandBytes } from "@quorate/runtime";
 import {
   checkIncrement,
   checkOperation,
@@ -9,6 +9,7 @@ import {
   isReservedLease,
   isReservedOperation,
   type Operation,
+  valueBytesOf,
 } from "@quorate/store";
 
 /** The methods of a store that the table must have. */
@@ -68,21 +69,4 @@ function isReservedId(id: string): boolean {
 function checkWrite(operation: Operation, commandBytesMax: number): void {
   checkOperation(operation);
   checkCommandBytes(valueBytesOf(operation), commandBytesMax);
-}
-
-/** Throws `too_large` for a command that is known to have at least `bytes`, if those are too many. */
-export function checkCommandBytes(bytes: number, bytesMax: number): void {
-  if (bytes > bytesMax) {
-    const message = `a command must have at most ${bytesMax} bytes: got ${bytes} or more`;
-    throw new RaftError("too_large", message);
-  }
-}
-
-function valueBytesOf(operation: Operation): number {
-  if (operation.kind === "put") return operation.value.length;
-  if (operation.kind !== "transaction") return 0;
-  let bytes = 0;
-  for (const one of operation.comparisons) if (one.target === "value") bytes += one.operand.length;
-  for (const inner of [...operation.success, ...operation.failure]) bytes += valueBytesOf(inner);
-  return bytes;
 }

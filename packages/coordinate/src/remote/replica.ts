@@ -3,6 +3,7 @@ import {
   type Answered,
   type Applied,
   type CallOptions,
+  checkCommandBytes,
   type Events,
   type InstanceLife,
   MembersCalls,
@@ -16,7 +17,6 @@ import {
 } from "@quorate/runtime";
 import type { KvAnswer, KvQuery } from "@quorate/store";
 import type { Remote } from "../link/link.ts";
-import { checkCommandBytes } from "./calls.ts";
 import type { RemoteFacts } from "./facts.ts";
 import { type ReplicaProtocol, sentOptions } from "./protocol.ts";
 

@@ -9,6 +9,7 @@ import {
   CallQueue,
   checkCallOptions,
   checkTerm,
+  commandBytesDefault,
   defaultCallTimeoutMs,
   type Disk,
   Events,
@@ -23,6 +24,7 @@ import {
   type ReplicaStatus,
   Scope,
   setCallTimeout,
+  setCommandBytesMax,
   type SharedPath,
   type SnapshotTaken,
   type TermOption,
@@ -100,6 +102,7 @@ export class Handle implements Replica<unknown, unknown> {
     });
     this.callTimeoutMs = deps.limits.callTimeoutMs;
     setCallTimeout(this, this.callTimeoutMs);
+    setCommandBytesMax(this, deps.limits.raft?.commandBytesMax ?? commandBytesDefault);
     this.localCopy = {
       name: route.place.name,
       current: () => (this.#end === undefined ? route.copy : undefined),
@@ -224,7 +227,7 @@ export class Handle implements Replica<unknown, unknown> {
   ): Promise<Applied> {
     const { clock, limits, path } = this.#deps;
     const { proposalCountMax = 65_536, proposalBytesMax = 64 * mebi } = limits;
-    const { raft: { commandBytesMax = 4 * mebi } = {} } = limits;
+    const { raft: { commandBytesMax = commandBytesDefault } = {} } = limits;
     if (this.#end !== undefined) throw this.#refusal();
     const scope = Scope.ofCall(clock, options, limits.callTimeoutMs ?? defaultCallTimeoutMs);
     const { ifTerm } = options;

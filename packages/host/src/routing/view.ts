@@ -1,8 +1,10 @@
 import {
+  commandBytesMaxOf,
   ForwardingReplica,
   type ReplicaEvent,
   type ReplicaMembers,
   setCallTimeout,
+  setCommandBytesMax,
   setTarget,
 } from "@quorate/runtime";
 import { withLocalCopy } from "@quorate/typed";
@@ -29,6 +31,7 @@ export class HandleView extends ForwardingReplica<unknown, unknown> {
     this.#newHandle = newHandle;
     setTarget(this, () => this.#target);
     setCallTimeout(this, shared.callTimeoutMs);
+    setCommandBytesMax(this, commandBytesMaxOf(shared));
     withLocalCopy(this, {
       name: shared.localCopy.name,
       current: () => this.#target.localCopy.current(),

@@ -18,6 +18,7 @@ import { transferLeadership } from "../leadership/calls.ts";
 import { membersCallsOf } from "../members/calls.ts";
 import { setObserve } from "../observe/added-observers.ts";
 import { setCallTimeout } from "../options/call-timeout.ts";
+import { setCommandBytesMax } from "../options/command-size.ts";
 import type { ProposalOptions } from "../options/call.ts";
 import { Scope } from "../time/scope.ts";
 import { lacksState } from "../witness/options.ts";
@@ -43,6 +44,7 @@ export class RunningReplica implements Replica<unknown, unknown> {
     this.#loop = loop;
     this.#rooms = loop.rooms;
     setCallTimeout(this, options.callTimeoutMs);
+    setCommandBytesMax(this, options.commandBytesMax);
     setObserve(this, (observer) => loop.rooms.observe(observer));
   }
 

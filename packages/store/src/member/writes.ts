@@ -2,6 +2,8 @@ import { at, RaftError } from "@quorate/core";
 import {
   type AppliedOnce,
   checkCallOptions,
+  checkCommandBytes,
+  commandBytesMaxOf,
   Envelope,
   Line,
   Scope,
@@ -23,7 +25,7 @@ import type { KeyExpiry } from "../leases/key-expiry.ts";
 import type { OverdueKeys } from "../leases/overdue-keys.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import type { Incremented } from "../model/counter.ts";
-import type { Operation, OperationResult } from "../model/operations.ts";
+import { type Operation, type OperationResult, valueBytesOf } from "../model/operations.ts";
 import type { RawWriteOptions, RawWritten } from "../model/raw-store.ts";
 import type { CompleteMemberOptions } from "./options.ts";
 import { foreignSession, type MemberSession } from "./proposer.ts";
@@ -89,6 +91,8 @@ interface Batch {
 
 /** The most steps in an entry. */
 const batchCountMax = 256;
+/** A buffer that has held a longer command than this, in bytes, is not kept for the next command. */
+const reusedBytesMax = 2 * 1024 * 1024;
 const nothing: OperationResult = { kind: "transaction", succeeded: true, results: [] };
 
 /**
@@ -113,7 +117,7 @@ export class Writes {
   readonly #options: CompleteMemberOptions;
   /** Keeps the batches in order until the session has them. */
   readonly #line: Line;
-  readonly #writer = new Writer();
+  #writer = new Writer();
   #batch: Batch | undefined;
   /** Whether the last ordinary batch was refused. The leader may have less room than this member sees. */
   #wasRefused = false;
@@ -143,6 +147,12 @@ export class Writes {
       const refusal = checkCallOptions(options);
       if (refusal !== undefined) throw refusal;
       checkStep(step);
+      if (step.kind === "write" && step.operation.kind === "transaction") {
+        checkCommandBytes(
+          valueBytesOf(step.operation),
+          commandBytesMaxOf(this.#parts.group.replica),
+        );
+      }
       const format = formatOf(step);
       const mayBeLarge = returnedKeysOf(step) > 1;
       const mayShare = !mayBeLarge || (step.caller !== undefined && this.#views.uses(3));
@@ -219,6 +229,7 @@ export class Writes {
     if (batch === undefined) return;
     this.#batch = undefined;
     const command = this.#writer.lend();
+    if (command.length > reusedBytesMax) this.#writer = new Writer();
     if (batch.mayEndEarly && batch.callers.length > 1) batch.format = Math.max(batch.format, 3);
     // The first step may have begun the command in an older format than later steps need.
     command[0] = batch.format;

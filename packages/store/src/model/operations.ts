@@ -181,6 +181,17 @@ export function hasTtl(operation: Operation): boolean {
   return operation.success.some(hasTtl) || operation.failure.some(hasTtl);
 }
 
+/** How many bytes of values `operation` puts or compares, on all of its branches. */
+export function valueBytesOf(operation: Operation): number {
+  if (operation.kind === "put") return operation.value.length;
+  if (operation.kind !== "transaction") return 0;
+  let bytes = 0;
+  for (const one of operation.comparisons) if (one.target === "value") bytes += one.operand.length;
+  for (const inner of operation.success) bytes += valueBytesOf(inner);
+  for (const inner of operation.failure) bytes += valueBytesOf(inner);
+  return bytes;
+}
+
 /** As in etcd, its deletes without an upper end may include keys that it puts. Needs format 3. */
 interface OverlappingTransaction extends TransactionOperation {
   readonly mayOverlap: true;

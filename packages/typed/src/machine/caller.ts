@@ -1,8 +1,10 @@
-import { ignoreError, messageOf, RaftError } from "@quorate/core";
+import { hasCode, ignoreError, messageOf, RaftError } from "@quorate/core";
 import {
   type ArgumentSchema,
   type CallOptions,
+  checkCommandBytes,
   type Clock,
+  commandBytesMaxOf,
   demandTerm,
   idempotencyKeyOf,
   type InstanceLife,
@@ -19,7 +21,7 @@ import {
   type TermOption,
   throwNotApplied,
 } from "@quorate/runtime";
-import { copyOf, itemsOf } from "../values/plain.ts";
+import { copyOf, isObject, itemsOf } from "../values/plain.ts";
 import { encodeTypedCommand } from "./command.ts";
 import type { Definition } from "./definition.ts";
 import type { Formats } from "./format.ts";
@@ -79,7 +81,7 @@ export class Caller {
     const scope = Scope.ofCall(this.#clock, options, this.#timeoutMs);
     const { idempotencyKey, ifTerm } = options;
     const key = idempotencyKey === undefined ? undefined : idempotencyKeyOf(idempotencyKey);
-    const args = await this.#arguments(name, given, scope);
+    const args = await this.#arguments(name, given, scope, commandBytesMaxOf(this.#replica));
     const { format, result } = await this.#inAnyGroup(() =>
       this.#propose(name, args, { key, ifTerm }, scope),
     );
@@ -90,7 +92,7 @@ export class Caller {
 
   async query(name: string, given: readonly unknown[], options: ReadOptions): Promise<unknown> {
     const scope = Scope.ofCall(this.#clock, options, this.#timeoutMs);
-    const args = await this.#arguments(name, given, scope);
+    const args = await this.#arguments(name, given, scope, Infinity);
     const left = { ...options, ...scope.left };
     if (this.#local === undefined) {
       return (await this.#replica.read({ kind: "query", name, args }, left)).answer;
@@ -171,12 +173,15 @@ export class Caller {
     name: string,
     given: readonly unknown[],
     scope: Scope,
+    bytesMax: number,
   ): unknown[] | Promise<unknown[]> {
-    const args = ownArguments(name, given);
     const schemas = this.#definition.schemas.get(name);
-    return schemas === undefined
-      ? args
-      : scope.wait("a schema", validArguments(name, args, schemas));
+    if (schemas === undefined) return ownArguments(name, given, bytesMax);
+    // A schema may make an argument smaller, so the limit applies to what it returns.
+    return scope.wait(
+      "a schema",
+      validArguments(name, ownArguments(name, given), schemas, bytesMax),
+    );
   }
 
   /** Opens the session, and puts new initial fields into the log. Resolves without one if time runs out. */
@@ -213,12 +218,35 @@ export class Caller {
   }
 }
 
-/** A copy of the arguments of `name`, whose caller may go on to change them. Throws `invalid_argument`. */
-export function ownArguments(name: string, args: readonly unknown[]): unknown[] {
+/** How many bytes the encoding of `item` takes at least, without the contents of the values that it holds. */
+function leastBytesOf(item: unknown): number {
+  if (typeof item === "string") return item.length;
+  if (!isObject(item)) return 0;
+  if (Array.isArray(item) || item instanceof Uint8Array) return item.length;
+  return item instanceof Map || item instanceof Set ? item.size : 0;
+}
+
+/**
+ * A copy of the arguments of `name`, whose caller may go on to change them. Throws `invalid_argument`, or
+ * `too_large` as soon as their encoding is certain to have more than `bytesMax`.
+ */
+export function ownArguments(
+  name: string,
+  args: readonly unknown[],
+  bytesMax: number = Infinity,
+): unknown[] {
   try {
     const copies = new Map<object, object>();
-    return args.map((value) => copyOf(value, copies));
+    let bytes = 0;
+    const onItem = (item: unknown): void => {
+      const count = leastBytesOf(item);
+      // An object that occurs twice is encoded once.
+      if (count === 0 || (isObject(item) && copies.has(item))) return;
+      checkCommandBytes((bytes += count), bytesMax);
+    };
+    return args.map((value) => copyOf(value, copies, { onItem }));
   } catch (cause) {
+    if (hasCode(cause, "too_large")) throw cause;
     throw new RaftError("invalid_argument", `in the arguments of ${name}, ${messageOf(cause)}`, {
       cause,
     });
@@ -230,6 +258,7 @@ async function validArguments(
   name: string,
   args: readonly unknown[],
   schemas: readonly ArgumentSchema[],
+  bytesMax: number,
 ): Promise<unknown[]> {
   const valid = [...args];
   for (const [at, schema] of schemas.entries()) {
@@ -240,5 +269,5 @@ async function validArguments(
     }
     valid[at] = validated.value;
   }
-  return ownArguments(name, valid);
+  return ownArguments(name, valid, bytesMax);
 }
