@@ -20,6 +20,9 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
     "Watches of a client": "watchCountMax",
     "Memory for the changes of a client's watches": "budgetBytesMax",
   },
+  "coordinate/src/front/json-loss.ts": {
+    "Depth of a value in JSON": "jsonDepthMax",
+  },
   "coordinate/src/front/update-queue.ts": {
     "Waiting calls of `update` for one key": "updateCountMax",
   },

@@ -69,6 +69,19 @@ cycle.list.push(cycle);
 const kept = 'import { structured } from "quorate", and use store.as(structured)';
 const convert = "convert it to plain data, or use store.as({ encode, decode })";
 
+test("JSON that is nested too deeply is refused with the limit, but can be read", async () => {
+  const { store } = await opened();
+  const textOf = (depth: number): string => `${"[".repeat(depth)}${"]".repeat(depth)}`;
+  await store.put("k", JSON.parse(textOf(1000)));
+  for (const depth of [1001, 100_000]) {
+    await expect(store.put("k", JSON.parse(textOf(depth)))).rejects.toThrow(
+      'invalid_argument: cannot store the value of "k": JSON may be nested at most 1000 levels deep',
+    );
+  }
+  await store.as("text").put("k", textOf(1001));
+  expect(JSON.stringify((await store.get("k"))?.value)).toBe(textOf(1001));
+});
+
 test("what JSON would lose is refused with its path, and the format that is named keeps it", async () => {
   const { store } = await opened();
   for (const [value, what, remedy] of [

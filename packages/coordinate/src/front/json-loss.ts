@@ -1,4 +1,8 @@
 import { shortened, shown } from "@quorate/core";
+import { invalid } from "./checks.ts";
+
+/** How deeply objects and arrays may be nested in a value. The stack of `JSON.stringify` holds a few times that. */
+const jsonDepthMax = 1000;
 
 /** A part of a value that would come back from JSON as something else, or not at all. */
 export interface JsonLoss {
@@ -17,6 +21,7 @@ const structured: ReadonlySet<string> = new Set(["Map", "Set", "Date", "Uint8Arr
 /**
  * The first data in `value` that `JSON.stringify` would lose. It is no loss that `toJSON` converts an object,
  * that an instance loses its class, or that a property is left out which is undefined or a function.
+ * Throws `invalid_argument` if the value is nested too deeply.
  */
 export function jsonLossIn(value: unknown): JsonLoss | undefined {
   return lossAt(value, "", []);
@@ -44,7 +49,9 @@ function lossAt(given: unknown, key: string | number, holders: object[]): JsonLo
 
 function lossIn(object: object, holders: object[]): JsonLoss | undefined {
   if (holders.includes(object)) return loss("a cycle", true);
-  holders.push(object);
+  if (holders.push(object) > jsonDepthMax) {
+    throw invalid(`JSON may be nested at most ${jsonDepthMax} levels deep: flatten the value`);
+  }
   if (Array.isArray(object)) {
     for (let at = 0; at < object.length; at++) {
       const found = lossAt(object[at], at, holders);
