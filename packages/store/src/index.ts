@@ -91,6 +91,7 @@ export {
   ttlMsMax,
 } from "./model/limits.ts";
 export {
+  assertKind,
   type Comparison,
   type DeleteOperation,
   mayChange,
@@ -99,6 +100,7 @@ export {
   type PutOperation,
   type RangeRequest,
   type RangeResult,
+  transactionIf,
   type TransactionOperation,
   valueBytesOf,
 } from "./model/operations.ts";

@@ -1,7 +1,7 @@
 import { asError } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
-import type { HistoryLimits, RawStore, Revision } from "@quorate/store";
-import { checkFields, checkInteger, readFields, writeFields } from "../front/checks.ts";
+import { checkWhole, type HistoryLimits, type RawStore, type Revision } from "@quorate/store";
+import { checkFields, readFields, writeFields } from "../front/checks.ts";
 import { codecOf, type ValueFormat } from "../front/codec.ts";
 import { Connection, type StoreWriteOptions } from "../front/connection.ts";
 import { Entries, entryOf, type StoreEntry, type Untyped } from "../front/entries.ts";
@@ -216,7 +216,7 @@ class StoreView {
   compact(revision: Revision, options: StoreWriteOptions = noOptions): Promise<void> {
     return this.#hooks.call("compact", async () => {
       checkFields("the options of compact", options, writeFields);
-      checkInteger("the revision", revision, 1);
+      checkWhole("the revision", revision, 1);
       await this.raw.compact(revision, this.#connection.rawOptions(options));
     });
   }
@@ -224,8 +224,8 @@ class StoreView {
   limitHistory(limits: HistoryLimits, options: StoreWriteOptions = noOptions): Promise<void> {
     return this.#hooks.call("limitHistory", async () => {
       checkFields("the options of limitHistory", options, writeFields);
-      checkInteger("countMax", limits?.countMax, 0);
-      checkInteger("bytesMax", limits.bytesMax, 0);
+      checkWhole("countMax", limits?.countMax, 0);
+      checkWhole("bytesMax", limits.bytesMax, 0);
       await this.raw.limitHistory(limits, this.#connection.rawOptions(options));
     });
   }

@@ -1,6 +1,7 @@
 // These checks use no shape of `decodeJson`. They check a caller's objects, and refuse unknown fields, so
 // that a misspelt condition is not ignored.
 import { checkFlag, RaftError, shown, shownForNumber } from "@quorate/core";
+import { checkWhole } from "@quorate/store";
 
 /** The error for a wrong argument. */
 export function invalid(message: string): RaftError {
@@ -38,15 +39,9 @@ export function checkFields(what: string, given: unknown, fields: Fields): void 
     }
     const value: unknown = Reflect.get(given, name);
     if (value === undefined) continue;
-    if (kind !== "boolean") checkInteger(name, value, kind === "whole" ? 0 : 1);
+    if (kind !== "boolean") checkWhole(name, value, kind === "whole" ? 0 : 1);
     else checkFlag(name, value, "invalid_argument");
   }
-}
-
-/** Throws `invalid_argument` unless `value` is an integer of at least `least`. */
-export function checkInteger(name: string, value: unknown, least: number): void {
-  if (typeof value === "number" && Number.isSafeInteger(value) && value >= least) return;
-  throw invalid(`${name} must be an integer of at least ${least}: got ${shownForNumber(value)}`);
 }
 
 /** Throws `invalid_argument` unless `value` is the tolerance of a rate limit. */

@@ -1,6 +1,6 @@
 import { ignoreError, RaftError } from "@quorate/core";
 import { type Clock, subcodeOf } from "@quorate/runtime";
-import type { ByteString, RawStore } from "@quorate/store";
+import { type ByteString, type RawStore, transactionIf } from "@quorate/store";
 
 /** How often a group that has refused is asked again, in milliseconds. It may be upgraded meanwhile. */
 const probeEveryMs = 5000;
@@ -47,7 +47,7 @@ export class ImplicitLeaseSupport {
     this.#askedAt = this.#clock.now();
     const failure = [{ kind: "put", key, value: "", ttlMs: 1 }] as const;
     this.#raw
-      .write({ kind: "transaction", comparisons: [], success: [], failure })
+      .write(transactionIf([], [], failure))
       .then(() => (this.#askedAt = undefined), ignoreError);
   }
 }

@@ -7,7 +7,7 @@ import {
   type Timer,
   whenAborted,
 } from "@quorate/runtime";
-import { type ByteString, type Operation, operationCountMax } from "@quorate/store";
+import { type ByteString, type Operation, operationCountMax, transactionIf } from "@quorate/store";
 import { Connection } from "./connection.ts";
 import { HeldBackError } from "./held-back.ts";
 import { holdLease, type Lease, relinquish } from "./lease.ts";
@@ -132,7 +132,7 @@ export class LeasePool<Shared extends Pooled = SharedLease> {
       if (deletes === undefined) return void raw.revoke(id, named(`exit/${id}`)).catch(ignoreError);
       while (deletes.length > 0) {
         const success = deletes.splice(0, operationCountMax);
-        const operation: Operation = { kind: "transaction", comparisons: [], success, failure: [] };
+        const operation = transactionIf([], success);
         raw.write(operation, named(`exit/${id}/${deletes.length}`)).catch(ignoreError);
       }
     };

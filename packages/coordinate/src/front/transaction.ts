@@ -1,5 +1,6 @@
-import { assert, shown } from "@quorate/core";
+import { shown } from "@quorate/core";
 import {
+  assertKind,
   type Comparison,
   type LeaseId,
   type Operation,
@@ -131,7 +132,7 @@ export async function transact(
     connection.rawOptions(options),
     connection.platform.clock,
   );
-  assert(result.kind === "transaction", "a transaction has the result of one");
+  assertKind(result, "transaction");
   const results = result.results.map((inner) => resultOf(entries, inner));
   return { succeeded: result.succeeded, revision, results };
 }

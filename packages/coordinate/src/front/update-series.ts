@@ -1,6 +1,7 @@
 import { assert, at, RaftError } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import {
+  assertKind,
   type Bytes,
   type ByteString,
   type KeyValue,
@@ -111,12 +112,12 @@ export class Series {
   ): Promise<Tried> {
     try {
       const { result, ...written } = await connection.write(this.#operation(request), options);
-      assert(result.kind === "transaction", "a transaction has the result of one");
+      assertKind(result, "transaction");
       const entries = result.succeeded ? this.#entriesAfter(written, result.results) : undefined;
       this.#settle?.(entries);
       if (entries !== undefined) return { isWritten: true, entry: at(entries, 0) };
       const [found] = result.results;
-      assert(found?.kind === "range", "a write that fails reads the key");
+      assertKind(found, "range");
       return { isWritten: false, entry: found.entries[0] };
     } catch (error) {
       const isVoid = error instanceof RaftError && error.outcome === "not-applied";

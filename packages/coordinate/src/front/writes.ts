@@ -1,6 +1,6 @@
-import { assert, hasCode, ignoreError, RaftError, withUnknownOutcome } from "@quorate/core";
+import { hasCode, ignoreError, RaftError, withUnknownOutcome } from "@quorate/core";
 import {
-  AccessError,
+  assertKind,
   type ByteString,
   checkWhole,
   type DeleteOperation,
@@ -8,6 +8,7 @@ import {
   type OperationResult,
   type PutOperation,
   type Revision,
+  transactionIf,
   type TransactionOperation,
   ttlMsMax,
   writeSparingReserved,
@@ -96,12 +97,11 @@ export function ifUnchanged(
   keysOnly: boolean,
 ): TransactionOperation {
   const { key } = operation;
-  return {
-    kind: "transaction",
-    comparisons: [{ key, target: "modRevision", is: "=", operand: revision }],
-    success: [operation],
-    failure: [{ kind: "range", key, keysOnly }],
-  };
+  return transactionIf(
+    [{ key, target: "modRevision", is: "=", operand: revision }],
+    [operation],
+    [{ kind: "range", key, keysOnly }],
+  );
 }
 
 /** Throws the error of a put whose lease was not granted for `cause`: whatever that says, nothing was put. */
@@ -141,7 +141,7 @@ export class KeyWriter {
     const { revision, result } = await (ttlMs === undefined
       ? this.#write(put, expected, options)
       : this.#putFor(ttlMs, put, expected, options));
-    assert(result?.kind === "put", "a put has the result of a put");
+    assertKind(result, "put");
     if (result.previous === undefined) return { revision };
     return { revision, previous: this.#entries.entry(result.previous) };
   }
@@ -175,7 +175,7 @@ export class KeyWriter {
     const { revision, result } = await (end === undefined
       ? this.#write(operation, ifRevision, options)
       : writeSparingReserved(connection, operation, connection.rawOptions(options), clock));
-    assert(result?.kind === "delete", "a delete has the result of a delete");
+    assertKind(result, "delete");
     return {
       revision,
       count: result.count,
@@ -194,7 +194,7 @@ export class KeyWriter {
     return connection
       .write(ifUnchanged(operation, expected, true), options)
       .then(({ revision, isReplay, result }) => {
-        assert(result.kind === "transaction", "a transaction has the result of one");
+        assertKind(result, "transaction");
         const [inner] = result.results;
         if (inner?.kind !== "range") return { revision, isReplay, result: inner };
         const state = (at = 0): string => (at === 0 ? "absent" : `at revision ${at}`);
@@ -288,7 +288,7 @@ export class KeyWriter {
       if (found !== undefined && found.keys.length > 0) return "used";
     } catch (error) {
       // The lease has a key that the caller may not read.
-      if (error instanceof AccessError) return "used";
+      if (hasCode(error, "permission_denied")) return "used";
       throw error;
     }
     await raw.renew(lease, scope.next);

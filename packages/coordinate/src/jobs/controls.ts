@@ -3,7 +3,7 @@
 // a short history.
 import { assert, at, RaftError, shown } from "@quorate/core";
 import { backoffMs, type CallOptions, retrying } from "@quorate/runtime";
-import { type Comparison, type Operation, prefixRange } from "@quorate/store";
+import { type Comparison, type Operation, prefixRange, transactionIf } from "@quorate/store";
 import { callFields, checkFields, invalid } from "../front/checks.ts";
 import { CallScope, type Connection } from "../front/connection.ts";
 import { jsonOf } from "../locks/json.ts";
@@ -168,7 +168,7 @@ export class JobControls {
 
   async #writeIf(comparison: Comparison, operation: Operation): Promise<boolean> {
     const { result } = await this.#connection.write(
-      { kind: "transaction", comparisons: [comparison], success: [operation], failure: [] },
+      transactionIf([comparison], [operation]),
       this.#scope.nextWrite(),
     );
     return result.kind === "transaction" && result.succeeded;

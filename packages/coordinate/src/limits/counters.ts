@@ -13,7 +13,6 @@ import {
 import {
   callFields,
   checkFields,
-  checkInteger,
   checkTolerance,
   type Fields,
   invalid,
@@ -101,7 +100,7 @@ export class Counters {
     checkFields("the options of rateLimit", options, limitFields);
     const { limit, windowMs, cost = 1, tolerance = 0 } = options;
     checkTolerance(tolerance);
-    checkInteger("limit", limit, 1);
+    checkWhole("limit", limit, 1);
     checkWhole("windowMs", windowMs, 1, ttlMsMax);
     if (cost > limit) throw invalid(`a cost of ${cost} is above the limit of ${limit}`);
     const { platform } = this.#connection;

@@ -1,4 +1,10 @@
-import { type ByteString, type Operation, type Revision, ttlMsMax } from "@quorate/store";
+import {
+  type ByteString,
+  type Operation,
+  type Revision,
+  transactionIf,
+  ttlMsMax,
+} from "@quorate/store";
 import { type Division, type LimitKind, recordKey, wholeParts } from "./division.ts";
 import type { LimitCall } from "./rate-limit.ts";
 
@@ -80,12 +86,10 @@ export class Share {
     const { key } = this;
     const kept = Math.min(this.#recordedParts, usedParts);
     if (kept === 0) return { kind: "delete", key };
-    return {
-      kind: "transaction",
-      comparisons: [{ key, target: "version", is: ">", operand: 0 }],
-      success: [this.#put(kept, this.#windowMs)],
-      failure: [],
-    };
+    return transactionIf(
+      [{ key, target: "version", is: ">", operand: 0 }],
+      [this.#put(kept, this.#windowMs)],
+    );
   }
 
   #put(parts: number, windowMs: number): Operation {

@@ -6,6 +6,7 @@ import {
   type Operation,
   prefixRange,
   type Revision,
+  transactionIf,
 } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
 import { divide, kindInKey, kindOf, type LimitKind, recordPrefix } from "./division.ts";
@@ -109,7 +110,7 @@ export class Shares {
     const grows = renewals.some((renewal) => renewal.grows);
     if (grows) comparisons.push({ ...all, target, is: "<", operand: revision + 1 });
     const success = renewals.map(({ put }) => put);
-    const written = await raw.write({ kind: "transaction", comparisons, success, failure: [] });
+    const written = await raw.write(transactionIf(comparisons, success));
     if (written.result.kind !== "transaction" || !written.result.succeeded) return "contended";
     for (const renewal of renewals) renewal.onWritten(written.revision);
     this.#renewed = sent;
@@ -120,7 +121,7 @@ export class Shares {
   release(used: UsedParts): Operation {
     const shares = [...this.#byKind.values()];
     const success = shares.map((share) => share.release(used.get(share.kind) ?? 0));
-    return { kind: "transaction", comparisons: [], success, failure: [] };
+    return transactionIf([], success);
   }
 
   /** Takes in the records, and drops the shares whose records are gone, or empty and no longer wanted. */

@@ -1,5 +1,4 @@
 import {
-  assert,
   at,
   hasCode,
   ignoreError,
@@ -10,6 +9,7 @@ import {
 import { type AbortSignalLike, backoffMs, retrying, type Scope } from "@quorate/runtime";
 import {
   type Activity,
+  assertKind,
   type Bytes,
   type ByteString,
   CompactedError,
@@ -17,6 +17,7 @@ import {
   type Operation,
   type OperationResult,
   type Revision,
+  transactionIf,
 } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
 import { partingMs, restoredError } from "../front/lease.ts";
@@ -175,7 +176,7 @@ export class KeyClaim {
     const put: Operation = { kind: "put", key, value, keepLease: true };
     const timer = this.#connection.platform.clock.setTimer(unwatchedMs, () => {
       this.#connection
-        .write(transaction([isOwn], [put]), { signal: this.signal })
+        .write(transactionIf([isOwn], [put]), { signal: this.signal })
         .catch(ignoreError);
     });
     this.#endings.push(() => timer.cancel());
@@ -230,13 +231,13 @@ export class KeyClaim {
     const shared = this.#shared;
     // Comparisons get a transaction of their own, so that their failure differs from that of the gate.
     const isNested = comparisons.length > 0;
-    const success = isNested ? [transaction(comparisons, operations)] : operations;
+    const success = isNested ? [transactionIf(comparisons, operations)] : operations;
     for (;;) {
       checkSignal(this.signal);
       const operand = shared.gateRevision + 1;
       const isOpen: Comparison = { key: shared.gate, target: "modRevision", is: "<", operand };
       const { result, revision } = await this.#connection
-        .write(transaction([isOpen], success), {})
+        .write(transactionIf([isOpen], success), {})
         .catch((error: unknown) => {
           const isRefused = error instanceof RaftError && error.outcome === "not-applied";
           if (!isRefused) this.#state = "unknown";
@@ -244,10 +245,10 @@ export class KeyClaim {
           throw error;
         });
       shared.gateRevision = Math.max(shared.gateRevision, revision);
-      assert(result.kind === "transaction", "a result has the kind of its operation");
+      assertKind(result, "transaction");
       if (!result.succeeded) continue;
       const inner = isNested ? at(result.results, 0) : result;
-      assert(inner.kind === "transaction", "a result has the kind of its operation");
+      assertKind(inner, "transaction");
       if (!inner.succeeded) return undefined;
       this.#state = "present";
       this.revision = revision;
@@ -296,7 +297,7 @@ export class KeyClaim {
   #withGate(remove: Operation): Operation {
     if (this.#state === "present") return remove;
     const { lease, gate } = this.#shared;
-    return transaction([], [{ kind: "put", key: gate, value: "null", lease: lease.id }, remove]);
+    return transactionIf([], [{ kind: "put", key: gate, value: "null", lease: lease.id }, remove]);
   }
 
   /**
@@ -330,9 +331,9 @@ export class KeyClaim {
       const remove: Operation = { kind: "delete", key };
       // Once the lease is lost, a presence may put the same key under another lease.
       if (!signal.aborted) return remove;
-      return transaction([{ key, target: "lease", is: "=", operand }], [remove]);
+      return transactionIf([{ key, target: "lease", is: "=", operand }], [remove]);
     });
-    return deletes.length === 1 ? at(deletes, 0) : transaction([], deletes);
+    return deletes.length === 1 ? at(deletes, 0) : transactionIf([], deletes);
   }
 }
 
@@ -347,8 +348,4 @@ export function deletedError(): RaftError {
 
 function releasedError(): RaftError {
   return new RaftError("aborted", "it was released", { outcome: "not-applied" });
-}
-
-function transaction(comparisons: readonly Comparison[], success: readonly Operation[]): Operation {
-  return { kind: "transaction", comparisons, success, failure: [] };
 }

@@ -16,8 +16,8 @@ import {
   Roster,
   type Timer,
 } from "@quorate/runtime";
-import type { Activity, ByteString, LeaseId } from "@quorate/store";
-import { checkInteger, invalid } from "../front/checks.ts";
+import { type Activity, type ByteString, checkWhole, type LeaseId } from "@quorate/store";
+import { invalid } from "../front/checks.ts";
 import type { Connection } from "../front/connection.ts";
 import { keyOf } from "../front/keys.ts";
 import { LeasePool } from "../front/lease-pool.ts";
@@ -165,7 +165,7 @@ export class KeyClaims {
     const limitMs = timeoutMs === Infinity ? undefined : timeoutMs;
     const refusal = checkCallOptions({ signal, timeoutMs: limitMs });
     if (refusal !== undefined) throw refusal;
-    checkInteger("ttlMs", request.ttlMs, ttlMsMin);
+    checkWhole("ttlMs", request.ttlMs, ttlMsMin);
     if (this.#waiting.size >= waitingCountMax && !this.closing.aborted) {
       const reason = `${waitingCountMax} calls wait for locks: try again later`;
       this.#refusals ??= new Refusals(platform.clock, () => new RaftError("busy", reason));

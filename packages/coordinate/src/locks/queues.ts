@@ -1,6 +1,7 @@
-import { assert, at, RaftError } from "@quorate/core";
+import { at, RaftError } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import {
+  assertKind,
   type ByteString,
   type Comparison,
   type LeaseId,
@@ -149,7 +150,7 @@ export class Queues {
     ]);
     if (results === undefined) return this.#retry(request, claim);
     const [ahead] = results;
-    assert(ahead?.kind === "range", "the queue was read");
+    assertKind(ahead, "range");
     const isFree = (ahead.count ?? ahead.entries.length) < holders;
     if (!isFree && !waits) return this.#retry(request, claim);
     const place: QueuePosition = { claim, isHeld: false, turn: undefined };

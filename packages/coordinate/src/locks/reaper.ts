@@ -6,6 +6,7 @@ import {
   type KeyValue,
   type Operation,
   prefixRange,
+  transactionIf,
 } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
 import { backoff } from "./waits.ts";
@@ -77,7 +78,7 @@ export class Reaper {
     const gone = entries.filter((entry) => this.isGone(entry));
     for (let offset = 0; offset < gone.length; offset += deleteCountMax) {
       const success = gone.slice(offset, offset + deleteCountMax).flatMap(deletesOf);
-      const deletes: Operation = { kind: "transaction", comparisons: [], success, failure: [] };
+      const deletes = transactionIf([], success);
       await connection.scope(signal).retry(() => connection.write(deletes, { signal }), backoff);
     }
     return gone;

@@ -18,6 +18,7 @@
 //   and let one of the `clients/` make the call.
 //
 // Then describe the operation in the manual and the changelog, and run `npm run api`.
+import { assert } from "@quorate/core";
 import type { Bytes, ByteString } from "./bytes.ts";
 import { endOf, type KeyRange, type KeyValue, type LeaseId, type Revision } from "./keys.ts";
 
@@ -156,6 +157,23 @@ export type OperationResult =
       /** One result for each operation of the branch that ran. */
       readonly results: readonly OperationResult[];
     };
+
+/** Returns the transaction that runs `success` if all `comparisons` hold, and otherwise `failure`. */
+export function transactionIf(
+  comparisons: readonly Comparison[],
+  success: readonly Operation[],
+  failure: readonly Operation[] = [],
+): TransactionOperation {
+  return { kind: "transaction", comparisons, success, failure };
+}
+
+/** Asserts that `result` is that of an operation of `kind`. */
+export function assertKind<Kind extends Operation["kind"]>(
+  result: OperationResult | undefined,
+  kind: Kind,
+): asserts result is Extract<OperationResult, { readonly kind: Kind }> {
+  assert(result?.kind === kind, "a result has the kind of its operation");
+}
 
 /** Whether `operation` puts or deletes keys of `range`, on any of its branches. */
 export function mayChange(operation: Operation, range: KeyRange): boolean {

@@ -139,8 +139,10 @@ export function checkHistoryLimits(limits: HistoryLimits): void {
 }
 
 /** Checks that `value`, which is called `name`, is an integer within bounds. */
-export function checkWhole(name: string, value: number, least = 0, most: number = Infinity): void {
-  if (Number.isSafeInteger(value) && value >= least && value <= most) return;
+export function checkWhole(name: string, value: unknown, least = 0, most: number = Infinity): void {
+  if (typeof value === "number" && Number.isSafeInteger(value) && value >= least && value <= most) {
+    return;
+  }
   const bounds = most === Infinity ? `of at least ${least}` : `from ${least} to ${most}`;
   throw invalid(`${name} must be an integer ${bounds}: got ${shownForNumber(value)}`);
 }

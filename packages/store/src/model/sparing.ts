@@ -4,11 +4,13 @@
 import { assert, hasCode, RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { operationCountMax, operationTotalMax } from "./limits.ts";
-import type {
-  DeleteOperation,
-  Operation,
-  OperationResult,
-  TransactionOperation,
+import {
+  assertKind,
+  type DeleteOperation,
+  type Operation,
+  type OperationResult,
+  transactionIf,
+  type TransactionOperation,
 } from "./operations.ts";
 import type { RawStore, RawWriteOptions } from "./raw-store.ts";
 import { reservedRange } from "./reserve.ts";
@@ -50,9 +52,7 @@ async function writeSplit(
 ): ReturnType<RawStore["write"]> {
   // A single delete becomes the only step of a transaction.
   const whole: TransactionOperation =
-    operation.kind === "transaction"
-      ? operation
-      : { kind: "transaction", comparisons: [], success: [operation], failure: [] };
+    operation.kind === "transaction" ? operation : transactionIf([], [operation]);
   const split = splitTransaction(whole);
   checkSplit(split, whole);
   const startMs = clock.now();
@@ -113,7 +113,7 @@ function joinTransaction(
   transaction: TransactionOperation,
   result: OperationResult | undefined,
 ): OperationResult & { readonly kind: "transaction" } {
-  assert(result?.kind === "transaction", "a transaction has the result of one");
+  assertKind(result, "transaction");
   const left = [...result.results];
   const results = (result.succeeded ? transaction.success : transaction.failure).map((step) => {
     if (step.kind === "delete" && needsSparing(step)) {

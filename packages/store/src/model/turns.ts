@@ -2,7 +2,7 @@
 // changes no state, and members that know nothing of turns apply the transaction like any other.
 import { lastOf } from "@quorate/core";
 import type { ByteString } from "./bytes.ts";
-import type { Comparison, TransactionOperation } from "./operations.ts";
+import { type Comparison, transactionIf, type TransactionOperation } from "./operations.ts";
 
 /** The longest turn, in milliseconds. */
 export const turnMsMax = 2000;
@@ -43,7 +43,7 @@ export function withTurnRequest(
 export function bareTurnRequest(request: TurnRequest): TransactionOperation {
   const { key } = request;
   const failure = [{ kind: "put", key, value: "", keepValue: true, keepLease: true }] as const;
-  return withTurnRequest({ kind: "transaction", comparisons: [], success: [], failure }, request);
+  return withTurnRequest(transactionIf([], [], failure), request);
 }
 
 /** Returns the request that `transaction` makes, if any. */
