@@ -3,6 +3,9 @@
  * the row, and the code that stands before the number.
  */
 export const limitSources: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  "cli/src/storage/group-snapshots.ts": {
+    "Groups that `--all` saves or restores at a time": "parallelCountMax",
+  },
   "client/src/api/batch.ts": {
     "Requests in a batch": "batchCountMax",
   },
@@ -101,6 +104,9 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   "server/src/http/watches.ts": {
     "Watches from one address": "watchesPerClientMax",
     "Watches in total": "watchCountMax",
+  },
+  "server/src/operation/host-service.ts": {
+    "Backups and restores that commands may have in progress at one host": "transferCountMax",
   },
   "store/src/member/parts.ts": {
     "Smallest reserve for locks, leaders and jobs": "reserveBytesMin",
