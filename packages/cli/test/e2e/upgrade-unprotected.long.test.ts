@@ -67,7 +67,7 @@ test.for(cases)(
     // A member that is upgraded without the step stays out of its group, and names the step.
     const hasty = await restart(1, given);
     const hint =
-      /insecure: true to upgrade node by node|upgrade them node by node, add insecure: true/;
+      /insecure: true to upgrade node by node|upgrade them node by node, turn on insecure/;
     await until("it names the step", () => hint.test(hasty.output));
 
     for (const id of ids) {
