@@ -32,6 +32,7 @@ const kinds = {
         }
       },
       snapshot: () => store.replica.snapshot(patiently),
+      trySnapshot: () => store.replica.snapshot(patiently).catch(({ message }) => say(message)),
       lock: () =>
         new Promise((granted) => {
           const options = { ttlMs: 60_000 };
@@ -54,11 +55,20 @@ const kinds = {
 const pipe = `pipe-${process.pid}`;
 execFileSync("mkfifo", [pipe]);
 const fd = fs.openSync(pipe, "r+");
+const files = [];
 const commands = {
   ...(await kinds[kind]()),
   fill() {
     for (let n = 0; n < 4; n++) fs.read(fd, Buffer.alloc(1), 0, 1, null, () => say("released"));
   },
+  useUpFiles() {
+    try {
+      for (;;) files.push(fs.openSync(process.execPath, "r"));
+    } catch (error) {
+      if (error.code !== "EMFILE") throw error;
+    }
+  },
+  freeFiles: () => files.splice(0).forEach((file) => fs.closeSync(file)),
   release: () => fs.writeSync(fd, "1234"),
   keepWriting: () => void setInterval(() => commands.write().catch(() => {}), 300),
 };

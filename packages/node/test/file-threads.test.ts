@@ -9,7 +9,7 @@ import { needs } from "../../../scripts/suite/needs.ts";
 import { DirectoryTarget } from "../src/backup/directory.ts";
 import { openNodeDisk } from "../src/disk/disk.ts";
 import { called, type FileCalls, poolCalls, useFileThreads } from "../src/disk/file-calls.ts";
-import { RetriedThread } from "../src/thread/file-threads.ts";
+import { LazyThread } from "../src/thread/file-threads.ts";
 import { FileWorker } from "../src/thread/file-worker.ts";
 import { temporaryDirectory } from "./processes.ts";
 
@@ -21,11 +21,15 @@ function newWorker(): FileWorker {
   return worker;
 }
 
-const thread = (): RetriedThread => new RetriedThread(new ManualClock(), newWorker);
+const thread = (): LazyThread => new LazyThread(new ManualClock(), false, newWorker);
 const threads = { log: thread(), bulk: thread(), data: thread(), backup: thread() };
 
+function started(lazy: LazyThread): Promise<FileCalls | undefined> {
+  return lazy.use(async (calls) => calls);
+}
+
 async function callsOf(kind: keyof typeof threads): Promise<FileCalls> {
-  return (await threads[kind].started()) ?? expect.unreachable("the thread starts");
+  return (await started(threads[kind])) ?? expect.unreachable("the thread starts");
 }
 
 beforeAll(async () => {
@@ -199,12 +203,12 @@ test("an error arrives as the pool would give it", async () => {
 
 test("a thread that has ended fails its calls, and another takes its place", async () => {
   const clock = new ManualClock();
-  const retried = new RetriedThread(clock, newWorker);
-  const first = (await retried.started()) ?? expect.unreachable("the thread starts");
+  const retried = new LazyThread(clock, false, newWorker);
+  const first = (await started(retried)) ?? expect.unreachable("the thread starts");
   await workers.at(-1)?.stop();
   await expect(called(first, "stat", ["."])).rejects.toThrow("the thread for files has ended");
   clock.advance(10_000);
-  expect([undefined, first]).not.toContain(await retried.started());
+  expect([undefined, first]).not.toContain(await started(retried));
 });
 
 test("a thread that cannot start is tried again, but not for every call", async () => {
@@ -212,9 +216,70 @@ test("a thread that cannot start is tried again, but not for every call", async 
   const start = vi.fn<() => FileWorker>(newWorker).mockImplementationOnce(() => {
     throw new Error("EMFILE");
   });
-  const retried = new RetriedThread(clock, start);
-  expect([await retried.started(), await retried.started()]).toEqual([undefined, undefined]);
+  const retried = new LazyThread(clock, false, start);
+  expect([await started(retried), await started(retried)]).toEqual([undefined, undefined]);
   expect(start).toHaveBeenCalledOnce();
   clock.advance(10_000);
-  expect(await retried.started()).toBeDefined();
+  expect(await started(retried)).toBeDefined();
+});
+
+/** A thread that ends when it is idle, and how many workers it has started. */
+function endingThread() {
+  const [clock, start] = [new ManualClock(), vi.fn<() => FileWorker>(newWorker)];
+  return { clock, start, lazy: new LazyThread(clock, true, start) };
+}
+
+test("an idle thread ends, but not with an open file, a call under way or a user", async () => {
+  needs("a POSIX shell");
+  const { clock, start, lazy } = endingThread();
+  const pipe = join(await temporaryDirectory(), "pipe");
+  execFileSync("mkfifo", [pipe]);
+  const calls = await lazy.use(async (given) => {
+    clock.advance(3_600_000);
+    return given ?? expect.unreachable("the thread starts");
+  });
+  const opening = called(calls, "open", [pipe, "r", 0]);
+  clock.advance(3_600_000);
+  const writer = fs.openSync(pipe, "r+");
+  const fd = await opening;
+  fs.closeSync(writer);
+  clock.advance(3_600_000);
+  expect(await started(lazy)).toBe(calls);
+  await called(calls, "close", [fd]);
+  await expect(called(calls, "open", [`${pipe}-missing`, "r", 0])).rejects.toThrow("ENOENT");
+
+  clock.advance(20_000);
+  await vi.waitFor(
+    () => expect(start.mock.results[0]?.value).toHaveProperty("state", "ended"),
+    60_000,
+  );
+  expect([undefined, calls]).not.toContain(await started(lazy));
+});
+
+test.for([
+  { everyMs: 5000, startCount: 1 },
+  { everyMs: 60_000, startCount: 4 },
+])(
+  "a thread that is used every $everyMs ms is started $startCount times",
+  async ({ everyMs, startCount }) => {
+    const { clock, start, lazy } = endingThread();
+    for (let count = 0; count < 100; count++) {
+      expect(await started(lazy)).toBeDefined();
+      clock.advance(everyMs);
+    }
+    expect(start).toHaveBeenCalledTimes(startCount);
+  },
+);
+
+test("without its thread, the work on snapshots goes to the thread for data, and not to the pool", async () => {
+  const pool = vi.spyOn(poolCalls, "call");
+  onTestFinished(() => {
+    pool.mockRestore();
+    useFileThreads(threads);
+  });
+  useFileThreads({ ...threads, bulk: new LazyThread(new ManualClock(), true, () => undefined) });
+  const disk = await openNodeDisk(await temporaryDirectory());
+  await (await disk.create("0000000000000001.snap")).close();
+  await disk.remove("0000000000000001.snap");
+  expect(pool).not.toHaveBeenCalled();
 });

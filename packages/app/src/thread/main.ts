@@ -38,7 +38,6 @@ async function start(
     onError: warn,
     signal,
   };
-  leaveThreadPool(clock, "dataDir" in given);
   // The application's thread releases the directory, once it has ended its leases and this thread.
   const claimed =
     claimedPath === undefined ? undefined : { path: claimedPath, release: async () => {} };
@@ -52,7 +51,8 @@ async function start(
     ...offered,
   };
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the replica checks its options
-  const running = await runHere(given as AnyStoreOptions, ports);
+  const open = (): ReturnType<typeof runHere> => runHere(given as AnyStoreOptions, ports);
+  const running = await leaveThreadPool(clock, "dataDir" in given, open);
   serveOverview(link, running.overview, running.replica);
   link.serve<FilesProtocol>({ currentDirectory: () => running.currentDirectory() });
   link.serve<Pick<ObserversProtocol, "beginObserving">>({

@@ -4,7 +4,7 @@ import { asError, ignoreError, messageOf, punctuated, RaftError } from "@quorate
 import type { BackupTarget } from "@quorate/forming";
 import { SerialQueue } from "@quorate/wal";
 import { syncDirectory } from "../disk/disk.ts";
-import { called, type FileCalls, ownCalls, poolCalls } from "../disk/file-calls.ts";
+import { called, type FileCalls, withBackupCalls } from "../disk/file-calls.ts";
 import { namesIn } from "../disk/listing.ts";
 import { systemCode } from "../system/system-code.ts";
 import { MountCalls } from "../thread/mount-watch.ts";
@@ -203,11 +203,10 @@ export class DirectoryTarget implements BackupTarget {
     }
     this.#waitingCount += 1;
     try {
-      return await this.#calls.take(async () => {
-        // A follower may make its first call when it becomes the leader, long after the pool has filled.
-        const calls = (await ownCalls("backup")) ?? poolCalls;
-        return this.#mount.track(work(calls));
-      });
+      // A follower may make its first call when it becomes the leader, long after the pool has filled.
+      return await this.#calls.take(() =>
+        withBackupCalls((calls) => this.#mount.track(work(calls))),
+      );
     } catch (cause) {
       const remedy = remedies[systemCode(cause)];
       const reason = cause instanceof RaftError ? cause.reason : messageOf(cause);

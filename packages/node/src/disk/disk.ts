@@ -13,13 +13,13 @@ import { DirectWriter, fillPieceBytes, repeated, takesDirectWrites } from "./dir
 import { type DirectoryLock, lockDirectory } from "./directory-lock.ts";
 import {
   called,
-  callsOfFile,
   dataCalls,
   type FileCalls,
-  ownCalls,
+  logCalls,
   poolCalls,
   poolWatch,
   type ResultOf,
+  withCallsOfFile,
 } from "./file-calls.ts";
 import { hideFromGit } from "./git-ignore.ts";
 import { listDirectory } from "./listing.ts";
@@ -113,13 +113,15 @@ export class NodeDisk implements Disk {
   async rename(from: string, to: string): Promise<void> {
     const [source, target] = [this.#path(from), this.#path(to)];
     return changeName(`rename ${source} to ${target}`, () =>
-      called(callsOfFile(from), "rename", [source, target]),
+      withCallsOfFile(from, (calls) => called(calls, "rename", [source, target])),
     );
   }
 
   async remove(name: string): Promise<void> {
     const path = this.#path(name);
-    return changeName(`remove ${path}`, () => called(callsOfFile(name), "unlink", [path]));
+    return changeName(`remove ${path}`, () =>
+      withCallsOfFile(name, (calls) => called(calls, "unlink", [path])),
+    );
   }
 
   syncDirectory(): Promise<void> {
@@ -161,11 +163,11 @@ export class NodeDisk implements Disk {
 
   async #open(name: string, flags: string, verb: string): Promise<DiskFile> {
     const path = this.#path(name);
-    const file = await this.#openOn(callsOfFile(name), path, flags, verb);
+    const file = await withCallsOfFile(name, (calls) => this.#openOn(calls, path, flags, verb));
     const parsed = parseFileName(name);
-    const logCalls = parsed?.kind === "wal" ? await ownCalls("log") : undefined;
-    if (logCalls === undefined) return file;
-    const segment = new SegmentFile(file, () => this.#openOn(logCalls, path, "r+", verb));
+    const ofLog = parsed?.kind === "wal" ? await logCalls() : undefined;
+    if (ofLog === undefined) return file;
+    const segment = new SegmentFile(file, () => this.#openOn(ofLog, path, "r+", verb));
     // A temporary file has another name by the time of its first batch.
     if (parsed?.isTemporary === true) await segment.openForAppends();
     return segment;

@@ -107,10 +107,15 @@ export const poolCalls: FileCalls = {
 
 /** A thread that makes calls of the file system, one at a time. It starts when it is first asked for. */
 export interface FileThread {
+  /** The error of the last attempt to start the thread, if that has failed for want of descriptors. */
+  readonly lackOfDescriptors: Error | undefined;
   /** Returns the calls of the thread, unless it is not running yet, or cannot start. */
   current(): FileCalls | undefined;
-  /** Like `current`, but waits while the thread starts. Never rejects. */
-  started(): Promise<FileCalls | undefined>;
+  /**
+   * Waits while the thread starts, and then calls `work` with what `current` returns. A thread that may end
+   * does not end during `work`, or while a file is open on it.
+   */
+  use<Result>(work: (calls: FileCalls | undefined) => Promise<Result>): Promise<Result>;
 }
 
 /**
@@ -125,13 +130,16 @@ export interface FileThread {
  * and removals end with a sync of the directory on `data`. That can wait for up to three syncs of the file
  * that is being prepared, and the next segment can wait for it, or for the removal of a kept file.
  *
+ * A thread takes about 6 MiB. So `bulk` and `backup`, which most members seldom need, end when they are idle.
+ * While the member opens, and whenever `bulk` cannot start, its work is done on `data`.
+ *
  * The lock of the directory, the search for local instances, certificates and `dns.lookup` use the pool.
  */
 export interface FileThreads {
   /** For the appends to the log. */
   readonly log: FileThread;
   /** For snapshots, for reading old entries, and for removing segments. */
-  readonly bulk: FileThread;
+  readonly bulk: FileThread | undefined;
   /** For all else in the data directory, such as the reserve and the preparation of segments. */
   readonly data: FileThread;
   /** For a backup directory, whose mount may hang. */
@@ -153,14 +161,33 @@ export function dataCalls(): FileCalls {
   return ownThreads?.data.current() ?? poolCalls;
 }
 
-/** Like `dataCalls`, for the file `name`. The temporary file of a segment is being prepared for the log. */
-export function callsOfFile(name: string): FileCalls {
+/** Does `work` with the calls for the file `name`. The temporary file of a segment is being prepared for the log. */
+export function withCallsOfFile<Result>(
+  name: string,
+  work: (calls: FileCalls) => Promise<Result>,
+): Promise<Result> {
   const parsed = parseFileName(name);
   const isBulk = parsed !== undefined && (parsed.kind === "snap" || !parsed.isTemporary);
-  return (isBulk ? ownThreads?.bulk.current() : undefined) ?? dataCalls();
+  const bulk = isBulk ? ownThreads?.bulk : undefined;
+  return bulk === undefined ? work(dataCalls()) : bulk.use((calls) => work(calls ?? dataCalls()));
 }
 
-/** Resolves with the calls of the thread for a kind of work once that runs, if there is such a thread. */
-export async function ownCalls(kind: "log" | "backup"): Promise<FileCalls | undefined> {
-  return ownThreads?.[kind].started();
+/**
+ * Does `work` with the calls for a backup directory: those of its thread, or the pool's if there is none.
+ * Without descriptors, `work` would fail too, and in a full pool it would first hold up all later calls.
+ */
+export function withBackupCalls<Result>(
+  work: (calls: FileCalls) => Promise<Result>,
+): Promise<Result> {
+  const thread = ownThreads?.backup;
+  if (thread === undefined) return work(poolCalls);
+  return thread.use(async (calls) => {
+    if (calls === undefined && thread.lackOfDescriptors) throw thread.lackOfDescriptors;
+    return work(calls ?? poolCalls);
+  });
+}
+
+/** Resolves with the calls of the log's thread once that runs, if there is such a thread. It never ends. */
+export async function logCalls(): Promise<FileCalls | undefined> {
+  return ownThreads?.log.use(async (calls) => calls);
 }

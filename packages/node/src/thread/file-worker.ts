@@ -43,6 +43,7 @@ export class FileWorker implements FileCalls {
   readonly #staging = Buffer.from(new SharedArrayBuffer(stagingBytes));
   /** The first call is under way. Each open file has at most one here, and so has each task of the disk. */
   readonly #calls: Call[] = [];
+  #openCount = 0;
 
   /** Throws if the runtime refuses a thread at once. */
   constructor() {
@@ -72,6 +73,16 @@ export class FileWorker implements FileCalls {
   /** A thread that has ended fails all calls. */
   get state(): "starting" | "running" | "ended" {
     return typeof this.#state === "string" ? this.#state : "ended";
+  }
+
+  /** Why the thread has ended, if it has. */
+  get failure(): Error | undefined {
+    return typeof this.#state === "string" ? undefined : this.#state;
+  }
+
+  /** Whether the thread has no call under way, and no open file that its end would close. */
+  get isIdle(): boolean {
+    return this.#calls.length === 0 && this.#openCount === 0;
   }
 
   call<Name extends CallName>(
@@ -128,6 +139,9 @@ export class FileWorker implements FileCalls {
     const call = this.#calls.shift();
     if (call === undefined) return;
     const { name, args } = call;
+    // A `close` that fails has freed its descriptor too.
+    if (name === "close") this.#openCount -= 1;
+    else if (name === "open" && typeof reply === "number") this.#openCount += 1;
     if (typeof reply === "number" && isCall("read", name, args) && !isShared(args[1])) {
       this.#staging.copy(args[1], args[2], 0, reply);
     }
