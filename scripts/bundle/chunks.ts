@@ -3,10 +3,11 @@ import type { CodeSplittingGroup } from "rolldown";
 // Left alone, the bundler makes a file for each set of importers, and each file takes a block of a disk.
 
 /**
- * The chunk that is loaded when one of its functions is first called, although it is imported statically.
- * `metricsOf` cannot await its code, since a scrape may follow at once.
+ * The chunks that the main entry point loads when one of their functions is first called, although it imports
+ * them statically. `metricsOf` and `replicated` cannot await their code. The others have the code of a replica,
+ * which an application does not need if its member has a thread of its own.
  */
-export const loadedOnCall = "measure";
+export const loadedOnCall: readonly string[] = ["measure", "runtime", "wal", "typed", "node"];
 
 /** Code that is mostly loaded together. */
 export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
@@ -18,6 +19,8 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   "sim-stage":
     /packages\/sim\/src\/(engine|checking|checkers|behaviour|plan|stage|world|scenarios)\//,
   wire: /packages\/wire\/src\//,
+  // The chunks called "guest" have what the application's thread needs of a package beside a member's thread.
+  "wal-guest": /packages\/wal\/src\/(files\/|snapshots\/(open|disk-store)|log\/remnants)/,
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
   // Small modules that import next to nothing.
   small:
@@ -27,11 +30,14 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   limits: /\/(model\/limits|api\/(duration|version))\./,
   "runtime-clients":
     /\/runtime\/src\/(api\/(finding|state-machine)|options\/schema|time\/(alerts|guarded|wait-queue))\./,
+  "runtime-guest":
+    /packages\/(runtime\/src\/((api|options|time|queues|explain|sessions|observe)\/(?!parts)|loop\/forwarding-replica|members\/calls|base\/events|versions\/words|network\/(peer-book|link-probe|contacts)|leadership\/leader-work)|forming\/src\/(backup\/(target|watch-file)|state-name|departure-time))/,
   runtime: /packages\/(runtime|forming)\/src\/index\./,
   // Apart from all that needs Node.js, since the simulator runs the store in browsers too.
   "store-front":
     /packages\/(store\/src\/(model\/|group\/activities|watches\/(budget|queue))|coordinate\/src\/(?!assembly|index|link|remote))/,
-  store: /packages\/(store|typed|coordinate)\/src\//,
+  store: /packages\/((store|coordinate)\/src\/|typed\/src\/values\/)/,
+  typed: /packages\/typed\/src\//,
   // What a server of HTTP needs of the adapters, and then what a client needs.
   "node-http": /node\/src\/(addresses\/rebinding|tls\/common-name)/,
   "node-clients":
@@ -43,6 +49,8 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   // A client loads these only when it looks into a data directory.
   "node-sockets":
     /node\/src\/(disk\/(data-directory|member-sockets|temporary-directory)|addresses\/reachability)/,
+  "node-guest":
+    /packages\/node\/src\/(system\/|tls\/|network\/tcp|tracing\/|thread\/(exit|signals|linked-thread)|disk\/(disk|claim|directory-listener)|forming\/(before-start|unused-|variables)|replica\/(protection|propose-once|open-session|while-leader)|platform\/structured|backup\/proxies)/,
   node: /packages\/node\/src\/(?!index|addresses\/free-ports|host\/|recovery\/store-summary)/,
   // Loaded when a group on hosts is saved or restored, which the command does without the code of hosts.
   "group-files":
@@ -59,7 +67,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,
   http: /packages\/server\/src\/(http|operation|mount|hosts)\//,
   metrics: /packages\/server\/src\/metrics\/(?!measure|node)/,
-  [loadedOnCall]: /packages\/server\/src\/metrics\/measure\./,
+  measure: /packages\/server\/src\/metrics\/measure\./,
   shell:
     /\/commander\/|cli\/src\/(shell\/(?!address|data|help|native|error-text|near|status-hint)|keys\/(single|arguments|lines|with))/,
   "group-commands":

@@ -1,14 +1,14 @@
 import { createRequire } from "node:module";
 import { compileFunction } from "node:vm";
 import { expect, test } from "vitest";
-import { asCommonJs, refuseCycles } from "./commonjs.ts";
+import { asCommonJs, exportedFunctions, refuseCycles } from "./commonjs.ts";
 
 /** What `code` exports as CommonJS, beside a chunk `./other.cjs`. */
-function exportsOf(code: string): unknown {
+function exportsOf(code: string, onCall?: Parameters<typeof asCommonJs>[1]): unknown {
   const loaded = { exports: {} };
   const require = (name: string): unknown =>
     name === "./other.cjs" ? { one: 1, two: 2 } : createRequire(import.meta.url)(name);
-  const run = compileFunction(asCommonJs(code), ["module", "require", "__filename"]);
+  const run = compileFunction(asCommonJs(code, onCall), ["module", "require", "__filename"]);
   Reflect.apply(run, undefined, [loaded, require, "/chunk.cjs"]);
   return loaded.exports;
 }
@@ -37,10 +37,18 @@ test("asCommonJs loads a chunk late without import(), which Jest does not allow"
   );
 });
 
-test("asCommonJs loads the chunk of metricsOf only when one of its functions is called", () => {
-  const code = 'import { a as measure } from "./measure-1.cjs"; export { measure };';
-  const { measure } = exportsOf(code) as { measure: () => void };
-  expect(measure).toThrow("Cannot find module './measure-1.cjs'");
+test("asCommonJs can load a chunk when one of its functions is called, but not for any other name", () => {
+  const late = "async function f() {} class C {} const n = 1; export { f as a, C, n };";
+  const onCall = new Map([["./late.cjs", exportedFunctions(late)]]);
+  const { b } = exportsOf('import { a as b } from "./late.cjs"; export { b };', onCall) as {
+    b: () => void;
+  };
+  expect(b).toThrow("Cannot find module './late.cjs'");
+  for (const name of ["C", "n"]) {
+    expect(() => asCommonJs(`import { ${name} } from "./late.cjs";`, onCall)).toThrow(
+      "is no function",
+    );
+  }
 });
 
 test.for([

@@ -5,7 +5,6 @@
 import { isBuiltin } from "node:module";
 import { compileFunction } from "node:vm";
 import { type ESTree, parseSync, Visitor } from "rolldown/utils";
-import { loadedOnCall } from "./chunks.ts";
 import { type Edit, edited } from "./edits.ts";
 
 // The bundler can write CommonJS too, but then each use of another chunk's name goes through a getter, also
@@ -14,16 +13,19 @@ import { type Edit, edited } from "./edits.ts";
 
 /**
  * A chunk of the bundle as CommonJS, with the same lines. Throws if it has what CommonJS cannot say, or
- * changes what it exports.
+ * changes what it exports. `onCall` has the chunks that it loads only when it calls them, with their functions.
  */
-export function asCommonJs(code: string): string {
+export function asCommonJs(
+  code: string,
+  onCall: ReadonlyMap<string, ReadonlySet<string>> = new Map(),
+): string {
   const edits: Edit[] = [];
   const replace = ({ start, end }: ESTree.Span, text: string): void => {
     edits.push({ start, end, text });
   };
   const { program } = parseSync("chunk.mjs", code);
   new Visitor({
-    ImportDeclaration: (node) => replace(node, importOf(node)),
+    ImportDeclaration: (node) => replace(node, importOf(node, onCall.get(node.source.value))),
     ExportNamedDeclaration: (node) => replace(node, importOfExport(node)),
     ImportExpression(node) {
       const path = node.source.type === "Literal" ? String(node.source.value) : "";
@@ -54,9 +56,10 @@ function required(specifier: string): string {
   return `${isBuiltin(specifier) ? `globalThis.process.getBuiltinModule?.(${text})??` : ""}require(${text})`;
 }
 
-function importOf({ source, specifiers }: ESTree.ImportDeclaration): string {
+function importOf(node: ESTree.ImportDeclaration, onCall: ReadonlySet<string> | undefined): string {
+  if (onCall !== undefined) return importOnCall(node, onCall);
+  const { source, specifiers } = node;
   const module = required(source.value);
-  if (source.value.startsWith(`./${loadedOnCall}-`)) return importOnCall(module, specifiers);
   if (specifiers.length === 0) return `${module};`;
   const wholes = specifiers.filter(({ type }) => type !== "ImportSpecifier");
   const names = specifiers
@@ -67,15 +70,35 @@ function importOf({ source, specifiers }: ESTree.ImportDeclaration): string {
   return `const ${targets.map((target) => `${target}=${module}`).join(",")};`;
 }
 
-/** Makes each imported name a function that loads `module`, and calls the function of that name there. */
-function importOnCall(module: string, specifiers: ESTree.ImportDeclaration["specifiers"]): string {
-  return specifiers
-    .filter((each) => each.type === "ImportSpecifier")
-    .map(
-      ({ imported, local }) =>
-        `const ${local.name}=(...all)=>${module}.${nameOf(imported)}(...all);`,
-    )
-    .join("");
+/** Makes each imported name a function that loads its chunk, and calls the function of that name there. */
+function importOnCall(
+  { source, specifiers }: ESTree.ImportDeclaration,
+  functions: ReadonlySet<string>,
+): string {
+  const declarations = specifiers.map((each) => {
+    const name = each.type === "ImportSpecifier" ? nameOf(each.imported) : "*";
+    if (!functions.has(name)) {
+      throw new Error(
+        `${name} is no function, so ${source.value} is needed at once: change chunks.ts`,
+      );
+    }
+    return `const ${each.local.name}=(...all)=>${required(source.value)}.${name}(...all);`;
+  });
+  return declarations.join("");
+}
+
+/** The names under which a chunk exports the functions that it declares. Classes are not among them. */
+export function exportedFunctions(code: string): ReadonlySet<string> {
+  const { body } = parseSync("chunk.mjs", code).program;
+  const declared = new Set(
+    body.map((node) => node.type === "FunctionDeclaration" && node.id?.name),
+  );
+  const exported = body.flatMap((node) =>
+    node.type === "ExportNamedDeclaration" ? node.specifiers : [],
+  );
+  return new Set(
+    exported.filter(({ local }) => declared.has(nameOf(local))).map((one) => nameOf(one.exported)),
+  );
 }
 
 /** Of `export { a } from "b"`, the part that imports. */

@@ -7,8 +7,8 @@ import { dts } from "rolldown-plugin-dts";
 import { root } from "../tree.ts";
 import { inAscii } from "./ascii.ts";
 import { bundle } from "./bundler.ts";
-import { commonJsChunks, moduleChunks, typeChunks } from "./chunks.ts";
-import { asCommonJs, refuseCycles } from "./commonjs.ts";
+import { commonJsChunks, loadedOnCall, moduleChunks, typeChunks } from "./chunks.ts";
+import { asCommonJs, exportedFunctions, refuseCycles } from "./commonjs.ts";
 import {
   builtTexts,
   embed,
@@ -154,8 +154,17 @@ function toCommonJs(): Plugin {
     generateBundle(_, files) {
       const chunks = Object.values(files).filter((file) => file.type === "chunk");
       refuseCycles(new Map(chunks.map(({ fileName, imports }) => [fileName, imports])));
+      const late = chunks.filter(({ name }) => loadedOnCall.includes(name));
+      const onCall = new Map(
+        late.map(({ fileName, code }) => [`./${fileName}`, exportedFunctions(code)]),
+      );
+      const atStart = new Set(["index.cjs"]);
+      for (const name of atStart) {
+        const imports = chunks.find(({ fileName }) => fileName === name)?.imports ?? [];
+        for (const other of imports) if (!onCall.has(`./${other}`)) atStart.add(other);
+      }
       for (const chunk of chunks) {
-        chunk.code = asCommonJs(chunk.code);
+        chunk.code = asCommonJs(chunk.code, atStart.has(chunk.fileName) ? onCall : undefined);
         if (!chunk.isEntry || !(chunk.name in sources)) continue;
         const emit = (fileName: string, source: string): string =>
           this.emitFile({ type: "asset", fileName, source });

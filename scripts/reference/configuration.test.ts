@@ -152,7 +152,7 @@ function writtenDefaults(): Record<string, unknown> {
     lossWaitMs: numberIn(options, "lossWaitMs"),
     backupIntervalMs: numberIn("packages/forming/src/rules/limits.ts", "backup"),
     leaveWaitMs: numberIn("packages/forming/src/rules/limits.ts", "leave"),
-    leavesAtSignal: wordIn(start, "leavesAtSignal"),
+    leavesAtSignal: wordIn("packages/node/src/forming/before-start.ts", "leavesAtSignal"),
     adminSocket: wordIn("packages/app/src/replica/start.ts", "adminSocket"),
     "tls.versionMin": wordIn("packages/node/src/tls/credentials.ts", '"versionMin"]'),
     "tls.verifyNode": wordIn("packages/node/src/tls/peers.ts", "verifyNode"),

@@ -2,7 +2,7 @@ import { beforeClose } from "@quorate/coordinate";
 import { ignoreError, RaftError } from "@quorate/core";
 import { findHolder, type Warn } from "@quorate/node";
 import { reworded } from "@quorate/runtime";
-import { loggedMembers } from "./start/alone.ts";
+import { loggedMembers } from "./start/logged-members.ts";
 import { emptyStartWarning } from "./empty-start.ts";
 import type { MemberConfig } from "./environment.ts";
 import { type MemberStore, openMemberStore } from "./open-store.ts";

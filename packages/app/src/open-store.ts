@@ -21,7 +21,7 @@ import { offerMember } from "./measured-member.ts";
 import { MemberListener } from "./scripts/listener.ts";
 import { afterStandIn } from "./scripts/stand-in.ts";
 import { show } from "./shown-member.ts";
-import { type ApplicationMember, runHere } from "./start/here.ts";
+import type { ApplicationMember } from "./start/here.ts";
 import {
   type AnyStoreOptions,
   checkStoreOptions,
@@ -29,7 +29,7 @@ import {
   type OpenStoreOptions,
   warnOfUnusedSettings,
 } from "./start/options.ts";
-import { runOnThread, wantsThread } from "./thread/open.ts";
+import { runOnThread, runWithoutThread, wantsThread } from "./thread/open.ts";
 
 export type { InstanceStoreOptions, OpenStoreOptions };
 
@@ -122,7 +122,7 @@ async function openOver(
     "inMemory" in options && options.inMemory === true ? new UnfakedClock() : new GuestClock();
   const platform = storePlatform({ clock, warn });
   const ports = { platform, warn, applicationId };
-  const run = wantsThread(options, isOfService) ? runOnThread : runHere;
+  const run = wantsThread(options, isOfService) ? runOnThread : runWithoutThread;
   const exitPolicy = exitPolicyOf(isOfService || options.cluster !== undefined);
   const spanHook = options.tracer && (await loadSpanHook(options.tracer, warn));
   noteOpening();

@@ -27,11 +27,6 @@ type Stage =
   | { readonly kind: "leaving"; readonly left: Promise<void> }
   | { readonly kind: "finishing"; readonly left: Promise<void>; readonly finished: Promise<void> };
 
-/** Returns how long an exit gives an instance to be replaced, save a last backup and release its claim. */
-export function departureMsMax(leaveWaitMs: number = times.leave): number {
-  return leaveWaitMs + backupTimes.lastBackup + backupTimes.release;
-}
-
 /** Carries out `Instance.leave` and `Instance.finish`. */
 export class Departure<Query, Answer> {
   /** Whether the platform is ending the instance, and will start a replacement. */

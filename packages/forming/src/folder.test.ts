@@ -5,7 +5,8 @@ import { inspectLog, openWal, parseFileName, type ReadableDisk } from "@quorate/
 import { type DiskFault, MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
 import { sampled, sized } from "../../../scripts/suite/effort.ts";
-import { Folder, stateName } from "./folder.ts";
+import { Folder } from "./folder.ts";
+import { stateName } from "./state-name.ts";
 import { type LogPlace, writeContinuedLog, writeFounderLog, writeJoinerLog } from "./logs.ts";
 import { newOriginId } from "./rules/origin.ts";
 

@@ -10,14 +10,10 @@ import {
   type NextGroup,
   type Surroundings,
 } from "./messages.ts";
+import { stateName } from "./state-name.ts";
 
 type Reason = (FolderState & { readonly kind: "retiring" })["reason"];
 
-/**
- * The name of the state file, which holds a `FolderState`. It is JSON under another extension, since tools
- * such as nodemon restart a program whenever a `*.json` file changes in its directory.
- */
-export const stateName = "instance.state";
 const temporaryName = `${stateName}.tmp`;
 /**
  * The suffixes for the files of a log that is set aside. The log of a removed member is deleted later,

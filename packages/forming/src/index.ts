@@ -7,8 +7,9 @@ export {
 } from "./backup/layout.ts";
 export { type BackupTarget, isBackupTarget } from "./backup/target.ts";
 export { watchFileName } from "./backup/watch-file.ts";
-export { Folder as InstanceFolder, stateName as instanceFileName } from "./folder.ts";
-export { departureMsMax } from "./departure.ts";
+export { Folder as InstanceFolder } from "./folder.ts";
+export { stateName as instanceFileName } from "./state-name.ts";
+export { departureMsMax } from "./departure-time.ts";
 export { Instance } from "./instance.ts";
 export { decodeConfirmation, decodeLeaseRecord, encodeLeaseMessage } from "./lease/messages.ts";
 export {

@@ -22,21 +22,16 @@ export { connectInDirectory, listenInDirectory, type MemberSocket } from "./disk
 export { privateFileMode, writePrivateFile } from "./disk/private-files.ts";
 export { orTemporary, temporaryFor } from "./disk/temporary-directory.ts";
 export { askInDirectory, type ControlReport, decodeControlAnswer } from "./forming/control.ts";
-export {
-  type DiscoverOptions,
-  type InstanceStartOptions,
-  type StartedInstance,
-  checkInstanceOptions,
-  startInstance,
-  claimFolder,
-} from "./forming/start.ts";
+export type { DiscoverOptions, InstanceStartOptions } from "./forming/options.ts";
+export { type StartedInstance, startInstance } from "./forming/start.ts";
+export { checkInstanceOptions, claimFolder, discovers } from "./forming/before-start.ts";
 export { isEviction, leaveAtSignals } from "./thread/signals.ts";
 export { type ClaimedDirectory, claimDirectory } from "./disk/claim.ts";
 export { leaveAtExit } from "./thread/exit.ts";
 export { leaveThreadPool } from "./thread/file-threads.ts";
 export { linkToParent } from "./thread/inside.ts";
 export { LinkedThread } from "./thread/linked-thread.ts";
-export { discovers, startReplica } from "./forming/start-replica.ts";
+export { startReplica } from "./forming/start-replica.ts";
 export { givenIn, type OptionNames, warnOfUnusedOptions } from "./forming/unused-options.ts";
 export {
   fixedMemberVariables,

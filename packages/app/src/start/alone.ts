@@ -7,19 +7,12 @@ import {
   openOnDisk,
   ReplicaWarnings,
   type StartOptions,
-  UnfakedClock,
   warnOfWeakSync,
   warnThrough,
 } from "@quorate/node";
-import {
-  type AbortSignalLike,
-  checkWanted,
-  type Clock,
-  type Network,
-  type Replica,
-  Scope,
-} from "@quorate/runtime";
+import { type Clock, type Network, type Replica } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
+import { loggedMembers } from "./logged-members.ts";
 
 const noNetwork: Network = {
   open: () => Promise.resolve(),
@@ -68,22 +61,6 @@ export async function startAlone<Query, Answer>(
 function refuse(): Promise<never> {
   const message = "this store has no port: open it with id and cluster to change its members";
   return Promise.reject(new RaftError("invalid_change", message));
-}
-
-/** The members according to what is committed in the log, once that is applied, which needs no other node. */
-export async function loggedMembers(
-  replica: Pick<Replica<never, unknown>, "status" | "members">,
-  signal?: AbortSignalLike,
-): Promise<NodeId[]> {
-  const scope = new Scope(new UnfakedClock());
-  let status = replica.status();
-  const { commitIndex } = status;
-  while (status.appliedIndex < commitIndex && status.state === "running") {
-    await scope.sleep(2);
-    checkWanted(signal);
-    status = replica.status();
-  }
-  return replica.members.list().members.map(({ id }) => id);
 }
 
 function checkAlone(ids: readonly NodeId[]): void {

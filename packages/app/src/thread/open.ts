@@ -19,7 +19,7 @@ import {
   type Warn,
 } from "@quorate/node";
 import { allEnded, checkWanted, setCallTimeout } from "@quorate/runtime";
-import { type ApplicationMember, type ApplicationPorts, runHere } from "../start/here.ts";
+import type { ApplicationMember, ApplicationPorts } from "../start/here.ts";
 import type { AnyStoreOptions } from "../start/options.ts";
 import { RemoteOverview } from "./overview.ts";
 import type { FilesProtocol, ThreadRequest } from "./protocol.ts";
@@ -79,7 +79,7 @@ export async function runOnThread(
     if (hasCode(started.reason, "aborted")) checkWanted(signal);
     if (options.isStandIn === true) throw started.reason;
     warnOfNoThread(ports.warn, started.reason);
-    return runHere(options, ports);
+    return runWithoutThread(options, ports);
   }
   const thread = started.value;
   const connection = connect(thread, options, { ...ports, claimed });
@@ -98,6 +98,15 @@ export async function runOnThread(
     ownDirectory: claimed?.path,
     currentDirectory: () => thread.link.remote<FilesProtocol>().call("currentDirectory", []),
   };
+}
+
+/** Runs the member on this thread, which only then loads the code of a replica. */
+export async function runWithoutThread(
+  options: AnyStoreOptions,
+  ports: ApplicationPorts,
+): Promise<ApplicationMember> {
+  const { runHere } = await import("../start/here.ts");
+  return runHere(options, ports);
 }
 
 async function loadProgram(): Promise<string> {

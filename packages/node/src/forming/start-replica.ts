@@ -1,12 +1,9 @@
 import type { Replica } from "@quorate/runtime";
 import type { AnyStartOptions, WitnessStartOptions } from "../replica/options.ts";
 import { startMember } from "../replica/start.ts";
-import {
-  type DiscoverOptions,
-  type InstanceSetting,
-  type InstanceStartOptions,
-  startInstance,
-} from "./start.ts";
+import { discovers } from "./before-start.ts";
+import type { InstanceStartOptions } from "./options.ts";
+import { type InstanceSetting, startInstance } from "./start.ts";
 import { warnOfUnusedOptions } from "./unused-options.ts";
 import { warnOfUnreadVariables } from "./unused-variables.ts";
 
@@ -28,13 +25,4 @@ export async function startReplica<Query, Answer>(
   warnOfUnreadVariables("startReplica", options);
   if (!discovers(options)) return startMember(options, setting.onEnded);
   return (await startInstance(options, setting)).instance.joined;
-}
-
-/** Whether `options`, which may come from JavaScript, are those of a group that forms itself. */
-export function discovers(options: unknown): options is DiscoverOptions {
-  return (
-    typeof options === "object" &&
-    options !== null &&
-    Reflect.get(options, "discover") !== undefined
-  );
 }

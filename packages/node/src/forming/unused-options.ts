@@ -3,7 +3,7 @@
 import { shown } from "@quorate/core";
 import type { StartOptions } from "../replica/options.ts";
 import { nearestTo, warnOfSetting } from "../system/variables.ts";
-import type { DiscoverOptions } from "./start.ts";
+import type { DiscoverOptions } from "./options.ts";
 
 /** The names of all `Options`. An option that is an object of further options has their names. */
 export type OptionNames<Options> = Readonly<Record<keyof NonNullable<Options>, true | object>>;

@@ -1,7 +1,7 @@
 import { RaftError, shortened } from "@quorate/core";
 import { booleanOf, type VariableName } from "../system/variables.ts";
 import type { Discover } from "./discovery.ts";
-import type { DiscoverOptions } from "./start.ts";
+import type { DiscoverOptions } from "./options.ts";
 
 /**
  * Reads the options of a group that forms itself from environment variables. Returns undefined if there is
