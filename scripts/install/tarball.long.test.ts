@@ -195,12 +195,13 @@ describe("a project that installs the tarball of quorate", () => {
     expect(readFileSync(join(installed, "dist/sim.d.cts"), "utf8")).toContain("/** ");
   });
 
-  test("loads no replica for a client of the store", () => {
+  test("loads no replica for a client of the store, or at the import of the main entry point", () => {
     const dist = join(installed, "dist");
     const chunk = readdirSync(dist).find((name) => /^store-client-.*\.cjs$/.test(name)) ?? "";
     const hasReplica = (name: string): boolean =>
       loadedWith(dist, name).some((text) => text.includes("ReplicaLoop"));
-    expect([chunk, "client.cjs", "index.cjs"].filter(hasReplica)).toEqual(["index.cjs"]);
+    const entries = [chunk, "client.cjs", "index.cjs", "testing.cjs"];
+    expect(entries.filter(hasReplica)).toEqual(["testing.cjs"]);
   });
 
   test("loads etcd's API only when asked", () => {
