@@ -4,6 +4,7 @@ import { measureElections } from "./elections.ts";
 import { measureEtcd } from "./etcd/measure-etcd.ts";
 import { measureFailover } from "./failover.ts";
 import type { Figure } from "./figure.ts";
+import { measureFootprint } from "./footprint/measure-footprint.ts";
 import { measureHosts } from "./hosts/measure-hosts.ts";
 import { measureSpread } from "./hosts/measure-spread.ts";
 import { measureLarge } from "./large/measure-large.ts";
@@ -76,6 +77,7 @@ export const usualParts: readonly string[] = [
   "catch-up",
   "counts",
   "releases",
+  "footprint",
 ];
 
 /** All parts, by their flags. */
@@ -121,6 +123,10 @@ export const parts: Readonly<Record<string, Part>> = {
     words: releaseLoads,
     measure: (dir, { isQuick, against, only = releaseLoads }) =>
       measureReleases(dir, { isQuick, against, only }),
+  },
+  footprint: {
+    about: "the memory, the threads and the start of an application with a store, beside releases",
+    measure: (dir, { isQuick }) => measureFootprint(dir, isQuick),
   },
   large: {
     about: "commands of 4 KiB with and without keepsCommands: false, beside the last release",

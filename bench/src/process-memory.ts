@@ -12,6 +12,11 @@ export function residentBytesOf(pid: number): number {
   return readStatus(pid, "VmRSS");
 }
 
+/** The memory of process `pid` that no file backs and no other process shares, in bytes; NaN if unknown. */
+export function privateBytesOf(pid: number): number {
+  return readStatus(pid, "RssAnon");
+}
+
 /** Resets the peak memory of process `pid` to its current memory. */
 export function forgetPeak(pid: number): void {
   if (process.platform === "linux") writeFileSync(`/proc/${pid}/clear_refs`, "5");

@@ -54,6 +54,19 @@ export async function condaProgram({
   return join(environment, platform === "win-64" ? "" : "bin", program);
 }
 
+/** Resolves with the folder of a checkout of `commit`, in which its own tools have built the package. */
+export function builtRelease(commit: string): Promise<string> {
+  return installed(`quorate-${commit}`, async (folder) => {
+    const [archive, checkout] = [join(folder, "source.tar"), join(folder, "checkout")];
+    mkdirSync(checkout);
+    await outputOf("git", ["archive", "--output", archive, commit]);
+    await outputOf("tar", ["-xf", archive], { folder: checkout });
+    await outputOf("npm", ["ci", "--no-audit"], { folder: checkout });
+    rmSync(join(checkout, "node_modules"), { recursive: true });
+    return checkout;
+  });
+}
+
 const installations = new Map<string, Promise<string>>();
 
 /** `install` fills an empty folder, and says which part of it to keep. Other processes may do the same. */

@@ -42,8 +42,8 @@ const upgrades = /^packages\/cli\/test\/e2e\/upgrade.*\.long\./;
 const exploration = /^packages\/sim\/test\/searches\.long\./;
 const listedSeeds = /^packages\/sim\/test\/known-faults\.long\./;
 const installation = /^scripts\/install\//;
-/** These tests demand rates of links or disks, or keep seven members quiet, so nothing runs beside them. */
-const demandingRates = /\/(slow-network[^/]*|app\/test\/service)\.long\./;
+/** These tests demand rates, measure a process, or keep seven members quiet, so nothing runs beside them. */
+const demandingRates = /\/(slow-network[^/]*|app\/test\/service|footprint)\.long\./;
 const powerFailures = /^packages\/cli\/test\/e2e\/power-failures\.long\./;
 const onArm64 = /^packages\/cli\/test\/e2e\/arm64\.long\./;
 const onOldestNode =
