@@ -68,7 +68,7 @@ export async function chromiumOptions(): Promise<ChromiumOptions> {
 /** The folder with the browser. It gets its name when it is complete, since others may be waiting for it. */
 async function unpacked(): Promise<string> {
   const module = createRequire(import.meta.url).resolve("@sparticuz/chromium");
-  const manifest = readFileSync(join(module, "../../../package.json"), "utf8");
+  const manifest = readFileSync(join(module, "../../package.json"), "utf8");
   const [, version = ""] = /"version": *"([^"]+)"/.exec(manifest) ?? [];
   const user = process.getuid?.() ?? 0;
   const folder = join(tmpdir(), `quorate-chromium-${version}-${user}`);

@@ -47,7 +47,7 @@ jobs:
           node-version: ${{ matrix.node }}
           cache: npm
       - run: npm ci
-      - shell: bash
-        run: >-
-          npm test -- core wire wal runtime typed store coordinate sim client etcd server
-          node/test/conformance.test.ts node/test/start-replica.test.ts app/test/store.test.ts
+      - run: npm test -- node/test/conformance.test.ts node/test/start-replica.test.ts app/test/store.test.ts
+      # These use fast-check, which needs Node.js 22.
+      - if: matrix.node != '20.19'
+        run: npm test -- core wire wal runtime typed store coordinate sim client etcd server

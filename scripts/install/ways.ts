@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { outputOf } from "../child.ts";
 import { examplesIn } from "../examples.ts";
 import { at, parseJson, textAt } from "../json.ts";
+import { oldestNode } from "../platforms/runtimes.ts";
 import { root } from "../tree.ts";
 import { commandToGet, newestNpm, type Npm, typeCommands } from "./npm.ts";
 
@@ -27,7 +28,9 @@ function lineOfReadme(): string {
 /** Follows the README in a new clone of the last commit. That takes a build. */
 export async function tryUnbuiltClone(npm: Npm, folder: string): Promise<void> {
   const clone = await cloneInto(folder);
-  await typeCommands(npm, clone, lineOfReadme());
+  // Some libraries of the tests need a newer Node.js, and the build loads none of them.
+  const allowed = npm.runtime === oldestNode ? /^npm warn EBADENGINE/ : undefined;
+  await typeCommands(npm, clone, lineOfReadme(), allowed);
   assert.equal(await outputOf("git", ["status", "--short"], { folder: clone }), "");
   rmSync(clone, { recursive: true });
   await expectSelfContained(npm, join(folder, "my-app"));

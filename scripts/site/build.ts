@@ -130,6 +130,7 @@ async function render(options: TypeDocOptions, outDir: string): Promise<boolean>
   searchBySection(app);
   const project = await app.convert();
   if (project === undefined) return false;
+  // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- TypeDoc declares this mask as a number
   for (const member of project.getReflectionsByKind(ReflectionKind.All)) {
     if (member.isDeclaration() || member.isSignature()) {
       for (const source of member.sources ?? []) delete source.url;

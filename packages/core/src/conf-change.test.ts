@@ -1,5 +1,5 @@
 // @module-tag long
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sampled } from "../../../scripts/suite/effort.ts";
 import {
@@ -295,7 +295,7 @@ test("all consecutive configurations of up to five voters have overlapping quoru
   expect({ simple, entered }).toEqual({ simple: 150, entered: 780 });
 });
 
-test("any chain of valid changes leads through valid configurations, each overlapping the next", () => {
+test("any chain of valid changes leads through valid configurations, each overlapping the next", async () => {
   const word = fc.record({
     kind: fc.constantFrom("add-voter", "add-learner", "remove"),
     id: fc.integer({ min: 1, max: 6 }),
@@ -305,7 +305,7 @@ test("any chain of valid changes leads through valid configurations, each overla
     changes: fc.array(word, { maxLength: 4 }),
     context: fc.constant(new Uint8Array(0)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 12 }), (changes) => {
       let confState = confStateOf([1, 2, 3]);
       for (const next of changes) {

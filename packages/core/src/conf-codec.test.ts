@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   applyConfChange,
@@ -53,8 +53,8 @@ function applyIfPossible(before: ConfState, change: ConfChange): ConfState {
   }
 }
 
-test("decodeConfChange reads what encodeConfChange made", () => {
-  fc.assert(
+test("decodeConfChange reads what encodeConfChange made", async () => {
+  await fc.assert(
     fc.property(confChanges, confStates, (change, result) => {
       expect(decodeConfChange(encodeConfChange(change, result))).toEqual({ change, result });
     }),
@@ -71,8 +71,8 @@ test("encodeConfChange states no transition without changes: etcd would enter a 
   );
 });
 
-test("decodeConfState reads what encodeConfState wrote, and it is valid", () => {
-  fc.assert(
+test("decodeConfState reads what encodeConfState wrote, and it is valid", async () => {
+  await fc.assert(
     fc.property(confStates, (confState) => {
       expect(confStateFlaw(confState)).toBeUndefined();
       expect(decodeConfState(encodeConfState(confState))).toEqual(confState);
@@ -181,8 +181,8 @@ function fieldOffsets(bytes: Uint8Array): Set<number> {
   return offsets;
 }
 
-test("a change that is cut short within a field is malformed", () => {
-  fc.assert(
+test("a change that is cut short within a field is malformed", async () => {
+  await fc.assert(
     fc.property(confChanges, confStates, (value, result) => {
       const bytes = encodeConfChange(value, result);
       const whole = fieldOffsets(bytes);
@@ -196,8 +196,8 @@ test("a change that is cut short within a field is malformed", () => {
   );
 });
 
-test("a configuration that is cut short within a field is malformed", () => {
-  fc.assert(
+test("a configuration that is cut short within a field is malformed", async () => {
+  await fc.assert(
     fc.property(confStates, (confState) => {
       const bytes = encodeConfState(confState);
       const whole = fieldOffsets(bytes);
@@ -219,9 +219,9 @@ const unknownFields: readonly (readonly number[])[] = [
   [0xf8, 0xff, 0xff, 0xff, 0x0f, 1],
 ];
 
-test("unknown fields change nothing, wherever they stand", () => {
+test("unknown fields change nothing, wherever they stand", async () => {
   const field = fc.constantFrom(...unknownFields);
-  fc.assert(
+  await fc.assert(
     fc.property(confChanges, confStates, field, (value, result, unknown) => {
       const extend = (bytes: Uint8Array, offset: number): Uint8Array =>
         Uint8Array.of(...bytes.subarray(0, offset), ...unknown, ...bytes.subarray(offset));
@@ -291,8 +291,8 @@ for (const [name, bytes] of Object.entries(refusedChanges)) {
   });
 }
 
-test("decoders return a value or throw malformed, whatever the bytes", () => {
-  fc.assert(
+test("decoders return a value or throw malformed, whatever the bytes", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
       for (const decode of [decodeConfChange, decodeConfState]) {
         try {
@@ -368,8 +368,8 @@ test("confStateAfter counts changes that change nobody: several lead to a joint 
   });
 });
 
-test("confStateAfter folds changes as applyConfChange does", () => {
-  fc.assert(
+test("confStateAfter folds changes as applyConfChange does", async () => {
+  await fc.assert(
     fc.property(confStates, fc.array(confChanges, { maxLength: 5 }), (start, steps) => {
       let confState = start;
       for (const step of steps) {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   type Entry,
@@ -51,8 +51,8 @@ function naiveMajorityIndex(voters: Majority, matchIndex: (id: number) => number
 
 const anyIndexes = fc.array(fc.integer({ min: 0, max: 12 }), { minLength: 8, maxLength: 8 });
 
-test("committedIndex is what every member of some majority has, in both halves", () => {
-  fc.assert(
+test("committedIndex is what every member of some majority has, in both halves", async () => {
+  await fc.assert(
     fc.property(anyVoters, anyIndexes, (voters, indexes) => {
       const matchIndex = (id: number): number => indexes[id] ?? 0;
       const expected = Math.min(
@@ -65,8 +65,8 @@ test("committedIndex is what every member of some majority has, in both halves",
   );
 });
 
-test("committedIndex never falls when an acknowledgement rises", () => {
-  fc.assert(
+test("committedIndex never falls when an acknowledgement rises", async () => {
+  await fc.assert(
     fc.property(anyVoters, anyIndexes, fc.nat(7), (voters, indexes, raised) => {
       const before = committedIndex(voters, (id) => indexes[id] ?? 0);
       const after = committedIndex(voters, (id) => (indexes[id] ?? 0) + (id === raised ? 1 : 0));
@@ -85,8 +85,8 @@ function naiveMajorityVote(voters: Majority, votes: readonly (boolean | undefine
   return majorities.some((ids) => ids.every((id) => votes[id] !== false)) ? "pending" : "lost";
 }
 
-test("voteResult is won by a majority of grants, and lost once that is out of reach", () => {
-  fc.assert(
+test("voteResult is won by a majority of grants, and lost once that is out of reach", async () => {
+  await fc.assert(
     fc.property(anyVoters, anyVotes, (voters, votes) => {
       const halves = [voters.incoming, voters.outgoing].map((half) =>
         naiveMajorityVote(half, votes),
@@ -99,9 +99,9 @@ test("voteResult is won by a majority of grants, and lost once that is out of re
   );
 });
 
-test("what wins a vote is a majority, and any two of them share a voter", () => {
+test("what wins a vote is a majority, and any two of them share a voter", async () => {
   const anySize = fc.integer({ min: 1, max: 7 });
-  fc.assert(
+  await fc.assert(
     fc.property(anySize, fc.nat(), fc.nat(), (size, first, second) => {
       const incoming = new Set(Array.from({ length: size }, (_, offset) => offset + 1));
       const voters = { incoming, outgoing: new Set<number>() };
@@ -119,8 +119,8 @@ test("what wins a vote is a majority, and any two of them share a voter", () => 
 
 const anyId: fc.Arbitrary<EntryId> = fc.record({ term: fc.nat(4), index: fc.nat(4) });
 
-test("isUpToDate is a total preorder", () => {
-  fc.assert(
+test("isUpToDate is a total preorder", async () => {
+  await fc.assert(
     fc.property(anyId, anyId, anyId, (a, b, c) => {
       expect(isUpToDate(a, a)).toBe(true);
       expect(isUpToDate(a, b) || isUpToDate(b, a)).toBe(true);
@@ -156,8 +156,8 @@ function naiveMerge(base: EntryId, own: readonly Entry[], given: readonly Entry[
   return log;
 }
 
-test("Log.merge does what the receiver of AppendEntries does in Figure 2", () => {
-  fc.assert(
+test("Log.merge does what the receiver of AppendEntries does in Figure 2", async () => {
+  await fc.assert(
     fc.property(anyBase, anySteps, anySteps, fc.nat(8), (base, ownSteps, steps, at) => {
       const own = entriesAfter(base, ownSteps);
       const prev = own[at % (own.length + 1)] ?? base;
@@ -175,8 +175,8 @@ test("Log.merge does what the receiver of AppendEntries does in Figure 2", () =>
   );
 });
 
-test("Log.lastAtMost is the last entry that is neither behind the index nor newer", () => {
-  fc.assert(
+test("Log.lastAtMost is the last entry that is neither behind the index nor newer", async () => {
+  await fc.assert(
     fc.property(anyBase, anySteps, fc.nat(16), fc.nat(16), (base, steps, index, term) => {
       const entries = entriesAfter(base, steps);
       const fits = (entry: Entry): boolean => entry.index <= index && entry.term <= term;
@@ -186,8 +186,8 @@ test("Log.lastAtMost is the last entry that is neither behind the index nor newe
   );
 });
 
-test("Log.slice is the longest run within the bytes, but at least one entry", () => {
-  fc.assert(
+test("Log.slice is the longest run within the bytes, but at least one entry", async () => {
+  await fc.assert(
     fc.property(anyBase, anySteps, fc.nat(8), fc.nat(8), fc.nat(150), (base, steps, ...rest) => {
       const [skip, count, bytesMax] = rest;
       const entries = entriesAfter(base, steps);
@@ -216,8 +216,8 @@ const anyWindowCalls: fc.Arbitrary<WindowCall[]> = fc.array(
   { maxLength: 60 },
 );
 
-test("Inflights is a queue that is freed from its oldest end", () => {
-  fc.assert(
+test("Inflights is a queue that is freed from its oldest end", async () => {
+  await fc.assert(
     fc.property(anyWindowCalls, fc.integer({ min: 1, max: 5 }), (calls, countMax) => {
       const limits = { countMax, bytesMax: 60 };
       const inflights = new Inflights(limits);
@@ -249,8 +249,8 @@ const anyProgressCalls = fc.array(
   { maxLength: 60 },
 );
 
-test("a progress keeps its bounds, whatever comes in whatever order (I13)", () => {
-  fc.assert(
+test("a progress keeps its bounds, whatever comes in whatever order (I13)", async () => {
+  await fc.assert(
     fc.property(anyProgressCalls, fc.nat(20), (calls, first) => {
       const limits = { countMax: 3, bytesMax: 100 };
       const lastIndex = 20;

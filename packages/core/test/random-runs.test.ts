@@ -1,5 +1,5 @@
 // @module-tag long
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
 import {
@@ -208,8 +208,8 @@ function look(node: RaftNode): unknown {
   return { status: node.status(), entries: node.entries(1, node.lastIndex), ready };
 }
 
-test("step throws nothing but RaftError on any message, and then has changed nothing", () => {
-  fc.assert(
+test("step throws nothing but RaftError on any message, and then has changed nothing", async () => {
+  await fc.assert(
     fc.property(fc.array(anyMessage, { maxLength: 12 }), fc.boolean(), (messages, isLeader) => {
       const node = new RaftNode(1, [2, 3], { preVote: false, checkQuorum: false });
       if (isLeader) {
@@ -237,8 +237,8 @@ test("step throws nothing but RaftError on any message, and then has changed not
   );
 });
 
-test("step throws nothing but RaftError on anything at all", () => {
-  fc.assert(
+test("step throws nothing but RaftError on anything at all", async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const node = new RaftNode(1, [2, 3]);
       const before = look(node);

@@ -1,6 +1,6 @@
 // @module-tag long
 import { Writable } from "node:stream";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
 import { type Lane, type LaneLimits, SendQueue } from "../src/network/send-queue.ts";
@@ -152,7 +152,7 @@ test("frames leave whole, each lane in its order, whatever their pieces", async 
     lane: fc.constantFrom("urgent" as const, "bulk" as const),
   });
   await fc.assert(
-    fc.asyncProperty(fc.array(frame, { maxLength: 12 }), async (frames) => {
+    fc.property(fc.array(frame, { maxLength: 12 }), async (frames) => {
       const socket = new SlowSocket();
       const queue = new SendQueue(socket, unlimited);
       const waiting: Record<Lane, Buffer[]> = { urgent: [], bulk: [] };

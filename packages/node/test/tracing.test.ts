@@ -4,11 +4,11 @@ import { context, propagation, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
 import {
-  BasicTracerProvider,
+  TracerProvider,
   InMemorySpanExporter,
   type ReadableSpan,
   SimpleSpanProcessor,
-} from "@opentelemetry/sdk-trace-base";
+} from "@opentelemetry/sdk-trace";
 import { RaftError } from "@quorate/core";
 import { type Replica, retryingTimeoutMsOf } from "@quorate/runtime";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
@@ -25,7 +25,7 @@ import { until } from "./until.ts";
 /** The doc comment of `withTracing` lists the spans. */
 const source = resolve(import.meta.dirname, "..", "src", "tracing", "tracing.ts");
 const exporter = new InMemorySpanExporter();
-const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
 
 beforeEach(() => {
   context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());

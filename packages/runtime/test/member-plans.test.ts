@@ -13,7 +13,7 @@ import {
   voteResult,
   votersOf,
 } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
 import type { MemberPlan } from "../src/api/member-plan.ts";
@@ -117,9 +117,9 @@ function checkEnd(wish: MemberWish, { confState, table }: Membership): void {
   }
 }
 
-test("every plan leads to what is wanted, by steps that the core takes and that can be begun again", () => {
+test("every plan leads to what is wanted, by steps that the core takes and that can be begun again", async () => {
   let planned = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(memberships, wishes, id, (start, wish, leader) => {
       let rest: MemberPlan;
       try {

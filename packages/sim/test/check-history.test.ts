@@ -23,13 +23,13 @@ import {
 import { isLinearizable, kvHistories, registerHistories } from "./histories.ts";
 
 /** Compares every verdict with the definition, and counts how often each was seen. */
-function agree<State, Input, Output>(
+async function agree<State, Input, Output>(
   model: Model<State, Input, Output>,
   histories: fc.Arbitrary<History<Input, Output>>,
   numRuns: number,
-): { readonly ok: number; readonly illegal: number } {
+): Promise<{ readonly ok: number; readonly illegal: number }> {
   const seen = { ok: 0, illegal: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(histories, (history) => {
       const verdict = checkHistory(model, history);
       if (verdict.kind === "unknown") throw new Error("the budget is ample");
@@ -41,19 +41,19 @@ function agree<State, Input, Output>(
   return seen;
 }
 
-test("the verdict on registers is that of the definition", () => {
-  const seen = agree(registerModel, registerHistories(16), sized(200, 2_000));
+test("the verdict on registers is that of the definition", async () => {
+  const seen = await agree(registerModel, registerHistories(16), sized(200, 2_000));
   expect(Math.min(seen.ok, seen.illegal)).toBeGreaterThan(sized(0, 150));
 });
 
-test("the verdict on key-value stores is that of the definition", () => {
-  const seen = agree(kvModel(), kvHistories(14), sized(200, 1_500));
+test("the verdict on key-value stores is that of the definition", async () => {
+  const seen = await agree(kvModel(), kvHistories(14), sized(200, 1_500));
   expect(Math.min(seen.ok, seen.illegal)).toBeGreaterThan(sized(0, 100));
 });
 
-test("the verdict is the same without the knowledge of what only reads", () => {
+test("the verdict is the same without the knowledge of what only reads", async () => {
   const { isReadOnly: _, ...blind } = registerModel;
-  fc.assert(
+  await fc.assert(
     fc.property(registerHistories(30), (history) => {
       expect(checkHistory(blind, history).kind).toBe(checkHistory(registerModel, history).kind);
     }),
@@ -93,15 +93,15 @@ function checkWindow<State, Input, Output>(
   }
 }
 
-test("the window of a register ends with the shortest illegal prefix, and needs all it shows", () => {
-  fc.assert(
+test("the window of a register ends with the shortest illegal prefix, and needs all it shows", async () => {
+  await fc.assert(
     fc.property(registerHistories(14), (history) => checkWindow(registerModel, history)),
     { numRuns: sized(50, 500) },
   );
 });
 
-test("the window of a key-value store ends with the shortest illegal prefix, and needs all it shows", () => {
-  fc.assert(
+test("the window of a key-value store ends with the shortest illegal prefix, and needs all it shows", async () => {
+  await fc.assert(
     fc.property(kvHistories(13), (history) => checkWindow(kvModel(), history)),
     { numRuns: sized(40, 400) },
   );
@@ -281,8 +281,8 @@ test("a window that the budget does not suffice for is larger, and says so", () 
   expect(large.window.operations.length).toBeGreaterThan(10);
 });
 
-test("the same history gives the same verdict, to the last detail", () => {
-  fc.assert(
+test("the same history gives the same verdict, to the last detail", async () => {
+  await fc.assert(
     fc.property(registerHistories(40), (history) => {
       expect(checkHistory(registerModel, history)).toEqual(checkHistory(registerModel, history));
     }),

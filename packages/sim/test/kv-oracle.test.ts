@@ -111,9 +111,9 @@ test("a slow read may return the write that ended later, though a later read has
   expect(() => oracle.ended(3, { kind: "found", value: "second" })).not.toThrow();
 });
 
-test("with a value for each write, the oracle refuses exactly what is not linearizable", () => {
+test("with a value for each write, the oracle refuses exactly what is not linearizable", async () => {
   const seen = { fine: 0, refused: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(runs, (acts) => {
       const { history, isRefused } = play(acts);
       seen[isRefused ? "refused" : "fine"] += 1;

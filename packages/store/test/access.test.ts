@@ -1,6 +1,6 @@
 // @module-tag long
 import { RaftError } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { decodeStoreCommand, encodeStoreCommand, type Step } from "../src/format/command.ts";
@@ -155,7 +155,7 @@ describe("a caller", () => {
       ? "done"
       : "denied";
 
-  test("may use a range if the permissions of its roles cover that together", () => {
+  test("may use a range if the permissions of its roles cover that together", async () => {
     const property = fc.property(permissions, range, (all, asked) => {
       const store = storeAfter(rulesFor(...all));
       const keys = samples.filter((one) => isInRange(asked, one));
@@ -164,10 +164,10 @@ describe("a caller", () => {
         permits(all, "write", keys),
       );
     });
-    fc.assert(property, { numRuns: sized(30, 300) });
+    await fc.assert(property, { numRuns: sized(30, 300) });
   });
 
-  test("may revoke a lease if it may write all its keys", () => {
+  test("may revoke a lease if it may write all its keys", async () => {
     const property = fc.property(permissions, fc.array(key), (all, keys) => {
       const store = storeAfter(rulesFor(...all));
       for (const id of [lease, "00000000000000ab"]) store.step({ kind: "grant", id, ttlMs: 1 });
@@ -176,7 +176,7 @@ describe("a caller", () => {
       const verdict = verdictOn(store, { kind: "revoke", id: lease, caller: ann });
       expect(verdict).toBe(permits(all, "write", keys));
     });
-    fc.assert(property, { numRuns: sized(20, 200) });
+    await fc.assert(property, { numRuns: sized(20, 200) });
   });
 
   const compares = { key: "w", target: "version", is: "=", operand: 0 } as const;

@@ -1,5 +1,5 @@
 // @module-tag long
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
 import { formatOf, type Step, writeStep } from "../src/format/command.ts";
@@ -157,7 +157,7 @@ function summaryOf(machine: StoreMachine): unknown {
 test("results, digests and snapshots depend neither on restores nor on slices nor on pruning", async () => {
   const points = fc.array(fc.nat(33));
   const sizes = of(1, 7, 50, 2000);
-  const property = fc.asyncProperty(logs, points, sizes, async (log, restoresAt, size) => {
+  const property = fc.property(logs, points, sizes, async (log, restoresAt, size) => {
     const steady = new StoreMachine();
     const restored = new StoreMachine(new TimeSlicer(size, { defer: queueMicrotask }));
     restored.prunesAtOnce = false;

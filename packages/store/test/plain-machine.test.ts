@@ -1,5 +1,5 @@
 import { type Entry, RaftError } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodePlainResult, encodePlainCommand } from "../src/format/plain.ts";
 import { StoreMachine } from "../src/machine/machine.ts";
@@ -123,13 +123,13 @@ test("a store of format 1 does not hold on to the bytes that the command arrived
   expect(text(store, "a")).toBe("kept");
 });
 
-test("a store of format 1 agrees with a plain map, whatever the commands", () => {
+test("a store of format 1 agrees with a plain map, whatever the commands", async () => {
   const name = fc.constantFrom("a", "b", "c", "ab");
   const step = fc.oneof(
     fc.record({ kind: fc.constant("put" as const), name, value: fc.string({ maxLength: 5 }) }),
     fc.record({ kind: fc.constant("delete" as const), name }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 50 }), (steps) => {
       const store = new StoreMachine();
       const model = new Map<string, string>();
@@ -212,7 +212,7 @@ test("a store of format 1 restores what any commands led to", async () => {
   const name = fc.constantFrom("a", "b", "c", "ab", "\u00ff");
   const step = fc.record({ name, value: fc.option(fc.string({ maxLength: 5 })) });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(step, { maxLength: 30 }),
       fc.integer({ min: 1, max: 50 }),
       async (steps, cut) => {

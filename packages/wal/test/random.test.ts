@@ -1,5 +1,5 @@
 // @module-tag long
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
 import { MemoryDisk } from "../src/testing.ts";
@@ -81,7 +81,7 @@ function stepOf({ kind, lengths, choice }: Draw, log: Harness): Step | undefined
 
 test("Wal holds what the naive model holds, through any workload and any crashes", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(draw, { minLength: 1, maxLength: 40 }),
       fc.boolean(),
       async (draws, recycles) => {

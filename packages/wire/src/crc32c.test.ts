@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { foldBytesMin, newWasmChecksum } from "./crc32c-wasm.ts";
 import { checksumOfWords, crc32c, crc32cBetween, useCrc32c } from "./crc32c.ts";
@@ -31,8 +31,8 @@ function naive(bytes: Uint8Array, seed = 0): number {
   return ~crc >>> 0;
 }
 
-test("crc32c follows the definition at every length and alignment", () => {
-  fc.assert(
+test("crc32c follows the definition at every length and alignment", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat({ max: 9 }), (bytes, start) => {
       const part = bytes.subarray(start);
       expect(crc32c(part)).toBe(naive(part));
@@ -40,9 +40,9 @@ test("crc32c follows the definition at every length and alignment", () => {
   );
 });
 
-test("crc32c follows the definition for inputs that are read by words, too", () => {
+test("crc32c follows the definition for inputs that are read by words, too", async () => {
   const long = fc.uint8Array({ minLength: 240, maxLength: 400, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(long, fc.nat({ max: 9 }), fc.nat({ max: 2 ** 32 - 1 }), (bytes, start, seed) => {
       const part = bytes.subarray(start);
       expect(crc32c(part, seed)).toBe(naive(part, seed));
@@ -74,8 +74,8 @@ test("there is no checksum in WebAssembly where that is missing", () => {
   expect(newWasmChecksum(new Int32Array(0))).toBeUndefined();
 });
 
-test("crc32c of chunks, each seeded with the one before, is that of the whole", () => {
-  fc.assert(
+test("crc32c of chunks, each seeded with the one before, is that of the whole", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 30 })), (chunks) => {
       const whole = Uint8Array.from(chunks.flatMap((chunk) => [...chunk]));
       const chained = chunks.reduce((seed, chunk) => crc32c(chunk, seed), 0);
@@ -94,8 +94,8 @@ test("useCrc32c refuses an implementation that gives other checksums", () => {
   expect(crc32c(bytes.subarray(5000), crc32c(bytes.subarray(0, 5000)))).toBe(naive(bytes));
 });
 
-test("crc32cBetween is the checksum of a part", () => {
-  fc.assert(
+test("crc32cBetween is the checksum of a part", async () => {
+  await fc.assert(
     fc.property(
       fc.uint8Array({ maxLength: 60 }),
       fc.nat({ max: 60 }),

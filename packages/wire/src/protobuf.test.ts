@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { AssertionError } from "@quorate/core";
 import { ProtoReader, varintBytes, writeVarint } from "./protobuf.ts";
@@ -25,8 +25,8 @@ for (const value of edges) {
   });
 }
 
-test("a varint is read back whatever the number", () => {
-  fc.assert(
+test("a varint is read back whatever the number", async () => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), (value) => {
       expect([...varint(value)]).toEqual(naive(BigInt(value)));
       expect(new ProtoReader(varint(value)).number()).toBe(value);

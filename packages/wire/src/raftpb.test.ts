@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeUint64, encodeUint64 } from "./raftpb.ts";
 
@@ -6,8 +6,8 @@ test("encodeUint64 puts the highest byte first", () => {
   expect(encodeUint64(0x0102_0304_0506)).toEqual(Uint8Array.of(0, 0, 1, 2, 3, 4, 5, 6));
 });
 
-test("decodeUint64 reads what encodeUint64 made", () => {
-  fc.assert(
+test("decodeUint64 reads what encodeUint64 made", async () => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), (value) => {
       expect(decodeUint64(encodeUint64(value))).toBe(value);
     }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type AppendEntries, type Message, newEntry } from "@quorate/core";
 import { BatchFramer, encodeBatch, encodeFrame } from "@quorate/wire";
@@ -16,19 +16,19 @@ function isFrameOf(frame: readonly Uint8Array[], batch: readonly Message[]): boo
   return Buffer.concat(encodeFrame("raft", encodeBatch(batch))).equals(joined(frame));
 }
 
-test("BatchFramer makes the bytes of encodeFrame and encodeBatch", () => {
+test("BatchFramer makes the bytes of encodeFrame and encodeBatch", async () => {
   const framer = new BatchFramer();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(messages, { maxLength: 4 }), (batch) =>
       isFrameOf(framer.frame(batch), batch),
     ),
   );
 });
 
-test("an append reaches each of its receivers, and no frame changes another", () => {
+test("an append reaches each of its receivers, and no frame changes another", async () => {
   const sizes = fc.array(fc.oneof(fc.nat(300), fc.nat(40_000)), { maxLength: 6 });
   const receivers = fc.array(fc.oneof(fc.nat(300), fc.maxSafeNat()), { maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes.map(appendOf), receivers, (append, ids) => {
       const framer = new BatchFramer();
       const batches = ids.map((to) => [{ ...append, to }]);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type AppendEntries, type Entry, type Message, newEntry } from "@quorate/core";
 import { decodeBatch, encodeBatch, encodeMessage, referenceBytesMin } from "@quorate/wire";
@@ -13,8 +13,8 @@ function appendOf(to: number, entries: readonly Entry[]): AppendEntries {
   return { kind: "append-entries", from: 1, to, term: 1, prev, entries, commitIndex: 0 };
 }
 
-test("decodeBatch reads what encodeBatch made, in order", () => {
-  fc.assert(
+test("decodeBatch reads what encodeBatch made, in order", async () => {
+  await fc.assert(
     fc.property(fc.array(messages, { maxLength: 8 }), (batch) => {
       const decoded = decodeBatch(joined(encodeBatch(batch)));
       expect(decoded.map(withoutEncoded)).toEqual(batch.map(withoutEncoded));
@@ -22,8 +22,8 @@ test("decodeBatch reads what encodeBatch made, in order", () => {
   );
 });
 
-test("a batch holds the bytes of its messages", () => {
-  fc.assert(
+test("a batch holds the bytes of its messages", async () => {
+  await fc.assert(
     fc.property(messages, (message) => {
       const batch = joined(encodeBatch([message]));
       const single = encodeMessage(message);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   type Call,
@@ -17,16 +17,16 @@ const invalidArgument: unknown = expect.objectContaining({ code: "invalid_argume
 
 const call: Call = { requestId: 1, method: 1, payload: new Uint8Array(0), timeoutMs: 1 };
 
-test("decodeCall reads what encodeCall made", () => {
-  fc.assert(
+test("decodeCall reads what encodeCall made", async () => {
+  await fc.assert(
     fc.property(calls, (value) => {
       expect(decodeCall(joined(encodeCall(value)))).toEqual(value);
     }),
   );
 });
 
-test("decodeCallResult reads what encodeCallResult made", () => {
-  fc.assert(
+test("decodeCallResult reads what encodeCallResult made", async () => {
+  await fc.assert(
     fc.property(callResults, (value) => {
       expect(decodeCallResult(joined(encodeCallResult(value)))).toEqual(value);
     }),

@@ -1,5 +1,5 @@
 // @module-tag long
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
 import { decoders, fieldOffsets, outcomeOf } from "./decoders.ts";
@@ -13,8 +13,8 @@ const unknownFields: readonly (readonly number[])[] = [
 ];
 
 for (const [name, decoder] of Object.entries(decoders)) {
-  test(`${name} finds every cut within a field`, () => {
-    fc.assert(
+  test(`${name} finds every cut within a field`, async () => {
+    await fc.assert(
       fc.property(decoder.valid, (bytes) => {
         const whole = new Set(fieldOffsets(bytes));
         for (let length = 0; length < Math.min(bytes.length, 300); length++) {
@@ -30,8 +30,8 @@ for (const [name, decoder] of Object.entries(decoders)) {
 
 for (const [name, decoder] of Object.entries(decoders)) {
   if (name === "decodeEntry") continue; // It keeps the bytes, so that these are the same everywhere.
-  test(`${name} passes over unknown fields, wherever they stand`, () => {
-    fc.assert(
+  test(`${name} passes over unknown fields, wherever they stand`, async () => {
+    await fc.assert(
       fc.property(decoder.valid, fc.constantFrom(...unknownFields), (bytes, field) => {
         const decoded = decoder.decode(bytes);
         for (const offset of fieldOffsets(bytes)) {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { AssertionError, RaftError } from "@quorate/core";
 import { crc32c, encodeFrame, type Frame, FrameReader } from "@quorate/wire";
@@ -19,8 +19,8 @@ function newReader(): FrameReader {
 
 const sample: Frame = { type: "raft", payload: Uint8Array.from({ length: 40 }, (_, i) => i * 3) };
 
-test("a stream that comes byte by byte gives each frame with its last byte", () => {
-  fc.assert(
+test("a stream that comes byte by byte gives each frame with its last byte", async () => {
+  await fc.assert(
     fc.property(fc.array(frames, { maxLength: 5 }), (expected) => {
       const reader = newReader();
       for (const frame of expected) {
@@ -34,9 +34,9 @@ test("a stream that comes byte by byte gives each frame with its last byte", () 
   );
 });
 
-test("a stream gives the same frames however it is cut", () => {
+test("a stream gives the same frames however it is cut", async () => {
   const cuts = fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(frames, { maxLength: 8 }), cuts, (expected, shares) => {
       const stream = joined(expected.map(bytesOf));
       const offsets = shares.map((share) => Math.floor(share * stream.length));

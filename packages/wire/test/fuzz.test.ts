@@ -1,5 +1,5 @@
 // @module-tag long
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { decodeFrame, encodeFrame, FrameReader } from "@quorate/wire";
 import { sized } from "../../../scripts/suite/effort.ts";
@@ -82,8 +82,8 @@ afterAll(() => {
 for (const [name, target] of Object.entries(targets)) {
   test(
     `${name} throws nothing but a coded error, on any bytes`,
-    () => {
-      const valid = fc.sample(target.valid, { numRuns: sized(10, 200), seed: 1 });
+    async () => {
+      const valid = await fc.sample(target.valid, { numRuns: sized(10, 200), seed: 1 });
       for (const bytes of valid) target.decode(bytes);
       const random = newRandom(0x5eed);
       const outcomes = new Map<string, number>();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   addressBytesMax,
@@ -32,24 +32,24 @@ const hello: Hello = {
   incarnation: new Uint8Array(16),
 };
 
-test("decodeHello reads what encodeHello made", () => {
-  fc.assert(
+test("decodeHello reads what encodeHello made", async () => {
+  await fc.assert(
     fc.property(hellos, (value) => {
       expect(decodeHello(joined(encodeHello(value)))).toEqual(value);
     }),
   );
 });
 
-test("decodeWelcome reads what encodeWelcome made", () => {
-  fc.assert(
+test("decodeWelcome reads what encodeWelcome made", async () => {
+  await fc.assert(
     fc.property(welcomes, (value) => {
       expect(decodeWelcome(joined(encodeWelcome(value)))).toEqual(value);
     }),
   );
 });
 
-test("decodeProbe reads what encodeProbe made", () => {
-  fc.assert(
+test("decodeProbe reads what encodeProbe made", async () => {
+  await fc.assert(
     fc.property(fc.boolean(), fc.uint8Array({ maxLength: paddingBytesMax }), (prompt, padding) => {
       const decoded = decodeProbe(joined(encodeProbe({ prompt, padding })));
       expect(decoded).toEqual({ prompt, padding });
@@ -71,24 +71,24 @@ test("a welcome says who gives it, or nothing", () => {
   expect(() => decodeRefusal(Uint8Array.of(0x1a, 1, 0))).toThrow(malformed);
 });
 
-test("decodeRefusal reads what encodeRefusal made", () => {
-  fc.assert(
+test("decodeRefusal reads what encodeRefusal made", async () => {
+  await fc.assert(
     fc.property(refusals, (value) => {
       expect(decodeRefusal(joined(encodeRefusal(value)))).toEqual(value);
     }),
   );
 });
 
-test("decodeForward reads what encodeForward made", () => {
-  fc.assert(
+test("decodeForward reads what encodeForward made", async () => {
+  await fc.assert(
     fc.property(forwards, (value) => {
       expect(decodeForward(joined(encodeForward(value)))).toEqual(value);
     }),
   );
 });
 
-test("decodeForwardResult reads what encodeForwardResult made", () => {
-  fc.assert(
+test("decodeForwardResult reads what encodeForwardResult made", async () => {
+  await fc.assert(
     fc.property(forwardResults, (value) => {
       expect(decodeForwardResult(joined(encodeForwardResult(value)))).toEqual(value);
     }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   addressBytesMax,
@@ -26,16 +26,16 @@ function tableOf(details: Partial<Member>): MemberTable {
   return { members: [memberOf(1, details)], removed: [], leaving: [] };
 }
 
-test("decodeMembers reads what encodeMembers made", () => {
-  fc.assert(
+test("decodeMembers reads what encodeMembers made", async () => {
+  await fc.assert(
     fc.property(memberTables, (table) => {
       expect(decodeMembers(encodeMembers(table))).toEqual(table);
     }),
   );
 });
 
-test("decodeMembersDelta reads what encodeMembersDelta made, and it is laid out as a table", () => {
-  fc.assert(
+test("decodeMembersDelta reads what encodeMembersDelta made, and it is laid out as a table", async () => {
+  await fc.assert(
     fc.property(memberTables, ({ members, removed, origin }) => {
       const delta = { set: members, removed, ...(origin && { origin }) };
       const bytes = encodeMembersDelta(delta);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { AssertionError, type Message } from "@quorate/core";
 import { decodeEntry, decodeMessage, encodeMessage } from "@quorate/wire";
@@ -9,8 +9,8 @@ const malformed: unknown = expect.objectContaining({ code: "malformed" });
 const unknownMessage: unknown = expect.objectContaining({ code: "unknown_message" });
 
 for (const [kind, arbitrary] of Object.entries(messagesByKind)) {
-  test(`decodeMessage reads what encodeMessage made of ${kind}`, () => {
-    fc.assert(
+  test(`decodeMessage reads what encodeMessage made of ${kind}`, async () => {
+    await fc.assert(
       fc.property(arbitrary as fc.Arbitrary<Message>, (message) => {
         const decoded = decodeMessage(encodeMessage(message));
         expect(withoutEncoded(decoded)).toEqual(withoutEncoded(message));
@@ -29,8 +29,8 @@ const unknownFields: readonly (readonly number[])[] = [
   [0x72, 2, 0x08, 0x63],
 ];
 
-test("unknown fields change nothing, wherever they stand", () => {
-  fc.assert(
+test("unknown fields change nothing, wherever they stand", async () => {
+  await fc.assert(
     fc.property(messages, fc.constantFrom(...unknownFields), (message, field) => {
       const bytes = encodeMessage(message);
       for (const offset of fieldOffsets(bytes)) {
@@ -45,8 +45,8 @@ test("unknown fields change nothing, wherever they stand", () => {
   );
 });
 
-test("what a kind does not name is not looked at", () => {
-  fc.assert(
+test("what a kind does not name is not looked at", async () => {
+  await fc.assert(
     fc.property(messages, (message) => {
       if (message.kind === "install-snapshot") return;
       const extended = Uint8Array.of(...encodeMessage(message), 0x4a, 1, 0);

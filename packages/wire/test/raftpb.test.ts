@@ -1,5 +1,5 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   type ConfChange,
@@ -229,8 +229,8 @@ function libraryBytes(name: SchemaName, fields: Record<string, unknown>): Uint8A
 }
 
 for (const [kind, arbitrary] of Object.entries(messagesByKind)) {
-  test(`encodeMessage and decodeMessage agree with a protobuf library on ${kind}`, () => {
-    fc.assert(
+  test(`encodeMessage and decodeMessage agree with a protobuf library on ${kind}`, async () => {
+    await fc.assert(
       fc.property(arbitrary as fc.Arbitrary<Message>, (message) => {
         const theirs = libraryBytes("Message", libraryMessage(message));
         expect(encodeMessage(message)).toEqual(theirs);
@@ -240,8 +240,8 @@ for (const [kind, arbitrary] of Object.entries(messagesByKind)) {
   });
 }
 
-test("decodeMessage reads what a writer leaves out because it is 0", () => {
-  fc.assert(
+test("decodeMessage reads what a writer leaves out because it is 0", async () => {
+  await fc.assert(
     fc.property(messages, (message) => {
       const sparse = Object.fromEntries(
         Object.entries(libraryMessage(message)).filter(
@@ -254,8 +254,8 @@ test("decodeMessage reads what a writer leaves out because it is 0", () => {
   );
 });
 
-test("a protobuf library reads from a message the fields that were written", () => {
-  fc.assert(
+test("a protobuf library reads from a message the fields that were written", async () => {
+  await fc.assert(
     fc.property(messages, (message) => {
       const schema = schemaOf("Message");
       const read = fromBinary(schema, encodeMessage(message));
@@ -264,8 +264,8 @@ test("a protobuf library reads from a message the fields that were written", () 
   );
 });
 
-test("encodeEntry and decodeEntry agree with a protobuf library", () => {
-  fc.assert(
+test("encodeEntry and decodeEntry agree with a protobuf library", async () => {
+  await fc.assert(
     fc.property(entries, (entry) => {
       const theirs = libraryBytes("Entry", { ...libraryEntry(entry) });
       expect(encodeEntry(entry)).toEqual(theirs);
@@ -274,8 +274,8 @@ test("encodeEntry and decodeEntry agree with a protobuf library", () => {
   );
 });
 
-test("encodeHardState and decodeHardState agree with a protobuf library", () => {
-  fc.assert(
+test("encodeHardState and decodeHardState agree with a protobuf library", async () => {
+  await fc.assert(
     fc.property(numbers, numbers, numbers, (term, vote, commitIndex) => {
       const theirs = libraryBytes("HardState", {
         term: BigInt(term),
@@ -288,8 +288,8 @@ test("encodeHardState and decodeHardState agree with a protobuf library", () => 
   );
 });
 
-test("encodeSnapshot and decodeSnapshot agree with a protobuf library", () => {
-  fc.assert(
+test("encodeSnapshot and decodeSnapshot agree with a protobuf library", async () => {
+  await fc.assert(
     fc.property(snapshots, (snapshot) => {
       const theirs = libraryBytes("Snapshot", librarySnapshot(snapshot));
       expect(encodeSnapshot(snapshot)).toEqual(theirs);
@@ -298,8 +298,8 @@ test("encodeSnapshot and decodeSnapshot agree with a protobuf library", () => {
   );
 });
 
-test("encodeConfState and decodeConfState agree with a protobuf library", () => {
-  fc.assert(
+test("encodeConfState and decodeConfState agree with a protobuf library", async () => {
+  await fc.assert(
     fc.property(confStates, (confState) => {
       const theirs = libraryBytes("ConfState", libraryConfState(confState));
       expect(encodeConfState(confState)).toEqual(theirs);
@@ -308,8 +308,8 @@ test("encodeConfState and decodeConfState agree with a protobuf library", () => 
   );
 });
 
-test("encodeConfChange and decodeConfChange agree with a protobuf library", () => {
-  fc.assert(
+test("encodeConfChange and decodeConfChange agree with a protobuf library", async () => {
+  await fc.assert(
     fc.property(confChanges, ({ change, result }) => {
       const theirs = libraryBytes("ConfChangeV2", libraryConfChange(change, result));
       expect(encodeConfChange(change, result)).toEqual(theirs);
@@ -318,8 +318,8 @@ test("encodeConfChange and decodeConfChange agree with a protobuf library", () =
   );
 });
 
-test("encodeBatch and decodeBatch agree with a protobuf library", () => {
-  fc.assert(
+test("encodeBatch and decodeBatch agree with a protobuf library", async () => {
+  await fc.assert(
     fc.property(fc.array(messages, { maxLength: 6 }), (batch) => {
       const schema = schemaOf("MessageBatch");
       const theirs = toBinary(schema, create(schema, { messages: batch.map(libraryMessage) }));

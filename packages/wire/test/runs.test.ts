@@ -1,5 +1,5 @@
 import { at, type Entry, joinChunks, type Message, newEntry } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { BatchFramer } from "../src/batch-framer.ts";
 import { encodeBatch, readBatch } from "../src/batch.ts";
@@ -48,8 +48,8 @@ const lengths = fc.array(
 );
 const numbers = fc.constantFrom(2, 120, 16_380, 2 ** 28 - 3, 2 ** 40);
 
-test("any part of what was proposed has the records that encoding gives, here and at a follower", () => {
-  fc.assert(
+test("any part of what was proposed has the records that encoding gives, here and at a follower", async () => {
+  await fc.assert(
     fc.property(lengths, numbers, numbers, fc.nat(), fc.nat(), (all, term, first, skip, take) => {
       const runs = new Runs();
       const writer = new RunWriter(runs);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { confStateOf } from "@quorate/core";
 import {
@@ -34,24 +34,24 @@ const chunk: SnapshotChunk = { streamId: 1, offset: 0, data, last: false };
 const end: SnapshotChunk = { streamId: 1, offset: 0, data, last: true, checksum: crc32c(data) };
 const receipt: SnapshotReceipt = { streamId: 1, received: 0, state: "more" };
 
-test("decodeSnapshotOffer reads what encodeSnapshotOffer made", () => {
-  fc.assert(
+test("decodeSnapshotOffer reads what encodeSnapshotOffer made", async () => {
+  await fc.assert(
     fc.property(snapshotOffers, (value) => {
       expect(decodeSnapshotOffer(joined(encodeSnapshotOffer(value)))).toEqual(value);
     }),
   );
 });
 
-test("decodeSnapshotChunk reads what encodeSnapshotChunk made", () => {
-  fc.assert(
+test("decodeSnapshotChunk reads what encodeSnapshotChunk made", async () => {
+  await fc.assert(
     fc.property(snapshotChunks, (value) => {
       expect(decodeSnapshotChunk(joined(encodeSnapshotChunk(value)))).toEqual(value);
     }),
   );
 });
 
-test("decodeSnapshotReceipt reads what encodeSnapshotReceipt made", () => {
-  fc.assert(
+test("decodeSnapshotReceipt reads what encodeSnapshotReceipt made", async () => {
+  await fc.assert(
     fc.property(snapshotReceipts, (value) => {
       expect(decodeSnapshotReceipt(joined(encodeSnapshotReceipt(value)))).toEqual(value);
     }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   decodeDigests,
@@ -23,8 +23,8 @@ function unchecked(digests: readonly StateDigest[]): Uint8Array {
   return joined(records.flatMap((record) => encodeRecord([joined(record)])));
 }
 
-test("decodeDigests reads what encodeDigests made", () => {
-  fc.assert(
+test("decodeDigests reads what encodeDigests made", async () => {
+  await fc.assert(
     fc.property(stateDigests, (digests) => {
       const bytes = encodeDigests(digests);
       expect(decodeDigests(bytes)).toEqual(digests);

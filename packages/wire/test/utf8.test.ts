@@ -1,5 +1,5 @@
 // @module-tag long
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { RaftError } from "@quorate/core";
 import { sized } from "../../../scripts/suite/effort.ts";
@@ -8,7 +8,7 @@ import { decodeUtf8, encodeUtf8 } from "../src/utf8.ts";
 const unlimited = Number.POSITIVE_INFINITY;
 const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-test("encodeUtf8 agrees with the platform, also on halves of surrogate pairs", () => {
+test("encodeUtf8 agrees with the platform, also on halves of surrogate pairs", async () => {
   const codeUnits = fc.array(
     fc.oneof(
       fc.nat({ max: 0xffff }),
@@ -16,7 +16,7 @@ test("encodeUtf8 agrees with the platform, also on halves of surrogate pairs", (
       fc.nat({ max: 0x900 }),
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(codeUnits, (units) => {
       const text = String.fromCharCode(...units);
       expect(encodeUtf8(text, unlimited)).toEqual(new TextEncoder().encode(text));
@@ -50,7 +50,7 @@ function ownDecode(bytes: Uint8Array): string {
   }
 }
 
-test("decodeUtf8 agrees with the platform on any bytes", () => {
+test("decodeUtf8 agrees with the platform on any bytes", async () => {
   const leads = fc.constantFrom(
     0x41,
     0xc0,
@@ -67,7 +67,7 @@ test("decodeUtf8 agrees with the platform on any bytes", () => {
   );
   const tails = fc.constantFrom(0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0x7f, 0xc0);
   const bytes = fc.array(fc.oneof(leads, tails, tails, fc.nat({ max: 255 })), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, (list) => {
       const input = Uint8Array.from(list);
       expect(ownDecode(input)).toBe(platformDecode(input));

@@ -26,6 +26,7 @@ describe.for([
   async function start(store: Store | undefined, options: object, work?: () => Promise<void>) {
     const shared = store && { store: expressLimitStore(store, "hits/") };
     const app = express()
+      // oxlint-disable-next-line typescript/no-deprecated -- version 6 knows only this name
       .use(rateLimit({ windowMs, max: 2, ...options, ...shared }))
       .get("/", (_, response) => Promise.resolve(work?.()).then(() => response.end()));
     return (await listening(app)).url;

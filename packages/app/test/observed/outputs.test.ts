@@ -26,7 +26,9 @@ function sdk() {
   const exported = async () => {
     const { resourceMetrics, errors } = await reader.collect();
     expect(errors).toEqual([]);
-    return seriesIn(new PrometheusSerializer().serialize(resourceMetrics));
+    // The last argument leaves out the label with the meter's name, which the SDK adds to every series.
+    const serializer = new PrometheusSerializer(undefined, false, undefined, false, true);
+    return seriesIn(serializer.serialize(resourceMetrics));
   };
   return { meter: provider.getMeter("shop"), exported };
 }

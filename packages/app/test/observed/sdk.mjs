@@ -3,7 +3,7 @@
 import { Server } from "node:http";
 import { context, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
-import { BasicTracerProvider } from "@opentelemetry/sdk-trace-base";
+import { TracerProvider } from "@opentelemetry/sdk-trace";
 
 const printer = {
   onStart() {},
@@ -13,7 +13,7 @@ const printer = {
   },
 };
 context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
-trace.setGlobalTracerProvider(new BasicTracerProvider({ spanProcessors: [printer] }));
+trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [printer] }));
 
 Server.prototype.emit = function (event, ...given) {
   const emit = () => Object.getPrototypeOf(Server.prototype).emit.call(this, event, ...given);

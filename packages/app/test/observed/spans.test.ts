@@ -4,11 +4,11 @@ import { context, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import { isTracingSuppressed } from "@opentelemetry/core";
 import {
-  BasicTracerProvider,
+  TracerProvider,
   InMemorySpanExporter,
   type ReadableSpan,
   SimpleSpanProcessor,
-} from "@opentelemetry/sdk-trace-base";
+} from "@opentelemetry/sdk-trace";
 import { connectStore } from "@quorate/client";
 import type { Store } from "@quorate/coordinate";
 import type { Tracer } from "@quorate/node";
@@ -19,7 +19,7 @@ import { defaultStore, metricsOf, openStore, refundRateLimit, schedule } from ".
 import { kinds, member, never, runJob, served } from "./stores.ts";
 
 const exporter = new InMemorySpanExporter();
-const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
 const tracer = provider.getTracer("shop");
 const stores = sampled(kinds, 1);
 

@@ -106,6 +106,7 @@ test("transactions decide by their conditions, and transactional memory loses no
   await Promise.all(
     clients().map(async (own, isolation) => {
       for (let round = 0; round < 3; round++) {
+        // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- the three levels are the enum's first values
         await own.stm({ isolation, retries: 100 }).transact(async (memory) => {
           await memory.put("count").value(Number(await memory.get("count").number()) + 1);
         });

@@ -1,9 +1,9 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeKey, encodeKey } from "./key-path.ts";
 
-test("decodeKey gives back the bytes that encodeKey took, whatever they are", () => {
-  fc.assert(
+test("decodeKey gives back the bytes that encodeKey took, whatever they are", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 1, maxLength: 1024 }), (key) => {
       expect(new Uint8Array(decodeKey(encodeKey(key)))).toEqual(key);
     }),

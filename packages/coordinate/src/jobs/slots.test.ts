@@ -1,11 +1,11 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Span } from "./records.ts";
 import { freeSlotAfter, spend } from "./slots.ts";
 
-test("a spent slot is never free again, however clocks and expressions change", () => {
+test("a spent slot is never free again, however clocks and expressions change", async () => {
   const steps = fc.array(fc.tuple(fc.nat(500), fc.integer({ min: 1, max: 5 })), { minLength: 50 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (drawn) => {
       let spent: readonly Span[] = [];
       const slots = drawn.map(([time, period]) => {

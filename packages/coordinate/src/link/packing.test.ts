@@ -1,7 +1,7 @@
 import { RaftError } from "@quorate/core";
 import { subcodeOf, withSubcode } from "@quorate/runtime";
 import { AccessError, CompactedError, operationCountMax } from "@quorate/store";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Packer, Unpacker } from "./packing.ts";
 
@@ -31,8 +31,8 @@ const { data } = fc.letrec((tie) => ({
   ),
 }));
 
-test("plain data arrives as it was sent", () => {
-  fc.assert(
+test("plain data arrives as it was sent", async () => {
+  await fc.assert(
     fc.property(fc.array(data), (values) => {
       expect(crossed(...values)).toEqual(values);
     }),

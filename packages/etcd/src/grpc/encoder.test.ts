@@ -1,6 +1,6 @@
 // @module-tag long
 import { create, type DescField, type DescMessage, ScalarType, toBinary } from "@bufbuild/protobuf";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import type { Answer } from "../calls/methods.ts";
@@ -52,11 +52,11 @@ function expectSame(schema: DescMessage, answer: Answer): void {
   expect(bytes.toString("hex", 5)).toBe(expected.toString("hex"));
 }
 
-test("encodeAnswer gives the bytes of the library, for the answers of all methods", () => {
+test("encodeAnswer gives the bytes of the library, for the answers of all methods", async () => {
   for (const { output } of [...file_rpc.services, Lock, Election, Health].flatMap(
     (s) => s.methods,
   )) {
-    fc.assert(
+    await fc.assert(
       fc.property(answersOf(output), (answer) => expectSame(output, answer)),
       { numRuns: sized(3, 25) },
     );

@@ -1,7 +1,7 @@
 import { at, RaftError } from "@quorate/core";
 import { blockedPeerHint } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { NewestBackup, WatchedClaim } from "./claim.ts";
 import { times } from "./limits.ts";
@@ -392,7 +392,7 @@ test.each<[string, Partial<Returner>, View]>([
   expect(textOf(stepOfReturner({ ...usual, ...chosen }, view))).toBe(expected);
 });
 
-test("of survivors that see one another, just one continues, and none has a better log", () => {
+test("of survivors that see one another, just one continues, and none has a better log", async () => {
   const last = fc.record({ term: fc.nat(2), index: fc.integer({ min: 1, max: 3 }) });
   const property = fc.property(fc.array(last, { minLength: 1, maxLength: 5 }), (lasts) => {
     const all = lasts.map((one, place) =>
@@ -405,10 +405,10 @@ test("of survivors that see one another, just one continues, and none has a bett
     const best = lasts.toSorted((one, other) => other.term - one.term || other.index - one.index);
     expect(chosen.map((one) => one.member.last)).toEqual([at(best, 0)]);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
-test("an origin is younger than all that it continues, whatever the clocks say", () => {
+test("an origin is younger than all that it continues, whatever the clocks say", async () => {
   const first = fc.constantFrom(ours, "0123456789abcdef".repeat(2));
   const property = fc.property(first, fc.nat(5000), fc.nat(5000), (origin, one, other) => {
     const child = continuedOriginId(random, one, origin);
@@ -421,7 +421,7 @@ test("an origin is younger than all that it continues, whatever the clocks say",
     ]);
     expect(isContinuationOf(child, grandchild)).toBe(false);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test("an origin that replaces another prevails over it, and over all that the other prevails over", () => {

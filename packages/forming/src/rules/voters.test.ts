@@ -1,6 +1,6 @@
 // @module-tag long
 import { at, quorum } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { times } from "./limits.ts";
@@ -180,7 +180,7 @@ function planned(members: readonly SeenMember[]): SeenMember[] {
     .map((member) => ({ ...member, isVoter: voters.includes(member.id) }));
 }
 
-test("any plan keeps a majority, removes no voter, and promotes only healthy learners that stay", () => {
+test("any plan keeps a majority, removes no voter, and promotes only healthy learners that stay", async () => {
   const property = fc.property(anyGroup, (before) => {
     const after = planned(before);
     const [old, next] = [before.filter((one) => one.isVoter), after.filter((one) => one.isVoter)];
@@ -193,10 +193,10 @@ test("any plan keeps a majority, removes no voter, and promotes only healthy lea
       expect(next.length).toBeGreaterThanOrEqual(Math.min(3, old.length));
     }
   });
-  fc.assert(property, { numRuns });
+  await fc.assert(property, { numRuns });
 });
 
-test("those that may go for good leave a majority behind, if anybody stays", () => {
+test("those that may go for good leave a majority behind, if anybody stays", async () => {
   const property = fc.property(anyGroup, (before) => {
     const plan = planVoters(before);
     const goes = (one: SeenMember): boolean =>
@@ -205,14 +205,14 @@ test("those that may go for good leave a majority behind, if anybody stays", () 
     const voters = planned(before).filter(({ isVoter }) => isVoter);
     expect(hasMajority(voters.map((one) => (goes(one) ? { ...one, ...away } : one)))).toBe(true);
   });
-  fc.assert(property, { numRuns });
+  await fc.assert(property, { numRuns });
 });
 
-test("planning again and again comes to an end", () => {
+test("planning again and again comes to an end", async () => {
   const property = fc.property(anyGroup, (start) => {
     let members = start;
     for (let count = 0; count < 6; count++) members = planned(members);
     expect(planned(members)).toEqual(members);
   });
-  fc.assert(property, { numRuns });
+  await fc.assert(property, { numRuns });
 });

@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { formatAddress, isPeerAddress, isWildcard, parseAddress, sameAddress } from "./address.ts";
 
@@ -19,9 +19,9 @@ test("parseAddress refuses anything else", () => {
   }
 });
 
-test("formatAddress writes what parseAddress reads", () => {
+test("formatAddress writes what parseAddress reads", async () => {
   const host = fc.oneof(fc.domain(), fc.ipV4(), fc.ipV6());
-  fc.assert(
+  await fc.assert(
     fc.property(host, fc.integer({ min: 0, max: 65_535 }), (name, port) => {
       // An IPv6 address with an IPv4 tail is written with dots, and parsed as it is written.
       expect(parseAddress(formatAddress({ host: name, port }))).toEqual({ host: name, port });

@@ -1,5 +1,5 @@
 // @module-tag long
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { AppendedProposals } from "./appended.ts";
@@ -10,11 +10,11 @@ function proposalAt(index: number): Proposal {
   return Object.assign(new Proposal(new Uint8Array(0), ignore, ignore, 0, index), { index });
 }
 
-test("AppendedProposals gives each command once, from either end, like a plain list", () => {
+test("AppendedProposals gives each command once, from either end, like a plain list", async () => {
   const steps = fc.array(fc.tuple(fc.constantFrom("push", "push", "upTo", "from"), fc.nat(6)), {
     size: "large",
   });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => {
       const appended = new AppendedProposals();
       let model: number[] = [];

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { nextDigestIndex } from "../options/digests.ts";
 import { DigestBudget, DigestSchedule } from "./schedule.ts";
@@ -55,9 +55,9 @@ test.each([20, 300, 3000, 60_000])("digests of %d ms take about a twentieth of t
   expect(thread.digestMs / thread.now).toBeLessThan(1 / 19);
 });
 
-test("digests keep to their share however the rate of entries changes", () => {
+test("digests keep to their share however the rate of entries changes", async () => {
   const phases = fc.array(fc.tuple(fc.nat(100), fc.constantFrom(0, 0.01, 0.1, 1, 30)));
-  fc.assert(
+  await fc.assert(
     fc.property(phases, fc.integer({ min: 1, max: 10_000 }), (all, digestMs) => {
       const thread = new Thread();
       const member = new Member(thread);

@@ -25,13 +25,11 @@ const changeTimeouts = 30;
 /** Problems with other members while there is a leader: one finding for each. */
 export function explainPeers(status: ReplicaStatus): readonly Finding[] {
   if (status.leader === none) return [];
-  return (
-    membersOf(status.confState)
-      // Nobody should replace a node before it is known which group has the data.
-      .filter((id) => id !== status.id && !status.apart.some((one) => one.id === id))
-      .map((id) => contactOf(status, id))
-      .flatMap((contact) => (contact === undefined ? [] : peer(status, contact)))
-  );
+  return membersOf(status.confState)
+    // Nobody should replace a node before it is known which group has the data.
+    .filter((id) => id !== status.id && !status.apart.some((one) => one.id === id))
+    .map((id) => contactOf(status, id))
+    .flatMap((contact) => (contact === undefined ? [] : peer(status, contact)));
 }
 
 function peer(status: ReplicaStatus, contact: PeerContact): readonly Finding[] {

@@ -1,5 +1,5 @@
 import { confStateOf, RaftError } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   type ChangeMembers,
@@ -54,12 +54,12 @@ test.each<[string, MemberWish]>([
   expect(() => encodeChangeMembers({ wish, ifIndex: undefined })).toThrow("invalid_change");
 });
 
-test("decodeChangeMembers throws malformed, and nothing else, whatever the bytes", () => {
+test("decodeChangeMembers throws malformed, and nothing else, whatever the bytes", async () => {
   expect(() => decodeChangeMembers(new Uint8Array(0))).toThrow("malformed");
   // A request to add no node.
   expect(() => decodeChangeMembers(Uint8Array.of(0x08, 1))).toThrow("malformed");
   const valid = encodeChangeMembers({ wish: { kind: "set", ...manyEach }, ifIndex: 7 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(valid.length - 1), fc.integer({ min: 1, max: 255 }), (offset, flip) => {
       const damaged = valid.map((byte, at) => (at === offset ? byte ^ flip : byte));
       try {

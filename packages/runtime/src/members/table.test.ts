@@ -7,7 +7,7 @@ import {
   type MemberChange,
   newConfChange,
 } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   applyMembersDelta,
@@ -163,7 +163,7 @@ test("peersOf names members without an address, too, and never the node itself",
   ]);
 });
 
-test("a table with few removed ids stays small, and keeps the highest id and all that are leaving", () => {
+test("a table with few removed ids stays small, and keeps the highest id and all that are leaving", async () => {
   const property = fc.property(fc.array(fc.nat(4), { minLength: 80, maxLength: 120 }), (picks) => {
     let [membership, lastId] = [three, 3];
     for (const pick of picks) {
@@ -180,5 +180,5 @@ test("a table with few removed ids stays small, and keeps the highest id and all
       expect(table.removed.length).toBeLessThanOrEqual(33);
     }
   });
-  fc.assert(property, { numRuns: 1 });
+  await fc.assert(property, { numRuns: 1 });
 });

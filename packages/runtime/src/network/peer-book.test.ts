@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { newIncarnation } from "./incarnation.ts";
 import { PeerBook } from "./peer-book.ts";
@@ -180,7 +180,7 @@ test("PeerBook refuses the removed, peers and guests among them, but never itsel
   expect(book.refusal({ ...hello(2), origin: here })?.code).toBe("removed");
 });
 
-test("PeerBook never holds more than its limits, whatever comes and goes", () => {
+test("PeerBook never holds more than its limits, whatever comes and goes", async () => {
   const id = fc.integer({ min: 2, max: 9 });
   const step = fc.oneof(
     fc.record({ kind: fc.constant("peers" as const), ids: fc.uniqueArray(id) }),
@@ -188,7 +188,7 @@ test("PeerBook never holds more than its limits, whatever comes and goes", () =>
     fc.record({ kind: fc.constant("hello" as const), ids: fc.array(id) }),
     fc.record({ kind: fc.constant("gone" as const), ids: fc.array(id) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const book = bookOf();
       let removed: readonly number[] = [];

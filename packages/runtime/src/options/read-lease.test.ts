@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { leaseMsOf } from "./read-lease.ts";
 import { ManualClock } from "../testing.ts";
@@ -43,9 +43,9 @@ function promisedMs(
   return promised;
 }
 
-test("leaseMsOf is never longer than a node keeps its promise, whatever delays its ticks", () => {
+test("leaseMsOf is never longer than a node keeps its promise, whatever delays its ticks", async () => {
   const span = fc.record({ ms: fc.integer({ min: 0, max: 700 }), paused: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.double({ min: 0, max: 0.5, noNaN: true }),
       fc.array(span, { maxLength: 6 }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   decodeSessionCommand,
@@ -49,8 +49,8 @@ test("the command in the format's description has the bytes that it says", () =>
   expect(decodeSessionCommand(bytes)).toEqual(command);
 });
 
-test("every command is what it was when it is read back", () => {
-  fc.assert(
+test("every command is what it was when it is read back", async () => {
+  await fc.assert(
     fc.property(commands, (command) => {
       expect(decodeSessionCommand(encodeSessionCommand(command))).toEqual(command);
     }),
@@ -73,8 +73,8 @@ test("a plain command gets a head only if it could be taken for something else",
   expect(decodeSessionCommand(headed)).toEqual({ kind: "plain", command: odd });
 });
 
-test("whatever the bytes are, something is said of them, and nothing is thrown", () => {
-  fc.assert(
+test("whatever the bytes are, something is said of them, and nothing is thrown", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), fc.integer({ min: 0, max: 6 }), (rest, kind) => {
       const bytes = Uint8Array.of(...bytesIn("ff7173 01"), kind, ...rest);
       const command = decodeSessionCommand(bytes);

@@ -1,7 +1,7 @@
 // @module-tag long
 import { at, type Entry, newEntry } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { longTest, sized } from "../../../../scripts/suite/effort.ts";
 import { Database } from "../../test/database.ts";
@@ -126,7 +126,7 @@ test("a batch changes only the records of its sessions, even if it is retried", 
 
 test("durable sessions answer as those in memory do, through restarts and restores", async () => {
   const anyCuts = cutsOf("none", "batch", "restart", "restore");
-  const property = fc.asyncProperty(logsWith("a", "b"), anyCuts, async (log, cuts) => {
+  const property = fc.property(logsWith("a", "b"), anyCuts, async (log, cuts) => {
     let count = 0;
     const inMemory = exactlyOnce({
       apply: (entries) => entries.map(() => Uint8Array.of(++count)),
@@ -141,7 +141,7 @@ test("durable sessions answer as those in memory do, through restarts and restor
 
 longTest("which large results are dropped depends on neither batches nor restarts", async () => {
   const anyCuts = cutsOf("none", "batch", "restart");
-  const property = fc.asyncProperty(logsWith("400000", "700000"), anyCuts, async (log, cuts) => {
+  const property = fc.property(logsWith("400000", "700000"), anyCuts, async (log, cuts) => {
     expect(await outcomeOf(log, (place) => at(cuts, place))).toEqual(await outcomeOf(log));
   });
   await fc.assert(property, { numRuns: 30 });

@@ -1,5 +1,5 @@
 import { type Entry, newEntry } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { exactlyOnce } from "./exactly-once.ts";
@@ -270,7 +270,7 @@ const anyCommand: fc.Arbitrary<SessionCommand> = fc.oneof(
 
 test("how the log is cut, how slow a machine is and where it was restored changes nothing", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(anyCommand, { maxLength: 40 }),
       fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 40, maxLength: 40 }),
       fc.boolean(),

@@ -1,10 +1,10 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { UseOrder } from "./use-order.ts";
 
-test("the order is that of a map whose entries are taken out and put in again", () => {
+test("the order is that of a map whose entries are taken out and put in again", async () => {
   const step = fc.tuple(fc.constantFrom("use", "use", "delete", "clear"), fc.nat(5));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const order = new UseOrder<number, string>();
       const map = new Map<number, string>();

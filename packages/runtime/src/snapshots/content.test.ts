@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type SnapshotChunks, SnapshotContent } from "./content.ts";
 
@@ -27,9 +27,7 @@ test("SnapshotContent cuts chunks of any lengths into pieces of the one asked fo
     expect(pieces.slice(0, -1).every((piece) => piece.length === length)).toBe(true);
   };
   const chunks = fc.array(fc.uint8Array({ maxLength: 9 }), { maxLength: 6 });
-  await fc.assert(
-    fc.asyncProperty(chunks, fc.integer({ min: 1, max: 12 }), fc.boolean(), property),
-  );
+  await fc.assert(fc.property(chunks, fc.integer({ min: 1, max: 12 }), fc.boolean(), property));
 });
 
 /** Chunks that end in an error. */

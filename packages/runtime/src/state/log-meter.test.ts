@@ -1,5 +1,5 @@
 import { entryOverheadBytes, newEntry, totalEntryBytes } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { LogMeter } from "./log-meter.ts";
 
@@ -10,8 +10,8 @@ function bytesAfter(sizes: readonly number[], index: number): number {
 
 const sizes = fc.array(fc.integer({ min: 16, max: 200 }), { maxLength: 60 });
 
-test("LogMeter measures to the byte if every entry is a portion", () => {
-  fc.assert(
+test("LogMeter measures to the byte if every entry is a portion", async () => {
+  await fc.assert(
     fc.property(sizes, fc.nat(60), fc.nat(4000), (all, index, bytesMax) => {
       const meter = new LogMeter(1, 0);
       for (const [offset, size] of all.entries()) meter.add(offset + 1, size);
@@ -23,8 +23,8 @@ test("LogMeter measures to the byte if every entry is a portion", () => {
   );
 });
 
-test("LogMeter errs by less than a portion and an entry, also after it forgot", () => {
-  fc.assert(
+test("LogMeter errs by less than a portion and an entry, also after it forgot", async () => {
+  await fc.assert(
     fc.property(sizes, fc.nat(60), fc.nat(60), (all, forgotten, later) => {
       const meter = new LogMeter(500, 0);
       for (const [offset, size] of all.entries()) meter.add(offset + 1, size);
@@ -50,8 +50,8 @@ test("LogMeter.reset counts anew", () => {
   expect(() => meter.add(51, 30)).toThrow("in order");
 });
 
-test("LogMeter measures a batch as it does its entries one by one", () => {
-  fc.assert(
+test("LogMeter measures a batch as it does its entries one by one", async () => {
+  await fc.assert(
     fc.property(fc.array(sizes), (batches) => {
       const [single, batched] = [new LogMeter(500, 0), new LogMeter(500, 0)];
       let index = 0;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { backoffMs } from "./backoff.ts";
 
@@ -9,8 +9,8 @@ test("backoffMs doubles with every failure, up to the limit", () => {
   expect(bounds).toEqual([50, 100, 200, 400, 800, 1600, 2000, 2000]);
 });
 
-test("backoffMs stays within its limit after any number of failures", () => {
-  fc.assert(
+test("backoffMs stays within its limit after any number of failures", async () => {
+  await fc.assert(
     fc.property(fc.nat(), (count) => {
       const wait = backoffMs(count, limits);
       expect(wait).toBeGreaterThanOrEqual(0);

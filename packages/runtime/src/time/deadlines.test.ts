@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type DeadlineKey, Deadlines } from "./deadlines.ts";
 import { ManualClock } from "../testing.ts";
@@ -8,9 +8,9 @@ function newDeadlines(): { clock: ManualClock; deadlines: Deadlines } {
   return { clock, deadlines: new Deadlines(clock, (work) => work()) };
 }
 
-test("Deadlines expire each item once, never early, and late by one part in 64 at most", () => {
+test("Deadlines expire each item once, never early, and late by one part in 64 at most", async () => {
   const timeouts = fc.array(fc.integer({ min: 1, max: 100_000 }), { minLength: 1, maxLength: 50 });
-  fc.assert(
+  await fc.assert(
     fc.property(timeouts, fc.integer({ min: 0, max: 5000 }), (all, start) => {
       const { clock, deadlines } = newDeadlines();
       clock.advance(start);

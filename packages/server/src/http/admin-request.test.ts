@@ -1,6 +1,6 @@
 // @module-tag long
 import { ApiError } from "@quorate/client";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { decodeChange, decodeSnapshotRequest, decodeTransfer } from "./admin-request.ts";
@@ -20,7 +20,7 @@ function codeOf(run: () => unknown): string {
 
 const decoders = [decodeChange, decodeTransfer, decodeSnapshotRequest];
 
-test("hostile bytes and JSON are decoded, or refused as invalid_argument", () => {
+test("hostile bytes and JSON are decoded, or refused as invalid_argument", async () => {
   const value = fc.oneof(fc.jsonValue(), fc.integer(), fc.constantFrom("voter", "add", null));
   const names = ["kind", "id", "by", "address", "as", "priority", "voters", "learners", "to"];
   const fields = fc.dictionary(fc.constantFrom(...names, "ifIndex", "dryRun", "timeoutMs"), value);
@@ -30,7 +30,7 @@ test("hostile bytes and JSON are decoded, or refused as invalid_argument", () =>
     fc.uint8Array({ maxLength: 50 }),
     fc.oneof(fc.jsonValue(), fields, wish).map((body) => Buffer.from(JSON.stringify(body))),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(bodies, (bytes) => {
       for (const decode of decoders) {
         expect(["ok", "invalid_argument"]).toContain(codeOf(() => decode(bytes)));

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { minimize } from "./minimize.ts";
 
 test("minimize finds the few items that matter, in their order", async () => {
@@ -35,7 +35,7 @@ test("minimize ends at its limit, with what it has", async () => {
 
 test("what minimize finds fails, and without any one item does not", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.integer({ min: 0, max: 9 }), { maxLength: 40 }),
       fc.integer({ min: 1, max: 30 }),
       async (items, sum) => {

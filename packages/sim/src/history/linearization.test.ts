@@ -60,12 +60,12 @@ function callsOf(linearization: Linearization<string, string>): readonly number[
   return calls;
 }
 
-test("however it came about, a linearization is what is in it", () => {
+test("however it came about, a linearization is what is in it", async () => {
   const change = fc.oneof(
     { weight: 4, arbitrary: fc.record({ take: fc.nat(count + unknownCount - 1) }) },
     { weight: 1, arbitrary: fc.record({ keep: fc.nat(60) }) },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 150 }), (changes) => {
       const linearization = new Linearization(part);
       // The early ones first, so that there are words in which all bits are set.

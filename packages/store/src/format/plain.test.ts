@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   decodePlainCommand,
@@ -25,8 +25,8 @@ test("encodePlainCommand writes the bytes that the format shows", () => {
   expect(encodePlainCommand({ kind: "delete", key: a })).toEqual(bytes("01 02 0001 61"));
 });
 
-test("decodePlainCommand gives back what encodePlainCommand took", () => {
-  fc.assert(
+test("decodePlainCommand gives back what encodePlainCommand took", async () => {
+  await fc.assert(
     fc.property(anyCommand, (command) => {
       expect(decodePlainCommand(encodePlainCommand(command))).toEqual(command);
     }),
@@ -75,11 +75,11 @@ test("decodePlainCommand tells a later version from a malformed command", () => 
   expect(decodePlainCommand(bytes("02"))).toEqual({ kind: "unsupported", version: 2 });
 });
 
-test("decodePlainCommand never throws, and what it accepts is encoded as it was", () => {
+test("decodePlainCommand never throws, and what it accepts is encoded as it was", async () => {
   const likely = fc
     .tuple(fc.constantFrom(0, 1, 2), fc.constantFrom(0, 1, 2, 3), fc.uint8Array({ maxLength: 40 }))
     .map(([version, kind, rest]) => new Uint8Array([version, kind, 0, ...rest]));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.uint8Array({ maxLength: 40 }), likely), (input) => {
       const decoded = decodePlainCommand(input);
       if (decoded.kind === "put" || decoded.kind === "delete") {
@@ -95,8 +95,8 @@ test("encodePlainResult writes the bytes that the format shows", () => {
   ).toBe("01000000000000000102");
 });
 
-test("decodePlainResult gives back what encodePlainResult took", () => {
-  fc.assert(
+test("decodePlainResult gives back what encodePlainResult took", async () => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), (previousIndex) => {
       const result = { kind: "applied", previousIndex } as const;
       expect(decodePlainResult(encodePlainResult(result))).toEqual(result);

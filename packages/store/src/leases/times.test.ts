@@ -1,5 +1,5 @@
 // @module-tag long
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { LeaseTimes, type Timing } from "./times.ts";
@@ -11,7 +11,7 @@ const step = fc.record({
   countMax: fc.nat(8),
 });
 
-test("LeaseTimes hands out leases in the order in which a sorted list would", () => {
+test("LeaseTimes hands out leases in the order in which a sorted list would", async () => {
   const holds = fc.property(fc.array(step, { maxLength: 5000, size: "max" }), (steps) => {
     const times = new LeaseTimes();
     const model = new Map<string, { ttlMs: number; heardAt: number; dueAt: number }>();
@@ -45,7 +45,7 @@ test("LeaseTimes hands out leases in the order in which a sorted list would", ()
       }
     }
   });
-  fc.assert(holds, { numRuns: sized(1, 4), plugins: [fc.unbiased()] });
+  await fc.assert(holds, { numRuns: sized(1, 4), plugins: [fc.unbiased()] });
 });
 
 test("putBack keeps a doomed lease due whatever was heard, and drops one from before clear", () => {

@@ -1,5 +1,5 @@
 // @module-tag long
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { PersistentQueue, type QueueView } from "./persistent-queue.ts";
@@ -17,7 +17,7 @@ const textOf = (items: Item[]): string => items.map(({ serial }) => serial).join
 const itemsOf = (view: QueueView<Item>): Item[] =>
   Array.from({ length: view.end - view.start }, (_, place) => view.at(view.start + place));
 
-test("a PersistentQueue holds what an array would, and its views never change", () => {
+test("a PersistentQueue holds what an array would, and its views never change", async () => {
   const holds = fc.property(fc.array(step, { minLength: 10, maxLength: 30 }), (steps) => {
     const queue = new PersistentQueue<Item>();
     const model: Item[] = [];
@@ -39,5 +39,5 @@ test("a PersistentQueue holds what an array would, and its views never change", 
     expect(textOf(itemsOf(queue))).toBe(textOf(model));
     for (const { view, text } of views) expect(textOf(itemsOf(view))).toBe(text);
   });
-  fc.assert(holds, { numRuns: sized(10, 50) });
+  await fc.assert(holds, { numRuns: sized(10, 50) });
 });

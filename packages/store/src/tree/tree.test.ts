@@ -1,6 +1,6 @@
 // @module-tag long
 import { at } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { type Measure, type Summary, Tree, type Walk } from "./tree.ts";
@@ -62,7 +62,7 @@ function compare({ tree, model }: Pair, from: string, to: string): void {
   expect(newer(seen)).toBe(newer(some));
 }
 
-test("a Tree and its copies each hold what an array would, as they grow and shrink", () => {
+test("a Tree and its copies each hold what an array would, as they grow and shrink", async () => {
   const sweeps = fc.array(sweep, { minLength: 4, maxLength: 8 });
   const holds = fc.property(stride, sweeps, place, place, (first, steps, from, to) => {
     const pairs = [full(first)];
@@ -84,7 +84,7 @@ test("a Tree and its copies each hold what an array would, as they grow and shri
       compare(pair, at(keys, from), at(keys, to));
     }
   });
-  fc.assert(holds, { numRuns: sized(1, 8) });
+  await fc.assert(holds, { numRuns: sized(1, 8) });
 });
 
 test.for([1, 2, 61])(

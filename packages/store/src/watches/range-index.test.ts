@@ -1,6 +1,6 @@
 // @module-tag long
 import { at } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { type Ranged, RangeIndex } from "./range-index.ts";
@@ -18,7 +18,7 @@ const step = fc.record({
   which: fc.nat(),
 });
 
-test("a RangeIndex finds what a filter would, also if items are added or deleted twice", () => {
+test("a RangeIndex finds what a filter would, also if items are added or deleted twice", async () => {
   const holds = fc.property(fc.array(step, { maxLength: 5000, size: "max" }), (steps) => {
     const index = new RangeIndex<Ranged>();
     const model = new Set<Ranged>();
@@ -33,7 +33,7 @@ test("a RangeIndex finds what a filter would, also if items are added or deleted
       } else for (const set of [index, model]) set[kind === "delete" ? kind : "add"](item);
     }
   });
-  fc.assert(holds, { numRuns: sized(2, 10), plugins: [fc.unbiased()] });
+  await fc.assert(holds, { numRuns: sized(2, 10), plugins: [fc.unbiased()] });
 });
 
 test("a RangeIndex does not overflow the stack when all watch the same key", () => {
@@ -42,7 +42,7 @@ test("a RangeIndex does not overflow the stack when all watch the same key", () 
   expect(index.find("a")).toHaveLength(30_000);
 });
 
-test("a RangeIndex knows whether any of its ranges has a key between two", () => {
+test("a RangeIndex knows whether any of its ranges has a key between two", async () => {
   const span = fc.tuple(fc.nat(60), fc.nat(4));
   const holds = fc.property(fc.array(span, { maxLength: 12 }), span, (spans, [start, width]) => {
     const index = new RangeIndex<Ranged>();
@@ -55,5 +55,5 @@ test("a RangeIndex knows whether any of its ranges has a key between two", () =>
       items.some(({ from, to }) => from <= last && first < to),
     );
   });
-  fc.assert(holds, { numRuns: 2000, plugins: [fc.unbiased()] });
+  await fc.assert(holds, { numRuns: 2000, plugins: [fc.unbiased()] });
 });

@@ -1,6 +1,6 @@
 // @module-tag long
 import { inspect } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { encodeData } from "../values/encoder.ts";
@@ -81,10 +81,10 @@ function act(state: object, [where, what, n, which, how]: readonly number[]): st
 
 const text = (value: unknown): string => encodeData(value).join();
 
-test("a Transaction behaves like the state itself, which changes only at commit", () => {
+test("a Transaction behaves like the state itself, which changes only at commit", async () => {
   const step = fc.array(fc.nat(65), { minLength: 5, maxLength: 5 });
   const command = fc.array(step, { maxLength: 25, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(command, { maxLength: 4 }), (commands) => {
       const [state, model] = [stateAtFirst(), stateAtFirst()];
       for (const steps of commands) {
@@ -113,37 +113,40 @@ function change<State extends object>(state: State, work: (draft: State) => unkn
   return paths;
 }
 
-test.for([Map, Set])("iterators of a %o see the same as plain ones, however many begin", (kind) => {
-  type Keys = Map<number, unknown> | Set<number>;
-  const keysAtFirst = (): Keys => {
-    const keys = Array.from({ length: 60 }, (_, key) => key);
-    return kind === Map ? new Map(keys.entries()) : new Set(keys);
-  };
-  const play = (keys: Keys, steps: readonly (readonly [number, number])[]): unknown[] => {
-    // After so many iterations, a draft keeps its own list of the keys that remain.
-    for (let count = 0; count < 20; count++) keys.delete(keys.keys().next().value ?? 0);
-    const iterators = [keys.keys(), keys.keys(), keys.keys()];
-    return steps.map(([what, n]) => {
-      if (what === 0) return keys.delete(n);
-      if (what === 1) return (keys instanceof Map ? keys.set(n, 0) : keys.add(n)).size;
-      if (what === 2) return (iterators[n % 3] = keys.keys()).next();
-      if (what === 3) return n < 10 ? keys.clear() : [...keys];
-      const next = iterators[n % 3]?.next();
-      return what === 4 ? keys.delete(next?.value ?? 0) : next;
-    });
-  };
-  fc.assert(
-    fc.property(
-      fc.array(fc.tuple(fc.nat(7), fc.nat(70)), { maxLength: 120, size: "max" }),
-      (steps) => {
-        const [state, model] = [{ keys: keysAtFirst() }, { keys: keysAtFirst() }];
-        change(state, ({ keys }) => expect(play(keys, steps)).toEqual(play(model.keys, steps)));
-        expect(text(state)).toBe(text(model));
-      },
-    ),
-    { numRuns: sized(30, 500, 20_000) },
-  );
-});
+test.for([Map, Set])(
+  "iterators of a %o see the same as plain ones, however many begin",
+  async (kind) => {
+    type Keys = Map<number, unknown> | Set<number>;
+    const keysAtFirst = (): Keys => {
+      const keys = Array.from({ length: 60 }, (_, key) => key);
+      return kind === Map ? new Map(keys.entries()) : new Set(keys);
+    };
+    const play = (keys: Keys, steps: readonly (readonly [number, number])[]): unknown[] => {
+      // After so many iterations, a draft keeps its own list of the keys that remain.
+      for (let count = 0; count < 20; count++) keys.delete(keys.keys().next().value ?? 0);
+      const iterators = [keys.keys(), keys.keys(), keys.keys()];
+      return steps.map(([what, n]) => {
+        if (what === 0) return keys.delete(n);
+        if (what === 1) return (keys instanceof Map ? keys.set(n, 0) : keys.add(n)).size;
+        if (what === 2) return (iterators[n % 3] = keys.keys()).next();
+        if (what === 3) return n < 10 ? keys.clear() : [...keys];
+        const next = iterators[n % 3]?.next();
+        return what === 4 ? keys.delete(next?.value ?? 0) : next;
+      });
+    };
+    await fc.assert(
+      fc.property(
+        fc.array(fc.tuple(fc.nat(7), fc.nat(70)), { maxLength: 120, size: "max" }),
+        (steps) => {
+          const [state, model] = [{ keys: keysAtFirst() }, { keys: keysAtFirst() }];
+          change(state, ({ keys }) => expect(play(keys, steps)).toEqual(play(model.keys, steps)));
+          expect(text(state)).toBe(text(model));
+        },
+      ),
+      { numRuns: sized(30, 500, 20_000) },
+    );
+  },
+);
 
 test.for([200, 2000])("deleting the oldest key %i times reads each key a few times", (count) => {
   const numbers = Array.from({ length: 10 * count }, (_, key) => key);

@@ -1,7 +1,7 @@
 // @module-tag long
 import { runInNewContext } from "node:vm";
 import { at, joinChunks } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { DataDecoder, decodeData } from "./decoder.ts";
@@ -32,8 +32,8 @@ const { data } = fc.letrec((tie) => ({
   ),
 }));
 
-test("plain data comes back as it was from blocks of any size, and from a copy", () => {
-  fc.assert(
+test("plain data comes back as it was from blocks of any size, and from a copy", async () => {
+  await fc.assert(
     fc.property(data, fc.integer({ min: 1, max: 40 }), (value, bytes) => {
       const [encoder, decoder] = [new DataEncoder(value), new DataDecoder()];
       for (let block = encoder.take(bytes); block.length > 0; block = encoder.take(bytes)) {
@@ -60,9 +60,9 @@ function change(object: object): void {
   else put(object, "a", [7]);
 }
 
-test("an encoder gives the data as it was at first, whichever objects change between its blocks", () => {
+test("an encoder gives the data as it was at first, whichever objects change between its blocks", async () => {
   const changes = fc.array(fc.array(fc.nat(), { maxLength: 3 }), { size: "medium" });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(data), changes, (given, picksOfBlocks) => {
       const value = copyOf([given, given]);
       const [expected, objects] = [encodeData(value), objectsIn(value)];
