@@ -85,6 +85,19 @@ const drivers: readonly Driver[] = [
       await ask(origin + "/metrics"); // => # TYPE quorate_`),
   },
   {
+    path: /\/groups\.md/,
+    has: "recoverReplica(",
+    drive: (code) => `
+      const { startHost } = await import("quorate");
+      const host = await startHost({ id: 1, cluster: { 1: "127.0.0.1:7001" }, dataDir: "data" });
+      await wallet.on(await host.replica("acme", { stateMachine: wallet })).deposit(30);
+      (await import("node:fs")).writeFileSync("groups.json", JSON.stringify(host.status()));
+      await host.close();
+      process.argv[2] = "data";
+      ${code}
+      // => quorate snapshot restore recovered/1.snap --group acme`,
+  },
+  {
     path: frameworks,
     has: "function register(",
     drive: forOneDay('process.env.NEXT_RUNTIME = "nodejs"; register();'),

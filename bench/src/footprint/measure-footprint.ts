@@ -61,8 +61,9 @@ export async function measureFootprint(dir: string, isQuick: boolean): Promise<P
       });
     }
   }
-  for (let turn = 0; turn < (isQuick ? 1 : 2); turn++)
+  for (let turn = 0; turn < (isQuick ? 1 : 2); turn++) {
     await measureMemory(rotated(builds, turn), dir);
+  }
   const figureOf = (kind: Kind, unit: string): Figure => {
     const resultsOf = ({ name, samples }: Build) => ({ name, samples: samples[kind] ?? [] });
     const what = { name: footprintNames[kind], unit, better: "less" } as const;
@@ -81,8 +82,9 @@ export async function measureFootprint(dir: string, isQuick: boolean): Promise<P
 function measureMemory(builds: readonly Build[], dir: string): Promise<void> {
   return ProcessGroup.with(async (processes) => {
     const groups = new Map<Build, readonly Subprocess[]>();
-    for (const build of builds)
+    for (const build of builds) {
       groups.set(build, (await startGroup(build, processes, dir)).instances);
+    }
     const noteMemory = (median: Kind, largest: Kind): void => {
       for (const [build, instances] of groups) {
         const mebibytes = new Samples(instances.map(({ pid }) => privateBytesOf(pid) / 2 ** 20));

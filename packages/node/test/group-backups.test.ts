@@ -131,22 +131,26 @@ test("shards are restored only all together, in their order, and from one set", 
   await host.remove("carts");
   await writeFile(join(folder, "junk.snap"), "junk");
 
-  const refused = (source: string | string[], name?: string) =>
-    expect(restoreGroup(host, source, { name })).rejects;
-  await refused(folder).toThrow("has backups of 2 groups");
-  await refused(folder, "other").toThrow(/no backup of "other".*junk\.snap/);
-  await refused(first).toThrow("the file of shard 1 is missing");
-  await refused([second, first]).toThrow("in the order of their shards");
-  await refused([first, first]).toThrow("both backups of shard 0");
-  await refused([first, join(folder, "acme.snap")]).toThrow("not backups of the same group");
+  const restoring = (source: string | string[], name?: string) =>
+    restoreGroup(host, source, { name });
+  await expect(restoring(folder)).rejects.toThrow("has backups of 2 groups");
+  await expect(restoring(folder, "other")).rejects.toThrow(/no backup of "other".*junk\.snap/);
+  await expect(restoring(first)).rejects.toThrow("the file of shard 1 is missing");
+  await expect(restoring([second, first])).rejects.toThrow("in the order of their shards");
+  await expect(restoring([first, first])).rejects.toThrow("both backups of shard 0");
+  await expect(restoring([first, join(folder, "acme.snap")])).rejects.toThrow(
+    "not backups of the same group",
+  );
   await restoreGroup(host, folder, { name: "carts" });
   expect(await entriesOfShards(host, "carts", 2)).toEqual(["shard 0", "shard 1"]);
 
   const [, newer = ""] = await backUpGroup(host, "carts", `${join(folder, "newer")}/`);
   await copyFile(newer, second);
-  await refused(folder, "carts").toThrow('different groups that were both called "carts"');
+  await expect(restoring(folder, "carts")).rejects.toThrow(
+    'different groups that were both called "carts"',
+  );
   await rm(second);
-  await refused(folder, "carts").toThrow("the file of shard 1 is missing");
+  await expect(restoring(folder, "carts")).rejects.toThrow("the file of shard 1 is missing");
 });
 
 test("a file of backUpReplica needs a name, and an array of those becomes shards", async () => {

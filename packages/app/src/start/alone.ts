@@ -10,7 +10,7 @@ import {
   warnOfWeakSync,
   warnThrough,
 } from "@quorate/node";
-import { type Clock, type Network, type Replica } from "@quorate/runtime";
+import type { Clock, Network, Replica } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { loggedMembers } from "./logged-members.ts";
 

@@ -10,7 +10,7 @@ import {
   memberSocketIn,
   parseEndpoint,
 } from "@quorate/client/internal";
-import { ignoreError, messageOf, type NodeId } from "@quorate/core";
+import { asError, ignoreError, messageOf, type NodeId } from "@quorate/core";
 import { type HostBackups, hostLabel } from "@quorate/node";
 import type { CallOptions } from "@quorate/runtime";
 import type { HostChange, HostsAnswer } from "@quorate/server/internal";
@@ -223,7 +223,7 @@ export class HostClient implements HostBackups {
         reject(this.#lost(error, method !== "GET" && request.writableEnded)),
       );
       writeBody(request, call.body ?? []).catch((error: unknown) => {
-        reject(error);
+        reject(asError(error));
         request.destroy();
       });
     });
@@ -246,8 +246,9 @@ async function writeBody(
   const closed = new AbortController();
   request.once("close", () => closed.abort());
   for await (const chunk of body) {
-    if (!request.write(chunk))
+    if (!request.write(chunk)) {
       await once(request, "drain", { signal: closed.signal }).catch(ignoreError);
+    }
     if (closed.signal.aborted) return;
   }
   request.end();

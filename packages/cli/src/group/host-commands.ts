@@ -49,7 +49,7 @@ export async function hostChangeCommand(
     const isForOneGroup = ["dryRun", "ifIndex", "learner", "priority"].includes(name);
     if (!isForOneGroup || command.getOptionValueSource(name) !== "cli") continue;
     throw new CommandError(
-      `${option.long} is not for hosts, which place their copies and leaders themselves`,
+      `${option.long ?? name} is not for hosts, which place their copies and leaders themselves`,
     );
   }
   await host.change(change, givenTimeoutMs(command));

@@ -27,8 +27,9 @@ export function fetchHostsReports(
   return Promise.all(
     endpoints.map(async (endpoint): Promise<HostsReport> => {
       const host = hosts.find((one) => one.endpoint === endpoint);
-      if (host === undefined)
+      if (host === undefined) {
         return { endpoint, kind: "unreachable", reason: "no host runs there" };
+      }
       try {
         return { endpoint, kind: "host", status: await host.survey(timeoutMs) };
       } catch (error) {

@@ -41,15 +41,17 @@ export async function groupSaveCommand(
   settings: GroupSnapshotSettings,
 ): Promise<number> {
   const { group, endpoints } = settings;
-  if (path === undefined || path === "")
+  if (path === undefined || path === "") {
     throw new CommandError("give the folder or the file to save to");
+  }
   const host = await needHost(
     endpoints,
     `snapshot save ${group === undefined ? "--all" : "--group"}`,
   );
   try {
-    if (group === undefined)
+    if (group === undefined) {
       return await saveAll(host, path.endsWith(sep) ? path : path + sep, settings);
+    }
     await save(host, group, path, settings);
     return exitStatus.ok;
   } catch (error) {
@@ -65,8 +67,8 @@ async function save(
 ): Promise<void> {
   const found = await host.find(name, { timeoutMs: settings.timeoutMs });
   const paths = await saveGroupFiles(name, found, path, () => ({ timeoutMs: settings.transferMs }));
-  const last = paths.length > 1 ? ` … ${paths.at(-1)}` : "";
-  print(`saved ${printable(name)} to ${paths[0]}${last}`);
+  const ends = paths.length > 1 ? [paths[0], paths.at(-1)] : paths;
+  print(`saved ${printable(name)} to ${ends.join(" … ")}`);
 }
 
 async function saveAll(
@@ -152,11 +154,13 @@ async function restoreAll(
   folder: string,
   settings: GroupSnapshotSettings,
 ): Promise<number> {
-  if (!(await isFolderPath(folder)))
+  if (!(await isFolderPath(folder))) {
     throw new CommandError(`--all needs a folder, and ${folder} is none`);
+  }
   const { groups, others } = await readBackupFolder(folder);
-  if (groups.size + others.length === 0)
+  if (groups.size + others.length === 0) {
     throw new CommandError(`${folder} has no files that end in .snap`);
+  }
   const existing = new Set(await host.names({ timeoutMs: settings.timeoutMs }));
   const counts = { restored: 0, existing: 0, failed: others.length };
   for (const { path, reason } of others) complain(`could not restore ${path}: ${reason}`);
@@ -187,7 +191,10 @@ async function inParallel<Item>(
   const takeTurns = async (): Promise<void> => {
     for (const item of left) await work(item);
   };
-  await allEnded(Array.from({ length: parallelCountMax }, takeTurns));
+  const workers = Array.from({ length: parallelCountMax }, takeTurns);
+  await allEnded(workers);
+  // An unexpected error has left a name undone, so the command must not report success.
+  await Promise.all(workers);
 }
 
 /** Why the work for one name has failed. Throws `error` if it is a bug. */

@@ -48,8 +48,9 @@ function addSave(snapshot: Command, done: Done): void {
     .addHelpText("after", saveHelp)
     .action(async (path: string | undefined, settings: ClientSettings, command: Command) => {
       const ofGroups = groupSettingsOf(command);
-      if (ofGroups.all === true || ofGroups.group !== undefined)
+      if (ofGroups.all === true || ofGroups.group !== undefined) {
         return done(await groupSaveCommand(path, ofGroups));
+      }
       if ((await hostsAmong(settings.endpoints)).length > 0) {
         throw new CommandError("a host has many groups: give --group NAME or --all");
       }
@@ -119,8 +120,9 @@ function addRestore(snapshot: Command, done: Done): void {
           "--endpoints restores into running hosts, and cannot be combined with the options for a new data directory",
         );
       }
-      if (dataDir !== undefined)
+      if (dataDir !== undefined) {
         return done(await snapshotRestoreCommand(path, { ...settings, dataDir }));
+      }
       if (isForDirectory || source === undefined) {
         command.error(
           "error: required option '--data-dir <dir>' not specified, nor --endpoints for hosts",

@@ -21,10 +21,12 @@ function stateMachine() {
 }
 
 const host = await startHost({ ...options, groups: () => ({ stateMachine }) });
-process.on("message", async (name) => {
+process.on("message", (name) => void answerAndClose(name));
+
+async function answerAndClose(name) {
   const replica = await host.replica(name, { stateMachine, create: false });
   process.send({ answer: (await replica.read(null, { timeoutMs: 60_000 })).answer });
   await host.close();
   process.disconnect();
-});
+}
 process.send({ isStarted: true });

@@ -12,8 +12,9 @@ async function forAll<Item>(
   items: readonly Item[],
   work: (item: Item) => Promise<unknown>,
 ): Promise<void> {
-  for (let at = 0; at < items.length; at += 10)
+  for (let at = 0; at < items.length; at += 10) {
     await Promise.all(items.slice(at, at + 10).map(work));
+  }
 }
 
 async function groupsAt(

@@ -65,8 +65,9 @@ export async function findGroupFiles(
   }
   const files: GroupFile[] = [];
   for (const path of [source].flat()) {
-    if (await isFolderPath(path))
+    if (await isFolderPath(path)) {
       throw invalid(`${path} is a folder, and an array takes only files`);
+    }
     files.push(await readHead(path));
   }
   if (files.some(({ info }) => info.group !== undefined)) {
@@ -81,7 +82,9 @@ export async function findGroupFiles(
   }
   for (const file of files) await checkState(file);
   if (name !== undefined) return { name, count: Array.isArray(source) ? files.length : 0, files };
-  throw invalid(`${files[0]?.path} does not say which group it is of: give ${nameOption}`);
+  throw invalid(
+    `${files[0]?.path ?? "the file"} does not say which group it is of: give ${nameOption}`,
+  );
 }
 
 async function pickFrom(

@@ -62,7 +62,7 @@ export class HostService implements HttpService {
 
   async #route(exchange: Exchange, options: CallOptions): Promise<HttpAnswer> {
     const { backups } = this.#host;
-    switch (`${exchange.request.method} ${exchange.path}`) {
+    switch (`${exchange.request.method ?? ""} ${exchange.path}`) {
       case "GET /readyz":
       case "GET /healthz":
         return this.#answerProbe(exchange.path === "/healthz");
@@ -204,10 +204,12 @@ async function* withErrorTrailer(
 /** Status 503 invites another try, so an error that will not pass by itself gets 409. */
 function refusalFor(thrown: unknown, call: "read" | "write"): ApiError {
   const error = apiErrorOf(thrown, call);
-  if (!(thrown instanceof RaftError) || error.status < 500 || error.outcome === "unknown")
+  if (!(thrown instanceof RaftError) || error.status < 500 || error.outcome === "unknown") {
     return error;
-  if (isTransient(thrown) || ["closed", "aborted", "deadline_exceeded"].includes(thrown.code))
+  }
+  if (isTransient(thrown) || ["closed", "aborted", "deadline_exceeded"].includes(thrown.code)) {
     return error;
+  }
   const status = thrown.code === "group_not_found" ? 404 : 409;
   return new ApiError(thrown.code, thrown.reason, { status, outcome: error.outcome });
 }
