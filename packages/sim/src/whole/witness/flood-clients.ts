@@ -109,7 +109,11 @@ export class FloodClients {
     const { world } = this.#stage;
     const { voters, votersOutgoing } = world.group.newest;
     const isSound = (id: NodeId): boolean => !world.isWitness(id) && !this.unsound.has(id);
-    return [voters, votersOutgoing, nextVoters].some(
+    // If only a lost leader has applied the end of a change, the others still count the outgoing voters.
+    const [known] = [...world.statuses.values()]
+      .filter(({ id }) => isSound(id))
+      .sort((one, other) => other.confIndex - one.confIndex);
+    return [voters, votersOutgoing, known?.confState.votersOutgoing ?? [], nextVoters].some(
       (half) => half.length > 0 && half.filter(isSound).length < quorum(half.length),
     );
   }

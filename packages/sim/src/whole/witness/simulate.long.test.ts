@@ -96,3 +96,7 @@ test.for([
 test("a group that has shrunk to a lost member and a witness need not replace that member", async () => {
   await expect(witnessSimulation().simulate(292_011_980_145)).resolves.toBeDefined();
 });
+
+test("the witness is needed while only the lost leader has applied the end of a change", async () => {
+  await expect(witnessSimulation().simulate(1002)).resolves.toBeDefined();
+});
