@@ -12,7 +12,7 @@ export const witnessCauses: readonly KnownCause[] = [
     cause:
       "A witness that offers less than 128 KiB sets no limit, even if it is about to drop its log. If a " +
       "member fails just then, the uncommitted commands can fill its disk.",
-    seeds: [407_664_824_869],
+    seeds: [407_664_824_869, 549_750_741_676],
     frequency: { count: 13, among: searched },
     stall: "witness-full",
     isMetBy: (seed, what) =>

@@ -13,7 +13,7 @@ export class OfferMonitor {
   readonly #questions = new Set<string>();
   /** The offers on their way, by their link and the number of their frame. */
   readonly #answers = new Map<string, number>();
-  /** For each witness, the last offer that has reached a leader, and the last one that was exceeded. */
+  /** For each witness, the last offer that a leader's commands have fitted, and the last one that was exceeded. */
   readonly #offeredBytes = new Map<NodeId, number>();
   readonly #exceededBytes = new Map<NodeId, number>();
   /** The witnesses that were not connected to a leader when it exceeded their offer, and have yet to catch up. */
@@ -38,7 +38,8 @@ export class OfferMonitor {
   onArrived({ from, to }: Link, number: number): void {
     if (!this.#isWitness(from)) return;
     const bytes = this.#answers.get(`${from} ${to} ${number}`);
-    if (bytes === undefined) return;
+    // The commands can only begin to exceed an offer that they have fitted.
+    if (bytes === undefined || bytes < (this.#uncommittedBytes.get(to) ?? 0)) return;
     this.#offeredBytes.set(from, bytes);
     // An excess that has been committed, and has left the witness more room than before, explains nothing.
     const hasRecovered = bytes > (this.#exceededBytes.get(from) ?? Infinity);
