@@ -247,6 +247,21 @@ describe("changes of members", () => {
     expect(replacing.value.confState.voters).toEqual([1, 2, 4]);
   });
 
+  test("a replacement that waits for a lost voter gives way to the replacement of that voter", async () => {
+    const { cluster, leader, other } = await witnessed();
+    cluster.kill(other.id);
+    for (const id of [4, 5]) await startMember(cluster, id, joining);
+    const first = change(leader, { kind: "replace", id: leader.id, by: { id: 4, address: "" } });
+    await cluster.run(3000);
+    expect(leader.raft.confState.learners).toEqual([4]);
+    const second = change(leader, { kind: "replace", id: other.id, by: { id: 5, address: "" } });
+    await cluster.untilSettled([second, first]);
+    expect(second.value.confState).toMatchObject({ voters: [1, 3, 5], learners: [4] });
+    expect(first.error.message).toMatch(
+      /^catch_up_failed: another change .*: node 2 lacks entries/,
+    );
+  });
+
   test("a member that has lost its disk is replaced", async () => {
     const { cluster, leader, other, witness } = await witnessed();
     await writeMany(cluster, leader, 30);

@@ -146,8 +146,8 @@ export interface AbortSignalLike {
  * message says what to do), `invalid_argument`, `change_pending` (another change is in progress),
  * `configuration_changed`, `disk_full`, `busy`, `unavailable`, `closed`. With "unknown", steps may have been
  * taken, or may still be: `leadership_lost`, `deadline_exceeded`, `stopped`, and `catch_up_failed` (a new
- * member could not keep up, or was silent when another change was asked for: it stays a learner, and asking
- * again continues from there). `aborted` can have either.
+ * member could not keep up, or another change was asked for while this one waited for a silent node: the new
+ * member stays a learner, and asking again continues from there). `aborted` can have either.
  */
 export interface ReplicaMembers {
   /**

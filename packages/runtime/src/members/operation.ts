@@ -155,13 +155,16 @@ export class MemberOperation implements CallBody {
       const precedence = this.#precedenceOf(other, waiting.catchUp);
       if (precedence !== "displaces") return precedence === "runs-beside";
       this.#finish(this.#catchUpFailed(waiting.catchUp, this.#look(), reason));
-    } else if (
-      waiting.kind === "turn" &&
-      this.#proposedCount === 0 &&
-      cause?.code === "unavailable"
-    ) {
-      const detail = `${reason} before this one could begin: ${cause.reason}`;
-      this.#finish(new RaftError("unavailable", detail, { cause }));
+    } else if (waiting.kind === "turn" && cause?.code === "unavailable") {
+      // Only the step that changes the voters waits for this reason, and earlier steps merely add learners.
+      const [code, when] =
+        this.#proposedCount === 0
+          ? (["unavailable", "before this one could begin"] as const)
+          : ([
+              "catch_up_failed",
+              "before the voters could change, so a new member stays a learner",
+            ] as const);
+      this.#finish(new RaftError(code, `${reason} ${when}: ${cause.reason}`, { cause }));
     }
     return this.isOver;
   }

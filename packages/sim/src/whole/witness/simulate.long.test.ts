@@ -97,6 +97,10 @@ test("a group that has shrunk to a lost member and a witness need not replace th
   await expect(witnessSimulation().simulate(292_011_980_145)).resolves.toBeDefined();
 });
 
+test("a replacement that waits for a lost member lets that member be replaced", async () => {
+  await expect(witnessSimulation().simulate(609_938_229_678)).resolves.toBeDefined();
+});
+
 test("the witness is needed while only the lost leader has applied the end of a change", async () => {
   await expect(witnessSimulation().simulate(1002)).resolves.toBeDefined();
 });
