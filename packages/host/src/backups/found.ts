@@ -31,7 +31,8 @@ export async function foundCopy(
 
   const members = encodeMembers(newMemberTable(record.founders.map((node) => [node, ""])));
   const snapshot = { index, term, confState: confStateOf(record.founders) };
-  const chunks = streams.receive(from, request.stream, new Scope(clock, signal), pauseMsMax);
+  const reading = new Scope(clock, signal);
+  const chunks = streams.receive(from, request.stream, reading, pauseMsMax);
   group.beginWith({
     metadata: { snapshot, members, id: snapshotId, external: false },
     content: verified(chunks, request),
@@ -43,7 +44,12 @@ export async function foundCopy(
     return group.failure;
   };
   const isSettled = (): boolean => group.copy !== undefined || failure() !== undefined;
-  await untilHolds(call, group, isSettled, () => "its copy to open");
+  try {
+    await untilHolds(call, group, isSettled, () => "its copy to open");
+  } finally {
+    // A copy that still waited for a chunk would keep the next restore of this name from beginning here.
+    reading.stop();
+  }
   const error = failure();
   if (error !== undefined) throw error;
 }

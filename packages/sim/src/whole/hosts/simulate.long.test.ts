@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { drawPlanWithoutBackups } from "./plan.ts";
+import { drawHostsPlan, drawPlanWithoutBackups } from "./plan.ts";
 import { hostsSimulation, runHosts } from "./simulate.ts";
 
 /** Saves and restores would shift the course in which a seed has met its bug. */
@@ -39,4 +39,8 @@ test("a host may warn of snapshots that fail on a full disk", async () => {
 
 test("a host that closes just after it has refused a write leaves no timer", async () => {
   await expect(runWithoutBackups(802_571_398_755)).resolves.toBeDefined();
+});
+
+test("a founder whose request for a chunk was lost does not hold up the next restore", async () => {
+  await expect(runHosts(drawHostsPlan(941_063_855_342))).resolves.toBeDefined();
 });
