@@ -51,3 +51,14 @@ test("copies that have moved are called by their hosts", async () => {
   const message: unknown = expect.stringMatching(/^Host 1 is not connected to host 4,/);
   expect(explain(first.status())).toMatchObject([{ message, peers: [4] }]);
 });
+
+test("a change of the hosts that is refused names hosts", async () => {
+  const cluster = await Cluster.start(3);
+  const { members } = cluster.node(1);
+  await cluster.done(members.remove(3));
+  await expect(cluster.done(members.add({ id: 3, address: "" }))).rejects.toMatchObject({
+    code: "invalid_change",
+    outcome: "not-applied",
+    reason: expect.stringMatching(/^host 3 was removed/) as unknown,
+  });
+});

@@ -15,6 +15,7 @@ import { groupsInUse } from "../catalog/retirement.ts";
 import { copyOn, type Drain, type GroupRecord, nameOf } from "../catalog/state.ts";
 import { groupsNamed } from "../observe/words.ts";
 import { voterCountMax } from "../placement/voters.ts";
+import { errorOfCall } from "../routing/errors.ts";
 import { type CallDeps, catchUp, newCall, runCall, submit, untilHolds } from "../catalog/call.ts";
 
 /** The codes after which a change of the catalog's members is simply asked for again. */
@@ -173,7 +174,7 @@ export class Members implements HostMembers {
         if (outcome === "unknown") call.mayHaveApplied = true;
         // The planner promotes a host that is alive, which displaces an `add` that has not heard it yet.
         const mayCatchUp = code === "catch_up_failed" && call.left.timeoutMs > electionMs;
-        if (!passing.has(code) && !mayCatchUp) throw error;
+        if (!passing.has(code) && !mayCatchUp) throw errorOfCall(error);
         await catchUp(call, this.#deps);
         // A host is added as a learner first, and stays one if it is refused as a voter.
         const hasJoined =
@@ -181,7 +182,7 @@ export class Members implements HostMembers {
         if (hasJoined) call.mayHaveApplied = true;
         // The planner may have promoted the host meanwhile.
         const isSame = JSON.stringify(wish) === JSON.stringify(wishFor(members.list()));
-        if (code === "invalid_change" && isSame) throw error;
+        if (code === "invalid_change" && isSame) throw errorOfCall(error);
         await call.pause(`its turn: ${reason}`, electionMs / 10);
       }
     }
