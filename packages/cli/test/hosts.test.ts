@@ -18,10 +18,12 @@ import { runHere } from "./run-here.ts";
 test("an operator adds a host, drains it, and removes it through its own socket", async () => {
   const first = await startOwnHost();
   await first.write("acme", "a");
-  await untilStatus(first, 0);
-  expect((await first.quorate("status")).stdout).toContain(
-    "Host 1 is ready. Hosts that answer: 1 of 1. Groups with trouble: 0 of 1. Findings: none.",
-  );
+  // On a busy machine, a finding about the event loop can come between any two calls.
+  await expect
+    .poll(async () => outcomeOf(await first.quorate("status")), { timeout: patiently.timeoutMs })
+    .toContain(
+      "0 Host 1 is ready. Hosts that answer: 1 of 1. Groups with trouble: 0 of 1. Findings: none.",
+    );
   const second = await startOwnHost({ id: 2, join: true });
   expect(outcomeOf(await second.quorate("status"))).toMatch(/^1 Host 2 is not ready/);
   expect(outcomeOf(await first.quorate("member", "add", "2", second.address))).toMatch(
