@@ -44,6 +44,7 @@ import {
   type ReplicaStatus,
   Scope,
   setCommandBytesMax,
+  setCloseWasCalled,
   setLife,
   setObserve,
   type SnapshotTaken,
@@ -108,6 +109,7 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
   #waiting: WaitQueue | undefined;
   /** Whether the facade has ended. `#failure` is the error that ended the instance, if one did. */
   #isOver = false;
+  #closeWasCalled = false;
   #failure: Error | undefined;
 
   constructor(deps: FacadeDeps) {
@@ -123,6 +125,7 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
         this.#call(options, (replica, left) => replica.members.change(wish, left)),
     });
     setLife(this, this.life);
+    setCloseWasCalled(this, () => this.#closeWasCalled);
     setObserve(this, (observer) => {
       this.#observers.push(observer);
       if (this.#link !== undefined) observeOf(this.#link.replica)?.(observer);
@@ -184,6 +187,7 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
   }
 
   override close(): Promise<void> {
+    this.#closeWasCalled = true;
     return this.#deps.close();
   }
 

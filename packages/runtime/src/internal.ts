@@ -88,6 +88,7 @@ export {
 } from "./observe/event-words.ts";
 export { Events, isPassive, passive } from "./base/events.ts";
 export { type Observe, observeOf, setObserve } from "./observe/added-observers.ts";
+export { closeWasCalled, setCloseWasCalled } from "./observe/close-calls.ts";
 export { loadObserver, LoadRing, sampleCountMax } from "./observe/load.ts";
 export { Recent } from "./observe/recent.ts";
 export { lastEventsOfLeader } from "./observe/role-monitor.ts";

@@ -6,7 +6,7 @@ import { newText } from "../../../forming/test/world.ts";
 import { freeAddresses } from "../../../node/test/tcp-nodes.ts";
 import { until } from "../../../node/test/until.ts";
 import { metricsOf, replicated } from "../../src/index.ts";
-import { addOwn, patiently, startOwn } from "../own-replicas.ts";
+import { addOwn, type OwnReplica, patiently, startOwn } from "../own-replicas.ts";
 import { seriesIn } from "./series.ts";
 
 /** The replica to measure, and a function that writes one command to its group. */
@@ -56,4 +56,47 @@ test.for(Object.entries(kinds))("%s is measured until it is closed", async ([, s
   const last = await read();
   expect(last["quorate_log_written_bytes_total"]).toBeGreaterThan(0);
   expect(last).not.toHaveProperty("quorate_leader");
+});
+
+/** Each starts a replica, and makes it stop by itself in the state that it names. */
+const stopped: Readonly<Record<string, () => Promise<readonly [OwnReplica, string]>>> = {
+  async "a member that has failed"() {
+    const own = await startOwn();
+    own.machine.apply = () => fail();
+    await expect(own.replica.propose("a", patiently)).rejects.toThrow();
+    return [own, "failed"];
+  },
+  async "an instance that has failed"() {
+    const [listen = ""] = await freeAddresses(1);
+    const place = { discover: [listen], listen, expect: 1, insecure: true };
+    const stateMachine = newText();
+    const own = await startOwn({ ...place, stateMachine });
+    stateMachine.apply = () => fail();
+    await expect(own.replica.propose("a", patiently)).rejects.toThrow();
+    return [own, "failed"];
+  },
+  async "a member that was removed"() {
+    const first = await startOwn();
+    const second = await addOwn(first, 2);
+    await first.replica.members.remove(2, patiently);
+    return [second, "removed"];
+  },
+};
+
+function fail(): never {
+  throw new Error("a bug");
+}
+
+test.for(Object.entries(stopped))("%s shows that until it is closed", async ([, stop]) => {
+  const [{ replica }, state] = await stop();
+  const registry = new Registry();
+  metricsOf(replica, { registry });
+  const read = async () => seriesIn(await registry.metrics());
+  const trouble = `quorate_state{state="${state}"}`;
+  await until("the replica has stopped", () => replica.status().state === state);
+  expect(await read()).toMatchObject({ [trouble]: 1 });
+
+  await replica.close();
+  metricsOf((await startOwn()).replica, { registry });
+  expect(await read()).toMatchObject({ [trouble]: 0, 'quorate_state{state="running"}': 1 });
 });

@@ -17,6 +17,7 @@ import { flightRecordOf } from "../flight/recorded-node.ts";
 import { transferLeadership } from "../leadership/calls.ts";
 import { membersCallsOf } from "../members/calls.ts";
 import { setObserve } from "../observe/added-observers.ts";
+import { setCloseWasCalled } from "../observe/close-calls.ts";
 import { setCallTimeout } from "../options/call-timeout.ts";
 import { setCommandBytesMax } from "../options/command-size.ts";
 import type { ProposalOptions } from "../options/call.ts";
@@ -35,6 +36,7 @@ export class RunningReplica implements Replica<unknown, unknown> {
   readonly background: Background;
   readonly #loop: ReplicaLoop;
   readonly #rooms: Rooms;
+  #closeWasCalled = false;
 
   constructor(loop: ReplicaLoop) {
     const { options, node, background, members, peers } = loop.rooms;
@@ -46,6 +48,7 @@ export class RunningReplica implements Replica<unknown, unknown> {
     setCallTimeout(this, options.callTimeoutMs);
     setCommandBytesMax(this, options.commandBytesMax);
     setObserve(this, (observer) => loop.rooms.observe(observer));
+    setCloseWasCalled(this, () => this.#closeWasCalled);
   }
 
   propose(command: Uint8Array | string, options: ProposalOptions = noOptions): Promise<Applied> {
@@ -130,6 +133,7 @@ export class RunningReplica implements Replica<unknown, unknown> {
   }
 
   close(): Promise<void> {
+    this.#closeWasCalled = true;
     return this.#loop.close();
   }
 }

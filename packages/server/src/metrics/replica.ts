@@ -1,7 +1,13 @@
 import { storeStatusOf } from "@quorate/coordinate";
 import { membersOf, type NodeId, none } from "@quorate/core";
 import type { Host } from "@quorate/host";
-import { passive, type Replica, type ReplicaObserver, type ReplicaStatus } from "@quorate/runtime";
+import {
+  closeWasCalled,
+  passive,
+  type Replica,
+  type ReplicaObserver,
+  type ReplicaStatus,
+} from "@quorate/runtime";
 import type { StoreStatus } from "@quorate/store";
 import { type SurveyedStore, surveyJobs } from "../jobs/survey.ts";
 import { EventCounters } from "./event-counters.ts";
@@ -67,7 +73,10 @@ export class ReplicaMetrics implements MetricSource {
   }
 
   isClosed(): boolean {
-    return this.#replica?.status().state === "closed";
+    if (this.#replica === undefined) return false;
+    const { state } = this.#replica.status();
+    const hasStopped = state === "failed" || state === "removed";
+    return hasStopped ? closeWasCalled(this.#replica) : state === "closed";
   }
 
   read(status: ReplicaStatus | undefined = this.#replica?.status()): readonly Family[] {
