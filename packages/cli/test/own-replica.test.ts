@@ -1,7 +1,9 @@
 // What the command tells the operator of a program that calls `startReplica`.
+import { mkdir, readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { addOwn, patiently, startOwn } from "../../app/test/own-replicas.ts";
+import { newText } from "../../forming/test/world.ts";
 import { temporaryDirectory } from "../../node/test/processes.ts";
 import { freeAddresses } from "../../node/test/tcp-nodes.ts";
 import { runHere } from "./run-here.ts";
@@ -38,6 +40,27 @@ test("the status of a group without backups names the option, and no variable", 
 
 test("a path without its prefix is refused with the form that would do", async () => {
   expect((await runHere(["status", "--endpoints", "data/1"])).stderr).toContain("dir:PATH");
+});
+
+test('a restored instance starts with discover: "local" after the step that restore names', async () => {
+  const directory = await temporaryDirectory();
+  const local = { discover: "local", stateMachine: newText() };
+  const own = await startOwn(local);
+  await own.replica.propose("a", patiently);
+  const { answer } = await own.replica.read(null, patiently);
+  const [file, dataDir] = [join(directory, "text.snap"), join(directory, "restored")];
+  await runHere(["snapshot", "save", file, "--endpoints", own.endpoint]);
+  const names = ["--data-dir", dataDir, "--cluster-id", "second"];
+  const { stdout } = await runHere(["snapshot", "restore", file, ...names]);
+  const folder = join(dataDir, "1");
+  expect(stdout).toContain(`With discover: "local", first move its files to ${folder}.`);
+
+  const files = await readdir(dataDir);
+  await mkdir(folder);
+  for (const name of files) await rename(join(dataDir, name), join(folder, name));
+  const again = { ...local, stateMachine: newText(), dataDir, clusterId: "second" };
+  const { replica } = await startOwn(again);
+  expect(await replica.read(null, patiently)).toMatchObject({ answer });
 });
 
 test("restore and recover name all options that the program needs, before any server", async () => {

@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { type InspectedDataDir, type RecoveryPlan, shellWord } from "@quorate/node";
 import { isOfWitness } from "@quorate/runtime";
 import { describeConfState, describeOrigin } from "../group/member-command.ts";
@@ -127,9 +128,15 @@ export function programSteps(
     `  ${place}dataDir: ${JSON.stringify(into)}, clusterId: ${JSON.stringify(clusterId)}`,
     "",
     `Others can then join it, each with an empty directory${joining}. Every member needs that clusterId, at every start.`,
+    ...(isOfInstance ? [localStep(into)] : []),
     "",
     "The rest is only for the key-value store, and never for a program with a state machine of its own.",
   ].join("\n");
+}
+
+/** Local processes have a folder each, and refuse a data directory that has a log itself. */
+export function localStep(dataDir: string): string {
+  return `With discover: "local", first move its files to ${join(dataDir, "1")}.`;
 }
 
 /** The command that starts a fixed member. It is one line, since shells differ in how they continue one. */

@@ -22,7 +22,7 @@ import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
 import { print } from "../shell/output.ts";
 import { printableJson } from "../shell/printable.ts";
-import { instanceSteps, serveLine } from "./recovery-text.ts";
+import { instanceSteps, localStep, serveLine } from "./recovery-text.ts";
 
 /** The settings of `snapshot restore`. */
 export interface RestoreSettings {
@@ -167,7 +167,7 @@ function replicaSteps(
     "",
     `${others} Every member needs that clusterId, at every start.`,
     fixed === undefined
-      ? "This directory is for a program with the option discover. For fixed members, restore with --id and --cluster."
+      ? `This directory is for a program with the option discover. ${localStep(dataDir)}\nFor fixed members, restore with --id and --cluster.`
       : "If the state machine has a database, that must be empty at first.",
   ].join("\n");
 }
