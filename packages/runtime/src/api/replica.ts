@@ -314,6 +314,9 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
   /**
    * Queries this replica's state machine. Linearizable by default, on every replica (thesis §6.4). A read
    * has no effect, so it can be repeated after any error.
+   *
+   * A local read or a lease read can resolve without letting the event loop run. So a loop that polls with
+   * such reads never sees a change: use `atLeast` to wait for a write.
    */
   read(query: Query, options?: ReadOptions): Promise<Answered<Answer>>;
 

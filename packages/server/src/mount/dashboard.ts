@@ -52,6 +52,9 @@ export interface Dashboard {
  * called at the first request. With `defaultStore`, the handler also follows each default store that is
  * opened later, and never opens a closed one again. Throws `invalid_options` if an argument is wrong.
  *
+ * The charts of a replica begin at the first visit. A witness cannot show its group, and neither can a replica
+ * with the option `companion`.
+ *
  * The handler serves no snapshots, flight records or metrics. It refuses a browser's requests on
  * behalf of another origin, so a login by cookie needs no CSRF token. In Express, it also works after
  * `express.json()` and `compression()`. If a proxy renames the last segment of the path, link to the
