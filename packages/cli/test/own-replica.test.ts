@@ -1,11 +1,12 @@
 // What the command tells the operator of a program that calls `startReplica`.
-import { mkdir, readdir, rename } from "node:fs/promises";
+import { mkdir, readdir, rename, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { addOwn, patiently, startOwn } from "../../app/test/own-replicas.ts";
 import { newText } from "../../forming/test/world.ts";
 import { temporaryDirectory } from "../../node/test/processes.ts";
 import { freeAddresses } from "../../node/test/tcp-nodes.ts";
+import { until } from "../../node/test/until.ts";
 import { runHere } from "./run-here.ts";
 
 test("snapshot save passes over a witness if another endpoint has the state", async () => {
@@ -16,6 +17,25 @@ test("snapshot save passes over a witness if another endpoint has the state", as
   expect((await runHere([...save, witness.endpoint])).stderr).toContain("node 3 is a witness");
   const { stdout } = await runHere([...save, `${witness.endpoint},${first.endpoint}`]);
   expect(stdout).toContain(`${first.endpoint} took a snapshot`);
+});
+
+test("a copy that breaks off leaves no file, and says where its cause is", async () => {
+  const own = await startOwn();
+  await own.replica.propose("a", patiently);
+  const directory = await temporaryDirectory();
+  const hasBegun = async (): Promise<boolean> => {
+    const [part = ""] = await readdir(directory);
+    return (await stat(join(directory, part))).size > 0;
+  };
+  own.machine.rest = async function* () {
+    yield new Uint8Array(3 * 2 ** 20);
+    await until("a part has arrived", hasBegun);
+    throw new Error("the database is locked");
+  };
+  const file = join(directory, "notes.snap");
+  const { stderr } = await runHere(["snapshot", "save", file, "--endpoints", own.endpoint]);
+  expect(stderr).toMatch(/unavailable: the copy broke off .* says why in its log/);
+  expect(await readdir(directory)).toEqual([]);
 });
 
 test("the status of a group without backups names the option, and no variable", async () => {

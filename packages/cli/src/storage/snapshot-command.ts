@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { access, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
+import { ApiError, type Client } from "@quorate/client";
 import type { NodeId } from "@quorate/core";
 import {
   type Address,
@@ -60,7 +61,7 @@ export async function snapshotSaveCommand(
     }
     const part = `${path}.part-${randomBytes(4).toString("hex")}`;
     try {
-      await writeFile(part, (take) => client.saveSnapshot(endpoint, take));
+      await writeFile(part, (take) => copySnapshot(client, endpoint, take));
       const { archive, store } = await verify(part);
       await archive.close();
       if (archive.info.external) {
@@ -83,6 +84,25 @@ export async function snapshotSaveCommand(
     }
     return exitStatus.ok;
   });
+}
+
+/** A node that fails half-way can only end the connection, of which Node.js says no more than "aborted". */
+async function copySnapshot(
+  client: Client,
+  endpoint: string,
+  take: (chunk: Uint8Array) => Promise<void>,
+): Promise<void> {
+  let hasBegun = false;
+  try {
+    await client.saveSnapshot(endpoint, (chunk) => {
+      hasBegun = true;
+      return take(chunk);
+    });
+  } catch (error) {
+    if (!hasBegun || !(error instanceof ApiError) || error.code !== "unavailable") throw error;
+    const hint = `${endpoint} has ended, cannot be reached, or says why in its log`;
+    throw new ApiError(error.code, `the copy broke off (${error.message}): ${hint}`);
+  }
 }
 
 /** Describes the snapshot at `path`, a file or a data directory, and checks whether it is intact. */
