@@ -76,8 +76,9 @@ const installers: Readonly<Record<Tool, (env: Variables) => Promise<unknown>>> =
   async qemu() {
     // Unlike qemu-user-static, this package registers no handler of programs with the kernel.
     await fromSystem("qemu-aarch64 --version", ["qemu-user"]);
-    const library = "/usr/aarch64-linux-gnu/lib/libstdc++.so.6";
-    await fromSystem(`test -e ${library}`, ["libstdc++6-arm64-cross"]);
+    const libraries = "/usr/aarch64-linux-gnu/lib";
+    await fromSystem(`test -e ${libraries}/libstdc++.so.6`, ["libstdc++6-arm64-cross"]);
+    await fromSystem(`test -e ${libraries}/libatomic.so.1`, ["libatomic1-arm64-cross"]);
   },
   async namespaces() {
     if (process.platform !== "linux") return;
