@@ -82,7 +82,10 @@ export async function deploy(manifest: Manifest, namespace: Namespace): Promise<
   const commands = commandsWith("docs/guides/platforms.md", `apply -f ${manifest.file}`);
   await namespace.type(commands.replace(/--from-literal=AWS_.*…/, credentials.join(" ")));
   await namespace.settled(manifest.app, 3);
-  if (manifest === servers) await namespace.apply(client);
+  if (manifest === servers) {
+    await namespace.apply(client);
+    await namespace.settled("app", 1);
+  }
   await namespace.type("kubectl create service clusterip app --tcp 3000");
   const load = new Load(namespace.name, await namespace.addressOf("app"));
   return { ...manifest, namespace, load };
