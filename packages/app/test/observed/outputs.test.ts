@@ -289,6 +289,20 @@ test.for(outputs)(
   },
 );
 
+test("a host that was removed shows that until it is closed", async () => {
+  const cluster = await Hosts.start(3);
+  const [registry, host] = [new Registry(), cluster.node(3)];
+  metricsOf(host, { registry });
+  const removed = 'quorate_state{state="removed"}';
+  await cluster.done(cluster.node(1).members.remove(3));
+  await cluster.run(5000);
+  expect(seriesIn(await registry.metrics())).toMatchObject({ [removed]: 1 });
+
+  await cluster.done(host.close());
+  metricsOf(cluster.node(1), { registry });
+  expect(seriesIn(await registry.metrics())).toMatchObject({ [removed]: 0 });
+});
+
 longTest("a host has series for at most 100 groups, and none for a lost spare copy", async () => {
   const cluster = await Hosts.start(3);
   await cluster.onAll((host) => host.shards("carts", { ...words, count: 101 }));

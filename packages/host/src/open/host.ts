@@ -16,6 +16,7 @@ import {
   type Replica,
   type ReplicaEvent,
   type Scope,
+  setCloseWasCalled,
   StopSignal,
 } from "@quorate/runtime";
 import type { GroupOptions, Host, HostMembers, Shards, ShardsOptions } from "../api/host.ts";
@@ -62,6 +63,8 @@ export class RunningHost implements Host {
   readonly #parts: HostParts & CallDeps;
   readonly #watch: Watch;
   #closing: Promise<void> | undefined;
+  /** A host that fails or is removed begins to close without such a call. */
+  #closeWasCalled = false;
 
   /** The catalog and the copies of a host that `openHost` has made, for the simulator's checkers. */
   static partsOf(this: void, host: Host): Pick<HostParts, "catalog" | "copies" | "links"> {
@@ -72,6 +75,7 @@ export class RunningHost implements Host {
   constructor(parts: HostParts) {
     this.id = parts.id;
     this.#parts = { ...parts, signal: new StopSignal() };
+    setCloseWasCalled(this, () => this.#closeWasCalled);
     this.members = new Members(this.#parts);
     this.#watch = new Watch(parts);
     this.inspector = new Inspector({
@@ -148,8 +152,8 @@ export class RunningHost implements Host {
   }
 
   close(): Promise<void> {
-    this.#closing ??= this.#close();
-    return this.#closing;
+    this.#closeWasCalled = true;
+    return (this.#closing ??= this.#close());
   }
 
   async #close(): Promise<void> {
@@ -269,7 +273,7 @@ export class RunningHost implements Host {
     this.#parts.warnings.note("end", undefined, () => reason);
     this.#parts.warnings.flush();
     // Whoever closes it learns how that went.
-    void allEnded([this.close()]);
+    void allEnded([(this.#closing ??= this.#close())]);
   }
 }
 

@@ -1,11 +1,13 @@
 import { none } from "@quorate/core";
 import type { GroupTrouble, Host, HostStatus, InspectedCopy } from "@quorate/host";
 import {
+  closeWasCalled,
   explain,
   type Finding,
   type ReplicaCounters,
   type ReplicaEvent,
   type ReplicaStatus,
+  setCloseWasCalled,
 } from "@quorate/runtime";
 import { type FigureMetric, gauge, type Sample } from "./metric.ts";
 
@@ -47,6 +49,7 @@ export class MeasuredHost {
   constructor(host: Host, named: readonly string[], onEvent: (event: ReplicaEvent) => void) {
     this.#host = host;
     this.#named = named;
+    setCloseWasCalled(this, () => closeWasCalled(host));
     host.inspector.followCopies((copy) => {
       this.#open.add(copy);
       copy.replica.subscribe(onEvent);
