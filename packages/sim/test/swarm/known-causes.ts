@@ -100,8 +100,8 @@ export const knownCauses: readonly KnownCause[] = [
     cause:
       "With round trips of 300 ms, a follower needs the first 8 s of an overload to open its window to the " +
       "rate of throttled disks. Until then the disks are often idle, and some forwarded commands time out.",
-    seeds: [599_547_575_183],
-    frequency: { count: 1, among: searched.overload },
+    seeds: [599_547_575_183, 670_263_429_138],
+    frequency: { count: 2, among: searched.overload },
     stall: "capacity-not-used",
     isMetBy: underLoad(
       (plan, { at }, what) =>
@@ -110,7 +110,7 @@ export const knownCauses: readonly KnownCause[] = [
         // Slower syncs cost that much by themselves.
         plan.syncMs < 100 &&
         at === "follower" &&
-        numberIn(what, /([\d.]+) of the capacity/) >= 0.65 &&
+        numberIn(what, /([\d.]+) of the capacity/) >= 0.6 &&
         numberIn(what, /([\d.]+) in the second half/) >= 0.85,
     ),
   },

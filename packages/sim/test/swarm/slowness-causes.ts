@@ -89,16 +89,27 @@ export const slownessCauses: readonly KnownCause[] = [
     seeds: [461_484_296_202],
     frequency: { count: 3, among: searched },
     stall: "leader-not-kept",
-    isMetBy: whileSlow((_, what) => {
+    isMetBy: whileSlow(
+      (_, what) =>
+        what.startsWith("the leader changes more than 2 times") && areAllowed(movesIn(what)),
+    ),
+  },
+  {
+    service: "slowness",
+    cause:
+      "A leader that loses packets can give up a handover while its TimeoutNow is still on the way. The successor " +
+      "then deposes it, but lacks its latest entries. So the group has an election besides its two handovers.",
+    seeds: [263_441_191_263, 734_011_437_472],
+    frequency: { count: 2, among: searched },
+    stall: "leader-not-kept",
+    isMetBy: whileSlow(({ fault }, what) => {
       const moves = movesIn(what);
-      const own = moves.filter(({ isForSlowness }) => isForSlowness);
+      const others = moves.filter(({ reason }) => reason !== "election");
       return (
+        fault === "packet-loss" &&
         what.startsWith("the leader changes more than 2 times") &&
-        own.every(({ ms }, place) => (own[place + 2]?.ms ?? Infinity) - ms >= 600_000) &&
-        moves.every(
-          ({ isForSlowness, reason }, place) =>
-            isForSlowness || (reason === "placement" && moves[place - 1]?.isForSlowness === true),
-        )
+        others.length === moves.length - 1 &&
+        areAllowed(others)
       );
     }),
   },
@@ -158,10 +169,28 @@ function whileSlow(
   };
 }
 
+/** A change of the leader, `ms` after the fault has begun. */
+interface Move {
+  readonly to: number;
+  readonly reason: string;
+  readonly isForSlowness: boolean;
+  readonly ms: number;
+}
+
+/** Whether `moves` are at most two handovers for slowness in ten minutes, and the placement's returns after them. */
+function areAllowed(moves: readonly Move[]): boolean {
+  const own = moves.filter(({ isForSlowness }) => isForSlowness);
+  return (
+    own.every(({ ms }, place) => (own[place + 2]?.ms ?? Infinity) - ms >= 600_000) &&
+    moves.every(
+      ({ isForSlowness, reason }, place) =>
+        isForSlowness || (reason === "placement" && moves[place - 1]?.isForSlowness === true),
+    )
+  );
+}
+
 /** The changes of the leader that a failure of `slowness` names. */
-function movesIn(
-  what: string,
-): readonly { to: number; reason: string; isForSlowness: boolean; ms: number }[] {
+function movesIn(what: string): readonly Move[] {
   return [...what.matchAll(/n(\d+) leads \((\S+)\) after (\d+) ms/g)].map(
     ([, to, reason = "", ms]) => ({
       to: Number(to),
