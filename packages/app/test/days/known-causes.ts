@@ -13,7 +13,7 @@ import {
 } from "./suspect.ts";
 
 /** How many new days the frequencies were measured with. */
-const among = 714;
+const among = 964;
 
 /** The most bytes that one burst of `phase` has. */
 function burstBytesOf(phase: Phase | undefined): number {
@@ -40,7 +40,7 @@ export const knownCauses: readonly KnownCause[] = [
       "round trips, and a part is refused if the timeout is short. We accept that price of admission.",
     since: "0.7.0",
     day: "6493",
-    frequency: { count: 0, among },
+    frequency: { count: 1, among },
     explains: ofLoad(({ day, phase, earlier, load, codes, failedShare, factor }) => {
       const restart = earlier.findLastIndex(
         ({ incident }) =>
@@ -247,7 +247,7 @@ export const knownCauses: readonly KnownCause[] = [
       "So a narrow link that adds no more is not reported.",
     since: "0.8.0",
     day: "bad:391837973",
-    frequency: { count: 1, among },
+    frequency: { count: 2, among },
     explains: ofFault((fault, { day, alarm }) => {
       if (fault.kind !== "narrow" || alarm.name !== "fault-unreported") return false;
       const loads = day.phases.find((phase) => phase.fault === fault)?.loads ?? [];
@@ -255,6 +255,25 @@ export const knownCauses: readonly KnownCause[] = [
       const tripMs = day.roundTripMs + bytes / (125 * fault.linkMbitPerSecond);
       return tripMs <= 4 * (100 - (day.quotaMs ?? 100));
     }),
+  },
+  {
+    name: "skipped-bad-sector",
+    cause:
+      "If a leader fails to read old entries for a witness that then skips them, it never reads them again. " +
+      "Only a read that keeps failing is a finding, so nothing reports the leader's bad sector.",
+    since: "0.9.0",
+    day: "bad:1765632729",
+    frequency: { count: 1, among },
+    explains: ofFault(
+      (fault, { day, alarm, ours }) =>
+        day.hasWitness === true &&
+        fault.kind === "bad-sector" &&
+        fault.at === "leader" &&
+        // The third member is the witness.
+        fault.absent === "third" &&
+        alarm.name === "fault-unreported" &&
+        (ours.recovery?.catchUpMs ?? Infinity) <= 2000,
+    ),
   },
   {
     name: "sole-full-disk",
