@@ -11,7 +11,7 @@ import { type KnownCause, numberIn } from "./sort.ts";
 import { witnessCauses } from "./witness-causes.ts";
 
 /** How many new seeds of each service the frequencies were measured with. */
-const searched = { overload: 559, stateMachines: 882 };
+const searched = { overload: 672, stateMachines: 1036 };
 
 /** The second tier runs the seeds of each cause, and fails unless they meet that cause and no other. */
 export const knownCauses: readonly KnownCause[] = [
@@ -33,7 +33,7 @@ export const knownCauses: readonly KnownCause[] = [
     cause:
       "Callers at the leader get more than their share of a full link, so those at a follower are refused.",
     seeds: [925_985_570_779],
-    frequency: { count: 3, among: searched.overload },
+    frequency: { count: 5, among: searched.overload },
     stall: "write-not-applied",
     isMetBy: underLoad(
       (plan, episode, what) =>
@@ -120,7 +120,7 @@ export const knownCauses: readonly KnownCause[] = [
       "Under overload, a throttled disk gets about three batches a second. If a sync takes 100 ms, that " +
       "leaves only 0.7 of its capacity for commands.",
     seeds: [306_974_622_413],
-    frequency: { count: 5, among: searched.overload },
+    frequency: { count: 6, among: searched.overload },
     stall: "capacity-not-used",
     isMetBy: underLoad(
       (plan, _, what) =>

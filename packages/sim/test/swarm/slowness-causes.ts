@@ -7,7 +7,7 @@ import {
 import { type KnownCause, numberIn } from "./sort.ts";
 
 /** How many new seeds the frequencies were measured with. */
-const searched = 245;
+const searched = 314;
 
 /** A part of `knownCauses`. */
 export const slownessCauses: readonly KnownCause[] = [
@@ -17,7 +17,7 @@ export const slownessCauses: readonly KnownCause[] = [
       "A late event loop lengthens the syncs that its process times. While a load excuses the loop of a " +
       "leader, that leader can be reported for a slow disk, and not for its processor.",
     seeds: [154_729_639_342],
-    frequency: { count: 3, among: searched },
+    frequency: { count: 4, among: searched },
     stall: "wrongly-reported",
     isMetBy: whileSlow(
       ({ fault, on, ms = 300 }, what) =>
@@ -87,7 +87,7 @@ export const slownessCauses: readonly KnownCause[] = [
       "The placement may return a group to a host 2 s after that host has handed it over for slowness. If no " +
       "leader does better, that adds to the two handovers in ten minutes that the group allows itself.",
     seeds: [461_484_296_202],
-    frequency: { count: 3, among: searched },
+    frequency: { count: 5, among: searched },
     stall: "leader-not-kept",
     isMetBy: whileSlow(
       (_, what) =>

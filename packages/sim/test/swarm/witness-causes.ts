@@ -3,7 +3,7 @@ import { drawWitnessPlan, hasFloods, wholePlanOf } from "../../src/whole/witness
 import { type KnownCause, numberIn } from "./sort.ts";
 
 /** How many new seeds the frequencies were measured with. */
-const searched = 2367;
+const searched = 2551;
 
 /** A part of `knownCauses`. */
 export const witnessCauses: readonly KnownCause[] = [
@@ -58,7 +58,7 @@ export const witnessCauses: readonly KnownCause[] = [
       "If a leader's disk sticks while it reads entries for a lagging witness, all later appends wait behind " +
       "that read. Nothing is then committed that the disk lacks, so the leader stays, and writes stop.",
     seeds: [747_947_831_788],
-    frequency: { count: 3, among: searched },
+    frequency: { count: 4, among: searched },
     stall: "not-serving",
     isMetBy(seed, what) {
       const plan = drawWitnessPlan(seed);
