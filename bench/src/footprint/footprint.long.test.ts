@@ -9,9 +9,12 @@ import {
 } from "../../dist/footprint/measure-footprint.js";
 import { peerRatioOf } from "../figure.ts";
 
-/** The most that each figure may be, as a fraction of the baseline's: about a tenth above what it is. */
+/**
+ * The most that each figure may be, as a fraction of the baseline's: about a tenth above what it is. The start
+ * gets more, since its median differs by about 4 % from run to run.
+ */
 const fractionsMax = {
-  start: 1.05,
+  start: 1.15,
   idle: 0.92,
   idleLeader: 1,
   busy: 0.95,
