@@ -43,6 +43,9 @@ export const warmUp = [
   { setting: { clients: 1, bytes: 16 }, writes: 3000, seconds: 15 },
 ] as const;
 
+/** V8's last compiler keeps a core busy, and so raises the 99th percentile, for about 30,000 lone writes. */
+const compilingWrites = 40_000;
+
 /** The load under which groups of all sizes are compared. */
 const commonLoad = [256, 16] as const;
 
@@ -64,6 +67,7 @@ export async function measureWhole(dir: string, effort: Effort): Promise<Figure[
     }
     figures.push(...(await measureLoneWrites(groups, dir, effort)));
     figures.push(...(await measureSaturated(groups, commonLoad, dir, effort)));
+    figures.push(...(await measureLaterLoneWrites(groups.slice(0, 1), dir, effort)));
   } finally {
     await Promise.all(groups.map((group) => group.close()));
   }
@@ -77,12 +81,25 @@ async function measureLoneWrites(
   groups: readonly ReplicaGroup[],
   dir: string,
   effort: Effort,
+  suffix = "",
 ): Promise<Figure[]> {
   const load = { clients: 1, bytes: 16, writes: effort.loneWrites, seconds: 10 };
   const { results, floors } = await inTurns(groups, load, effort, () => measureLoneWriteFloor(dir));
   return results.flatMap(([group, loads]) =>
-    latencyFigures(`lone write, 16 B, ${group.ids.length} voters`, loads, floors),
+    latencyFigures(`lone write, 16 B, ${group.ids.length} voters${suffix}`, loads, floors),
   );
+}
+
+/** The same figures once V8 has finished compiling the path of a lone write. */
+async function measureLaterLoneWrites(
+  groups: readonly ReplicaGroup[],
+  dir: string,
+  effort: Effort,
+): Promise<Figure[]> {
+  const seconds = 3 * effort.warmUpSecondsMax;
+  const load = { clients: 1, bytes: 16, writes: compilingWrites, seconds };
+  for (const group of groups) await loadOnce(group, await group.leader(), load);
+  return measureLoneWrites(groups, dir, effort, ", fully compiled");
 }
 
 /** In each round, runs `load` on one group after the other, and then measures a floor. */

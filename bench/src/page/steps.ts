@@ -16,7 +16,7 @@ export interface Step {
 export const steps: Readonly<Record<string, Step>> = {
   peers: { args: "--peers", minutes: 5.5, peers: wholePeers },
   core: { args: "--core", minutes: 1.2, peers: corePeers },
-  voters: { args: "--elections --whole --counts", minutes: 1.5 },
+  voters: { args: "--elections --whole --counts", minutes: 2 },
   failover: { args: "--failover", minutes: 2, peers: [hashicorp] },
   "catch-up": { args: "--catch-up", minutes: 2, peers: [hashicorp] },
   redis: { args: `--redis --only ${Object.keys(rows).join(",")}`, minutes: 5.7 },
