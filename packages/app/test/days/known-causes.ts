@@ -121,6 +121,23 @@ export const knownCauses: readonly KnownCause[] = [
     ),
   },
   {
+    name: "behind-one-command",
+    cause:
+      "If commands take time to apply, one with a timeout of two write times can be held back behind a single " +
+      "other, and is refused when that one ends. 0.7.0 lets it in, and it succeeds.",
+    since: "0.8.0",
+    day: "ordinary:485614846",
+    frequency: { count: 1, among },
+    explains: ofLoad(
+      ({ day, load, ours, codes }) =>
+        day.commandMs > 0 &&
+        load.kind === "steady" &&
+        load.timeoutMs <= 2 * idleWriteMsOf(day) + 1 &&
+        codes === "busy" &&
+        ours.failed.length <= 2,
+    ),
+  },
+  {
     name: "behind-large-commands",
     cause:
       "After a burst has been committed, its large commands can still fill a narrow link. The next calls " +
@@ -207,6 +224,22 @@ export const knownCauses: readonly KnownCause[] = [
         fault.peer !== "all" &&
         ["more-calls-failed", "late-to-serve"].includes(suspect.alarm.name) &&
         writesResume(fault, suspect),
+    ),
+  },
+  {
+    name: "preferred-behind-a-narrow-link",
+    cause:
+      "A preferred leader that hands over for one narrow link is called back by its priority, and hands over " +
+      "again. Its next return then waits for ten minutes, even if the link recovers at once.",
+    since: "0.9.0",
+    day: "bad:485614807",
+    frequency: { count: 1, among },
+    explains: ofFault(
+      (fault, { day, alarm }) =>
+        day.priorities !== undefined &&
+        fault.kind === "narrow" &&
+        fault.peer !== "all" &&
+        alarm.name === "not-placed",
     ),
   },
   {
