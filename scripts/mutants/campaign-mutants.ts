@@ -163,32 +163,4 @@ export const campaignMutants: readonly Mutant[] = [
     ],
     why: "A node that a fast rival provokes in every term never waits long enough for a slow vote.",
   },
-  {
-    id: "E25-turn-expires-unused",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/runtime/src/leadership/election-turn.test.ts"],
-    patches: [
-      {
-        file: "packages/runtime/src/leadership/election-turn.ts",
-        find: "this.#hasTurn = true;",
-        replace: "",
-      },
-    ],
-    why: "On a busy host, each turn ends before its pre-votes are sent, so no group is ever elected.",
-  },
-  {
-    id: "E25-hung-writes-stop-elections",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/runtime/src/leadership/election-queue.test.ts"],
-    patches: [
-      {
-        file: "packages/runtime/src/leadership/election-queue.ts",
-        find: "patienceFactor * this.#allowedMs()",
-        replace: "Infinity",
-      },
-    ],
-    why: "Two votes whose writes hang keep all other groups of their host from campaigning.",
-  },
 ];

@@ -201,19 +201,4 @@ export const leaseMutants: readonly Mutant[] = [
     ],
     why: "A leader that gave up a transfer counts on leases again, though its request may still arrive.",
   },
-  {
-    id: "E26-lease-forgotten",
-    otherRows: ["L5"],
-    property: "CRASH",
-    level: "unit",
-    tests: ["packages/runtime/test/fast-failover.test.ts"],
-    patches: [
-      {
-        file: "packages/runtime/src/leadership/fast-failover.ts",
-        find: "if (this.#leaseMs === 0) node.forgetLeader();",
-        replace: "node.forgetLeader();",
-      },
-    ],
-    why: "A follower that has promised a lease is told to forget its leader, and stops at the refusal.",
-  },
 ];

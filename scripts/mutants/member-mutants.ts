@@ -207,14 +207,4 @@ export const memberMutants: readonly Mutant[] = [
     ],
     why: "Who has the longer log is refused for its older term, and never takes up the newer one.",
   },
-  {
-    id: "M18-promoted-before-restore",
-    property: "AVAIL",
-    level: "unit",
-    tests: ["packages/runtime/test/restoring-learner.test.ts"],
-    patches: [
-      { file: "packages/runtime/src/members/operation.ts", find: " || !haveRestored", replace: "" },
-    ],
-    why: "A restore that fails costs the group its majority.",
-  },
 ];

@@ -32,10 +32,15 @@ nothing but liveness or availability may survive. [\`options.ts\`](../../scripts
 
 ## Add a mutant
 
-Write a mutant for a bug that loses or corrupts data, breaks a guarantee, lets somebody in, or ends a process.
-That includes leaving a group without a leader for good, and costing a group without disks its majority. A bug
-that only a seed catches needs one too, since nothing else shows that the simulator still finds it.
+Write a mutant for a bug that breaks safety: it loses or corrupts data, gives a stale answer, applies a command
+twice or out of order, breaks the guarantee of a lock, a job or a limit, lets somebody in, or leaks a secret.
+That includes stored data that no longer opens, and a lost majority in a group without disks. In \`core\` and \`wal\`,
+also write one for a bug that ends a process, or leaves a group without a leader for good. A bug that only a seed
+catches needs one in any package, since nothing else shows that the simulator still finds it.
+
 Any other bug needs only a test, because a mutant must be mended whenever the source that it quotes changes.
+Such a bug costs only time, availability, progress, memory, a message, a finding or a metric.
+A pitfall that has no mutant names its test in the list of pitfalls.
 
 1. Find or add the bug's row in the [list of pitfalls](../../scripts/mutants/rows.ts), which has mistakes of other
    Raft implementations, and the guards of our own protocols.

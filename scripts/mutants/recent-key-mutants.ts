@@ -59,13 +59,6 @@ export const recentKeyMutants: readonly Mutant[] = [
     why: "The retry of a write that is in the log is refused as not applied.",
   },
   {
-    id: "L12-exit-keys-refused",
-    ...unit,
-    tests: guardTests,
-    patches: [{ file: guard, find: "exitKey.test(key) || ", replace: "" }],
-    why: "A process that exits cannot release its locks while new keys are refused.",
-  },
-  {
     id: "L12-reserve-unlimited",
     ...unit,
     tests: guardTests,
@@ -73,19 +66,6 @@ export const recentKeyMutants: readonly Mutant[] = [
       { file: guard, find: "table.keyCount > 0 ? sessionCountMax : Infinity", replace: "Infinity" },
     ],
     why: "New sessions and retries of old keys displace a recent key.",
-  },
-  {
-    id: "L12-reserve-not-inherited",
-    ...unit,
-    tests: guardTests,
-    patches: [
-      {
-        file: guard,
-        find: "uses.age(now - recentMs, recentCountMax);",
-        replace: "uses.age(now - recentMs);",
-      },
-    ],
-    why: "A restarted group with a full table opens no session, and so takes no write, for a minute.",
   },
   {
     id: "L12-clock-jump-ages-keys",

@@ -145,20 +145,6 @@ export const retirementMutants: readonly Mutant[] = [
     why: "Who was removed is sent away by anyone who knows, while those who have to vote may not know.",
   },
   {
-    id: "M12-let-go-by-any-change",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/runtime/src/members/table.test.ts"],
-    patches: [
-      {
-        file: memberTable,
-        find: "leaving: table.leaving.filter(({ id }) => !delta.removed.includes(id)),",
-        replace: "leaving: [],",
-      },
-    ],
-    why: "Who was removed is sent away by the next change, though its leader may not have known.",
-  },
-  {
     id: "M12-stale-refusal-unheard",
     otherRows: ["M17"],
     property: "LIVE",

@@ -5,7 +5,7 @@ export interface Row {
   readonly id: RowId;
   /** A short description of the bug. */
   readonly bug: string;
-  /** The test that guards against a bug without a mutant, which may harm only speed or availability. */
+  /** The test that guards against a bug without a mutant, which must not harm safety. */
   readonly test?: NamedTest;
 }
 
@@ -45,7 +45,10 @@ const elections: readonly Row[] = [
   row("E23", "a leader without a majority does not step down"),
   row("E24", "a group of one does not elect itself"),
   row("E25", "a candidate's time is up before slow disks have stored the votes"),
-  row("E26", "a rumor that the leader is gone does harm"),
+  row("E26", "a rumor that the leader is gone does harm", {
+    file: "packages/runtime/test/fast-failover.test.ts",
+    name: "leases run out first, and then nobody waits any longer",
+  }),
   row("E27", "an overload, or a slow or hanging member, stops a group"),
 ];
 
@@ -144,7 +147,10 @@ const membership: readonly Row[] = [
   row("M15", "replication goes on to removed nodes, or stops for learners"),
   row("M16", "a dead node that is added blocks the leader"),
   row("M17", "a half replicated change blocks elections"),
-  row("M18", "a learner votes before it has restored its snapshot"),
+  row("M18", "a learner votes before it has restored its snapshot", {
+    file: "packages/runtime/test/restoring-learner.test.ts",
+    name: "an add on the leader waits for a restore that outlasts its timeout",
+  }),
   row("M19", "a witness drops or skips entries that a voter with state needs"),
   row("M20", "the disk of a witness stops a group"),
   row("M21", "a witness leads when it need not, or does not when it must"),
@@ -184,7 +190,10 @@ const store: readonly Row[] = [
   row("K6", "a compaction takes too much, or is not refused"),
   row("K7", "the revision or the state is another after a restart"),
   row("K8", "a read of the store is stale or torn"),
-  row("K9", "a local read needs a leader"),
+  row("K9", "a local read needs a leader", {
+    file: "packages/store/test/guards.test.ts",
+    name: "a local read needs no leader",
+  }),
   row("K10", "a write is said not to be applied, or is applied again"),
   row("K11", "bytes are compared as text"),
   row("K12", "a watch begins at the wrong revision"),
@@ -207,13 +216,25 @@ const store: readonly Row[] = [
   row("K29", "a fence does not grow"),
   row("K30", "the key of a lock is left behind"),
   row("K31", "a slot of a job starts twice"),
-  row("K32", "a wrong clock silences a job"),
-  row("K33", "restarts give a lease more time"),
+  row("K32", "a wrong clock silences a job", {
+    file: "packages/coordinate/test/jobs.test.ts",
+    name: "each slot runs once and on time with clocks that are ahead by 30000, 0",
+  }),
+  row("K33", "restarts give a lease more time", {
+    file: "packages/sim/test/platform/progress.test.ts",
+    name: "with fixed members the lease of a dead holder ends although members restart more often than its ttlMs",
+  }),
   row("K34", "a restart ends a lease that is held"),
-  row("K35", "a dead process has a say"),
+  row("K35", "a dead process has a say", {
+    file: "packages/sim/test/platform/progress.test.ts",
+    name: "with fixed members dead processes do not keep a slot from being due",
+  }),
   row("K36", "a living process is taken for gone"),
   row("K37", "a member leaves while another needs it"),
-  row("K38", "slow is taken for dead"),
+  row("K38", "slow is taken for dead", {
+    file: "packages/sim/test/platform/progress.test.ts",
+    name: "with fixed members a job that has fallen lateMsMax behind runs slots again",
+  }),
   row("K39", "what is stuck does not say so once"),
   row("K40", "a call is not checked against the rules"),
   row("K41", "a right outlasts its revocation"),
@@ -246,10 +267,19 @@ const forming: readonly Row[] = [
   row("F8", "silence demotes too many voters"),
   row("F9", "an old instance goes before the new one has caught up"),
   row("F10", "voters that stop together are not planned together"),
-  row("F11", "the number of voters does not fit the instances"),
+  row("F11", "the number of voters does not fit the instances", {
+    file: "packages/sim/test/platform/voters.test.ts",
+    name: "8: slow deaths leave three voters, however long they stay dead",
+  }),
   row("F12", "an instance that was removed cannot return"),
-  row("F13", "only the last instance to stop can start the group"),
-  row("F14", "members that have moved do not find one another"),
+  row("F13", "only the last instance to stop can start the group", {
+    file: "packages/sim/test/platform/leaving.test.ts",
+    name: "13: where folders last, all stop in turn, and the last need not return",
+  }),
+  row("F14", "members that have moved do not find one another", {
+    file: "packages/sim/test/platform/leaving.test.ts",
+    name: "22: a snapshot that outlasts the grace is named beforehand, and loses nothing",
+  }),
   row("F15", "joiners that crash are promoted, or fill the table"),
   row("F16", "an id is used twice"),
   row("F17", "data is lost without a word, or without need"),
@@ -260,7 +290,10 @@ const forming: readonly Row[] = [
     file: "packages/sim/test/platform/voters.test.ts",
     name: "21: a leader that was paused itself does not take the others for gone",
   }),
-  row("F22", "one zone holds a majority"),
+  row("F22", "one zone holds a majority", {
+    file: "packages/sim/test/platform/voters.test.ts",
+    name: "22: a status names the zone that holds a majority, until a vote has moved",
+  }),
   row("F23", "a stranger, or an older version, is taken for a fellow"),
   row("F24", "a rollout by kills outruns the swaps"),
   row("F25", "survivors wait for a majority that is gone, or give up one that may return"),

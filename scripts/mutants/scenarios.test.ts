@@ -56,7 +56,7 @@ const unproven: readonly string[] = [
   "scenarios/compacted-while-replacing.txt",
   // Holds with `L10-read-alone-asks-learners`, which a unit test catches.
   "scenarios/only-voter-reads-alone.txt",
-  // Holds with `S8-refused-stream-is-answered`, which a unit test catches.
+  // Holds if the receiver answers a stream that it has refused, which a unit test catches.
   "whole-scenarios/refused-stream-is-not-answered.txt",
   // Holds if the log goes on in the torn segment, which two unit tests of `wal` catch.
   "whole-scenarios/torn-end-cut.txt",

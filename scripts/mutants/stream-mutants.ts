@@ -42,20 +42,6 @@ export const streamMutants: readonly Mutant[] = [
     why: "Pieces are written in the order in which they come: with holes, and some of them twice.",
   },
   {
-    id: "S8-pieces-overlap",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/runtime/test/snapshot-receiver.test.ts"],
-    patches: [
-      {
-        file: incoming,
-        find: "known === 0 ? chunk.data : chunk.data.subarray(known);",
-        replace: "chunk.data;",
-      },
-    ],
-    why: "Of a piece that repeats what is there, all is written once more.",
-  },
-  {
     id: "S8-checksum-not-compared",
     property: "SMS",
     level: "unit",
@@ -82,14 +68,6 @@ export const streamMutants: readonly Mutant[] = [
       },
     ],
     why: "The beginning of one snapshot is gone on with by the rest of another.",
-  },
-  {
-    id: "S8-refused-stream-is-answered",
-    property: "CRASH",
-    level: "unit",
-    tests: ["packages/runtime/test/snapshot-receiver.test.ts"],
-    patches: [{ file: receiver, find: "if (streamId === none) return;", replace: "" }],
-    why: "A write that ends after its stream was refused is told to nobody, and that stops the node.",
   },
   {
     id: "S5-second-snapshot-while-restoring",

@@ -132,10 +132,4 @@ export const backupMutants: readonly Mutant[] = [
     patch("backup/writer", "stored?.bytes !== bytes", "stored === undefined"),
     "Backups that have arrived in part take the place of the sound ones.",
   ),
-  mutant(
-    "F35-failure-untold",
-    simulated,
-    patch("backup/saver", "tasks.find(isFailing)", "tasks.find(() => false)"),
-    "Backups keep failing without a warning or a finding.",
-  ),
 ];

@@ -39,19 +39,6 @@ export const leavingMutants: readonly Mutant[] = [
     why: "A learner that has just caught up does not replace a leaver.",
   },
   {
-    id: "F13-lasting-folder-demoted",
-    property: "AVAIL",
-    ...catchers,
-    patches: [
-      patch(
-        "rules/voters",
-        "returning.slice(0, Math.max(0, spareCount - forGood.length))",
-        "returning",
-      ),
-    ],
-    why: "When all stop in turn, only the last one can start the group again.",
-  },
-  {
     id: "F12-reads-answered-locally",
     property: "LIN",
     ...catchers,
@@ -59,12 +46,5 @@ export const leavingMutants: readonly Mutant[] = [
       patch("facade", "replica.read(query, left)", 'replica.read(query, { consistency: "local" })'),
     ],
     why: "An instance that is cut off, and perhaps removed, answers linearizable reads from its old state.",
-  },
-  {
-    id: "F14-addresses-only-from-log",
-    property: "LIVE",
-    ...catchers,
-    patches: [patch("routine", "network.seenAt(fellow.id, address);", ";")],
-    why: "Members that have all moved seek one another where they were.",
   },
 ];

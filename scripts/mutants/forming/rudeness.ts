@@ -6,13 +6,6 @@ const catchers = scenarios("rudeness");
 /** Bugs that show when instances are killed, or evicted together. */
 export const rudenessMutants: readonly Mutant[] = [
   {
-    id: "F24-refusal-taken-for-silence",
-    property: "AVAIL",
-    ...catchers,
-    patches: [patch("health", "!isConnected && this.#deps.hasEnded(id)", "false")],
-    why: "A voter that was killed keeps its vote for ten seconds.",
-  },
-  {
     id: "F24-ready-beside-dead-voter",
     property: "AVAIL",
     ...catchers,

@@ -33,26 +33,12 @@ export const voterMutants: readonly Mutant[] = [
     why: "Slow deaths leave fewer than three voters.",
   },
   {
-    id: "F11-never-five",
-    property: "AVAIL",
-    ...catchers,
-    patches: [patch("rules/voters", "counted.length >= 5 ? 5 : 3", "3")],
-    why: "Of five instances three vote, so two deaths can stop the group.",
-  },
-  {
     id: "F15-unproven-promoted",
     property: "AVAIL",
     level: "unit",
     tests: ["packages/forming/src/rules/voters.test.ts"],
     patches: [patch("rules/voters", "healthyMs >= times.proven", "true")],
     why: "An instance that crashes in a loop is promoted each time.",
-  },
-  {
-    id: "F15-silent-learner-stays",
-    property: "LIVE",
-    ...catchers,
-    patches: [patch("rules/voters", "silentMs >= goneMs", "false")],
-    why: "Dead learners fill the table of members.",
   },
   {
     id: "F16-id-used-again",
@@ -74,12 +60,5 @@ export const voterMutants: readonly Mutant[] = [
       patch("autopilot", "isTimeoutFixed: true,\n    });", "isTimeoutFixed: true })]);"),
     ],
     why: "A leaver goes before its change is over, and the next leader needs its vote.",
-  },
-  {
-    id: "F22-voters-not-spread",
-    property: "AVAIL",
-    ...catchers,
-    patches: [patch("rules/voters", "isSame ? spread(voters, spares) : next", "next")],
-    why: "One zone keeps a majority of the voters.",
   },
 ];

@@ -231,20 +231,6 @@ export const hostMutants: readonly Mutant[] = [
     why: "A restore claims to have had no effect, although its group was used and then removed.",
   },
   {
-    id: "H9-own-restore-kept",
-    property: "LIVE",
-    ...restores,
-    patches: [patch("backups/restores", "host === id && !this.#tokens.has(token)", "false")],
-    why: "A restore that has failed keeps its name for good.",
-  },
-  {
-    id: "H9-orphan-kept",
-    property: "LIVE",
-    ...backups,
-    patches: [patch("backups/restores", "count >= waitTimeouts", "false")],
-    why: "A restore whose host is lost keeps its name for good.",
-  },
-  {
     id: "H10-created-all-the-same",
     property: "LIN",
     ...opening,

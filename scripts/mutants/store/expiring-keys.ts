@@ -6,7 +6,6 @@ const calls = "packages/store/src/member/calls.ts";
 const clock = "packages/store/src/leases/group-clock.ts";
 const expiry = "packages/store/src/leases/key-expiry.ts";
 const implicit = "packages/store/src/state/implicit-leases.ts";
-const machine = "packages/store/src/machine/machine.ts";
 const state = "packages/store/src/state/state.ts";
 const writes = "packages/store/src/member/writes.ts";
 
@@ -89,28 +88,6 @@ export const expiringKeyMutants: readonly Mutant[] = [
     ...simulated,
     patches: [{ file: clock, find: "clocks.latestFor(reading)", replace: "group.clock.now()" }],
     why: "A new leader continues from the last reading as if no time had passed since.",
-  },
-  {
-    id: "K49-time-down-not-counted",
-    ...late,
-    level: "unit",
-    tests: ["packages/sim/test/platform/progress.test.ts"],
-    patches: [{ file: clock, find: "clocks.latestFor(reading)", replace: "reading.appliedAt" }],
-    why: "The group's clock stands still while the group is down.",
-  },
-  {
-    id: "K49-undated-in-a-snapshot",
-    ...late,
-    ...guarded,
-    patches: [{ file: machine, find: "if (endsAt === Infinity) this", replace: "if (false) this" }],
-    why: "Nobody dates the keys that a snapshot has caught undated, so they never end.",
-  },
-  {
-    id: "K49-promotion-loses-the-age",
-    ...late,
-    ...tested,
-    patches: [{ file: applier, find: "}, true, checkpoint);", replace: "}, true);" }],
-    why: "A second key on the lease of an expiring key starts its whole time again.",
   },
   {
     id: "K50-own-key-dropped",

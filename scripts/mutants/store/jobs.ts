@@ -44,18 +44,4 @@ export const jobMutants: readonly Mutant[] = [
     ],
     why: "A slot uses up its retries although it has succeeded.",
   },
-  {
-    id: "K32-no-way-back",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/coordinate/test/jobs.test.ts"],
-    patches: [
-      {
-        file: "packages/coordinate/src/jobs/moves.ts",
-        find: "return nextSlot < slot ?",
-        replace: "return false ?",
-      },
-    ],
-    why: "A job stays in the future to which a wrong clock has taken it.",
-  },
 ];

@@ -121,22 +121,6 @@ export const ruleMutants: readonly Mutant[] = [
     why: "A member that is behind refuses a watch for good, since it has yet to hear of the permission.",
   },
   {
-    id: "K42-password-ends-a-watch",
-    ...refusal,
-    ...tested,
-    patches: [
-      { file: calls, find: "{ user: this.#caller.user, since: 0 }", replace: "this.#caller" },
-    ],
-    why: "A new password ends the watches of its user.",
-  },
-  {
-    id: "K42-permissions-not-joined",
-    ...refusal,
-    ...tested,
-    patches: [{ file: rights, find: "last.to < from", replace: "last.to <= from" }],
-    why: "A range is refused that two adjoining permissions cover together.",
-  },
-  {
     id: "K42-root-ousted",
     ...refusal,
     ...withUsers,

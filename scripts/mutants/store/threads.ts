@@ -26,13 +26,6 @@ export const threadMutants: readonly Mutant[] = [
     why: "An instance that exits keeps its vote, so the second exit of three stops the group.",
   },
   {
-    id: "K45-claim-kept-at-exit",
-    property: "LIVE",
-    ...threaded,
-    patches: [{ file: `${jobs}/scheduler.ts`, find: "participant.retractions()", replace: "[]" }],
-    why: "A slot that was claimed and not begun at an exit is lost.",
-  },
-  {
     id: "K46-leases-revoked-early",
     property: "LIN",
     ...threaded,

@@ -224,13 +224,6 @@ export const transactionMutants: readonly Mutant[] = [
     why: "Exactly the compacted revision is refused.",
   },
   {
-    id: "K6-tombstones-kept",
-    property: "CRASH",
-    ...guarded,
-    patches: [{ file: state, find: "keys.deleteAll([after]);", replace: ";" }],
-    why: "Deleted keys take memory for good.",
-  },
-  {
     id: "K7-revision-from-the-keys",
     property: "SMS",
     ...simulated,
@@ -305,19 +298,6 @@ export const transactionMutants: readonly Mutant[] = [
       },
     ],
     why: "Each page of a scan is read from the newest state.",
-  },
-  {
-    id: "K9-local-read-needs-a-leader",
-    property: "AVAIL",
-    ...guarded,
-    patches: [
-      {
-        file: calls,
-        find: "views.atHand(options) ?? (await views.fresh(options))",
-        replace: "await views.fresh({})",
-      },
-    ],
-    why: "A local read asks the leader.",
   },
   {
     id: "K10-unknown-called-unavailable",

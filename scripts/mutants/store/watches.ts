@@ -1,5 +1,5 @@
 import type { Mutant } from "../mutant.ts";
-import { guarded, simulated } from "./catchers.ts";
+import { simulated } from "./catchers.ts";
 
 const calls = "packages/store/src/member/calls.ts";
 const tracker = "packages/coordinate/src/mirror/tracker.ts";
@@ -133,20 +133,6 @@ export const watchMutants: readonly Mutant[] = [
     why: "A watch that catches up forgets its filter.",
   },
   {
-    id: "K16-empty-batches",
-    property: "AVAIL",
-    ...guarded,
-    patches: [
-      {
-        file: watcher,
-        find: "isCurrent && !this.#isCurrent ?",
-        replace: "isCurrent && (!this.#isCurrent || revision > this.#told) ?",
-      },
-      { file: watcher, find: "if (!isNews) continue;", replace: "" },
-    ],
-    why: "A change that is filtered out makes an empty batch.",
-  },
-  {
     id: "K17-progress-ahead-of-the-queue",
     property: "LIN",
     ...simulated,
@@ -195,19 +181,6 @@ export const watchMutants: readonly Mutant[] = [
       { file: watcher, find: "this.#heardUntil < Infinity || this.#told", replace: "this.#told" },
     ],
     why: "A watch whose queue was full never listens again.",
-  },
-  {
-    id: "K18-queue-without-a-limit",
-    property: "CRASH",
-    ...guarded,
-    patches: [
-      {
-        file: watcher,
-        find: "if (!this.#queue.isFull) return true;",
-        replace: "return true;",
-      },
-    ],
-    why: "The changes for a slow reader pile up without a limit.",
   },
   {
     id: "K19-snapshot-skips-changes",

@@ -18,12 +18,6 @@ export const group: Pick<TestedMutant, "level" | "tests"> = {
 /** A test of the leader's part alone must find the mutant. */
 export const keeper: typeof group = { level: "unit", tests: [`${runtime}/witness/keeper.test.ts`] };
 
-/** A test of a witness with a narrow link or a small disk must find the mutant. */
-export const small: typeof group = {
-  level: "unit",
-  tests: ["packages/runtime/test/small-witness.test.ts"],
-};
-
 /** A test of failovers and changes of the voters beside a witness that lags must find the mutant. */
 export const changes: typeof group = {
   level: "unit",

@@ -17,74 +17,6 @@ export const witnessRoleMutants: readonly Mutant[] = [
     why: "A witness founds the group.",
   },
   {
-    id: "M21-leader-erases-rivals",
-    ...leading,
-    property: "AVAIL",
-    patches: [
-      {
-        file: `${runtime}/witness/witness.ts`,
-        find: "if (node.term !== this.#ledTerm) this.#rivals.clear();",
-        replace: "this.#rivals.clear();",
-      },
-    ],
-    why: "A request that has arrived before the leader's last message is forgotten, and writes wait for the next.",
-  },
-  {
-    id: "M21-rivals-outlast-election",
-    ...leading,
-    property: "AVAIL",
-    patches: [
-      {
-        file: `${runtime}/witness/witness.ts`,
-        find: "if (node.term !== this.#ledTerm) this.#rivals.clear();",
-        replace: "",
-      },
-    ],
-    why: "A witness takes the winner of an election for a member that lags, and campaigns beside it.",
-  },
-  {
-    id: "M21-rivals-stay",
-    ...leading,
-    property: "AVAIL",
-    patches: [
-      { file: `${runtime}/witness/witness.ts`, find: "rival.ageTicks += count;", replace: "" },
-    ],
-    why: "A witness campaigns beside a member that has long caught up.",
-  },
-  {
-    id: "M21-campaigns-beside-leader",
-    ...leading,
-    property: "AVAIL",
-    patches: [{ file: `${runtime}/witness/witness.ts`, find: " || hasLeader", replace: "" }],
-    why: "A member that is cut off makes the witness leave a sound leader.",
-  },
-  {
-    id: "M21-waits-beyond-lease",
-    ...leading,
-    property: "AVAIL",
-    patches: [
-      {
-        file: `${runtime}/loop/ticks.ts`,
-        find: "this.#rooms.witnesses.own?.campaignIfDue();",
-        replace: "{}",
-      },
-    ],
-    why: "A campaign that a lease has put off waits for the election timer.",
-  },
-  {
-    id: "M21-campaigns-at-every-tick",
-    ...leading,
-    property: "AVAIL",
-    patches: [
-      {
-        file: `${runtime}/witness/witness.ts`,
-        find: 'this.#isCampaignDue = node.role === "follower";',
-        replace: "",
-      },
-    ],
-    why: "A witness begins its campaign anew at every tick.",
-  },
-  {
     id: "M21-campaigns-in-lease",
     ...leading,
     property: "LIN",
@@ -144,15 +76,6 @@ export const witnessRoleMutants: readonly Mutant[] = [
       },
     ],
     why: "A witness that leads tries to send a state that it does not have.",
-  },
-  {
-    id: "M22-is-sent-the-state",
-    ...group,
-    property: "AVAIL",
-    patches: [
-      { file: `${runtime}/snapshots/sender.ts`, find: "members.isWitness(peer)", replace: "false" },
-    ],
-    why: "The whole state goes to a machine that has no room for it.",
   },
   {
     id: "M22-member-takes-empty-snapshot",
