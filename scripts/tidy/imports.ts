@@ -138,7 +138,7 @@ export function packageOrder(file: SourceText): readonly Finding[] {
 
 /** Whether the file at `path` is a test helper of a package that `rule` may import, or of all. */
 function helpsTestsAbove(rule: PackageRule, path: string): boolean {
-  if (/^scripts\/suite\/(effort|needs|frequency)\.ts$/.test(path)) return true;
+  if (/^scripts\/suite\/(effort|needs|frequency|released-bytes)\.ts$/.test(path)) return true;
   const other = packageOf(path);
   if (other === undefined || packageRules.indexOf(other) >= packageRules.indexOf(rule)) {
     return false;
