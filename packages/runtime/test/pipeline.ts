@@ -87,7 +87,7 @@ export class Pipeline {
         origin: none,
         sequence: ++this.#sequence,
         bytes,
-        weight: bytes + overheadBytes,
+        costBytes: bytes + overheadBytes,
         timeoutMs,
         deadlineAt: this.#now + timeoutMs,
         enteredAt: 0,
@@ -119,12 +119,14 @@ export class Pipeline {
 
   #admit(command: Command): void {
     const { window, waiting } = this.#queue;
-    if (!window.hasRoom(command.weight, command.deadlineAt - this.#now, { now: () => this.#now })) {
+    if (
+      !window.admits(command.costBytes, command.deadlineAt - this.#now, { now: () => this.#now })
+    ) {
       return;
     }
     const { rttMs = 0, linkBytes = Infinity } = this.costs;
     waiting.delete(command);
-    window.enter(command.weight, this.#now, command.sequence);
+    window.enter(command.costBytes, this.#now, command.sequence);
     this.#linkFreeAt = Math.max(this.#linkFreeAt, this.#now) + (1000 * command.bytes) / linkBytes;
     command.enteredAt = this.#now;
     command.arrivesAt = this.#linkFreeAt + rttMs;

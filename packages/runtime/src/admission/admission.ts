@@ -1,7 +1,7 @@
 import { type NodeId, none, RaftError, type Term } from "@quorate/core";
 import type { ForwardResult } from "@quorate/wire";
 import { causeOfWaiting } from "./bottleneck-words.ts";
-import { LinkTrial } from "./link-trial.ts";
+import { BandwidthTest } from "./bandwidth-test.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import type { Clock } from "../api/ports.ts";
 import { CommandQueue, marginMsOf, type Queued, type QueueOwner } from "../queues/command-queue.ts";
@@ -61,7 +61,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   readonly #rooms: UsedRooms;
   readonly #queue: CommandQueue<Command>;
   /** Created by the first burst that needs it, since a host has thousands of replicas. */
-  #trial: LinkTrial | undefined;
+  #bandwidthTest: BandwidthTest | undefined;
   /** The leader and the term for which the window was made. A `#term` of `none` forces a new window. */
   #leader: NodeId = none;
   #term: Term = none;
@@ -141,13 +141,16 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   /** See `Strain.commandDelayMs`. */
   get delayMs(): number {
     const window = this.ensureWindow();
-    return window.isStalled(this.#rooms.clock.now(), "first") ? 0 : window.delayMs;
+    return window.isStalled(this.#rooms.clock.now(), "first") ? 0 : window.latencyMs;
   }
 
   /** Whether many bytes are in flight, and commands take far longer than the fixed delay. */
   get hasBytesQueued(): boolean {
-    const { weight, delayMs, fixedMs } = this.ensureWindow();
-    return weight >= smallBytesMax && delayMs - fixedMs > Math.max(fixedMs, queuedMsMin / 2);
+    const { costBytes, latencyMs, baseLatencyMs } = this.ensureWindow();
+    return (
+      costBytes >= smallBytesMax &&
+      latencyMs - baseLatencyMs > Math.max(baseLatencyMs, queuedMsMin / 2)
+    );
   }
 
   /** Why this replica passes on no command now, and no change of members. */
@@ -200,10 +203,10 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     awaitsKeys: boolean,
   ): RaftError | "wait" | undefined {
     const isFirst = candidate === this.#first;
-    if (candidate.link === undefined) this.#queue.load.onArrived(candidate.weight);
+    if (candidate.link === undefined) this.#queue.load.onArrived(candidate.costBytes);
     if (!candidate.overtakes) {
       if (this.heldCount > 0 && !isFirst) return "wait";
-      if (!this.#hasRoomFor(candidate)) return this.#waitFor("time");
+      if (!this.#fitsWindow(candidate)) return this.#waitFor("time");
     }
     if (!this.#leads()) return undefined;
     if (awaitsKeys) return this.#waitFor("keys");
@@ -215,17 +218,17 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   }
 
   /** A command was appended at `index`. */
-  onAppended({ weight }: Command, index: number): void {
+  onAppended({ costBytes }: Command, index: number): void {
     const window = this.ensureWindow();
     const open = this.#open;
-    if (open !== undefined && open.weight * partCount < window.weight) {
-      window.join(open, weight, index);
-    } else this.#open = window.enter(weight, this.#rooms.clock.now(), index);
+    if (open !== undefined && open.costBytes * partCount < window.costBytes) {
+      window.join(open, costBytes, index);
+    } else this.#open = window.enter(costBytes, this.#rooms.clock.now(), index);
   }
 
   /** A command was forwarded in the request with that `id`. The result is for `onAnswered`. */
-  onForwarded({ weight }: Command, id: number): Flight {
-    return this.ensureWindow().enter(weight, this.#rooms.clock.now(), id);
+  onForwarded({ costBytes }: Command, id: number): Flight {
+    return this.ensureWindow().enter(costBytes, this.#rooms.clock.now(), id);
   }
 
   /** Holds `candidate`. If it is already held, it keeps its place. */
@@ -243,8 +246,10 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     this.#update(clock.now());
     const window = this.ensureWindow();
     const leftMs = candidate.leftMs(clock);
-    if (!this.#leads() || !window.isHurried(leftMs)) return;
-    (this.#trial ??= new LinkTrial(this.#rooms)).begin(() => window.onCarried(leftMs));
+    if (!this.#leads() || !window.needsLargerInitialWindow(leftMs)) return;
+    (this.#bandwidthTest ??= new BandwidthTest(this.#rooms)).begin(() =>
+      window.onFastLinks(leftMs),
+    );
   }
 
   /** Returns whether `candidate` was held. */
@@ -356,8 +361,8 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     this.#update(now);
     // Each append wakes the replica, which then releases the next part.
     const isPaced = this.#leads() && this.load.state === "overloaded";
-    const partWeight = Math.max(window.weightMax / partCount, smallBytesMax);
-    this.#queue.release(now, isPaced ? partWeight : Infinity);
+    const partBytes = Math.max(window.costBytesMax / partCount, smallBytesMax);
+    this.#queue.release(now, isPaced ? partBytes : Infinity);
   }
 
   /** Refuses the held commands that no longer have the time, also those behind more patient ones. */
@@ -381,7 +386,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Refuses all held commands with `error`. */
   stop(error: RaftError): void {
-    this.#trial?.stop();
+    this.#bandwidthTest?.stop();
     for (const command of this.held()) this.#holder.settle(command, error);
   }
 
@@ -409,7 +414,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   }
 
   #heldBytes(): number {
-    return this.#queue.waiting.weight - overheadBytes * this.heldCount;
+    return this.#queue.waiting.costBytes - overheadBytes * this.heldCount;
   }
 
   /** Describes the backlog that is beyond its limit in bytes, if one is. */
@@ -424,12 +429,12 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     return `${unappliedBytes} bytes of entries are waiting for the state machine`;
   }
 
-  #hasRoomFor(candidate: Command): boolean {
+  #fitsWindow(candidate: Command): boolean {
     if (candidate === this.#first && this.#fullBacklog() !== undefined) return false;
     const { clock } = this.#rooms;
     const window = this.ensureWindow();
     if (this.#isStalled) return false;
-    if (window.hasRoom(candidate.weight, candidate.leftMs(clock), clock)) return true;
+    if (window.admits(candidate.costBytes, candidate.leftMs(clock), clock)) return true;
     // Lost commands would keep a follower's window full. So after a stall, one small command is let through:
     // its answer shows that those before it have been answered or lost.
     return (

@@ -109,7 +109,7 @@ export class Proposal implements Candidate {
     return !this.remote && !this.overtakes;
   }
 
-  get weight(): number {
+  get costBytes(): number {
     return this.bytes + overheadBytes;
   }
 

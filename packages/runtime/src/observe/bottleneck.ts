@@ -75,7 +75,7 @@ export class BottleneckMonitor {
 
   get #delayMs(): number {
     const window = this.#rooms.calls.admission.ensureWindow();
-    return Math.max(window.delayMs, window.oldestMs(this.#rooms.clock.now()));
+    return Math.max(window.latencyMs, window.oldestMs(this.#rooms.clock.now()));
   }
 
   #sample(): void {

@@ -13,7 +13,7 @@ import { callerQueueMs, type Flight, type SharedPath } from "./command-window.ts
 const overheadBytes = 1024;
 
 /** The weight of pending calls at which every further one is refused: half of the largest default heap. */
-const weightMax = 2048 * 1024 * 1024;
+const costBytesMax = 2048 * 1024 * 1024;
 
 /** A queue that refuses calls holds at most this many milliseconds of them, so that an overload ends soon. */
 const backlogMsMax = 3750;
@@ -79,7 +79,7 @@ export class CallQueue {
     this.#refusals = new Refusals(clock);
     this.#deadlines = new Deadlines(clock, (expire) => expire());
     const pass = (waiter: Waiter): void => {
-      if (this.#hasRoom(waiter.weight, waiter.deadlineAt - clock.now())) this.#start(waiter);
+      if (this.#admits(waiter.costBytes, waiter.deadlineAt - clock.now())) this.#start(waiter);
     };
     const refuse = (waiter: Waiter): boolean => {
       if (!waiter.isEssential) this.#expire(waiter);
@@ -101,13 +101,13 @@ export class CallQueue {
     const { load, window } = this.#queue;
     this.#update(now);
     if (load.state !== "calm") return true;
-    return window.delayMs > callerQueueMs && !window.isStalled(now, "first");
+    return window.latencyMs > callerQueueMs && !window.isStalled(now, "first");
   }
 
   /** Whether a call of `bytes` with `timeoutMs` would start at once. */
   isOpen(bytes: number, timeoutMs: number): boolean {
     if (this.#queue.load.state !== "calm") this.#advance(this.#clock.now());
-    return !this.hasWaiters && this.#hasRoom(bytes + overheadBytes, timeoutMs);
+    return !this.hasWaiters && this.#admits(bytes + overheadBytes, timeoutMs);
   }
 
   /**
@@ -125,11 +125,11 @@ export class CallQueue {
       const waiter: Waiter = {
         origin: none,
         sequence: ++this.#sequence,
-        weight: bytes + overheadBytes,
+        costBytes: bytes + overheadBytes,
         timeoutMs,
         deadlineAt: now + timeoutMs,
         isEssential,
-        start: () => resolve(this.#fly(waiter.weight, start, waiter)),
+        start: () => resolve(this.#fly(waiter.costBytes, start, waiter)),
         reject,
         onDeadline: () => this.#onDeadline(waiter),
         link: undefined,
@@ -138,7 +138,7 @@ export class CallQueue {
       };
       if (signal !== undefined) this.#listen(waiter, signal);
       waiter.key = this.#deadlines.add(waiter, timeoutMs, now);
-      this.#queue.load.onArrived(waiter.weight);
+      this.#queue.load.onArrived(waiter.costBytes);
       this.#queue.waiting.add(waiter);
       this.#update(now);
     });
@@ -147,16 +147,16 @@ export class CallQueue {
   /** Returns the rejection of a new call that may not even wait, or undefined if the call may wait. */
   refusal(bytes: number, timeoutMs: number, isEssential: boolean): Promise<never> | undefined {
     const { load, waiting, window } = this.#queue;
-    const weight = bytes + overheadBytes;
-    if (waiting.weight + window.weight < weightMax) {
+    const costBytes = bytes + overheadBytes;
+    if (waiting.costBytes + window.costBytes < costBytesMax) {
       if (load.state !== "overloaded" || isEssential || !this.hasWaiters) return undefined;
-      const spareMs = timeoutMs - this.#queue.neededMs({ timeoutMs, weight, origin: none });
+      const spareMs = timeoutMs - this.#queue.neededMs({ timeoutMs, costBytes, origin: none });
       const waitMsMax = timeoutMs <= this.#refusedMs ? Math.min(spareMs, backlogMsMax) : spareMs;
-      if (waiting.weight < load.rate * waitMsMax) return undefined;
+      if (waiting.costBytes < load.rate * waitMsMax) return undefined;
       this.#refusedMs = Math.max(this.#refusedMs, timeoutMs);
     }
-    load.onArrived(weight);
-    this.#onRefused({ timeoutMs, weight });
+    load.onArrived(costBytes);
+    this.#onRefused({ timeoutMs, costBytes });
     return this.#refusals.next();
   }
 
@@ -186,14 +186,14 @@ export class CallQueue {
     for (const waiter of this.#queue.waiting.byOrigin().flat()) this.#refuse(waiter, error);
   }
 
-  #hasRoom(weight: number, leftMs: number): boolean {
+  #admits(costBytes: number, leftMs: number): boolean {
     const { window } = this.#queue;
     const { flyingCountMax } = this.#options;
-    if (this.#pauseCount > 0 || window.weight >= weightMax) return false;
+    if (this.#pauseCount > 0 || window.costBytes >= costBytesMax) return false;
     if (flyingCountMax !== undefined) return window.count < flyingCountMax;
     // A stalled group may be down. A call that times out in flight has an unknown outcome, so it waits here.
     if (!window.isLight && window.isStalled(this.#clock.now(), "first")) return false;
-    return window.hasRoom(weight, leftMs, this.#clock);
+    return window.admits(costBytes, leftMs, this.#clock);
   }
 
   #start(waiter: Waiter): void {
@@ -201,8 +201,8 @@ export class CallQueue {
     else if (this.#remove(waiter)) waiter.start();
   }
 
-  #fly<T>(weight: number, start: () => Promise<T>, waiter?: Waiter): Promise<T> {
-    const flight = this.#queue.window.enter(weight, this.#clock.now());
+  #fly<T>(costBytes: number, start: () => Promise<T>, waiter?: Waiter): Promise<T> {
+    const flight = this.#queue.window.enter(costBytes, this.#clock.now());
     const result = start();
     result.then(
       () => this.#end(flight, undefined),
@@ -274,7 +274,7 @@ export class CallQueue {
     this.#onRefused(waiter);
   }
 
-  #onRefused(call: Pick<Queued, "timeoutMs" | "weight">): void {
+  #onRefused(call: Pick<Queued, "timeoutMs" | "costBytes">): void {
     const now = this.#clock.now();
     this.#queue.onRefused(call, now);
     const refusingMs = this.#queue.refusals.refusingMs(now);

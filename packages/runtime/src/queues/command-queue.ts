@@ -1,5 +1,5 @@
 import { none } from "@quorate/core";
-import { fixedSpread } from "./cost-model.ts";
+import { baseLatencySpread } from "./latency-model.ts";
 import { type InLane, Lanes } from "./lanes.ts";
 import { Load } from "./load.ts";
 import { RefusalMeter } from "./refusal-meter.ts";
@@ -63,22 +63,22 @@ export class CommandQueue<Command extends Queued> {
   /** The commands up to `position` are served. */
   serveUpTo(position: number, now: number): void {
     const endsStall = this.#isStalled(now);
-    const weight = this.#window.serveUpTo(position, now);
-    if (weight > 0) this.load.onServed(weight, now, endsStall);
-    this.refusals.onServed(weight, now);
+    const costBytes = this.#window.serveUpTo(position, now);
+    if (costBytes > 0) this.load.onServed(costBytes, now, endsStall);
+    this.refusals.onServed(costBytes, now);
     if (this.load.state !== "calm" && this.waiting.count === 0) this.update(false, now);
   }
 
   serve(flight: Flight, now: number): void {
-    this.load.onServed(flight.weight, now, this.#isStalled(now));
-    this.refusals.onServed(flight.weight, now);
+    this.load.onServed(flight.costBytes, now, this.#isStalled(now));
+    this.refusals.onServed(flight.costBytes, now);
     this.#window.serve(flight, now);
   }
 
   /** A command was refused for lack of time. That shows a load only if an idle group would serve it. */
-  onRefused({ timeoutMs, weight }: Pick<Queued, "timeoutMs" | "weight">, now: number): void {
-    const idleMs = fixedSpread * this.#window.leastDelayMs(weight);
-    if (timeoutMs > idleMs) this.refusals.onRefused(weight, now);
+  onRefused({ timeoutMs, costBytes }: Pick<Queued, "timeoutMs" | "costBytes">, now: number): void {
+    const idleMs = baseLatencySpread * this.#window.leastLatencyMs(costBytes);
+    if (timeoutMs > idleMs) this.refusals.onRefused(costBytes, now);
   }
 
   /** Brings the state up to date. `isWaiting` says whether commands wait for room in the window. */
@@ -90,7 +90,7 @@ export class CommandQueue<Command extends Queued> {
   /** The time that a waiting command must have left, in milliseconds. Earlier loads do not count. */
   neededMs({
     timeoutMs,
-    weight,
+    costBytes,
     origin,
   }: Omit<Queued, "link" | "sequence" | "deadlineAt">): number {
     const { state, servingMs } = this.load;
@@ -101,17 +101,18 @@ export class CommandQueue<Command extends Queued> {
     const isWave = origin !== none && servingMs >= 0 && this.#window.hasStandingQueue;
     const hasExpired = this.load.hasExpired(timeoutMs);
     if (isOverloaded || isWave || hasExpired) {
-      const delayMs = this.#window.nextDelayMs(weight);
+      const latencyMs = this.#window.predictedLatencyMs(costBytes);
       // Some commands must be refused anyway, so it costs nothing to pass on only those with much time left.
-      if (this.load.isGrowing || hasExpired) return delayMs + growingFactor * marginMsOf(timeoutMs);
+      if (this.load.isGrowing || hasExpired)
+        return latencyMs + growingFactor * marginMsOf(timeoutMs);
       // Short round trips vary less than long ones, so a short delay needs as little as half the margin.
       return (
-        delayMs + Math.max(marginMsOf(timeoutMs / 2), Math.min(delayMs, marginMsOf(timeoutMs)))
+        latencyMs + Math.max(marginMsOf(timeoutMs / 2), Math.min(latencyMs, marginMsOf(timeoutMs)))
       );
     }
-    const delayMs = servingMs >= 0 ? this.#window.leastDelayMs(weight) : 0;
+    const latencyMs = servingMs >= 0 ? this.#window.leastLatencyMs(costBytes) : 0;
     // The answer to a forwarded command must travel back, so it never waits until the end of its time.
-    return origin === none ? delayMs : delayMs + leftShareMin * marginMsOf(timeoutMs);
+    return origin === none ? latencyMs : latencyMs + leftShareMin * marginMsOf(timeoutMs);
   }
 
   /** Whether `command` has too little time left to finish. */
@@ -119,15 +120,15 @@ export class CommandQueue<Command extends Queued> {
     return command.deadlineAt - now <= this.neededMs(command);
   }
 
-  /** Passes commands on in their turn, until one stays or `weightMax` has left. Refuses the late ones. */
-  release(now: number, weightMax: number = Infinity): void {
-    let weight = 0;
+  /** Passes commands on in their turn, until one stays or `costBytesMax` has left. Refuses the late ones. */
+  release(now: number, costBytesMax: number = Infinity): void {
+    let costBytes = 0;
     for (let next = this.waiting.next(); next !== undefined; next = this.waiting.next()) {
       if (this.isLate(next, now) && this.#owner.refuse(next)) continue;
       this.#owner.pass(next);
       if (next.link !== undefined) return;
       this.waiting.onServed(next);
-      if ((weight += next.weight) >= weightMax) return;
+      if ((costBytes += next.costBytes) >= costBytesMax) return;
     }
   }
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { burstCountOf, CommandWindow, leaderQueueMs } from "./command-window.ts";
-import { CostModel } from "./cost-model.ts";
+import { LatencyModel } from "./latency-model.ts";
 
 const clock = { now: () => 0 };
 
@@ -8,10 +8,10 @@ type Call = readonly [count: number, ms: number];
 
 /** A leader's window with a fixed delay of 200 ms and ten commands in flight, after two calls of `apply`. */
 function windowInUse(first: Call = [1, 1], second: Call = [100, 100]): CommandWindow {
-  const cost = new CostModel();
-  cost.observe(...first);
-  cost.observe(...second);
-  const apply = { cost, workShare: 1, wasStall: false };
+  const model = new LatencyModel();
+  model.observe(...first);
+  model.observe(...second);
+  const apply = { model, workShare: 1, wasStall: false };
   const window = new CommandWindow({ queueMs: leaderQueueMs, apply });
   window.serve(window.enter(100, 0), 200);
   const flight = window.enter(100, 200);
@@ -23,22 +23,22 @@ function windowInUse(first: Call = [1, 1], second: Call = [100, 100]): CommandWi
 
 test("a command with no time to spare joins a queue that is short beside the fixed delay", () => {
   const window = windowInUse();
-  expect(window.hasRoom(100, 205, clock)).toBe(true);
+  expect(window.admits(100, 205, clock)).toBe(true);
   for (let count = 0; count < 40; count++) window.enter(100, 400);
-  expect(window.hasRoom(100, 205, clock)).toBe(false);
-  expect(window.hasRoom(100, 1000, clock)).toBe(true);
+  expect(window.admits(100, 205, clock)).toBe(false);
+  expect(window.admits(100, 1000, clock)).toBe(true);
 });
 
 test("a slope that may be jitter does not keep the calls of apply small", () => {
-  expect(windowInUse([1, 90], [2, 110]).hasRoom(100, 300, clock)).toBe(true);
-  expect(windowInUse([1, 20], [2, 40]).hasRoom(100, 300, clock)).toBe(false);
+  expect(windowInUse([1, 90], [2, 110]).admits(100, 300, clock)).toBe(true);
+  expect(windowInUse([1, 20], [2, 40]).admits(100, 300, clock)).toBe(false);
 });
 
 test("under overload, a command with no time to spare joins no queue", () => {
   const window = windowInUse();
   window.setState("overloaded", 400);
-  expect(window.hasRoom(100, 205, clock)).toBe(false);
-  expect(window.hasRoom(100, 1000, clock)).toBe(true);
+  expect(window.admits(100, 205, clock)).toBe(false);
+  expect(window.admits(100, 1000, clock)).toBe(true);
 });
 
 test("a first round trip that met a stall does not make the weight seem free", () => {
@@ -53,7 +53,7 @@ test("a first round trip that met a stall does not make the weight seem free", (
     while (flight.count < count) window.join(flight, 100_000, 0);
     window.serve(flight, (now += ms));
   }
-  expect(window.weightMax).toBeLessThan(4_000_000);
+  expect(window.costBytesMax).toBeLessThan(4_000_000);
 });
 
 test("answers that come in two parts do not make the rate seem higher", () => {
@@ -63,46 +63,46 @@ test("answers that come in two parts do not make the rate seem higher", () => {
   const first = window.enter(2_000_000, 51);
   const second = window.enter(2_000_000, 51);
   window.serve(first, 1100);
-  const { weightMax } = window;
+  const { costBytesMax } = window;
   const late = window.enter(200_000, 1100);
   window.serve(second, 1101);
   window.serve(late, 1200);
-  expect(weightMax).toBeGreaterThan(1_000_000);
-  expect(window.weightMax).toBeLessThan(5_000_000);
+  expect(costBytesMax).toBeGreaterThan(1_000_000);
+  expect(window.costBytesMax).toBeLessThan(5_000_000);
 });
 
 test("commands that arrive within a moment do not leave one over for a second call of apply", () => {
-  const cost = new CostModel();
-  cost.observe(1, 500);
-  const apply = { cost, workShare: 1, wasStall: false };
+  const model = new LatencyModel();
+  model.observe(1, 500);
+  const apply = { model, workShare: 1, wasStall: false };
   const window = new CommandWindow({ queueMs: leaderQueueMs, apply });
   window.serve(window.enter(100, 0), 500);
-  while (window.hasRoom(100, 2000, { now: () => 500.1 })) window.enter(100, 500);
-  expect(window.count).toBe(burstCountOf(cost));
+  while (window.admits(100, 2000, { now: () => 500.1 })) window.enter(100, 500);
+  expect(window.count).toBe(burstCountOf(model));
 });
 
 test("small commands that wait for one another's syncs do not lower the known rate", () => {
-  const apply = { cost: new CostModel(), workShare: 1, wasStall: false };
+  const apply = { model: new LatencyModel(), workShare: 1, wasStall: false };
   const window = new CommandWindow({ queueMs: leaderQueueMs, apply });
   window.serve(window.enter(40, 0), 150);
   const burst = window.enter(2_000_000, 150);
   window.join(burst, 2_000_000, 0);
   window.serve(burst, 320);
-  const { weightMax } = window;
+  const { costBytesMax } = window;
   const [first, second] = [window.enter(40, 320), window.enter(40, 330)];
   window.serve(first, 490);
   window.serve(second, 660);
-  expect(window.weightMax).toBe(weightMax);
+  expect(window.costBytesMax).toBe(costBytesMax);
 });
 
 test("a longer fixed delay is not taken for a lower rate, although all commands are large", () => {
   const window = new CommandWindow({ queueMs: leaderQueueMs });
   let now = 0;
   /** Lets in as many commands as fit, up to `countMax`, and serves them after `ms`. */
-  function trip(weight: number, countMax: number, ms: number): number {
-    const flight = window.enter(weight, now);
-    while (flight.count < countMax && window.hasRoom(weight, 30_000, clock)) {
-      window.join(flight, weight, 0);
+  function trip(costBytes: number, countMax: number, ms: number): number {
+    const flight = window.enter(costBytes, now);
+    while (flight.count < countMax && window.admits(costBytes, 30_000, clock)) {
+      window.join(flight, costBytes, 0);
     }
     const { count } = flight;
     window.serve(flight, (now += ms));
@@ -123,9 +123,9 @@ test("a light load gets no allowance while commands take half as long as the nex
   window.join(flight, 25_000, 0);
   window.serve(flight, 41);
   window.enter(60_000, 100);
-  expect(window.hasRoom(20_000, 70, { now: () => 110 })).toBe(true);
-  expect(window.hasRoom(20_000, 70, { now: () => 140 })).toBe(false);
-  expect(window.hasRoom(20_000, 5000, { now: () => 140 })).toBe(true);
+  expect(window.admits(20_000, 70, { now: () => 110 })).toBe(true);
+  expect(window.admits(20_000, 70, { now: () => 140 })).toBe(false);
+  expect(window.admits(20_000, 5000, { now: () => 140 })).toBe(true);
 });
 
 test("a stall that later commands have shared does not make their weight seem free", () => {
@@ -137,5 +137,5 @@ test("a stall that later commands have shared does not make their weight seem fr
   const [first, second] = [window.enter(250_000, 1006), window.enter(800_000, 1006)];
   window.serve(first, 1556);
   window.serve(second, 1559);
-  expect(window.weightMax).toBeLessThan(3_000_000);
+  expect(window.costBytesMax).toBeLessThan(3_000_000);
 });

@@ -1,6 +1,6 @@
 import { assert, none } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
-import { contrastMin, CostModel, fixedSpread } from "./cost-model.ts";
+import { sampleRatioMin, LatencyModel, baseLatencySpread } from "./latency-model.ts";
 
 /**
  * - `calm`: no command waits for room in the window.
@@ -20,11 +20,11 @@ const assumedCount = 512;
 /**
  * A first burst takes several round trips, each of two syncs or more. If its commands have less time than this
  * many lone ones take, most of those that wait would be refused. So if the links carry `assumedWeight` within
- * `carriedMsMax`, the disks are assumed to be as fast as that.
+ * `fastLinkMsMax`, the disks are assumed to be as fast as that.
  */
 const hurriedTripCount = 8;
 /** The time in which fast links carry `assumedWeight`, in milliseconds. */
-export const carriedMsMax = 125;
+export const fastLinkMsMax = 125;
 
 /** So little weight is never the cause of a delay: even that link carries it in 65 ms. */
 const smallWeight = 16 * 1024;
@@ -47,7 +47,7 @@ export const callerQueueMs: number = 2 * leaderQueueMs;
 const burstQueueMs = 1000;
 
 /** A queue may also be this many times the fixed delay, so that most of a round trip goes to work. */
-const fixedFactor = 3;
+const baseLatencyFactor = 3;
 
 /** The share of its time beyond the fixed delay that a command may be expected to spend in a queue. */
 const queuedShare = 0.8;
@@ -70,16 +70,16 @@ const probeFactor = 40;
 export const stallMs = 1000;
 
 /** For how long commands in flight may queue in `state`. `standingMs` is the limit under overload. */
-function queueMsOf(state: LoadState, standingMs: number, fixedMs: number): number {
-  const queueMs = standingMs + fixedFactor * fixedMs;
+function queueMsOf(state: LoadState, standingMs: number, baseLatencyMs: number): number {
+  const queueMs = standingMs + baseLatencyFactor * baseLatencyMs;
   return state === "overloaded" ? queueMs : Math.max(queueMs, burstQueueMs);
 }
 
-/** The most commands that a leader lets in during a burst, if `cost` is that of its calls of `apply`. */
-export function burstCountOf(cost: CostModel): number {
-  const ms = queueMsOf("burst", leaderQueueMs, cost.fixedMs);
-  const countMin = cost.hasLine ? 1 : Math.max(contrastCount, cost.contrastAmount);
-  return Math.max(countMin, cost.amountWithin(ms, assumedCount));
+/** The most commands that a leader lets in during a burst, if `model` is that of its calls of `apply`. */
+export function burstCountOf(model: LatencyModel): number {
+  const ms = queueMsOf("burst", leaderQueueMs, model.baseLatencyMs);
+  const countMin = model.hasFit ? 1 : Math.max(contrastCount, model.fitAmountMin);
+  return Math.max(countMin, model.amountWithin(ms, assumedCount));
 }
 
 /** Commands that entered together. */
@@ -87,7 +87,7 @@ export interface Flight {
   readonly window: CommandWindow;
   /** The position of the last of them, if commands end in their order. */
   position: number;
-  weight: number;
+  costBytes: number;
   count: number;
   readonly enteredAt: number;
   /** Since when the group has been working on the commands before them, which may be nearly done. */
@@ -109,9 +109,9 @@ export interface SharedPath {
 }
 
 /** What the calls of `apply` take. */
-export interface ApplyCosts {
+export interface ApplyLatency {
   /** The time of a call, by its number of commands. */
-  readonly cost: CostModel;
+  readonly model: LatencyModel;
   /** The share of their time that full calls spend on commands, and not on the cost of a call. */
   readonly workShare: number;
   /** Whether the latest call was a single stall, which says nothing about the next one. */
@@ -123,7 +123,7 @@ export interface CommandWindowOptions {
   /** For how many milliseconds commands in flight may queue under overload. */
   readonly queueMs: number;
   /** Present only at a leader, since only the leader's state machine delays the answer to a command. */
-  readonly apply?: ApplyCosts | undefined;
+  readonly apply?: ApplyLatency | undefined;
   readonly path?: SharedPath | undefined;
 }
 
@@ -135,8 +135,8 @@ export interface CommandWindowOptions {
  */
 export class CommandWindow {
   readonly #options: CommandWindowOptions;
-  readonly #cost = new CostModel();
-  #weight = 0;
+  readonly #model = new LatencyModel();
+  #costBytes = 0;
   #count = 0;
   #served = 0;
   /** The flights in their order. */
@@ -146,7 +146,7 @@ export class CommandWindow {
   #lone: Flight | undefined;
   /** The delay of the command that ended last; infinite if it had no answer. */
   #latestMs = 0;
-  #delayMs = 0;
+  #latencyMs = 0;
   #doneAt = -Infinity;
   /** When a single stall of `apply` last ended. */
   #resumedAt = -Infinity;
@@ -166,40 +166,43 @@ export class CommandWindow {
     return this.#count;
   }
 
-  get weight(): number {
-    return this.#weight;
+  get costBytes(): number {
+    return this.#costBytes;
   }
 
   /** The part of the delay that does not depend on the load. */
-  get fixedMs(): number {
-    return Math.max(this.#cost.fixedMs, this.#options.apply?.cost.fixedMs ?? 0);
+  get baseLatencyMs(): number {
+    return Math.max(this.#model.baseLatencyMs, this.#options.apply?.model.baseLatencyMs ?? 0);
   }
 
   /** The shorter delay of the last two round trips, since a single pause says nothing about the next one. */
-  get delayMs(): number {
-    return this.#delayMs;
+  get latencyMs(): number {
+    return this.#latencyMs;
   }
 
   /** The weight that may be in flight for a command that has enough time. */
-  get weightMax(): number {
-    return this.#cost.amountWithin(this.#queueMs());
+  get costBytesMax(): number {
+    return this.#model.amountWithin(this.#queueMs());
   }
 
   /**
-   * The delay of the next command to enter, if it has `weight`. That is the latest measured delay, unless
+   * The delay of the next command to enter, if it has `costBytes`. That is the latest measured delay, unless
    * the limit has fallen since, or the command is larger than theirs.
    */
-  nextDelayMs(weight: number): number {
-    const cost = this.#cost;
-    const queueMs = this.#isProbing ? cost.unitMs * this.#weight : this.#queueMs();
-    const ownMs = cost.unitMs * weight;
-    const fullMs = cost.longestMs(0) + Math.max(queueMs, 2 * ownMs);
-    return Math.max(Math.min(this.#delayMs, fullMs), cost.knownMs(weight));
+  predictedLatencyMs(costBytes: number): number {
+    const model = this.#model;
+    const queueMs = this.#isProbing ? model.slopeMs * this.#costBytes : this.#queueMs();
+    const ownMs = model.slopeMs * costBytes;
+    const fullMs = model.longestMs(0) + Math.max(queueMs, 2 * ownMs);
+    return Math.max(Math.min(this.#latencyMs, fullMs), model.knownMs(costBytes));
   }
 
-  /** The least time in which a command of `weight` can be done, according to the last round trips. */
-  leastDelayMs(weight: number): number {
-    return Math.max(Math.min(this.#delayMs, this.#cost.baseMs), this.#cost.knownMs(weight));
+  /** The least time in which a command of `costBytes` can be done, according to the last round trips. */
+  leastLatencyMs(costBytes: number): number {
+    return Math.max(
+      Math.min(this.#latencyMs, this.#model.referenceMs),
+      this.#model.knownMs(costBytes),
+    );
   }
 
   /** For how long the oldest command has been in flight. */
@@ -210,46 +213,46 @@ export class CommandWindow {
   /** Whether no command has ended for far too long since the first flight entered, or since the last. */
   isStalled(now: number, since: "first" | "last"): boolean {
     const { enteredAt = now } = (since === "first" ? this.#first : this.#last) ?? {};
-    return now - Math.max(this.#doneAt, enteredAt) > stallMs + 2 * this.#delayMs;
+    return now - Math.max(this.#doneAt, enteredAt) > stallMs + 2 * this.#latencyMs;
   }
 
   /** Whether two round trips in a row have shown a queue. */
   get hasStandingQueue(): boolean {
-    return this.#hasQueued && this.#showsQueue(this.#delayMs);
+    return this.#hasQueued && this.#showsQueue(this.#latencyMs);
   }
 
   /** Whether the weight in flight is below this window's share of `assumedWeight`. */
   get isLight(): boolean {
-    return this.#weight * (this.#options.path?.userCount ?? 1) < assumedWeight;
+    return this.#costBytes * (this.#options.path?.userCount ?? 1) < assumedWeight;
   }
 
   /** Whether the assumed weight keeps out a command whose `leftMs` are too few to wait for a measurement. */
-  isHurried(leftMs: number): boolean {
-    return this.#isUntried && !this.isLight && leftMs < hurriedTripCount * this.#cost.baseMs;
+  needsLargerInitialWindow(leftMs: number): boolean {
+    return this.#isUntried && !this.isLight && leftMs < hurriedTripCount * this.#model.referenceMs;
   }
 
   /** The links have carried that weight in time. Lets in what they carry in `leftMs`, or in a second. */
-  onCarried(leftMs: number): void {
-    this.#hurriedWeight = (assumedWeight * Math.min(leftMs, burstQueueMs)) / carriedMsMax;
+  onFastLinks(leftMs: number): void {
+    this.#hurriedWeight = (assumedWeight * Math.min(leftMs, burstQueueMs)) / fastLinkMsMax;
   }
 
-  /** Whether a command of `weight` may enter, whose caller waits for another `leftMs`. */
-  hasRoom(weight: number, leftMs: number, clock: Pick<Clock, "now">): boolean {
+  /** Whether a command of `costBytes` may enter, whose caller waits for another `leftMs`. */
+  admits(costBytes: number, leftMs: number, clock: Pick<Clock, "now">): boolean {
     const count = this.#count;
     if (count === 0 || this.#isProbing) return count === 0;
-    const { fixedMs } = this;
-    const spareMs = this.#spareMs(leftMs, fixedMs);
+    const { baseLatencyMs } = this;
+    const spareMs = this.#spareMs(leftMs, baseLatencyMs);
     // A second command keeps the group busy while the first is answered, so it only needs the time.
-    const queueMs = count === 1 ? Infinity : this.#queueMs(fixedMs);
-    if (!this.#fitsWeight(weight, Math.min(queueMs, spareMs), leftMs, clock)) return false;
+    const queueMs = count === 1 ? Infinity : this.#queueMs(baseLatencyMs);
+    if (!this.#fitsWeight(costBytes, Math.min(queueMs, spareMs), leftMs, clock)) return false;
     const { apply } = this.#options;
     if (apply === undefined) return true;
-    const workMs = this.#workMs(apply, spareMs, fixedMs);
-    return this.#fitsApply(apply.cost, Math.min(queueMs, workMs), clock);
+    const workMs = this.#workMs(apply, spareMs, baseLatencyMs);
+    return this.#fitsApply(apply.model, Math.min(queueMs, workMs), clock);
   }
 
-  /** Adds a command of `weight`, at a later `position` than all before it. */
-  enter(weight: number, now: number, position: number = none): Flight {
+  /** Adds a command of `costBytes`, at a later `position` than all before it. */
+  enter(costBytes: number, now: number, position: number = none): Flight {
     const isIdle = this.#count === 0 && this.#state === "calm";
     if (isIdle && this.#latestMs < Infinity) this.#hasQueued = false;
     const oldestAt = this.#first?.enteredAt ?? now;
@@ -257,7 +260,7 @@ export class CommandWindow {
     const flight: Flight = {
       window: this,
       position,
-      weight: 0,
+      costBytes: 0,
       count: 0,
       enteredAt: now,
       begunAt,
@@ -271,18 +274,18 @@ export class CommandWindow {
     if (this.#last === undefined) this.#first = flight;
     else this.#last.next = flight;
     this.#last = flight;
-    this.join(flight, weight, position);
+    this.join(flight, costBytes, position);
     return flight;
   }
 
   /** Like `enter`, for a command that enters at the same time as the latest `flight`. */
-  join(flight: Flight, weight: number, position: number): void {
+  join(flight: Flight, costBytes: number, position: number): void {
     assert(flight === this.#last, "a command joins only the latest flight");
     this.#lone = this.#count === 0 ? flight : undefined;
     flight.position = position;
-    flight.weight += weight;
+    flight.costBytes += costBytes;
     flight.count++;
-    this.#change(weight, 1);
+    this.#change(costBytes, 1);
   }
 
   /** The commands up to `position` are served. Returns their weight. */
@@ -294,7 +297,7 @@ export class CommandWindow {
     let newest = oldest;
     while (this.#first !== undefined && this.#first.position <= position) {
       newest = this.#first;
-      this.#served += newest.weight;
+      this.#served += newest.costBytes;
       this.drop(newest, now);
     }
     this.#measure(oldest, newest, count, now);
@@ -304,7 +307,7 @@ export class CommandWindow {
   /** `flight` is served, perhaps before earlier ones. */
   serve(flight: Flight, now: number): void {
     const count = this.#count;
-    this.#served += flight.weight;
+    this.#served += flight.costBytes;
     this.drop(flight, now);
     this.#measure(flight, flight, count, now);
   }
@@ -321,7 +324,7 @@ export class CommandWindow {
     const ms = now - flight.enteredAt;
     this.drop(flight, now);
     if (ms <= this.#queueMs()) return;
-    this.#cost.observe(this.#served - flight.servedBefore + flight.weight, ms, Infinity);
+    this.#model.observe(this.#served - flight.servedBefore + flight.costBytes, ms, Infinity);
     this.#hasQueued = true;
     this.#latestMs = Infinity;
   }
@@ -329,7 +332,7 @@ export class CommandWindow {
   /** Removes `flight` without measuring it. A refusal does no work, and so says nothing about the rate. */
   drop(flight: Flight, now: number): void {
     if (flight.count === 0 || flight.window !== this) return;
-    this.#change(-flight.weight, -flight.count);
+    this.#change(-flight.costBytes, -flight.count);
     this.#doneAt = now;
     flight.count = 0;
     const { previous, next } = flight;
@@ -348,7 +351,7 @@ export class CommandWindow {
    */
   setState(state: LoadState, now: number): void {
     const drainingMs = Math.max(now - this.#probeAt, this.oldestMs(now));
-    const isOver = drainingMs > 3 * Math.max(this.#delayMs, this.#options.queueMs);
+    const isOver = drainingMs > 3 * Math.max(this.#latencyMs, this.#options.queueMs);
     if (state !== "overloaded") this.#probeAt = Infinity;
     else if (this.#state !== state) this.#planProbe(now - probeMs);
     else if (now >= this.#probeAt && isOver) this.#planProbe(now);
@@ -361,62 +364,67 @@ export class CommandWindow {
    * For how long a command with `leftMs` may queue. Holding it back costs up to a round trip, so unless the
    * group is overloaded, it may always join a queue that is short beside the fixed delay.
    */
-  #spareMs(leftMs: number, fixedMs: number): number {
-    if (this.#state === "overloaded") return overloadedShare * (leftMs - fixedMs);
-    return Math.max(queuedShare * (leftMs - fixedMs), (1 - queuedShare) * fixedMs);
+  #spareMs(leftMs: number, baseLatencyMs: number): number {
+    if (this.#state === "overloaded") return overloadedShare * (leftMs - baseLatencyMs);
+    return Math.max(queuedShare * (leftMs - baseLatencyMs), (1 - queuedShare) * baseLatencyMs);
   }
 
   /**
    * For how long `apply` may be expected to work on the commands before one with `spareMs`. If their cost may
    * be mere jitter, only a larger call can show that, so a short timeout must not keep the calls small.
    */
-  #workMs({ cost, workShare }: ApplyCosts, spareMs: number, fixedMs: number): number {
-    const isInDoubt = cost.hasLine && !cost.isSteep && this.#state !== "overloaded";
-    return isInDoubt ? Math.max(spareMs, fixedFactor * fixedMs) : workShare * spareMs;
+  #workMs({ model, workShare }: ApplyLatency, spareMs: number, baseLatencyMs: number): number {
+    const isInDoubt = model.hasFit && !model.isSteep && this.#state !== "overloaded";
+    return isInDoubt ? Math.max(spareMs, baseLatencyFactor * baseLatencyMs) : workShare * spareMs;
   }
 
-  /** Whether links and disks take another `weight` within `queueMs`. */
-  #fitsWeight(weight: number, queueMs: number, leftMs: number, clock: Pick<Clock, "now">): boolean {
-    const cost = this.#cost;
-    if (this.#weight < smallWeight) return true;
-    const fits = this.#weight + weight <= cost.amountWithin(queueMs);
+  /** Whether links and disks take another `costBytes` within `queueMs`. */
+  #fitsWeight(
+    costBytes: number,
+    queueMs: number,
+    leftMs: number,
+    clock: Pick<Clock, "now">,
+  ): boolean {
+    const model = this.#model;
+    if (this.#costBytes < smallWeight) return true;
+    const fits = this.#costBytes + costBytes <= model.amountWithin(queueMs);
     const isOverloaded = this.#state === "overloaded";
     const isAssumed = !isOverloaded && !this.#hasQueued && this.isLight;
     if (isAssumed && (fits || !this.#isOverdue(leftMs, clock))) return true;
-    if (this.#weight < this.#hurriedWeight && this.#isUntried) return true;
-    if (this.#needsContrast(weight, leftMs)) return true;
+    if (this.#costBytes < this.#hurriedWeight && this.#isUntried) return true;
+    if (this.#needsContrast(costBytes, leftMs)) return true;
     if (!isOverloaded && !this.hasStandingQueue) return fits;
     // One command at a time cannot show how much of its delay is fixed, so a second one may enter.
-    if (this.#count === 1 && !cost.hasLine && leftMs > 2 * this.#latestMs) return true;
-    return fits && this.#weight + weight <= cost.provenRate * overloadedShare * leftMs;
+    if (this.#count === 1 && !model.hasFit && leftMs > 2 * this.#latestMs) return true;
+    return fits && this.#costBytes + costBytes <= model.peakThroughput * overloadedShare * leftMs;
   }
 
   /** Whether commands already queue for half as long as one with `leftMs` may, so that no load is light. */
   #isOverdue(leftMs: number, clock: Pick<Clock, "now">): boolean {
-    const cost = this.#cost;
-    const fixedMs = fixedSpread * this.fixedMs;
-    const delayMs = Math.max(this.#delayMs, this.oldestMs(clock.now()));
-    return cost.isSteep && delayMs - fixedMs > Math.max(0, leftMs - fixedMs) / 2;
+    const model = this.#model;
+    const baseLatencyMs = baseLatencySpread * this.baseLatencyMs;
+    const latencyMs = Math.max(this.#latencyMs, this.oldestMs(clock.now()));
+    return model.isSteep && latencyMs - baseLatencyMs > Math.max(0, leftMs - baseLatencyMs) / 2;
   }
 
   /** Whether no round trip has shown what the assumed weight takes. */
   get #isUntried(): boolean {
-    return !this.#hasQueued && this.#cost.largestAmount < assumedWeight;
+    return !this.#hasQueued && this.#model.largestAmount < assumedWeight;
   }
 
   /** Round trips of one size cannot show how much of their delay is fixed, so twice that size may enter. */
-  #needsContrast(weight: number, leftMs: number): boolean {
-    const cost = this.#cost;
-    if (cost.hasLine || this.#state === "overloaded" || cost.baseMs === 0) return false;
-    return this.#weight + weight <= 2 * cost.largestAmount && leftMs > 4 * this.#latestMs;
+  #needsContrast(costBytes: number, leftMs: number): boolean {
+    const model = this.#model;
+    if (model.hasFit || this.#state === "overloaded" || model.referenceMs === 0) return false;
+    return this.#costBytes + costBytes <= 2 * model.largestAmount && leftMs > 4 * this.#latestMs;
   }
 
   /** Whether the state machine of a leader takes another command within `queueMs`. */
-  #fitsApply(cost: CostModel, queueMs: number, clock: Pick<Clock, "now">): boolean {
+  #fitsApply(model: LatencyModel, queueMs: number, clock: Pick<Clock, "now">): boolean {
     const count = this.#count;
-    if (count + 1 <= cost.amountWithin(queueMs, assumedCount)) return true;
-    if (!cost.hasLine && count < contrastCount) return true;
-    return !cost.isSteep && count < contrastCount + this.#trickleCount(clock.now());
+    if (count + 1 <= model.amountWithin(queueMs, assumedCount)) return true;
+    if (!model.hasFit && count < contrastCount) return true;
+    return !model.isSteep && count < contrastCount + this.#trickleCount(clock.now());
   }
 
   /**
@@ -424,90 +432,96 @@ export class CommandWindow {
    * for longer than two lone commands take. So once one does, the allowance is 0.
    */
   #trickleCount(now: number): number {
-    const tripCount = this.oldestMs(now) / this.#cost.baseMs;
+    const tripCount = this.oldestMs(now) / this.#model.referenceMs;
     const count = this.#state === "calm" && tripCount <= 2 ? trickleCountMax * tripCount : 0;
     // A burst takes a moment to arrive too. One more of its commands would cost a whole call of `apply`.
     return count < 1 ? 0 : count;
   }
 
-  #showsQueue(delayMs: number): boolean {
-    return delayMs > 2 * this.#cost.baseMs + queuedMsMin;
+  #showsQueue(latencyMs: number): boolean {
+    return latencyMs > 2 * this.#model.referenceMs + queuedMsMin;
   }
 
   #planProbe(now: number): void {
-    this.#probeAt = now + probeMs + probeFactor * this.fixedMs;
+    this.#probeAt = now + probeMs + probeFactor * this.baseLatencyMs;
     this.#isProbing = false;
   }
 
-  #queueMs(fixedMs = this.fixedMs): number {
-    return queueMsOf(this.#state, this.#options.queueMs, fixedMs);
+  #queueMs(baseLatencyMs = this.baseLatencyMs): number {
+    return queueMsOf(this.#state, this.#options.queueMs, baseLatencyMs);
   }
 
-  #change(weight: number, count: number): void {
+  #change(costBytes: number, count: number): void {
     const { path } = this.#options;
     if (path !== undefined) {
       path.userCount += Math.sign(this.#count + count) - Math.sign(this.#count);
     }
-    this.#weight += weight;
+    this.#costBytes += costBytes;
     this.#count += count;
-    assert(this.#count >= 0 && this.#weight >= 0, "only commands in flight end");
+    assert(this.#count >= 0 && this.#costBytes >= 0, "only commands in flight end");
   }
 
   /**
-   * Whether a round trip of `ms` says nothing about the rate, since `count` commands of so little `weight`
+   * Whether a round trip of `ms` says nothing about the rate, since `count` commands of so little `costBytes`
    * cannot be its cause. Only a leader knows what its state machine takes for them.
    */
-  #isAllFixed(weight: number, count: number, ms: number): boolean {
-    const cost = this.#options.apply?.cost;
-    if (cost === undefined || weight >= smallWeight || this.#state === "overloaded") return false;
-    return fixedSpread * cost.longestMs(count) < ms;
+  #isAllFixed(costBytes: number, count: number, ms: number): boolean {
+    const model = this.#options.apply?.model;
+    if (model === undefined || costBytes >= smallWeight || this.#state === "overloaded")
+      return false;
+    return baseLatencySpread * model.longestMs(count) < ms;
   }
 
   /**
    * Whether such a round trip is to become the base. Unless its commands were the first in the window, it has
    * also waited for earlier syncs, and is used only for want of a better one.
    */
-  #isNewBase(weight: number, wasFirst: boolean, ms: number): boolean {
-    const { baseMs, hasLine, contrastAmount } = this.#cost;
-    if (contrastAmount === 0) return true;
-    if (weight + this.#weight >= smallWeight) return false;
-    if (!wasFirst) return this.#showsQueue(Math.min(ms, this.#delayMs));
-    return !hasLine || this.#showsQueue(ms) || ms < baseMs / fixedSpread;
+  #isNewBase(costBytes: number, wasFirst: boolean, ms: number): boolean {
+    const { referenceMs, hasFit, fitAmountMin } = this.#model;
+    if (fitAmountMin === 0) return true;
+    if (costBytes + this.#costBytes >= smallWeight) return false;
+    if (!wasFirst) return this.#showsQueue(Math.min(ms, this.#latencyMs));
+    return !hasFit || this.#showsQueue(ms) || ms < referenceMs / baseLatencySpread;
   }
 
   /**
-   * Whether `weight` has taken far longer than as much used to. Then the links or disks have changed, and
+   * Whether `costBytes` has taken far longer than as much used to. Then the links or disks have changed, and
    * only a larger round trip can show whether they have a lower rate or a longer fixed delay. Under overload,
    * a probe shows that.
    */
-  #hasJumped(weight: number, ms: number): boolean {
-    const cost = this.#cost;
-    if (!cost.hasLine || this.#state === "overloaded") return false;
-    const isSlower = ms > contrastMin * cost.longestMs(weight) && this.#showsQueue(ms);
-    return isSlower && weight < contrastMin * cost.largestAmount;
+  #hasJumped(costBytes: number, ms: number): boolean {
+    const model = this.#model;
+    if (!model.hasFit || this.#state === "overloaded") return false;
+    const isSlower = ms > sampleRatioMin * model.longestMs(costBytes) && this.#showsQueue(ms);
+    return isSlower && costBytes < sampleRatioMin * model.largestAmount;
   }
 
   /** The flights from `oldest` to `newest` have been served at once, of `count` commands in flight. */
   #measure(oldest: Flight, newest: Flight, count: number, now: number): void {
-    const cost = this.#cost;
-    this.#delayMs = Math.min(now - oldest.enteredAt, oldest.earlierMs);
+    const model = this.#model;
+    this.#latencyMs = Math.min(now - oldest.enteredAt, oldest.earlierMs);
     // A probe had no queue before it, but the next command has. So a probe's delay is not used to predict it.
     if (!oldest.isProbe) this.#latestMs = now - oldest.enteredAt;
     if (this.#options.apply?.wasStall === true) this.#resumedAt = now;
     if (newest.enteredAt < this.#resumedAt) return;
     const amount = this.#served - newest.servedBefore;
     const ms = Math.max(0, now - newest.begunAt);
-    cost.boundBase(amount, ms);
+    model.boundReference(amount, ms);
     if (this.#isAllFixed(amount, count, ms)) {
-      cost.observeFixed(amount, ms, this.#isNewBase(amount, amount === newest.weight, ms));
-    } else if (this.#hasJumped(amount, ms)) cost.rebase(amount, ms, amount + this.#weight);
-    else if (newest.headStartMs <= fixedSpread * ms) {
+      model.observeBaseLatency(
+        amount,
+        ms,
+        this.#isNewBase(amount, amount === newest.costBytes, ms),
+      );
+    } else if (this.#hasJumped(amount, ms))
+      model.resetReference(amount, ms, amount + this.#costBytes);
+    else if (newest.headStartMs <= baseLatencySpread * ms) {
       // Answers come in batches. If the commands before these had been in flight for much longer than `ms`,
       // most of their work was done earlier, and counting it would give a rate that the group cannot keep.
-      cost.observe(amount, ms, amount + this.#weight, newest === this.#lone || oldest.isProbe);
+      model.observe(amount, ms, amount + this.#costBytes, newest === this.#lone || oldest.isProbe);
     }
     if (oldest.isProbe && this.#state === "overloaded") {
-      cost.redraw();
+      model.refit();
       this.#planProbe(now);
     }
     if (this.#showsQueue(now - newest.enteredAt)) this.#hasQueued = true;

@@ -7,7 +7,7 @@ export interface InLane {
   readonly origin: NodeId;
   /** Counts the commands in the order in which they came. */
   readonly sequence: number;
-  readonly weight: number;
+  readonly costBytes: number;
   /** Its place in a lane, while it waits. Only `Lanes` writes this. */
   link: Link<this> | undefined;
 }
@@ -35,7 +35,7 @@ interface Lane<Command> {
 export class Lanes<Command extends InLane> {
   readonly #lanes = new LazyMap<NodeId, Lane<Command>>();
   #count = 0;
-  #weight = 0;
+  #costBytes = 0;
   /** The `served` of the lane with the latest turn. An idle lane is raised to it, and so saves no turns. */
   #served = 0;
 
@@ -43,8 +43,8 @@ export class Lanes<Command extends InLane> {
     return this.#count;
   }
 
-  get weight(): number {
-    return this.#weight;
+  get costBytes(): number {
+    return this.#costBytes;
   }
 
   /** Adds `command`. A command that a leader has sent back goes before those that arrived after it. */
@@ -66,7 +66,7 @@ export class Lanes<Command extends InLane> {
     else link.next.previous = link;
     command.link = link;
     this.#count++;
-    this.#weight += command.weight;
+    this.#costBytes += command.costBytes;
   }
 
   /** Returns whether `command` was waiting. */
@@ -78,7 +78,7 @@ export class Lanes<Command extends InLane> {
     if (next === undefined) lane.last = previous;
     else next.previous = previous;
     command.link = undefined;
-    this.#weight -= command.weight;
+    this.#costBytes -= command.costBytes;
     if (--this.#count === 0) this.#lanes.clear();
     return true;
   }
@@ -93,11 +93,11 @@ export class Lanes<Command extends InLane> {
   }
 
   /** `command` has had its turn. */
-  onServed({ origin, weight }: Command): void {
+  onServed({ origin, costBytes }: Command): void {
     const lane = this.#lanes.get(origin);
     if (lane === undefined) return;
     this.#served = lane.served;
-    lane.served += weight;
+    lane.served += costBytes;
   }
 
   /** The commands of each origin, in order. Deleting one does not change these lists. */

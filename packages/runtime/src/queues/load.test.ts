@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Load } from "./load.ts";
 
-const window = { count: 1, fixedMs: 10, nextDelayMs: () => 400 };
+const window = { count: 1, baseLatencyMs: 10, predictedLatencyMs: () => 400 };
 
 /** Commands wait from `fromMs` to `toMs`. In every 100 ms, the weight 10 is served, and `arrived` arrives. */
 function wait(load: Load, fromMs: number, toMs: number, arrived = 20): void {

@@ -15,7 +15,7 @@ const briefMsMax = 100;
 const drainingShare = 0.9;
 
 /** How long commands in flight take. */
-type Delays = Pick<CommandWindow, "count" | "fixedMs" | "nextDelayMs">;
+type Delays = Pick<CommandWindow, "count" | "baseLatencyMs" | "predictedLatencyMs">;
 
 /** The state of a queue. Only waiting changes it: a refusal is no evidence of overload. */
 export class Load {
@@ -86,21 +86,21 @@ export class Load {
     if (this.#state !== "calm") this.#expiredMs = Math.max(this.#expiredMs, timeoutMs);
   }
 
-  onArrived(weight: number): void {
-    if (this.#state !== "calm") this.#inflow += weight;
+  onArrived(costBytes: number): void {
+    if (this.#state !== "calm") this.#inflow += costBytes;
   }
 
-  /** `weight` was served. If that ends a stall, the time of the stall says nothing about the capacity. */
-  onServed(weight: number, now: number, endsStall: boolean): void {
+  /** `costBytes` was served. If that ends a stall, the time of the stall says nothing about the capacity. */
+  onServed(costBytes: number, now: number, endsStall: boolean): void {
     if (this.#state === "calm") return;
     if (this.#servingMs >= 0 && !endsStall) {
       this.#servingMs += now - this.#servedAt;
-      this.#served += weight;
+      this.#served += costBytes;
     }
     this.#servingMs = Math.max(0, this.#servingMs);
     this.#servedAt = now;
     this.#expiredMs = 0;
-    this.#outflow += weight;
+    this.#outflow += costBytes;
   }
 
   /** Enters `overloaded` at once, because a queue in front of this one is overloaded and does not drain. */
@@ -132,11 +132,11 @@ export class Load {
         }
         if (!isWaiting) return;
         this.#waitedAt = now;
-        if (this.#servingMs < Math.max(burstMsMax, burstTripCount * window.fixedMs)) return;
+        if (this.#servingMs < Math.max(burstMsMax, burstTripCount * window.baseLatencyMs)) return;
         return this.#enter("overloaded");
       case "overloaded":
         if (now - this.#unbrokenSince >= briefMsMax) this.#waitedAt = now;
-        else if (now - this.#waitedAt > window.nextDelayMs(0) + calmMs) {
+        else if (now - this.#waitedAt > window.predictedLatencyMs(0) + calmMs) {
           this.#calmDown(isWaiting, now, window);
         }
     }

@@ -27,17 +27,17 @@ export class RefusalMeter {
   #since = 0;
   #until = -Infinity;
 
-  onServed(weight: number, now: number): void {
-    if (now < this.#endsAt) this.#served += weight;
+  onServed(costBytes: number, now: number): void {
+    if (now < this.#endsAt) this.#served += costBytes;
   }
 
-  onRefused(weight: number, now: number): void {
+  onRefused(costBytes: number, now: number): void {
     if (now >= this.#endsAt) {
       this.#endSpan();
       this.#endsAt = now + spanMs;
     }
     this.#count++;
-    this.#refused += weight;
+    this.#refused += costBytes;
     this.#refusedAt = now;
   }
 

@@ -3,7 +3,7 @@ import type { Clock, Timer } from "../api/ports.ts";
 import type { Applied, CallOptions, TermOption } from "../api/replica.ts";
 import type { ReplicaStatus } from "../api/status.ts";
 import { checkTerm, onRepeat, type ProposalOptions } from "../options/call.ts";
-import { fixedSpread } from "../queues/cost-model.ts";
+import { baseLatencySpread } from "../queues/latency-model.ts";
 import type { Line } from "../queues/line.ts";
 import { retrying, routinely } from "../time/routine.ts";
 import { Scope } from "../time/scope.ts";
@@ -264,7 +264,7 @@ function isKnownToWait(replica: Proposer, silentMs: number): boolean {
   if (waitsForLeader === true) return true;
   const status: Partial<ReplicaStatus> | undefined = replica.status?.();
   const { isCongested = false, commandDelayMs = 0 } = status?.strain ?? {};
-  if (isCongested || silentMs < fixedSpread * commandDelayMs) return true;
+  if (isCongested || silentMs < baseLatencySpread * commandDelayMs) return true;
   return waitsForLeader ?? status?.leader === none;
 }
 

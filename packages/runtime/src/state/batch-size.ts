@@ -1,5 +1,5 @@
-import { contrastMin, CostModel, fixedSpread } from "../queues/cost-model.ts";
-import { type ApplyCosts, burstCountOf, stallMs } from "../queues/command-window.ts";
+import { sampleRatioMin, LatencyModel, baseLatencySpread } from "../queues/latency-model.ts";
+import { type ApplyLatency, burstCountOf, stallMs } from "../queues/command-window.ts";
 
 /** A call may get so many commands after one cheap command. At 30 ms each, they block for a second. */
 const firstCountMax = 32;
@@ -32,8 +32,8 @@ const fullCountMax = 16;
  * Where a call itself costs next to nothing, the limit falls back to `firstCountMax` once batches are small
  * again. Elsewhere it stays.
  */
-export class BatchSize implements ApplyCosts {
-  readonly cost: CostModel = new CostModel();
+export class BatchSize implements ApplyLatency {
+  readonly model: LatencyModel = new LatencyModel();
   readonly #targetMs: number;
   /** The first call has one command, which gives the model its base. */
   #countMax = 1;
@@ -63,15 +63,17 @@ export class BatchSize implements ApplyCosts {
 
   /** Notes that a call with `count` commands took `ms`, in which it `hasBlocked` the event loop or not. */
   onCall(count: number, ms: number, hasBlocked = true): void {
-    const { cost } = this;
+    const { model } = this;
     if (count >= this.#countMax) this.#fullCount = (this.#fullCount + 1) % fullCountMax;
     // A single stall, as for a lock of the database, says nothing about the next call. Two in a row do.
-    const isUsual = !hasBlocked && cost.hasLine && count <= 2 * cost.largestAmount;
-    const isStall = isUsual && ms > stallMs + cost.longestMs(count);
+    const isUsual = !hasBlocked && model.hasFit && count <= 2 * model.largestAmount;
+    const isStall = isUsual && ms > stallMs + model.longestMs(count);
     this.#stallCount = isStall ? this.#stallCount + 1 : 0;
     if (!this.wasStall) this.#observe(count, ms);
     const fitting = Math.floor(hasBlocked ? this.#blockingCount() : this.#awaitedCount());
-    this.#workShare = cost.isSteep ? 1 - cost.fixedMs / (cost.fixedMs + fitting * cost.unitMs) : 1;
+    this.#workShare = model.isSteep
+      ? 1 - model.baseLatencyMs / (model.baseLatencyMs + fitting * model.slopeMs)
+      : 1;
     // A call of two that shows costly commands may also have met a slow one. Unless calls block, it does
     // little harm to try two again: at once, and then at intervals that double.
     if (fitting > 1) this.#pairCount = 0;
@@ -88,7 +90,7 @@ export class BatchSize implements ApplyCosts {
 
   /** No call was made for a while. The next burst may have costlier commands. */
   onIdle(): void {
-    if (this.cost.fade(0)) this.#countMax = Math.min(this.#countMax, firstCountMax);
+    if (this.model.fade(0)) this.#countMax = Math.min(this.#countMax, firstCountMax);
   }
 
   /**
@@ -97,28 +99,29 @@ export class BatchSize implements ApplyCosts {
    * other end of the line was delayed.
    */
   #observe(count: number, ms: number): void {
-    const { cost } = this;
-    const { isSteep } = cost;
-    const fitsSlope = isSteep && contrastMin * ms >= cost.unitMs * count;
-    const isBase = ms < (fitsSlope ? cost.baseMs : cost.baseMs / fixedSpread);
-    cost.observe(count, ms, count, isBase);
-    if (isBase && isSteep) cost.redraw();
+    const { model } = this;
+    const { isSteep } = model;
+    const fitsSlope = isSteep && sampleRatioMin * ms >= model.slopeMs * count;
+    const isReference =
+      ms < (fitsSlope ? model.referenceMs : model.referenceMs / baseLatencySpread);
+    model.observe(count, ms, count, isReference);
+    if (isReference && isSteep) model.refit();
   }
 
   /** One size of call cannot separate the two costs, so until they are known, the limit is at least 2. */
   #blockingCount(): number {
-    const { cost } = this;
-    const workMs = Math.max(this.#targetMs, cost.fixedMs);
-    return Math.max(cost.hasLine ? 1 : 2, cost.amountWithin(workMs, firstCountMax));
+    const { model } = this;
+    const workMs = Math.max(this.#targetMs, model.baseLatencyMs);
+    return Math.max(model.hasFit ? 1 : 2, model.amountWithin(workMs, firstCountMax));
   }
 
   /** If commands seem to cost nothing, one call takes a whole burst. A remainder would need another call. */
   #awaitedCount(): number {
-    const { cost } = this;
-    if (cost.mayBeFlat) return burstCountOf(cost);
-    const shareMs = Math.min(workPerCall * cost.fixedMs, workMsMax);
-    const workMs = Math.max(unblockedFactor * this.#targetMs, shareMs, cost.fixedMs);
-    return Math.max(1, cost.amountWithin(workMs, firstCountMax));
+    const { model } = this;
+    if (model.mayBeFlat) return burstCountOf(model);
+    const shareMs = Math.min(workPerCall * model.baseLatencyMs, workMsMax);
+    const workMs = Math.max(unblockedFactor * this.#targetMs, shareMs, model.baseLatencyMs);
+    return Math.max(1, model.amountWithin(workMs, firstCountMax));
   }
 }
 

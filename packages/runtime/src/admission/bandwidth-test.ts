@@ -3,7 +3,7 @@ import type { Timer } from "../api/ports.ts";
 import { spareVoters } from "../base/majority.ts";
 import type { RoomsWith } from "../base/rooms.ts";
 import { smallFrameBytesMax } from "../network/overtaking.ts";
-import { carriedMsMax } from "../queues/command-window.ts";
+import { fastLinkMsMax } from "../queues/command-window.ts";
 
 /** The time between two looks at the links, in milliseconds. Their receipts do not wake the replica. */
 const pollMs = 10;
@@ -12,7 +12,7 @@ const pollMs = 10;
  * Finds out whether a leader's links carry the beginning of a burst at once. That shows long before slow syncs
  * let the first command end, and tells the window that the links are not what limits it.
  */
-export class LinkTrial {
+export class BandwidthTest {
   readonly #rooms: RoomsWith<"network">;
   #timer: Timer | undefined;
 
@@ -20,22 +20,22 @@ export class LinkTrial {
     this.#rooms = rooms;
   }
 
-  /** The window has just become full. If the links pass the trial, calls `onCarried` and wakes the replica. */
-  begin(onCarried: () => void): void {
+  /** The window has just become full. If the links pass the trial, calls `onFastLinks` and wakes the replica. */
+  begin(onFastLinks: () => void): void {
     this.stop();
-    this.#poll(onCarried, this.#rooms.clock.now() + carriedMsMax);
+    this.#poll(onFastLinks, this.#rooms.clock.now() + fastLinkMsMax);
   }
 
   stop(): void {
     this.#timer?.cancel();
   }
 
-  #poll(onCarried: () => void, endsAt: number): void {
+  #poll(onFastLinks: () => void, endsAt: number): void {
     const { clock, loop } = this.#rooms;
     this.#timer = loop.after(pollMs, () => {
       if (clock.now() > endsAt) return;
-      if (!this.#hasSentAll()) return this.#poll(onCarried, endsAt);
-      onCarried();
+      if (!this.#hasSentAll()) return this.#poll(onFastLinks, endsAt);
+      onFastLinks();
       loop.wake();
     });
   }

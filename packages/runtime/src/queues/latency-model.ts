@@ -1,13 +1,13 @@
 import { assert } from "@quorate/core";
 
 /** Two amounts give a line only if they differ by this factor. Otherwise noise would decide its slope. */
-export const contrastMin = 1.5;
+export const sampleRatioMin = 1.5;
 
 /**
  * The fixed part varies between half and twice its estimate: a sync has jitter, and work that arrives during
  * one waits for it and then for its own. Only a time outside that range says something about the amount.
  */
-export const fixedSpread = 2;
+export const baseLatencySpread = 2;
 
 /** The share of the fixed part that a slope relies on. The rest of a time is put down to the amount. */
 const trustedShare = 0.97;
@@ -35,31 +35,31 @@ const negligibleMs = 0.1;
  * exist, it is 0. The slope is the steepest that the measurements allow, so that predictions err on the long
  * side.
  */
-export class CostModel {
-  #fixedMs = 0;
-  #unitMs = 0;
-  #baseAmount = Infinity;
-  #baseMs = 0;
+export class LatencyModel {
+  #baseLatencyMs = 0;
+  #slopeMs = 0;
+  #referenceAmount = Infinity;
+  #referenceMs = 0;
   /** The larger of the two measurements through which the latest line was drawn. */
-  #lineAmount = 0;
-  #lineMs = 0;
+  #fitAmount = 0;
+  #fitMs = 0;
   #largestAmount = 0;
-  #provenRate = 0;
-  #hasLine = false;
+  #peakThroughput = 0;
+  #hasFit = false;
 
   /** The part of a delay that does not depend on the amount. */
-  get fixedMs(): number {
-    return this.#fixedMs;
+  get baseLatencyMs(): number {
+    return this.#baseLatencyMs;
   }
 
   /** The time for each unit of the amount. */
-  get unitMs(): number {
-    return this.#unitMs;
+  get slopeMs(): number {
+    return this.#slopeMs;
   }
 
   /** The highest amount per millisecond, fixed part included, since work last took longer than predicted. */
-  get provenRate(): number {
-    return this.#provenRate;
+  get peakThroughput(): number {
+    return this.#peakThroughput;
   }
 
   /** The largest amount that was measured lately. */
@@ -68,27 +68,29 @@ export class CostModel {
   }
 
   /** The least amount whose measurement draws a line; 0 until there is a base. */
-  get contrastAmount(): number {
-    return this.#baseAmount === Infinity ? 0 : Math.ceil(contrastMin * this.#baseAmount);
+  get fitAmountMin(): number {
+    return this.#referenceAmount === Infinity
+      ? 0
+      : Math.ceil(sampleRatioMin * this.#referenceAmount);
   }
 
-  get baseMs(): number {
-    return this.#baseMs;
+  get referenceMs(): number {
+    return this.#referenceMs;
   }
 
   /** Whether two amounts have separated the fixed part from the slope, and the base has not jumped since. */
-  get hasLine(): boolean {
-    return this.#hasLine;
+  get hasFit(): boolean {
+    return this.#hasFit;
   }
 
   /** Whether a line has shown a cost of the amount that no variation of the fixed part explains. */
   get isSteep(): boolean {
-    return this.#hasLine && this.#lineMs > fixedSpread * this.#fixedMs;
+    return this.#hasFit && this.#fitMs > baseLatencySpread * this.#baseLatencyMs;
   }
 
   /** Whether nothing shows yet that the amount has a cost, so that the slope is only a precaution. */
   get mayBeFlat(): boolean {
-    return !this.#hasLine || flatShare * this.#lineMs <= this.#fixedMs;
+    return !this.#hasFit || flatShare * this.#fitMs <= this.#baseLatencyMs;
   }
 
   /**
@@ -97,86 +99,88 @@ export class CostModel {
    */
   amountWithin(ms: number, trustedAmount = 0): number {
     const amountMax = Math.max(trustedAmount, growthMax * this.#largestAmount);
-    return ms <= 0 ? 0 : Math.min(ms / this.#unitMs, amountMax);
+    return ms <= 0 ? 0 : Math.min(ms / this.#slopeMs, amountMax);
   }
 
   /** The time that `amount` is known to take; 0 unless a line was measured for at least as much. */
   knownMs(amount: number): number {
-    if (!this.#hasLine || amount > this.#lineAmount) return 0;
+    if (!this.#hasFit || amount > this.#fitAmount) return 0;
     // The slope may come from a small amount that met a stall, which says nothing about a larger one.
-    return Math.min(this.#lineMs, this.#fixedMs + this.#unitMs * amount);
+    return Math.min(this.#fitMs, this.#baseLatencyMs + this.#slopeMs * amount);
   }
 
   /** The longest time that `amount` is expected to take. */
   longestMs(amount: number): number {
-    return fixedSpread * this.#fixedMs + this.#unitMs * amount;
+    return baseLatencySpread * this.#baseLatencyMs + this.#slopeMs * amount;
   }
 
   /**
    * Records that `amount` took `ms`. `peakAmount` also includes later work, which may have shared the same
-   * sync. The smallest amount so far becomes the base, and so does one for which `isBase` is set.
+   * sync. The smallest amount so far becomes the base, and so does one for which `isReference` is set.
    */
-  observe(amount: number, ms: number, peakAmount: number = amount, isBase = false): void {
+  observe(amount: number, ms: number, peakAmount: number = amount, isReference = false): void {
     assert(amount > 0 && peakAmount >= amount && ms >= 0, "a measurement has an amount and a time");
-    if (isBase || peakAmount <= this.#baseAmount) {
-      const scaledMs = this.#baseMs * Math.max(1, amount / this.#baseAmount);
-      if (ms > fixedSpread * Math.max(scaledMs, this.#fixedMs)) this.#hasLine = false;
-      this.#baseAmount = peakAmount;
-      this.#baseMs = ms;
+    if (isReference || peakAmount <= this.#referenceAmount) {
+      const scaledMs = this.#referenceMs * Math.max(1, amount / this.#referenceAmount);
+      if (ms > baseLatencySpread * Math.max(scaledMs, this.#baseLatencyMs)) this.#hasFit = false;
+      this.#referenceAmount = peakAmount;
+      this.#referenceMs = ms;
       // Work that changes nothing may skip its sync, so one fast base lowers the fixed part only a little.
-      if (ms < this.#fixedMs / fixedSpread) {
-        this.#fixedMs *= keptShare;
-        this.#hasLine = false;
+      if (ms < this.#baseLatencyMs / baseLatencySpread) {
+        this.#baseLatencyMs *= keptShare;
+        this.#hasFit = false;
         return;
       }
-    } else if (amount >= contrastMin * this.#baseAmount) {
-      const slope = Math.max(0, ms - this.#baseMs) / (amount - this.#baseAmount);
-      this.#fixedMs = Math.max(0, this.#baseMs - slope * this.#baseAmount);
-      this.#hasLine = true;
-      this.#lineAmount = amount;
-      this.#lineMs = ms;
+    } else if (amount >= sampleRatioMin * this.#referenceAmount) {
+      const slope = Math.max(0, ms - this.#referenceMs) / (amount - this.#referenceAmount);
+      this.#baseLatencyMs = Math.max(0, this.#referenceMs - slope * this.#referenceAmount);
+      this.#hasFit = true;
+      this.#fitAmount = amount;
+      this.#fitMs = ms;
     }
-    const fixedMs = (this.#fixedMs = Math.min(this.#fixedMs, ms));
+    const baseLatencyMs = (this.#baseLatencyMs = Math.min(this.#baseLatencyMs, ms));
     const isSlower = ms > this.longestMs(amount);
-    const isFaster = ms < fixedMs / fixedSpread + this.#unitMs * amount;
+    const isFaster = ms < baseLatencyMs / baseLatencySpread + this.#slopeMs * amount;
     // An error in the fixed part is divided by the amount, so a larger amount gives a more exact slope.
     const isCloser = amount > 2 * this.#largestAmount;
-    if (isSlower || isFaster || isCloser || this.#unitMs === 0) {
-      this.#unitMs = (ms - trustedShare * fixedMs) / amount;
+    if (isSlower || isFaster || isCloser || this.#slopeMs === 0) {
+      this.#slopeMs = (ms - trustedShare * baseLatencyMs) / amount;
     }
-    this.#provenRate = Math.max(isSlower ? 0 : this.#provenRate, amount / ms);
+    this.#peakThroughput = Math.max(isSlower ? 0 : this.#peakThroughput, amount / ms);
     this.fade(1 / 2);
     this.#largestAmount = Math.max(this.#largestAmount, amount);
   }
 
   /**
-   * Records that an `amount` which is too small to cost anything took `ms`. If it `isBase`, the slope is
+   * Records that an `amount` which is too small to cost anything took `ms`. If it `isReference`, the slope is
    * unknown again. One base may have met a stall, so the fixed part rises only to the shorter of the last two.
    */
-  observeFixed(amount: number, ms: number, isBase: boolean): void {
-    const shorterMs = this.#baseAmount === Infinity ? ms : Math.min(ms, this.#baseMs);
-    if (isBase) this.observe(amount, ms, amount, true);
-    this.#fixedMs = isBase ? Math.max(this.#fixedMs, shorterMs) : Math.min(this.#fixedMs, ms);
+  observeBaseLatency(amount: number, ms: number, isReference: boolean): void {
+    const shorterMs = this.#referenceAmount === Infinity ? ms : Math.min(ms, this.#referenceMs);
+    if (isReference) this.observe(amount, ms, amount, true);
+    this.#baseLatencyMs = isReference
+      ? Math.max(this.#baseLatencyMs, shorterMs)
+      : Math.min(this.#baseLatencyMs, ms);
   }
 
   /**
    * Corrects a base that took longer than at least as much work has now taken. Such a base was delayed, and
    * beside it more work would seem to cost nothing.
    */
-  boundBase(amount: number, ms: number): void {
-    if (amount >= this.#baseAmount) this.#baseMs = Math.min(this.#baseMs, ms);
+  boundReference(amount: number, ms: number): void {
+    if (amount >= this.#referenceAmount) this.#referenceMs = Math.min(this.#referenceMs, ms);
   }
 
   /** Like `observe`, for a measurement after a change. It is the base of a line which is yet unknown. */
-  rebase(amount: number, ms: number, peakAmount: number): void {
+  resetReference(amount: number, ms: number, peakAmount: number): void {
     this.observe(amount, ms, peakAmount, true);
-    this.#hasLine = false;
+    this.#hasFit = false;
     this.#largestAmount = peakAmount;
   }
 
   /** Draws the line again from a new base, which was measured right after the other end. */
-  redraw(): void {
-    if (this.#lineAmount > this.#baseAmount) this.observe(this.#lineAmount, this.#lineMs);
+  refit(): void {
+    if (this.#fitAmount > this.#referenceAmount) this.observe(this.#fitAmount, this.#fitMs);
   }
 
   /**
@@ -184,7 +188,7 @@ export class CostModel {
    * if the fixed part is negligible, so that growing back is cheap, and returns whether it has.
    */
   fade(share: number): boolean {
-    if (this.#fixedMs < negligibleMs) this.#largestAmount *= share;
-    return this.#fixedMs < negligibleMs;
+    if (this.#baseLatencyMs < negligibleMs) this.#largestAmount *= share;
+    return this.#baseLatencyMs < negligibleMs;
   }
 }
