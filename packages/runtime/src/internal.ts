@@ -149,7 +149,7 @@ export { type LogContent, writeLog } from "./start/write-log.ts";
 export { CallQueue } from "./queues/call-queue.ts";
 export { leftShareMin } from "./queues/command-queue.ts";
 export { Line } from "./queues/line.ts";
-export type { SharedPath } from "./queues/command-window.ts";
+export type { SharedPath } from "./queues/in-flight.ts";
 export { overloadError, Refusals } from "./time/refusals.ts";
 export { type AlertOptions, type AlertRule, Alerts, whenChanged } from "./time/alerts.ts";
 export { allEnded } from "./time/all-ended.ts";

@@ -8,12 +8,12 @@ import { CommandQueue, marginMsOf, type Queued, type QueueOwner } from "../queue
 import type { Load } from "../queues/load.ts";
 import {
   callerQueueMs,
-  type Flight,
   leaderQueueMs,
-  queuedMsMin,
   type CommandWindow,
   type CommandWindowOptions,
 } from "../queues/command-window.ts";
+import type { Flight } from "../queues/in-flight.ts";
+import { queuedMsMin } from "../queues/latency-estimator.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 
 /** What a command takes on links and disks besides its own bytes: about the header of its record. */

@@ -12,7 +12,7 @@ import type { Clock } from "../api/ports.ts";
 import { largeMessageBytes, sizeAdvice } from "../options/frames.ts";
 import { abortedUntouched } from "../options/abort-signal.ts";
 import type { Link } from "../queues/lanes.ts";
-import type { Flight } from "../queues/command-window.ts";
+import type { Flight } from "../queues/in-flight.ts";
 import type { SharedDeadline } from "../time/shared-deadline.ts";
 import type { RequestId } from "./request-table.ts";
 import type { Applied } from "../api/replica.ts";

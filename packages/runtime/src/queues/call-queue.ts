@@ -7,7 +7,8 @@ import { type DeadlineKey, Deadlines } from "../time/deadlines.ts";
 import { overloadError, Refusals } from "../time/refusals.ts";
 import type { Scope } from "../time/scope.ts";
 import { CommandQueue, type Queued } from "./command-queue.ts";
-import { callerQueueMs, type Flight, type SharedPath } from "./command-window.ts";
+import { callerQueueMs } from "./command-window.ts";
+import type { Flight, SharedPath } from "./in-flight.ts";
 
 /** What a pending call takes in memory besides its data, roughly, in bytes. */
 const overheadBytes = 1024;
@@ -192,7 +193,7 @@ export class CallQueue {
     if (this.#pauseCount > 0 || window.costBytes >= costBytesMax) return false;
     if (flyingCountMax !== undefined) return window.count < flyingCountMax;
     // A stalled group may be down. A call that times out in flight has an unknown outcome, so it waits here.
-    if (!window.isLight && window.isStalled(this.#clock.now(), "first")) return false;
+    if (!window.isWithinInitialWindow && window.isStalled(this.#clock.now(), "first")) return false;
     return window.admits(costBytes, leftMs, this.#clock);
   }
 

@@ -3,7 +3,8 @@ import { baseLatencySpread } from "./latency-model.ts";
 import { type InLane, Lanes } from "./lanes.ts";
 import { Load } from "./load.ts";
 import { RefusalMeter } from "./refusal-meter.ts";
-import { type Flight, CommandWindow, type CommandWindowOptions } from "./command-window.ts";
+import { CommandWindow, type CommandWindowOptions } from "./command-window.ts";
+import type { Flight } from "./in-flight.ts";
 
 /** A waiting command needs this share of its timeout as a margin, in case it takes longer than others. */
 export const leftShareMin = 0.25;

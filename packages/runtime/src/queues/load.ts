@@ -1,5 +1,11 @@
 import { assert } from "@quorate/core";
-import type { LoadState, CommandWindow } from "./command-window.ts";
+
+/**
+ * - `calm`: no command waits for admission to the window.
+ * - `burst`: more commands have arrived than may be in flight, so some wait.
+ * - `overloaded`: commands have waited for a while without a break, although the group serves others.
+ */
+export type LoadState = "calm" | "burst" | "overloaded";
 
 /** A burst needs up to this many round trips to open the window. Each usually takes at most half a second. */
 const burstTripCount = 3;
@@ -14,8 +20,12 @@ const briefMsMax = 100;
 /** A queue drains if less than this share of what it serves arrives. The rest allows for uneven batches. */
 const drainingShare = 0.9;
 
-/** How long commands in flight take. */
-type Delays = Pick<CommandWindow, "count" | "baseLatencyMs" | "predictedLatencyMs">;
+/** What a `CommandWindow` knows about the commands in flight. */
+interface Delays {
+  readonly count: number;
+  readonly baseLatencyMs: number;
+  predictedLatencyMs(costBytes: number): number;
+}
 
 /** The state of a queue. Only waiting changes it: a refusal is no evidence of overload. */
 export class Load {
