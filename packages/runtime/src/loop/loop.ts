@@ -27,9 +27,11 @@ import { Inbox } from "./inbox.ts";
 import type { Opened, RunningOptions } from "./opened.ts";
 import { Rooms } from "./rooms.ts";
 import {
-  type FinalState,
+  type Ending,
+  hasWithdrawn,
   isOver,
   pendingIn,
+  publishedKindOf,
   refusalIn,
   type ReplicaState,
   unhandedIn,
@@ -70,8 +72,7 @@ import { ReplicaTicks } from "./ticks.ts";
  * - Flushing: the pump starts the sends, the write and the applies. Afterwards it is idle, or due
  *   again if the core has new work.
  *
- * The replica as a whole is `running`, `full`, `removed`, `failed` or `closed`. `ReplicaState` lists
- * the transitions.
+ * The replica as a whole has a state too, whose transitions `ReplicaState` shows.
  */
 export class ReplicaLoop {
   readonly rooms: Rooms;
@@ -99,8 +100,6 @@ export class ReplicaLoop {
   #closing: Promise<void> | undefined;
   /** Whether `close` is waiting for the check of the files, or for the save that follows. */
   #isFinishing = false;
-  /** See `withdraw`. */
-  #hasWithdrawn = false;
   /** The snapshot from which the state machine was just restored, until the core has been told. */
   #restored: Restorable | undefined;
   /** Whether the last batch of applied entries consisted only of commands. */
@@ -111,7 +110,7 @@ export class ReplicaLoop {
   readonly #pumpNow = (): void => this.#pump();
   readonly #pumpEvent = (): void => this.resume(this.#pumpNow);
   readonly #onLeadershipEnded = (): LeadershipEnd | undefined =>
-    this.rooms.leadership.own.onEnded(this.#state.kind === "full");
+    this.rooms.leadership.own.onEnded(this.isDiskFull());
 
   constructor(options: RunningOptions, opened: Opened, read: Entries) {
     this.context = currentContext(options.clock);
@@ -172,7 +171,7 @@ export class ReplicaLoop {
     const bytes = totalEntryBytes(entries);
     snapshots.snapshotter.onEntriesApplied(entries, bytes);
     disk.onEntriesApplied(entries, bytes, results);
-    if (!this.#hasWithdrawn) calls.proposals.onEntriesApplied(entries, results);
+    if (!hasWithdrawn(this.#state)) calls.proposals.onEntriesApplied(entries, results);
     digests.onEntriesApplied(entries);
     gate?.onApplied(at(entries, entries.length - 1).term);
   }
@@ -215,7 +214,7 @@ export class ReplicaLoop {
     if (isOver(this.#state)) return false;
     this.#pumping = "hands out";
     calls.proposals.startDeadline();
-    if (!this.#hasWithdrawn) {
+    if (this.#state.kind !== "withdrawn") {
       if (this.#state.kind === "running") leadership.firstCampaign.observe();
       members.observe();
       if (!this.isSilent()) calls.reads.request();
@@ -226,7 +225,7 @@ export class ReplicaLoop {
 
   #endPump(): void {
     this.rooms.calls.admission.onApplied();
-    if (!this.#hasWithdrawn) this.#ticks.adjust();
+    if (!hasWithdrawn(this.#state)) this.#ticks.adjust();
     this.#pumping = undefined;
     if (this.#node.hasReady) this.wake();
   }
@@ -387,7 +386,7 @@ export class ReplicaLoop {
 
   #onFrame(from: NodeId, frame: Frame): void {
     if (isOver(this.#state)) return;
-    if (this.#hasWithdrawn && frame.type !== "call-result") return;
+    if (this.#state.kind === "withdrawn" && frame.type !== "call-result") return;
     // The sender has already batched the messages that belong together, so the pump follows at
     // once.
     const isHeld = frame.type === "raft" && this.#holdPump();
@@ -411,7 +410,8 @@ export class ReplicaLoop {
   /** The disk has become full, or has room again for the reserve and for the log to continue. */
   onDiskState(kind: "full" | "running"): void {
     if (isOver(this.#state)) return;
-    this.#state = { kind };
+    const isWithdrawn = this.#state.kind === "withdrawn";
+    this.#state = isWithdrawn ? { kind: "withdrawn", isDiskFull: kind === "full" } : { kind };
     this.rooms.events.emit({ kind: kind === "full" ? "disk-full" : "disk-recovered" });
     this.stir();
   }
@@ -455,7 +455,7 @@ export class ReplicaLoop {
 
   /** Whether the replica refuses commands for lack of room on its disk. */
   isDiskFull(): boolean {
-    return this.#state.kind === "full";
+    return publishedKindOf(this.#state) === "full";
   }
 
   /**
@@ -463,7 +463,9 @@ export class ReplicaLoop {
    * failed sends none, and one that has withdrawn only asks how far the others have come.
    */
   maySend(method?: number): boolean {
-    return this.#state.kind !== "failed" && (!this.#hasWithdrawn || method === methods.askApplied);
+    return (
+      this.#state.kind !== "failed" && (!hasWithdrawn(this.#state) || method === methods.askApplied)
+    );
   }
 
   /** Returns why a call with `options` cannot be accepted now, or undefined if it can. */
@@ -504,8 +506,8 @@ export class ReplicaLoop {
    * calls wait as they do without a leader: an error might end the program before the state is saved.
    */
   withdraw(): void {
-    if (isOver(this.#state) || this.#hasWithdrawn) return;
-    this.#hasWithdrawn = true;
+    if (isOver(this.#state) || this.#state.kind === "withdrawn") return;
+    this.#state = { kind: "withdrawn", isDiskFull: this.isDiskFull() };
     this.#ticks.stop();
     withdrawRooms(this.rooms);
     this.wake();
@@ -533,13 +535,13 @@ export class ReplicaLoop {
   }
 
   /** Stops the replica, unless it has stopped. */
-  #end(state: FinalState): void {
+  #end(ending: Ending): void {
     if (isOver(this.#state)) return;
     const { events, roleMonitor } = this.rooms;
-    this.#state = state;
-    this.#closing = this.#shutDown(pendingIn(state, this.#node.id));
+    this.#state = { wasWithdrawn: hasWithdrawn(this.#state), ...ending };
+    this.#closing = this.#shutDown(pendingIn(ending, this.#node.id));
     for (const event of roleMonitor.endings()) events.emit(event);
-    if (state.kind !== "closed") events.emit(state);
+    if (ending.kind !== "closed") events.emit(ending);
   }
 
   /**

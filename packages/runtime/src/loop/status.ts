@@ -2,7 +2,7 @@ import { none, type Status } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { figuresOf } from "../observe/figures.ts";
 import type { Rooms } from "./rooms.ts";
-import { isOver } from "./state.ts";
+import { isOver, publishedKindOf } from "./state.ts";
 
 /** Assembles the status of a replica from that of its core, which it changes, and from its rooms. */
 export function replicaStatusOf(status: Status, rooms: Rooms): ReplicaStatus {
@@ -16,7 +16,7 @@ export function replicaStatusOf(status: Status, rooms: Rooms): ReplicaStatus {
   // Spreading objects of this size would take a hundred times as long.
   const whole = Object.assign(status, observer.report(status), figures, {
     clusterId: options.clusterId,
-    state: state.kind,
+    state: publishedKindOf(state),
     failure: state.kind === "failed" ? state.error.message : undefined,
     leadershipEnd: leadership.lastEnd,
     slowMembers: leadership.history.shownSlow,
