@@ -15,7 +15,7 @@ import {
 } from "./tidy/purity.ts";
 import { messagesClean, quotesLimited } from "./tidy/quotes.ts";
 import { neverFetched } from "./tidy/registry.ts";
-import { roomOrder, roomsExist } from "./tidy/rooms.ts";
+import { moduleOrder, modulesExist } from "./tidy/modules.ts";
 import { fileSize, functionSize } from "./tidy/size.ts";
 import {
   type FileRule,
@@ -25,7 +25,12 @@ import {
   type TreeRule,
 } from "./tidy/source.ts";
 import { variablesListed, variablesTested } from "./tidy/variables.ts";
-import { houseWords, noMachinePaths, nothingUndone, suppressionsExplained } from "./tidy/words.ts";
+import {
+  preferredTerms,
+  noMachinePaths,
+  nothingUndone,
+  suppressionsExplained,
+} from "./tidy/words.ts";
 
 const fileRules: readonly FileRule[] = [
   fileSize,
@@ -40,9 +45,9 @@ const fileRules: readonly FileRule[] = [
   quotesLimited,
   messagesClean,
   (file) => importRows(file),
-  (file) => roomOrder(file),
+  (file) => moduleOrder(file),
   packageOrder,
-  (file) => houseWords(file),
+  (file) => preferredTerms(file),
   nothingUndone,
   suppressionsExplained,
   noMachinePaths,
@@ -57,12 +62,12 @@ const treeRules: readonly TreeRule[] = [
   (files) => linksResolve(files),
   (files) => pathsExist(files),
   (files) => rowsNameFiles(files),
-  (files) => roomsExist(files),
+  (files) => modulesExist(files),
   noCircles,
   noneOnlyTested,
 ];
 
-/** All violations of house rules that no linter knows, in the order of the files. */
+/** The results of all repository checks, which cover rules that no linter knows, in the order of the files. */
 export function tidy(files: readonly SourceText[]): readonly Finding[] {
   const findings = [
     ...files.filter(isHandWritten).flatMap((file) => fileRules.flatMap((rule) => rule(file))),

@@ -16,7 +16,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/members/bootstrap.ts",
-        find: "this.#held = rooms.members.isFirst ? [] : undefined;",
+        find: "this.#held = components.members.isFirst ? [] : undefined;",
         replace: "this.#held = undefined;",
       },
     ],
@@ -38,7 +38,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     patches: [
       {
         file: members,
-        find: "return this.#isNew() && this.#recordedIn !== this.#rooms.node.term;",
+        find: "return this.#isNew() && this.#recordedIn !== this.#components.node.term;",
         replace: "return false;",
       },
     ],
@@ -52,7 +52,7 @@ export const bootstrapMutants: readonly Mutant[] = [
     patches: [
       {
         file: members,
-        find: "if (!this.#isNew() || this.#rooms.node.lastIndex !== none) return undefined;",
+        find: "if (!this.#isNew() || this.#components.node.lastIndex !== none) return undefined;",
         replace: "if (this.#claims.size >= 0) return undefined;",
       },
     ],

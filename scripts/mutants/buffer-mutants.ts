@@ -80,7 +80,7 @@ export const bufferMutants: readonly Mutant[] = [
     level: "unit",
     tests: ofOwner,
     patches: [
-      { file: owner, find: "this.#rooms.disk.reader.isReading ? undefined : ", replace: "" },
+      { file: owner, find: "this.#components.disk.reader.isReading ? undefined : ", replace: "" },
     ],
     why: "An append waits for its older entries, and its newer ones are freed meanwhile.",
   },

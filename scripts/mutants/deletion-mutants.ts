@@ -24,7 +24,7 @@ export const deletionMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/disk/queue.ts",
-        find: "this.#rooms.fileWatch?.schedule();",
+        find: "this.#components.fileWatch?.schedule();",
         replace: "",
       },
     ],

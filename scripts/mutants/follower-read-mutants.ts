@@ -126,7 +126,7 @@ export const followerReadMutants: readonly Mutant[] = [
         file: "packages/runtime/src/calls/reads.ts",
         find: "    this.#arrived.add(read);",
         replace:
-          '    const [sent] = this.#rooms.node.role === "follower" ? this.#asked : [];\n' +
+          '    const [sent] = this.#components.node.role === "follower" ? this.#asked : [];\n' +
           "    if (sent) read.readId = sent[0];\n" +
           "    (sent?.[1].reads ?? this.#arrived).add(read);",
       },

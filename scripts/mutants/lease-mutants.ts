@@ -181,7 +181,7 @@ export const leaseMutants: readonly Mutant[] = [
     patches: [
       {
         file: reads,
-        find: "if (this.#rooms.leadership.own.hasTransferred) return none;",
+        find: "if (this.#components.leadership.own.hasTransferred) return none;",
         replace: "",
       },
     ],

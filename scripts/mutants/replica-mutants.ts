@@ -69,8 +69,8 @@ export const spotMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/runtime/src/loop/inbox.ts",
-        find: "if (isMember(this.#rooms.node.confState, from)) return;",
-        replace: "if (isMember(this.#rooms.node.confState, from) || from > 0) return;",
+        find: "if (isMember(this.#components.node.confState, from)) return;",
+        replace: "if (isMember(this.#components.node.confState, from) || from > 0) return;",
       },
     ],
     why: "Commands of a node that was removed are taken, and one that comes late is applied once too often.",

@@ -301,11 +301,11 @@ export const logMutants: readonly Mutant[] = [
       {
         file: diskQueue,
         find: "hold(batch, ready.messagesAfterPersist);",
-        replace: "this.#rooms.loop.onPersisted(ready.number, ready.messagesAfterPersist);",
+        replace: "this.#components.loop.onPersisted(ready.number, ready.messagesAfterPersist);",
       },
       {
         file: diskQueue,
-        find: "else this.#rooms.loop.onPersisted(batch.number, batch.messages);",
+        find: "else this.#components.loop.onPersisted(batch.number, batch.messages);",
         replace: "",
       },
     ],

@@ -99,7 +99,7 @@ export const streamMutants: readonly Mutant[] = [
       {
         file: sender,
         find:
-          "this.#rooms.state.interrupt({\n" +
+          "this.#components.state.interrupt({\n" +
           "        run: () => this.#pin(peer, isWanted).then(resolve, reject),\n" +
           '        onStopped: () => reject(new RaftError("closed", "the replica was closed")),\n' +
           "      });",
@@ -116,8 +116,8 @@ export const streamMutants: readonly Mutant[] = [
     patches: [
       {
         file: snapshotter,
-        find: "#rooms.state.interrupt({ run: () => this.#onTurn(), onStopped: () => this.#onNoTurn() });",
-        replace: "#onTurn();",
+        find: "#components.state.interrupt({",
+        replace: "#onTurn(); void ({",
       },
     ],
     why: "A snapshot is taken while commands are being applied.",

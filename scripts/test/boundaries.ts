@@ -16,7 +16,7 @@ export interface Probed {
 
 /**
  * Writes probes into a copy of the repository with its real configuration but empty packages, and asks the
- * compiler, the linter and the house rules about each.
+ * compiler, the linter and the repository checks about each.
  */
 export async function tryProbes(asked: readonly Probe[]): Promise<readonly Probed[]> {
   const folder = mkdtempSync(join(tmpdir(), "quorate-boundaries-"));

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { packageRules, type PackageRule } from "../tidy/workspace.ts";
 import { root } from "../tree.ts";
 
-/** Who can refuse a file: the compiler, the linter, or the house rules. */
+/** Who can refuse a file: the compiler, the linter, or the repository checks. */
 export type Tool = "compiler" | "lint" | "tidy";
 
 /** A file that crosses a boundary, or that only just does not. */

@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import ts from "typescript";
-import { typesAgainstOrder } from "./floor-plan.ts";
+import { typesAgainstOrder } from "./module-layers.ts";
 import { coreRows, type Row } from "./core-rows.ts";
 import {
   type Finding,
@@ -81,7 +81,7 @@ function literalOf(node: ts.Node | undefined, kind: Import["kind"]): Named | und
   return node !== undefined && ts.isStringLiteralLike(node) ? { literal: node, kind } : undefined;
 }
 
-/** The imports of other files that `file` must make in the order of rooms, and without closing a circle. */
+/** The imports of other files that `file` must make in the order of modules, and without closing a circle. */
 export function orderedImportsOf(
   file: SourceText,
 ): readonly { readonly target: string; readonly line: number }[] {

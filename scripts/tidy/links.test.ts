@@ -77,8 +77,11 @@ test("pathsExist refuses a missing path, and passes over keys, patterns, links a
   ]);
 });
 
-test("pathsExist reads the floor plan, and no other code", () => {
+test("pathsExist reads the module layers, and no other code", () => {
   const text = '"log/": "holds the log (`docs/gone.md`)."';
-  const files = ["floor-plan", "rooms"].map((name) => ({ path: `scripts/tidy/${name}.ts`, text }));
-  expect(pathsExist(files, () => false)).toMatchObject([{ path: "scripts/tidy/floor-plan.ts" }]);
+  const files = ["module-layers", "modules"].map((name) => ({
+    path: `scripts/tidy/${name}.ts`,
+    text,
+  }));
+  expect(pathsExist(files, () => false)).toMatchObject([{ path: "scripts/tidy/module-layers.ts" }]);
 });

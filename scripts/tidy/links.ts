@@ -40,12 +40,12 @@ export function linksIn(text: string): readonly { line: number; target: string }
   );
 }
 
-/** Every file or folder exists that a page or the floor plan names by its path from the repository's root. */
+/** Every file or folder exists that a page or the list of modules names by its path from the repository's root. */
 export function pathsExist(
   files: readonly SourceText[],
   exists: (path: string) => boolean = isInRepository,
 ): readonly Finding[] {
-  const pages = files.filter(({ path }) => /\.md$|^scripts\/tidy\/floor-plan\.ts$/.test(path));
+  const pages = files.filter(({ path }) => /\.md$|^scripts\/tidy\/module-layers\.ts$/.test(path));
   return pages.flatMap(({ path, text }) =>
     pathsIn(text)
       .filter(({ target }) => !exists(target))

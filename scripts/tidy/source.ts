@@ -7,7 +7,7 @@ export interface SourceText {
   readonly text: string;
 }
 
-/** A violation of a house rule. */
+/** A violation that a repository check has found. */
 export interface Finding {
   readonly path: string;
   /** Counted from 1. */

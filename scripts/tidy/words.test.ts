@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { houseWords, noMachinePaths, nothingUndone, suppressionsExplained } from "./words.ts";
+import { preferredTerms, noMachinePaths, nothingUndone, suppressionsExplained } from "./words.ts";
 
 const path = "packages/core/src/x.ts";
 
@@ -17,8 +17,8 @@ test.each([
   "function f(payload: Uint8Array) {}",
   "interface Host {}",
   "type Host = () => void;",
-])("houseWords refuses %j", (text) => {
-  expect(houseWords({ path, text })).toMatchObject([{ line: 1, rule: "house-words" }]);
+])("preferredTerms refuses %j", (text) => {
+  expect(preferredTerms({ path, text })).toMatchObject([{ line: 1, rule: "preferred-terms" }]);
 });
 
 test.each([
@@ -30,34 +30,34 @@ test.each([
   "function maxOf(a: readonly number[]) {}",
   "const messages = 1;",
   'const a = "currentTerm";',
-])("houseWords accepts %j", (text) => {
-  expect(houseWords({ path, text })).toEqual([]);
+])("preferredTerms accepts %j", (text) => {
+  expect(preferredTerms({ path, text })).toEqual([]);
 });
 
-test("houseWords knows where a word is the right one", () => {
+test("preferredTerms knows where a word is the right one", () => {
   const text = "function f(payload: Uint8Array) {}";
-  expect(houseWords({ path: "packages/wire/src/frame.ts", text })).toEqual([]);
+  expect(preferredTerms({ path: "packages/wire/src/frame.ts", text })).toEqual([]);
 });
 
 test.each(["packages/core/src/x.test.ts", "scripts/x.ts"])(
-  "houseWords leaves %s alone",
+  "preferredTerms leaves %s alone",
   (other) => {
-    expect(houseWords({ path: other, text: "const currentTerm = 1;" })).toEqual([]);
+    expect(preferredTerms({ path: other, text: "const currentTerm = 1;" })).toEqual([]);
   },
 );
 
-test.each(["host/src/api", "sim/src/stage"])("houseWords accepts the Host of %s", (folder) => {
+test.each(["host/src/api", "sim/src/stage"])("preferredTerms accepts the Host of %s", (folder) => {
   const text = "export interface Host {}";
-  expect(houseWords({ path: `packages/${folder}/host.ts`, text })).toEqual([]);
+  expect(preferredTerms({ path: `packages/${folder}/host.ts`, text })).toEqual([]);
 });
 
-test("houseWords refuses a file whose name says nothing", () => {
+test("preferredTerms refuses a file whose name says nothing", () => {
   const names = ["utils", "log-helpers", "types", "base", "connection-manager"];
   for (const name of names) {
     const file = { path: `packages/wal/src/${name}.ts`, text: "" };
-    expect(houseWords(file), name).toMatchObject([{ line: 1, rule: "house-words" }]);
+    expect(preferredTerms(file), name).toMatchObject([{ line: 1, rule: "preferred-terms" }]);
   }
-  expect(houseWords({ path: "packages/wal/src/database.ts", text: "" })).toEqual([]);
+  expect(preferredTerms({ path: "packages/wal/src/database.ts", text: "" })).toEqual([]);
 });
 
 test("nothingUndone refuses work left undone, in code and in prose", () => {

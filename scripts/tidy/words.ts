@@ -14,7 +14,7 @@ import { emptyFileName, type Synonym, synonyms } from "./synonyms.ts";
  * Identifiers in shipped code use the project's word for a thing. Only declarations are checked, not names
  * from elsewhere.
  */
-export function houseWords(
+export function preferredTerms(
   file: SourceText,
   words: readonly Synonym[] = synonyms,
 ): readonly Finding[] {
@@ -23,7 +23,7 @@ export function houseWords(
   const findings: Finding[] = [];
   if (emptyFileName.test(file.path)) {
     const message = "the file's name does not say what is inside";
-    findings.push({ path: file.path, line: 1, rule: "house-words", message });
+    findings.push({ path: file.path, line: 1, rule: "preferred-terms", message });
   }
   walk(tree, (node) => {
     const declared = declaredName(node);
@@ -39,7 +39,7 @@ export function houseWords(
     if (word === undefined) return;
     const line = lineAt(tree, declared.name.getStart(tree));
     const message = `${name}: say ${word.instead}`;
-    findings.push({ path: file.path, line, rule: "house-words", message });
+    findings.push({ path: file.path, line, rule: "preferred-terms", message });
   });
   return findings;
 }

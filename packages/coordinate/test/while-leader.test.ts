@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { Watched } from "../../runtime/test/cluster.ts";
 import { LeaderRuns, leadershipEventsOf, stoppedIn } from "../../runtime/test/leader-runs.ts";
-import { roomsOf } from "../../runtime/test/rooms.ts";
+import { componentsOf } from "../../runtime/test/components.ts";
 import { Group } from "./linked-group.ts";
 
 test("ifTerm crosses to the member's thread", async () => {
@@ -39,7 +39,7 @@ longTest(
     const runs = new LeaderRuns(group.clock, replica);
     await group.run(100);
     const resume = pair.toApplication.stall();
-    const { events } = roomsOf(far.replica);
+    const { events } = componentsOf(far.replica);
     for (let count = 0; count < 10_000; count++) events.emit({ kind: "peer-connected", peer: 9 });
     await group.done(far.replica.transferLeadership());
     resume();

@@ -11,19 +11,19 @@ import {
 } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
-import type { Rooms } from "../src/loop/rooms.ts";
+import type { Components } from "../src/loop/components.ts";
 import { HoldingDisk } from "./holding-disk.ts";
 import { bytesOf, Journal, type JournalQuery, textOf } from "./journal.ts";
 import { Links } from "./links.ts";
 import { MemoryGroup, type MemoryProcess, replicaOptionsOf } from "./memory-group.ts";
 import type { ProcessClock } from "./process-clock.ts";
-import { roomsOf } from "./rooms.ts";
+import { componentsOf } from "./components.ts";
 
 // A `Cluster` is the `MemoryGroup` of plain replicas. Its `links` lose, hold or delay single messages.
 //
-// Do not wire the parts of a replica together in a test. Either test one part alone over `fakeRooms`, or
+// Do not wire the parts of a replica together in a test. Either test one part alone over `fakeComponents`, or
 // open a real replica. For what the interface of a replica can neither show nor cause, each member has the
-// replica's parts in `rooms`, and its core in `raft`.
+// replica's parts in `components`, and its core in `raft`.
 
 /** What a test may choose about its replicas. */
 export type ClusterOptions = Partial<ReplicaOptions<JournalQuery, readonly string[]>> & {
@@ -81,7 +81,7 @@ export interface Member {
   readonly events: ReplicaEvent[];
   readonly clock: ProcessClock;
   /** The replica's own parts and its core, for what its interface can neither show nor cause. */
-  readonly rooms: Rooms;
+  readonly components: Components;
   readonly raft: RaftNode;
 }
 
@@ -218,7 +218,7 @@ export class Cluster extends MemoryGroup<Member, StartArgs> {
     });
     const events: ReplicaEvent[] = [];
     replica.subscribe((event) => events.push(event));
-    const rooms = roomsOf(replica);
+    const components = componentsOf(replica);
     return {
       id,
       replica,
@@ -228,8 +228,8 @@ export class Cluster extends MemoryGroup<Member, StartArgs> {
       buffers,
       events,
       clock,
-      rooms,
-      raft: rooms.node,
+      components,
+      raft: components.node,
     };
   }
 }

@@ -45,12 +45,12 @@ describe("a member of three", () => {
       tickMs: 100,
       electionTimeoutTicks: 10,
     });
-    const { rooms } = (await Scene.of(3)).cluster.node(2);
-    const turn = new ElectionTurn(rooms, elections);
-    Object.assign(rooms.leadership, { turn });
+    const { components } = (await Scene.of(3)).cluster.node(2);
+    const turn = new ElectionTurn(components, elections);
+    Object.assign(components.leadership, { turn });
     const onTurn = vi.spyOn(turn, "onTurn");
     elections.join(turn);
-    rooms.loop.withdraw();
+    components.loop.withdraw();
     elections.advance();
     expect(onTurn).not.toHaveBeenCalled();
   });
@@ -97,7 +97,7 @@ describe("a member of three", () => {
   test("drops an acknowledgement that was about to leave when the proof came", async () => {
     const scene = await Scene.of(3);
     const { cluster } = scene;
-    const { rooms, raft } = cluster.node(2);
+    const { components, raft } = cluster.node(2);
     const kinds = new Set<string>();
     cluster.links.loses = ({ from, kind }) => {
       if (from === 2) kinds.add(kind);
@@ -105,11 +105,11 @@ describe("a member of three", () => {
     };
     const envelope = { from: 2, to: 1, term: raft.term };
     const acknowledge = (): void =>
-      rooms.network.frameSender.add([
+      components.network.frameSender.add([
         { kind: "append-entries-response", ...envelope, matchIndex: raft.lastIndex },
       ]);
     acknowledge();
-    rooms.loop.withdraw();
+    components.loop.withdraw();
     acknowledge();
     await cluster.run(100);
     expect([...kinds]).toEqual([]);

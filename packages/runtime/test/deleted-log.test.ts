@@ -89,7 +89,7 @@ describe("the only member", () => {
       const { cluster } = scene;
       const member = cluster.node(1);
       if (isDeleted) scene.disk(1).delete();
-      member.rooms.loop.onStorageFailed(new RaftError("storage_failed", "ESTALE"));
+      member.components.loop.onStorageFailed(new RaftError("storage_failed", "ESTALE"));
       const write = cluster.propose(member, "late");
       await cluster.done(member.replica.close());
       expect(member.replica.status().failure).toMatch(text);

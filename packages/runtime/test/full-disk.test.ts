@@ -341,8 +341,8 @@ test("an idle member whose reserve has been used up frees its sparse segment, an
   await cluster.write(member, "x".repeat(400_000));
   await cluster.write(member, "last");
   await cluster.done(member.replica.snapshot());
-  await cluster.done(member.rooms.snapshots.compactor.compactAll());
-  await cluster.done(member.rooms.reserve.giveUp());
+  await cluster.done(member.components.snapshots.compactor.compactAll());
+  await cluster.done(member.components.reserve.giveUp());
   memory.capacityBytes = memory.bytes + 40_000;
   await cluster.within(10_000, () => kinds(member).includes("disk-recovered"));
   expect(await cluster.write(member, "more")).toBe("more");

@@ -25,7 +25,7 @@ longTest(
     expect(group.leader.journal.commands).toEqual(["a"]);
     await group.until(() => endsOf(old).length > 0);
     expect(endsOf(old)).toEqual(["disk-stuck"]);
-    expect(old.rooms.leadership.own.isFrozen).toBe(true);
+    expect(old.components.leadership.own.isFrozen).toBe(true);
     // No election disturbs the others, however long it hears of no leader.
     group.links.silence(old.id);
     await group.run(10 * timeoutMs);
@@ -34,7 +34,7 @@ longTest(
     group.links.loses = undefined;
     old.disk.release();
     await group.until(() => old.journal.commands.length === 1);
-    expect(old.rooms.leadership.own.isFrozen).toBe(false);
+    expect(old.components.leadership.own.isFrozen).toBe(false);
   },
 );
 
@@ -78,7 +78,7 @@ longTest(
 test("a leader whose disk is stuck leads on if it is connected to nobody", async () => {
   const { group, old, term } = await ledWithLatency();
   // Messages still arrive, or the leader would step down for lack of a majority.
-  vi.spyOn(old.rooms.network.contacts, "isConnected").mockReturnValue(false);
+  vi.spyOn(old.components.network.contacts, "isConnected").mockReturnValue(false);
   old.disk.holdsSyncs = true;
   group.propose(old, "a");
   await group.run(6 * timeoutMs);

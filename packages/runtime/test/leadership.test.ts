@@ -33,7 +33,7 @@ test("Leadership.transfer hands over to whom it is told, and says so", async () 
   const target = group.others(old)[1];
   if (target === undefined) throw new Error("there are two others");
   const told = new Told();
-  old.rooms.leadership.own.transfer(target.id, told.reply);
+  old.components.leadership.own.transfer(target.id, told.reply);
   await group.until(() => told.results.length > 0);
   expect(told.results).toEqual([target.id]);
   expect([target.raft.role, target.raft.term]).toEqual(["leader", term + 1]);
@@ -51,7 +51,7 @@ test("Leadership.transfer to anybody chooses who is furthest", async () => {
   await group.until(() => old.journal.commands.length === 1);
   group.links.loses = undefined;
   const told = new Told();
-  old.rooms.leadership.own.transfer(0, told.reply);
+  old.components.leadership.own.transfer(0, told.reply);
   await group.until(() => told.results.length > 0);
   expect(told.results).not.toEqual([behind.id]);
   expect(told.results).toEqual([group.leader.id]);
@@ -62,7 +62,7 @@ test("Leadership.transfer to anybody does not wait for a silent voter if a sound
   const silent = firstOther(group, old);
   group.hub.meddle(({ from, to }) => (from === silent.id || to === silent.id ? 0 : 1));
   const told = new Told();
-  old.rooms.leadership.own.transfer(0, told.reply);
+  old.components.leadership.own.transfer(0, told.reply);
   await group.run(timeoutMs / 5);
   expect(told.results).toEqual([group.leader.id]);
 });
@@ -70,7 +70,7 @@ test("Leadership.transfer to anybody does not wait for a silent voter if a sound
 test("Leadership.transfer to the leader itself is done at once", async () => {
   const { group, old, term } = await ledWithLatency();
   const told = new Told();
-  old.rooms.leadership.own.transfer(old.id, told.reply);
+  old.components.leadership.own.transfer(old.id, told.reply);
   expect(told.results).toEqual([old.id]);
   await group.run(timeoutMs);
   expect(old.raft.term).toBe(term);
@@ -80,11 +80,15 @@ test("Leadership.transfer refuses who does not lead, who cannot, and two at a ti
   const { group, old } = await ledWithLatency();
   const other = firstOther(group, old);
   const told = new Told();
-  expect(codeOf(() => other.rooms.leadership.own.transfer(old.id, told.reply))).toBe("not_leader");
-  expect(codeOf(() => old.rooms.leadership.own.transfer(9, told.reply))).toBe("invalid_argument");
+  expect(codeOf(() => other.components.leadership.own.transfer(old.id, told.reply))).toBe(
+    "not_leader",
+  );
+  expect(codeOf(() => old.components.leadership.own.transfer(9, told.reply))).toBe(
+    "invalid_argument",
+  );
   group.links.holds = ({ kind }) => kind === "timeout-now";
-  old.rooms.leadership.own.transfer(other.id, () => {});
-  expect(codeOf(() => old.rooms.leadership.own.transfer(0, told.reply))).toBe("transferring");
+  old.components.leadership.own.transfer(other.id, () => {});
+  expect(codeOf(() => old.components.leadership.own.transfer(0, told.reply))).toBe("transferring");
   expect(told.results).toEqual([]);
 });
 
@@ -93,7 +97,7 @@ test("Leadership.transfer fails once the core gives up, and the leader goes on (
   const target = firstOther(group, old);
   group.links.loses = ({ kind }) => kind === "timeout-now";
   const told = new Told();
-  old.rooms.leadership.own.transfer(target.id, told.reply);
+  old.components.leadership.own.transfer(target.id, told.reply);
   expect(codeOf(() => old.raft.propose(Uint8Array.of(1)))).toBe("transferring");
   await group.run(timeoutMs - 2 * tickMs);
   expect(told.results).toEqual([]);
@@ -114,7 +118,7 @@ async function loseTransfer(group: Cluster, old: Member, winner: Member): Promis
   const told = new Told();
   group.links.loses = ({ kind, from }) =>
     (kind === "request-vote" || kind === "pre-vote") && from !== winner.id;
-  old.rooms.leadership.own.transfer(firstOther(group, old).id, told.reply);
+  old.components.leadership.own.transfer(firstOther(group, old).id, told.reply);
   await group.until(() => winner.raft.role === "leader" && winner.raft.term > term);
   await group.until(() => told.results.length > 0);
   return told;
@@ -124,7 +128,7 @@ test("Leadership.transfer that failed is not the reason for what comes later", a
   const { group, old } = await ledWithLatency(3, { raft: { leaseReads: false } });
   group.links.loses = ({ kind }) => kind === "timeout-now";
   const told = new Told();
-  old.rooms.leadership.own.transfer(0, told.reply);
+  old.components.leadership.own.transfer(0, told.reply);
   await group.until(() => told.results.length > 0);
   // The others elect a leader before this one can miss its majority.
   group.links.loses = ({ from }) => from === old.id;
@@ -142,7 +146,7 @@ test("Leadership.transfer is not the reason if the majority is lost meanwhile", 
     const isUnheard = progress.every(({ recentlyActive }) => !recentlyActive);
     return isUnheard && electionElapsedTicks === electionTimeoutTicks - 2;
   });
-  old.rooms.leadership.own.transfer(0, () => {});
+  old.components.leadership.own.transfer(0, () => {});
   await group.until(() => endsOf(old).length > 0);
   expect(endsOf(old)).toEqual(["no-quorum"]);
 });
@@ -151,7 +155,7 @@ test("Leadership.transfer survives the loss of a connection", async () => {
   const { group, old } = await ledWithLatency();
   const target = firstOther(group, old);
   const told = new Told();
-  old.rooms.leadership.own.transfer(target.id, told.reply);
+  old.components.leadership.own.transfer(target.id, told.reply);
   group.hub.cut(old.id, target.id);
   await group.run(3 * tickMs);
   expect(told.results).toEqual([]);
@@ -178,7 +182,7 @@ test("Leadership.transfer that nobody waits for goes on", async () => {
   const { group, old } = await ledWithLatency();
   const target = firstOther(group, old);
   const told = new Told();
-  const forget = old.rooms.leadership.own.transfer(target.id, told.reply);
+  const forget = old.components.leadership.own.transfer(target.id, told.reply);
   forget();
   await group.until(() => target.raft.role === "leader");
   await group.run(timeoutMs);
@@ -190,8 +194,8 @@ test("Leadership.stop tells those who wait", async () => {
   const { group, old } = await ledWithLatency();
   group.links.loses = ({ kind }) => kind === "timeout-now";
   const told = new Told();
-  old.rooms.leadership.own.transfer(0, told.reply);
-  old.rooms.leadership.own.stop(new RaftError("stopped", "closed"));
+  old.components.leadership.own.transfer(0, told.reply);
+  old.components.leadership.own.stop(new RaftError("stopped", "closed"));
   expect(told.code).toBe("stopped");
   await group.run(2 * timeoutMs);
   expect(told.results).toHaveLength(1);
@@ -206,7 +210,7 @@ function watch(handOver: Promise<void> | undefined): { isOver: boolean } {
 
 test("Leadership.handOver waits for the next leader before a replica closes", async () => {
   const { group, old } = await ledWithLatency();
-  const watched = watch(old.rooms.leadership.own.handOver(timeoutMs));
+  const watched = watch(old.components.leadership.own.handOver(timeoutMs));
   await Promise.resolve();
   expect(watched.isOver).toBe(false);
   const start = group.clock.now();
@@ -224,7 +228,7 @@ test("Leadership.handOver chooses who is furthest", async () => {
   group.links.loses = ({ to, kind }) => to === behind?.id && kind === "append-entries";
   group.propose(old, "a");
   await group.until(() => old.journal.commands.length === 1);
-  const watched = watch(old.rooms.leadership.own.handOver(timeoutMs));
+  const watched = watch(old.components.leadership.own.handOver(timeoutMs));
   await group.until(() => watched.isOver);
   expect(old.raft.leader).toBe(ahead?.id);
 });
@@ -232,12 +236,12 @@ test("Leadership.handOver chooses who is furthest", async () => {
 test("Leadership.handOver does not wait where nobody can take over", async () => {
   const { group, old } = await ledWithLatency();
   const timers = old.clock.timerCount;
-  expect(firstOther(group, old).rooms.leadership.own.handOver(timeoutMs)).toBeUndefined();
-  expect(old.rooms.leadership.own.handOver(0)).toBeUndefined();
+  expect(firstOther(group, old).components.leadership.own.handOver(timeoutMs)).toBeUndefined();
+  expect(old.components.leadership.own.handOver(0)).toBeUndefined();
   group.hub.isolate(old.id);
-  expect(old.rooms.leadership.own.handOver(timeoutMs)).toBeUndefined();
+  expect(old.components.leadership.own.handOver(timeoutMs)).toBeUndefined();
   const { group: alone } = await ledWithLatency(1);
-  expect(alone.leader.rooms.leadership.own.handOver(timeoutMs)).toBeUndefined();
+  expect(alone.leader.components.leadership.own.handOver(timeoutMs)).toBeUndefined();
   expect(old.clock.timerCount).toBe(timers);
   expect(old.raft.role).toBe("leader");
 });
@@ -248,7 +252,7 @@ test("Leadership.handOver waits no longer than it is told, nor for a lost connec
   const old = group.leader;
   const timers = old.clock.timerCount;
   group.links.loses = ({ kind }) => kind === "timeout-now";
-  const timed = watch(old.rooms.leadership.own.handOver(300));
+  const timed = watch(old.components.leadership.own.handOver(300));
   await group.run(250);
   expect(timed.isOver).toBe(false);
   await group.run(100);
@@ -256,7 +260,7 @@ test("Leadership.handOver waits no longer than it is told, nor for a lost connec
   expect(old.clock.timerCount).toBe(timers);
 
   // The transfer goes on, and with it whoever waits now.
-  const cut = watch(old.rooms.leadership.own.handOver(10 * timeoutMs));
+  const cut = watch(old.components.leadership.own.handOver(10 * timeoutMs));
   group.hub.isolate(old.id);
   await Promise.resolve();
   await Promise.resolve();
@@ -268,8 +272,8 @@ test("Leadership.handOver joins a transfer that is under way", async () => {
   const { group, old } = await ledWithLatency();
   const target = firstOther(group, old);
   const told = new Told();
-  old.rooms.leadership.own.transfer(target.id, told.reply);
-  const watched = watch(old.rooms.leadership.own.handOver(timeoutMs));
+  old.components.leadership.own.transfer(target.id, told.reply);
+  const watched = watch(old.components.leadership.own.handOver(timeoutMs));
   await group.until(() => watched.isOver);
   expect(told.results).toEqual([target.id]);
   expect(endsOf(old)).toEqual(["shutting-down"]);

@@ -144,8 +144,8 @@ test("the promises of an earlier term do not count for the rounds of a new one",
 
 test("a voter of an earlier release, which states no promise, is trusted to have the leader's", async () => {
   const { group, leader } = await newGroup(long, short, short);
-  for (const { rooms } of group.others(leader)) {
-    vi.spyOn(rooms.network.promises, "stated").mockImplementation((messages) => messages);
+  for (const { components } of group.others(leader)) {
+    vi.spyOn(components.network.promises, "stated").mockImplementation((messages) => messages);
   }
   expect(await leaseMsOf(group, leader)).toBeGreaterThan(2000);
 });

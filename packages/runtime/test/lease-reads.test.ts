@@ -41,7 +41,7 @@ function tryCampaign(node: Member): void {
   } catch {
     return;
   }
-  node.rooms.loop.wake();
+  node.components.loop.wake();
 }
 
 /** The rounds that the messages of a test ask for. */
@@ -215,7 +215,7 @@ test("a transfer that was begun ends the lease for the rest of the term (L6)", a
   if (target === undefined || voter === undefined) throw new Error("there are three");
   const { term } = old.raft;
   group.links.holds = ({ kind }) => kind === "timeout-now";
-  old.rooms.leadership.own.transfer(target.id, () => {});
+  old.components.leadership.own.transfer(target.id, () => {});
   // It is given up, and the leader leads on, confirmed by rounds.
   await group.run(2 * electionTimeoutTicks * tickMs);
   expect([old.raft.role, old.raft.term]).toEqual(["leader", term]);
@@ -310,7 +310,7 @@ test("a lease of an earlier term is no lease", async () => {
   if (between === undefined) throw new Error("there are others");
   const { term } = old.raft;
   const handOver = async (from: Member, to: Member): Promise<void> => {
-    from.rooms.leadership.own.transfer(to.id, () => {});
+    from.components.leadership.own.transfer(to.id, () => {});
     await group.until(() => to.raft.role === "leader");
   };
   await handOver(old, between);

@@ -84,7 +84,7 @@ export function changesOf({ raft }: Member): readonly Entry[] {
 
 /** Returns what identifies the log of node `id`. */
 export function incarnationOf(cluster: Cluster, id: NodeId): Uint8Array {
-  return cluster.node(id).rooms.log.incarnation;
+  return cluster.node(id).components.log.incarnation;
 }
 
 /** Returns the first member that is not `member`. */

@@ -313,7 +313,7 @@ test("the leader records what members say of themselves, but not in the way of a
   const index = leader.raft.lastIndex;
   // A change that takes its time: nothing is heard of the new member.
   const added = change(leader, addition, { timeoutMs: 3000 });
-  leader.rooms.members.onPeerSeen({
+  leader.components.members.onPeerSeen({
     id: 2,
     address: "moved",
     incarnation: incarnationOf(group, 2),
@@ -340,7 +340,7 @@ test("a follower remembers what it was told, and records it once it leads", asyn
   const follower = group.node(2);
   group.hub.cut(1, 3);
   await group.start(3);
-  follower.rooms.members.onPeerSeen({
+  follower.components.members.onPeerSeen({
     id: 9,
     address: "host-9",
     incarnation: new Uint8Array(16).fill(9),
@@ -368,7 +368,7 @@ test("moves are recorded at a bounded pace", async () => {
   const index = leader.raft.lastIndex;
   const ticks = 100;
   for (let tick = 0; tick < ticks; tick++) {
-    leader.rooms.members.onPeerSeen({
+    leader.components.members.onPeerSeen({
       id: 2,
       address: `at-${tick}`,
       incarnation: incarnationOf(group, 2),

@@ -103,9 +103,9 @@ class Swarm {
   /** Checks what must hold at any time. */
   check(): void {
     for (const node of this.group.nodes) {
-      const { raft, rooms } = node;
+      const { raft, components } = node;
       raft.check();
-      const { confState, table } = rooms.members.membership;
+      const { confState, table } = components.members.membership;
       expect(sameConfState(confState, raft.confState)).toBe(true);
       expect(this.group.links.removed.get(node.id)).toEqual(goneOf(table));
       expect(table.removed.filter((id) => isMember(confState, id))).toEqual([]);

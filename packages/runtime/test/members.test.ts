@@ -217,7 +217,7 @@ test("a change that waits for a learner does not keep those who have left", asyn
   const next = (): Member | undefined =>
     [group.node(2), group.node(3)].find(({ raft }) => raft.role === "leader");
   await group.until(() => next() !== undefined);
-  expect(next()?.rooms.members.membership.table.leaving).toHaveLength(1);
+  expect(next()?.components.members.membership.table.leaving).toHaveLength(1);
   const promoted = change(next() ?? group.node(2), { kind: "promote", id: 9 });
   await group.until(
     () =>
@@ -349,7 +349,7 @@ test("what members say of themselves is recorded at most once a second", async (
   const leader = group.node(1);
   const times: number[] = [];
   for (const address of ["moved-1", "moved-2", "moved-3"]) {
-    leader.rooms.members.onPeerSeen({ id: 2, address, incarnation: incarnationOf(group, 2) });
+    leader.components.members.onPeerSeen({ id: 2, address, incarnation: incarnationOf(group, 2) });
     await group.until(() => leader.replica.members.list().members[1]?.address === address);
     times.push(group.clock.now());
   }

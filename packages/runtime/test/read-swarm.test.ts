@@ -101,11 +101,11 @@ class Swarm {
         node.clock.setWall(this.#random.below(4001) - 2000);
         break;
       case 4:
-        this.#try(() => node.rooms.leadership.own.transfer(none, () => {}));
+        this.#try(() => node.components.leadership.own.transfer(none, () => {}));
         break;
       case 5:
         this.#try(() => node.raft.role === "follower" && node.raft.campaign());
-        node.rooms.loop.wake();
+        node.components.loop.wake();
         break;
       case 6:
         this.#heldKind =

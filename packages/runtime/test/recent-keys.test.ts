@@ -132,7 +132,7 @@ test("a forwarded command that waits for the table of keys is not passed by a la
   const cluster = await led(3);
   const { leader } = cluster;
   let isKnown = false;
-  leader.rooms.keys.check = (command) =>
+  leader.components.keys.check = (command) =>
     isKnown || textOf(command) !== "first" ? undefined : "wait";
   const calls = ["first", "second"].map((text) =>
     cluster.propose(at(cluster.others(leader), 0), text),

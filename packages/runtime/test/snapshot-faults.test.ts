@@ -78,8 +78,8 @@ test("a failed sync of the directory under a received snapshot fails the replica
 
 test("a damaged snapshot is not sent: another is taken", async () => {
   const trio = await Trio.lagging(() => new Ledger());
-  const { memory, rooms } = trio.node(1);
-  const { store } = rooms;
+  const { memory, components } = trio.node(1);
+  const { store } = components;
   const name = (await memory.list()).find((candidate) => candidate.includes("snap"));
   const bytes = memory.readFile(name ?? expect.unreachable());
   const damaged = bytes.slice();

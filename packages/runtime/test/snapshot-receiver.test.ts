@@ -136,7 +136,7 @@ test("a snapshot is installed from its pieces, each told when it is written", as
   expect(machine.commands).toEqual(["one", "two", "three"]);
   expect(node.raft.appliedIndex).toBe(20);
   expect(node.raft.confState.voters).toEqual([1, 2, 3]);
-  expect(node.rooms.log.base).toMatchObject({ term: 1, index: 20 });
+  expect(node.components.log.base).toMatchObject({ term: 1, index: 20 });
   await cluster.close();
 });
 
@@ -278,7 +278,7 @@ test("what was stored when its leader was deposed is installed for the next", as
   node.disk.release();
   await cluster.settle();
   expect(one.answers.at(-1)).toBe("7 not_leader 0");
-  expect(node.rooms.store.newest?.snapshot.index).toBe(20);
+  expect(node.components.store.newest?.snapshot.index).toBe(20);
   expect(node.raft.commitIndex).toBe(0);
   await two.offer({
     term: 2,

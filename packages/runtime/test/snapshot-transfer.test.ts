@@ -29,7 +29,7 @@ test("a stream goes on where it was when the connection broke", async () => {
   }
   await trio.untilEqual(40);
   expect(new Set(tap.offers).size).toBe(1);
-  const { contentBytes } = trio.node(3).rooms.store.newest ?? expect.unreachable();
+  const { contentBytes } = trio.node(3).components.store.newest ?? expect.unreachable();
   expect(tap.chunkBytes).toBeGreaterThanOrEqual(contentBytes);
   expect(tap.chunkBytes).toBeLessThanOrEqual(contentBytes + 3 * 64);
   await trio.close();
@@ -56,7 +56,7 @@ longTest("the bandwidth of all streams together is limited", async () => {
   const start = trio.clock.now();
   trio.hub.rejoin(3);
   await trio.untilEqual(40);
-  const { contentBytes } = trio.node(3).rooms.store.newest ?? expect.unreachable();
+  const { contentBytes } = trio.node(3).components.store.newest ?? expect.unreachable();
   // Far slower than a stall, and no stall.
   expect(trio.clock.now() - start).toBeGreaterThan(contentBytes * 10 - 500);
   expect(toldBy(trio.node(1)).some((text) => text.startsWith("given up"))).toBe(false);
@@ -95,7 +95,7 @@ test("the next attempt goes on from what the follower has", async () => {
   tap.chunkBytes = 0;
   await trio.untilEqual(40);
   expect(new Set(tap.offers).size).toBe(2);
-  const { contentBytes } = trio.node(3).rooms.store.newest ?? expect.unreachable();
+  const { contentBytes } = trio.node(3).components.store.newest ?? expect.unreachable();
   expect(tap.chunkBytes).toBe(contentBytes - 160);
   await trio.close();
 });
@@ -110,11 +110,11 @@ longTest("the log that a stream will need is kept, within a bound", async () => 
   const [stream] = trio.status(1).snapshots.sending;
   const index = stream?.index ?? expect.unreachable();
   await trio.writeEach(41, 60);
-  expect(trio.node(1).rooms.store.newest?.snapshot.index).toBe(60);
+  expect(trio.node(1).components.store.newest?.snapshot.index).toBe(60);
   expect(trio.status(1).firstIndex).toBe(index + 1);
   await trio.writeEach(61, 140);
   // 700 bytes are 25 entries.
-  expect(trio.node(1).rooms.store.newest?.snapshot.index).toBe(140);
+  expect(trio.node(1).components.store.newest?.snapshot.index).toBe(140);
   expect(trio.status(1).firstIndex).toBe(140 - 25 + 1);
   await trio.untilEqual(140);
   await trio.close();
@@ -126,7 +126,7 @@ test("a state machine that is durable by itself is pinned, and streamed", async 
     snapshotKeepBytesMax: 1000,
   });
   const tap = new Wiretap(trio);
-  expect(trio.node(1).rooms.store.newest?.external).toBe(true);
+  expect(trio.node(1).components.store.newest?.external).toBe(true);
   trio.hub.rejoin(3);
   await trio.until(() => (trio.status(3).snapshots.receiving?.receivedBytes ?? 0) >= 150);
   expect(trio.machine(1).pinnedCount).toBe(1);
@@ -199,7 +199,7 @@ test("a stream goes on when the core asks again, as long as its snapshot is of u
   trio.hub.rejoin(3);
   await trio.until(() => (trio.status(3).snapshots.receiving?.receivedBytes ?? 0) >= 100);
   await trio.writeEach(41, 60);
-  expect(trio.node(1).rooms.store.newest?.snapshot.index).toBe(60);
+  expect(trio.node(1).components.store.newest?.snapshot.index).toBe(60);
   // As if the follower had been heard to need it no more, and then had.
   trio.node(1).raft.reportSnapshot(3, false);
   await trio.untilEqual(60);
@@ -227,7 +227,7 @@ test("a stream of no use any more makes room for the newer snapshot", async () =
 test("the stream to a node ends when that node is removed", async () => {
   const trio = await Trio.lagging(() => new Ledger(), { snapshotBytesPerSecond: 400 });
   trio.hub.rejoin(3);
-  const { sender } = trio.node(1).rooms.snapshots;
+  const { sender } = trio.node(1).components.snapshots;
   await trio.until(() => (trio.status(1).snapshots.sending[0]?.ackedBytes ?? 0) >= 100);
   expect(sender.neededIndex).toBe(40);
   await trio.done(trio.node(1).replica.members.remove(3));

@@ -29,7 +29,7 @@ test("a snapshot is taken when enough entries were applied, and the log forgets 
   propose(cluster, node, 8, 8);
   await cluster.settle();
   expect(toldBy(node)).toEqual(["taken 10"]);
-  expect(node.rooms.store.newest).toMatchObject({
+  expect(node.components.store.newest).toMatchObject({
     snapshot: { index: 10, term: 1 },
     external: false,
   });
@@ -41,7 +41,7 @@ test("a snapshot is taken when enough entries were applied, and the log forgets 
   }
   expect(toldBy(node).at(-1)).toBe("taken 50");
   expect(node.replica.status().firstIndex).toBe(51);
-  expect(node.rooms.log.base.index).toBeGreaterThan(10);
+  expect(node.components.log.base.index).toBeGreaterThan(10);
   const files = await node.memory.list();
   expect(files.filter((name) => name.includes("snap"))).toHaveLength(1);
 
@@ -56,16 +56,16 @@ test("the log keeps compacted files, until it is idle or room is needed", async 
   const { cluster, node } = await newLone(new Ledger());
   let number = 0;
   const untilKept = async (): Promise<void> => {
-    while (node.rooms.log.keptBytes === 0 && number++ < 200) {
+    while (node.components.log.keptBytes === 0 && number++ < 200) {
       propose(cluster, node, number, number);
       await cluster.settle();
     }
-    expect(node.rooms.log.keptBytes).toBeGreaterThan(0);
+    expect(node.components.log.keptBytes).toBeGreaterThan(0);
   };
   await untilKept();
-  const making = node.rooms.snapshots.snapshotter.freeSpace("some");
+  const making = node.components.snapshots.snapshotter.freeSpace("some");
   await cluster.settle();
-  expect([await making, node.rooms.log.keptBytes]).toEqual([true, 0]);
+  expect([await making, node.components.log.keptBytes]).toEqual([true, 0]);
 
   await untilKept();
   cluster.clock.advance(10_000);
@@ -84,13 +84,13 @@ test("room is made behind a snapshot from a leader that was deposed too early", 
   }
   const snapshot = { term: 1, index: 1000, confState: confStateOf([1]) };
   const [members, id] = [new Uint8Array(0), new Uint8Array(16)];
-  const writer = await node.rooms.store.create({ snapshot, members, id, external: false });
+  const writer = await node.components.store.create({ snapshot, members, id, external: false });
   await writer.commit();
-  const before = node.rooms.log.bytes;
-  const making = node.rooms.snapshots.snapshotter.freeSpace("some");
+  const before = node.components.log.bytes;
+  const making = node.components.snapshots.snapshotter.freeSpace("some");
   await cluster.settle();
   expect(await making).toBe(true);
-  expect(node.rooms.log.bytes).toBeLessThan(before);
+  expect(node.components.log.bytes).toBeLessThan(before);
   await cluster.close();
 });
 
@@ -98,19 +98,21 @@ test("a tight disk keeps the entries that a follower needs, until room is urgent
   const { cluster, node } = await newLone(new Ledger(), {
     snapshots: { snapshotEveryCount: 1000, snapshotKeepBytesMax: 1_000_000 },
   });
-  Object.defineProperty(node.rooms.snapshots.sender, "neededIndex", { value: 30 });
+  Object.defineProperty(node.components.snapshots.sender, "neededIndex", { value: 30 });
   for (let number = 1; number <= 90; number++) {
     propose(cluster, node, number, number);
     await cluster.settle();
   }
   // The first call takes a snapshot, and the second removes the files that the log has kept.
   for (const hasFreed of [true, true, false]) {
-    expect(await cluster.done(node.rooms.snapshots.snapshotter.freeSpace("some"))).toBe(hasFreed);
+    expect(await cluster.done(node.components.snapshots.snapshotter.freeSpace("some"))).toBe(
+      hasFreed,
+    );
   }
-  expect(node.rooms.log.base.index).toBeGreaterThan(0);
-  expect(node.rooms.log.base.index).toBeLessThanOrEqual(30);
-  expect(await cluster.done(node.rooms.snapshots.snapshotter.freeSpace("urgent"))).toBe(true);
-  expect(node.rooms.log.base.index).toBeGreaterThan(30);
+  expect(node.components.log.base.index).toBeGreaterThan(0);
+  expect(node.components.log.base.index).toBeLessThanOrEqual(30);
+  expect(await cluster.done(node.components.snapshots.snapshotter.freeSpace("urgent"))).toBe(true);
+  expect(node.components.log.base.index).toBeGreaterThan(30);
   await cluster.close();
 });
 
@@ -139,11 +141,11 @@ test("what a snapshot holds is the state at one index, while applying goes on", 
     for (let turn = 0; turn < 2; turn++) await Promise.resolve();
   }
   while (toldBy(node).length === 0) await turn(cluster);
-  const stored = node.rooms.store.newest ?? expect.unreachable();
+  const stored = node.components.store.newest ?? expect.unreachable();
   const { index } = stored.snapshot;
   expect(machine.commands.length).toBeGreaterThan(index - 2);
 
-  const reader = await node.rooms.store.read(stored);
+  const reader = await node.components.store.read(stored);
   const restored = new Ledger();
   await restored.snapshots.restore(reader.chunks());
   await reader.close();
@@ -161,14 +163,14 @@ test("a snapshot that is asked for amid an apply is of the state after it", asyn
   propose(cluster, node, 4, 4);
   await cluster.settle();
   expect([machine.commands.length, node.raft.appliedIndex]).toEqual([4, 5]);
-  const taking = node.rooms.snapshots.snapshotter.take();
+  const taking = node.components.snapshots.snapshotter.take();
   await cluster.settle();
   expect(machine.saveCount).toBe(0);
   end();
   await cluster.settle();
   const stored = await taking;
   expect(stored.snapshot.index).toBe(6);
-  const reader = await node.rooms.store.read(stored);
+  const reader = await node.components.store.read(stored);
   const restored = new Ledger();
   await restored.snapshots.restore(reader.chunks());
   await reader.close();
@@ -186,7 +188,7 @@ test("the log keeps a tail behind a snapshot: the shorter of two limits", async 
     const { cluster, node } = await newLone(new Ledger(), { snapshots });
     propose(cluster, node, 1, 19);
     await cluster.settle();
-    expect(node.rooms.store.newest?.snapshot.index).toBe(21);
+    expect(node.components.store.newest?.snapshot.index).toBe(21);
     expect(node.replica.status().firstIndex).toBe(18);
     await cluster.close();
   }
@@ -197,14 +199,14 @@ test("take gives a snapshot of everything applied, and no new one of the same", 
   propose(cluster, node, 1, 2);
   await cluster.settle();
   const both = Promise.all([
-    node.rooms.snapshots.snapshotter.take(),
-    node.rooms.snapshots.snapshotter.take(),
+    node.components.snapshots.snapshotter.take(),
+    node.components.snapshots.snapshotter.take(),
   ]);
   await cluster.settle();
   const [first, second] = await both;
   expect(first.snapshot.index).toBe(4);
   expect(second).toBe(first);
-  const third = node.rooms.snapshots.snapshotter.take();
+  const third = node.components.snapshots.snapshotter.take();
   await cluster.settle();
   expect(await third).toBe(first);
   expect(machine.saveCount).toBe(1);
@@ -216,9 +218,9 @@ test("take, while a snapshot is under way, waits for one of its own", async () =
   propose(cluster, node, 1, 2);
   await cluster.settle();
   node.disk.holdsSyncs = true;
-  const first = node.rooms.snapshots.snapshotter.take();
+  const first = node.components.snapshots.snapshotter.take();
   await cluster.settle();
-  const second = node.rooms.snapshots.snapshotter.take();
+  const second = node.components.snapshots.snapshotter.take();
   await cluster.settle();
   node.disk.release();
   await cluster.settle();
@@ -246,12 +248,12 @@ test("need takes a snapshot anew, though nothing was applied since", async () =>
   const { cluster, node, machine } = await newLone(new Ledger());
   propose(cluster, node, 1, 8);
   await cluster.settle();
-  const before = node.rooms.store.newest;
-  node.rooms.snapshots.snapshotter.need();
+  const before = node.components.store.newest;
+  node.components.snapshots.snapshotter.need();
   await cluster.settle();
   expect(machine.saveCount).toBe(2);
-  expect(node.rooms.store.newest).not.toBe(before);
-  expect(node.rooms.store.newest?.snapshot.index).toBe(10);
+  expect(node.components.store.newest).not.toBe(before);
+  expect(node.components.store.newest?.snapshot.index).toBe(10);
   await cluster.run(1000);
   expect(machine.saveCount).toBe(2);
   await cluster.close();
@@ -264,7 +266,7 @@ test.each(["saveFailure", "readFailure"] as const)(
     propose(cluster, node, 1, 3);
     await cluster.settle();
     machine[kind] = new RangeError("no");
-    const asked = node.rooms.snapshots.snapshotter.take();
+    const asked = node.components.snapshots.snapshotter.take();
     await Promise.all([expect(asked).rejects.toThrow("the state machine: no"), cluster.settle()]);
     propose(cluster, node, 4, 19);
     await cluster.settle();
@@ -273,9 +275,9 @@ test.each(["saveFailure", "readFailure"] as const)(
     expect(files.filter((name) => name.includes("snap"))).toHaveLength(1);
     machine[kind] = undefined;
     await cluster.settle();
-    expect(node.rooms.store.newest?.snapshot.index).toBe(0);
+    expect(node.components.store.newest?.snapshot.index).toBe(0);
     await cluster.run(100);
-    expect(node.rooms.store.newest?.snapshot.index).toBe(21);
+    expect(node.components.store.newest?.snapshot.index).toBe(21);
     expect(node.replica.status().failure).toBeUndefined();
     await cluster.close();
     expect(cluster.clock.timerCount).toBe(0);
@@ -309,7 +311,7 @@ test("a state machine without snapshots keeps its whole log", async () => {
   const { cluster, node } = await newLone<Machine>(machine);
   propose(cluster, node, 1, 49);
   await cluster.run(1000);
-  const asked = node.rooms.snapshots.snapshotter.take();
+  const asked = node.components.snapshots.snapshotter.take();
   await Promise.all([
     expect(asked).rejects.toMatchObject({ code: "snapshot_failed" }),
     cluster.settle(),
@@ -327,7 +329,7 @@ test("closing in the midst of a snapshot leaves nothing running", async () => {
       cluster.clock.runDeferred();
       for (let turn = 0; turn < 2; turn++) await Promise.resolve();
     }
-    const asked = node.rooms.snapshots.snapshotter.take();
+    const asked = node.components.snapshots.snapshotter.take();
     const ending = asked.then(
       () => "taken",
       (error: unknown) => String(error).slice(0, 18),
@@ -336,7 +338,9 @@ test("closing in the midst of a snapshot leaves nothing running", async () => {
     await cluster.settle();
     await closing;
     expect(["RaftError: closed:", "taken"]).toContain(await ending);
-    await expect(node.rooms.snapshots.snapshotter.take()).rejects.toMatchObject({ code: "closed" });
+    await expect(node.components.snapshots.snapshotter.take()).rejects.toMatchObject({
+      code: "closed",
+    });
     expect(cluster.clock.timerCount).toBe(0);
     const again = await newLone(new Ledger(), { memory: node.memory.afterKill() });
     await again.cluster.close();
@@ -348,7 +352,7 @@ test("of a state that is durable by itself, only what a snapshot stands for is s
   const { cluster, node } = await newLone(new DurableLedger(disk));
   propose(cluster, node, 1, 11);
   await cluster.settle();
-  expect(node.rooms.store.newest).toMatchObject({
+  expect(node.components.store.newest).toMatchObject({
     snapshot: { index: 10 + 3 },
     external: true,
     contentBytes: 0,
@@ -394,7 +398,7 @@ test("a snapshot of a durable state ends with a command: so it is told from a lo
   // Another term begins with an entry that the state machine never sees.
   const again = await newLone(new DurableLedger(disk), { memory: left });
   expect(again.node.raft.appliedIndex).toBe(5);
-  const asked = again.node.rooms.snapshots.snapshotter.take();
+  const asked = again.node.components.snapshots.snapshotter.take();
   await again.cluster.settle();
   expect((await asked).snapshot).toMatchObject({ index: 4, term: 1 });
   const third = await newLone(new DurableLedger(disk), { memory: await again.cluster.crash(1) });
@@ -408,14 +412,14 @@ test("a snapshot of a durable state has the configuration of where it ends", asy
   await cluster.settle();
   await cluster.done(node.replica.members.add({ id: 9, address: "host-9", as: "learner" }));
   expect(node.raft.confState.learners).toEqual([9]);
-  const early = node.rooms.snapshots.snapshotter.take();
+  const early = node.components.snapshots.snapshotter.take();
   await Promise.all([
     expect(early).rejects.toMatchObject({ code: "snapshot_failed" }),
     cluster.settle(),
   ]);
   propose(cluster, node, 4, 4);
   await cluster.settle();
-  const asked = node.rooms.snapshots.snapshotter.take();
+  const asked = node.components.snapshots.snapshotter.take();
   await cluster.settle();
   expect((await asked).snapshot).toMatchObject({ index: 7, confState: { learners: [9] } });
   await cluster.close();

@@ -78,7 +78,7 @@ describe("a witness and the leadership", () => {
 
   test("it ignores a request to take over", async () => {
     const { cluster, leader, witness } = await witnessed();
-    leader.rooms.members.isWitness = () => false;
+    leader.components.members.isWitness = () => false;
     const transfer = new Watched(leader.replica.transferLeadership(witness.id));
     await cluster.untilSettled([transfer]);
     expect([transfer.code, witness.raft.term]).toEqual(["transfer_failed", leader.raft.term]);
@@ -178,7 +178,7 @@ describe("a witness whose other member is cut off from the leader", () => {
     await cluster.run(2 * tickMs);
     seen.requestCount = 0;
     other.raft.campaign();
-    other.rooms.loop.wake();
+    other.components.loop.wake();
     await cluster.run(timeoutMs - 3 * tickMs);
     expect([seen.requestCount > 0, seen.campaignCount]).toEqual([true, 0]);
     await cluster.within(tickMs + 50, () => other.raft.role === "leader");

@@ -125,7 +125,7 @@ describe("the log of a witness", () => {
     for (let count = 0; count < 10; count++) cluster.propose(leader, ".".repeat(1000));
     await cluster.until(() => witness.replica.status().state === "full");
     await cluster.run(10_000);
-    expect(witness.rooms.log.base.index).toBeLessThanOrEqual(lastIndex);
+    expect(witness.components.log.base.index).toBeLessThanOrEqual(lastIndex);
   });
 
   test("does not hold up commands with a full disk, while the others are a majority", async () => {
@@ -147,14 +147,14 @@ describe("a witness and snapshots", () => {
     expect(back.events.filter(({ kind }) => kind === "snapshot-received")).toMatchObject([
       { bytes: 0 },
     ]);
-    expect(back.rooms.store.newest?.external).toBe(true);
+    expect(back.components.store.newest?.external).toBe(true);
   });
 
   test("a member with state refuses such a snapshot", async () => {
     const { cluster, leader, other } = await witnessed();
     const disk = cluster.kill(other.id).main;
     await writeMany(cluster, leader, 50);
-    leader.rooms.members.isWitness = (id) => id !== leader.id;
+    leader.components.members.isWitness = (id) => id !== leader.id;
     const back = await startMember(cluster, other.id, {}, disk);
     await cluster.run(2000);
     const kinds = back.events.map(({ kind }) => kind);
@@ -168,7 +168,7 @@ describe("a witness and snapshots", () => {
     await cluster.done(leader.replica.members.add({ id: 4, address: "", as: "learner" }));
     await cluster.run(1000);
     // A leader of 0.9.0 appends commands after a joint change, and the old voters commit all at one acknowledgement.
-    Object.defineProperty(leader.rooms.witnesses.keeper, "checkCommand", {
+    Object.defineProperty(leader.components.witnesses.keeper, "checkCommand", {
       value: () => undefined,
     });
     const { lastIndex } = leader.raft;
@@ -299,7 +299,7 @@ describe("changes of members", () => {
     for (const id of [1, 2]) await startMember(cluster, id, { leadsFirst: id === 1 });
     await cluster.untilLed();
     // An earlier version leaves the call to its table of methods, which refuses it.
-    const { witnesses, peers } = cluster.node(2).rooms;
+    const { witnesses, peers } = cluster.node(2).components;
     witnesses.onCall = (from, call) => peers.calls.onCall(from, call);
     await startWitness(cluster, 3, joining);
     const adding = change(cluster.leader, { kind: "add", id: 3, address: "" });
@@ -328,7 +328,7 @@ describe("changes of members", () => {
     for (const id of [1, 2]) await startMember(cluster, id, { leadsFirst: id === 1 });
     await cluster.untilLed();
     await writeMany(cluster, cluster.leader, 30);
-    cluster.leader.rooms.members.isWitness = () => false;
+    cluster.leader.components.members.isWitness = () => false;
     const witness = await startWitness(cluster, 3, joining);
     const adding = change(cluster.leader, { kind: "add", id: 3, address: "" }, { timeoutMs: 5000 });
     await cluster.untilSettled([adding]);

@@ -112,14 +112,14 @@ describe.for(ways)("a command with ifTerm: %s", (way) => {
 
   test("that waits fails as soon as its leader steps down, though no other is elected", async () => {
     const { cluster, late } = await begun(way);
-    const { replica, rooms } = cluster.leader;
+    const { replica, components } = cluster.leader;
     cluster.links.silence(1);
     void new Watched(replica.transferLeadership(2));
     await cluster.run(50);
     const waiting = late();
     await cluster.run(50);
     expect(waiting.code).toBe("pending");
-    rooms.leadership.own.resign(undefined);
+    components.leadership.own.resign(undefined);
     await cluster.settle();
     expect(waiting.code).toBe("not_leader");
   });
@@ -179,11 +179,11 @@ test.for(["session", "proposeOnce"] as const)(
 test("a command with ifTerm that the leader holds back fails as soon as that leader steps down", async () => {
   const cluster = newCluster(3);
   await cluster.found();
-  const { replica, raft, rooms } = cluster.leader;
+  const { replica, raft, components } = cluster.leader;
   cluster.links.silence(1);
   const options = { ifTerm: raft.term, timeoutMs: 60_000 };
   const calls: Watched<Applied>[] = [];
-  while (rooms.calls.admission.heldCount === 0) {
+  while (components.calls.admission.heldCount === 0) {
     calls.push(new Watched(replica.propose(new Uint8Array(500_000), options)));
     await cluster.run(10);
   }

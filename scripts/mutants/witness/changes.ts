@@ -10,8 +10,8 @@ export const witnessChangeMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/voter-changes.ts`,
-        find: "votersLacking(voters, this.#rooms.node.lastIndex,",
-        replace: "votersLacking(voters, this.#rooms.node.commitIndex,",
+        find: "votersLacking(voters, this.#components.node.lastIndex,",
+        replace: "votersLacking(voters, this.#components.node.commitIndex,",
       },
     ],
     why: "A new voter lacks what the old voters commit together with the change.",
@@ -75,9 +75,9 @@ export const witnessChangeMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/calls/proposals.ts`,
-        find: "else if (this.#rooms.members.isBootstrapping)",
+        find: "else if (this.#components.members.isBootstrapping)",
         replace:
-          'else if (this.#rooms.members.isBootstrapping || this.#rooms.witnesses.keeper?.checkCommand(0) === "wait")',
+          'else if (this.#components.members.isBootstrapping || this.#components.witnesses.keeper?.checkCommand(0) === "wait")',
       },
     ],
     why: "Forwarded commands wait outside the ordered queue, and later ones pass them when the pause ends.",

@@ -88,8 +88,8 @@ export const witnessLogMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/snapshots/log-compactor.ts`,
-        find: "this.droppableIndex(this.#rooms.store.newest?.snapshot.index ?? none)",
-        replace: "this.#rooms.store.newest?.snapshot.index ?? none",
+        find: "this.droppableIndex(this.#components.store.newest?.snapshot.index ?? none)",
+        replace: "this.#components.store.newest?.snapshot.index ?? none",
       },
       {
         file: `${runtime}/snapshots/snapshotter.ts`,

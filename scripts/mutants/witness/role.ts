@@ -10,7 +10,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/witness.ts`,
-        find: "this.#rooms.node.lastIndex === none || ",
+        find: "this.#components.node.lastIndex === none || ",
         replace: "",
       },
     ],
@@ -32,7 +32,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/loop/inbox.ts`,
-        find: " ?? this.#rooms.witnesses.own?.refusal()",
+        find: " ?? this.#components.witnesses.own?.refusal()",
         replace: "",
       },
     ],
@@ -45,7 +45,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/members/members.ts`,
-        find: "const refusal = this.#rooms.witnesses.own?.refusal();",
+        find: "const refusal = this.#components.witnesses.own?.refusal();",
         replace: "const refusal = undefined;",
       },
     ],
@@ -58,7 +58,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/leadership/inquiry.ts`,
-        find: "rooms.members.isWitness(id) ? rooms.node.lastIndex : undefined",
+        find: "components.members.isWitness(id) ? components.node.lastIndex : undefined",
         replace: "undefined",
       },
     ],
@@ -71,7 +71,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/snapshots/sender.ts`,
-        find: " || this.#rooms.witnesses.own !== undefined",
+        find: " || this.#components.witnesses.own !== undefined",
         replace: "",
       },
     ],
@@ -158,7 +158,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/witness.ts`,
-        find: "this.#isAdmitted || this.#rooms.node.lastIndex > none",
+        find: "this.#isAdmitted || this.#components.node.lastIndex > none",
         replace: "true",
       },
     ],

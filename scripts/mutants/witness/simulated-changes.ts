@@ -4,7 +4,7 @@ import { runtime } from "./catchers.ts";
 /** The seeds that aim at changes of the voters must find the mutant. */
 const aimed: Pick<SimulatedMutant, "level" | "explored"> = { level: "voters", explored: false };
 
-const wholeLog = "votersLacking(voters, this.#rooms.node.lastIndex,";
+const wholeLog = "votersLacking(voters, this.#components.node.lastIndex,";
 const remembers = "this.#pausingTerms.covers(node.snapshotPoint())";
 
 /** Bugs in changes of the voters beside a witness. They show that the simulator finds what such a bug leads to. */
@@ -17,7 +17,7 @@ export const simulatedChangeMutants: readonly Mutant[] = [
       {
         file: `${runtime}/witness/voter-changes.ts`,
         find: wholeLog,
-        replace: "votersLacking(voters, this.#rooms.node.commitIndex,",
+        replace: "votersLacking(voters, this.#components.node.commitIndex,",
       },
     ],
     why: "A change waits only for the commit index. The next leader lets the witness skip a write that a new voter lacks.",

@@ -6,7 +6,7 @@ import { pointerTo, processWide, shortened } from "@quorate/core";
 import { restoreNames, swallowedVariables } from "./misnamed-variables.ts";
 import { unlessRefused } from "./unless-refused.ts";
 
-/** Every variable that a user can set, without `QUORATE_`. A house rule keeps the list complete. */
+/** Every variable that a user can set, without `QUORATE_`. A repository check keeps the list complete. */
 const settings = [
   "ADVERTISE",
   "BACKUP",

@@ -2,7 +2,7 @@ import { type NodeId, none, RaftError, type Term } from "@quorate/core";
 import type { ForwardResult } from "@quorate/wire";
 import { causeOfWaiting } from "./bottleneck-words.ts";
 import { BandwidthTest } from "./bandwidth-test.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { Clock } from "../api/ports.ts";
 import { CommandQueue, marginMsOf, type Queued, type QueueOwner } from "../queues/command-queue.ts";
 import type { Load } from "../queues/load.ts";
@@ -48,7 +48,9 @@ interface Holder<Command> {
   settle(command: Command, error: RaftError): void;
 }
 
-type UsedRooms = RoomsWith<"network" | "state" | "disk" | "calls" | "observer" | "witnesses">;
+type UsedComponents = ComponentsWith<
+  "network" | "state" | "disk" | "calls" | "observer" | "witnesses"
+>;
 
 /**
  * Decides whether a command goes on now, waits, or is refused: into the log at a leader, and to the leader at
@@ -58,7 +60,7 @@ type UsedRooms = RoomsWith<"network" | "state" | "disk" | "calls" | "observer" |
  */
 export class Admission<Command extends Candidate> implements QueueOwner<Command> {
   readonly #holder: Holder<Command>;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #queue: CommandQueue<Command>;
   /** Created by the first burst that needs it, since a host has thousands of replicas. */
   #bandwidthTest: BandwidthTest | undefined;
@@ -78,9 +80,9 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   /** Refusals share an error until the next tick, since making one costs more than a small command. */
   #busy: RaftError | undefined;
 
-  constructor(rooms: UsedRooms, holder: Holder<Command>) {
+  constructor(components: UsedComponents, holder: Holder<Command>) {
     this.#holder = holder;
-    this.#rooms = rooms;
+    this.#components = components;
     this.#queue = new CommandQueue(followerWindow, this);
   }
 
@@ -98,12 +100,12 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** For how long many commands have been refused for lack of time, here or in a queue in front. */
   get refusingMs(): number {
-    return this.#queue.refusals.refusingMs(this.#rooms.clock.now());
+    return this.#queue.refusals.refusingMs(this.#components.clock.now());
   }
 
   /** Returns the commands in flight under the present leader. A new leader or term begins a new window. */
   ensureWindow(): CommandWindow {
-    const { leader, term } = this.#rooms.node;
+    const { leader, term } = this.#components.node;
     if (term !== this.#term || (leader !== this.#leader && !this.#missesLeader())) {
       this.#beginWindow(leader, term);
     }
@@ -115,7 +117,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
    * forwarded is then still on its way. A new window would forget that, and fill the link further.
    */
   #missesLeader(): boolean {
-    const { leader, id } = this.#rooms.node;
+    const { leader, id } = this.#components.node;
     return leader === none && this.#leader !== id;
   }
 
@@ -124,14 +126,14 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     this.#term = term;
     this.#open = undefined;
     this.#isStalled = false;
-    const apply = this.#rooms.state.pace.batchSize;
+    const apply = this.#components.state.pace.batchSize;
     this.#queue.replaceWindow(this.#leads() ? { queueMs: leaderQueueMs, apply } : followerWindow);
   }
 
   /** Whether a command that has had no answer for long is more likely in a queue than lost. */
   get isCongested(): boolean {
     if (this.load.state !== "calm" && this.#lack === "time") return true;
-    const now = this.#rooms.clock.now();
+    const now = this.#components.clock.now();
     const window = this.ensureWindow();
     return (
       window.oldestMs(now) > callerQueueMs && (this.#leads() || !window.isStalled(now, "first"))
@@ -141,7 +143,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   /** See `Strain.commandDelayMs`. */
   get delayMs(): number {
     const window = this.ensureWindow();
-    return window.isStalled(this.#rooms.clock.now(), "first") ? 0 : window.latencyMs;
+    return window.isStalled(this.#components.clock.now(), "first") ? 0 : window.latencyMs;
   }
 
   /** Whether many bytes are in flight, and commands take far longer than the fixed delay. */
@@ -155,7 +157,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Why this replica passes on no command now, and no change of members. */
   refusal(): RaftError | undefined {
-    if (this.#rooms.loop.isDiskFull()) {
+    if (this.#components.loop.isDiskFull()) {
       return new RaftError("disk_full", "the disk is full; free some space on it");
     }
     const backlog = this.#fullBacklog();
@@ -164,7 +166,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Like `refusal`, for a command that has waited. A full backlog does not refuse a held command. */
   refusalOfWaiting(candidate: Command): RaftError | undefined {
-    return candidate.link !== undefined && !this.#rooms.loop.isDiskFull()
+    return candidate.link !== undefined && !this.#components.loop.isDiskFull()
       ? undefined
       : this.refusal();
   }
@@ -175,7 +177,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     overtakes: boolean,
     pending: { readonly count: number; readonly bytes: number },
   ): RaftError | undefined {
-    const { commandBytesMax } = this.#rooms.options;
+    const { commandBytesMax } = this.#components.options;
     if (length > commandBytesMax) {
       return new RaftError(
         "too_large",
@@ -184,8 +186,8 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     }
     const count = pending.count - (overtakes ? this.heldCount : 0);
     const bytes = pending.bytes - (overtakes ? this.#heldBytes() : 0);
-    const isTooMany = count >= this.#rooms.options.proposalCountMax;
-    const isTooMuch = count > 0 && bytes + length > this.#rooms.options.proposalBytesMax;
+    const isTooMany = count >= this.#components.options.proposalCountMax;
+    const isTooMuch = count > 0 && bytes + length > this.#components.options.proposalBytesMax;
     if (!isTooMany && !isTooMuch) return this.refusal();
     if (this.heldCount > 0) return this.delay();
     const amount = isTooMany ? count : `${bytes} bytes of`;
@@ -211,9 +213,9 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     if (!this.#leads()) return undefined;
     if (awaitsKeys) return this.#waitFor("keys");
     const heldBytes = this.#heldBytes() - (isFirst ? candidate.bytes : 0);
-    const verdict = this.#rooms.calls.memory.check(candidate.command, pendingBytes, heldBytes);
+    const verdict = this.#components.calls.memory.check(candidate.command, pendingBytes, heldBytes);
     if (verdict !== undefined) return verdict === "wait" ? this.#waitFor("memory") : verdict;
-    const objection = this.#rooms.witnesses.keeper?.checkCommand(candidate.bytes);
+    const objection = this.#components.witnesses.keeper?.checkCommand(candidate.bytes);
     return objection === "wait" ? this.#waitFor("witness") : objection;
   }
 
@@ -223,12 +225,12 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     const open = this.#open;
     if (open !== undefined && open.costBytes * partCount < window.costBytes) {
       window.join(open, costBytes, index);
-    } else this.#open = window.enter(costBytes, this.#rooms.clock.now(), index);
+    } else this.#open = window.enter(costBytes, this.#components.clock.now(), index);
   }
 
   /** A command was forwarded in the request with that `id`. The result is for `onAnswered`. */
   onForwarded({ costBytes }: Command, id: number): Flight {
-    return this.ensureWindow().enter(costBytes, this.#rooms.clock.now(), id);
+    return this.ensureWindow().enter(costBytes, this.#components.clock.now(), id);
   }
 
   /** Holds `candidate`. If it is already held, it keeps its place. */
@@ -236,18 +238,18 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     if (candidate.link !== undefined) return;
     this.#queue.waiting.add(candidate);
     if (this.heldCount === 1) this.#onFirstHeld(candidate);
-    if (this.#lack === "memory" && this.#rooms.calls.memory.frees(candidate.command)) {
-      this.#freeing.set(candidate, this.#rooms.clock.now() + candidate.timeoutMs / 2);
+    if (this.#lack === "memory" && this.#components.calls.memory.frees(candidate.command)) {
+      this.#freeing.set(candidate, this.#components.clock.now() + candidate.timeoutMs / 2);
     }
   }
 
   #onFirstHeld(candidate: Command): void {
-    const { clock } = this.#rooms;
+    const { clock } = this.#components;
     this.#update(clock.now());
     const window = this.ensureWindow();
     const leftMs = candidate.leftMs(clock);
     if (!this.#leads() || !window.needsLargerInitialWindow(leftMs)) return;
-    (this.#bandwidthTest ??= new BandwidthTest(this.#rooms)).begin(() =>
+    (this.#bandwidthTest ??= new BandwidthTest(this.#components)).begin(() =>
       window.onFastLinks(leftMs),
     );
   }
@@ -256,34 +258,34 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   delete(candidate: Command): boolean {
     if (!this.#queue.waiting.delete(candidate)) return false;
     this.#freeing.delete(candidate);
-    if (this.heldCount === 0) this.#update(this.#rooms.clock.now());
+    if (this.heldCount === 0) this.#update(this.#components.clock.now());
     return true;
   }
 
   /** The error for a command that cannot be held any longer. */
   delay(): RaftError {
-    if (this.#lack === "memory") return (this.#busy ??= this.#rooms.calls.memory.delay());
+    if (this.#lack === "memory") return (this.#busy ??= this.#components.calls.memory.delay());
     if (this.#busy !== undefined) return this.#busy;
     if (this.#lack === "keys") {
       const reason =
         "the leader must apply earlier commands before it takes new idempotency keys: try again";
       return (this.#busy = new RaftError("busy", reason));
     }
-    const { keeper } = this.#rooms.witnesses;
+    const { keeper } = this.#components.witnesses;
     if (this.#lack === "witness" && keeper !== undefined) {
       return (this.#busy = new RaftError("busy", keeper.describeWait()));
     }
     // The last commands in flight may have just ended.
     const { count } = this.ensureWindow();
     const which = count === 0 ? "earlier" : `${count} earlier`;
-    const earlier = `${which} commands of node ${this.#rooms.node.id}`;
-    const cause = causeOfWaiting(this.#rooms.observer.bottlenecks.bottleneck);
+    const earlier = `${which} commands of node ${this.#components.node.id}`;
+    const cause = causeOfWaiting(this.#components.observer.bottlenecks.bottleneck);
     return (this.#busy = new RaftError("busy", `${earlier} are waiting for ${cause}`));
   }
 
   /** Ends `command`, which cannot be held any longer. */
   giveUp(command: Command): void {
-    if (this.#lack === "time") this.#queue.onRefused(command, this.#rooms.clock.now());
+    if (this.#lack === "time") this.#queue.onRefused(command, this.#components.clock.now());
     this.#holder.settle(command, this.delay());
   }
 
@@ -294,7 +296,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** A queue in front of the replica is overloaded, or has kept refusing commands for `refusingMs`. */
   onOverloadAhead(refusingMs?: number): void {
-    const now = this.#rooms.clock.now();
+    const now = this.#components.clock.now();
     if (refusingMs === undefined) this.#queue.load.onOverloadAhead(now, this.ensureWindow());
     else this.#queue.refusals.onRefusedAhead(refusingMs, now);
   }
@@ -308,7 +310,8 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   onApplied(): void {
     if (!this.#leads()) return;
     const { count } = this.ensureWindow();
-    if (count > 0) this.#queue.serveUpTo(this.#rooms.node.appliedIndex, this.#rooms.clock.now());
+    if (count > 0)
+      this.#queue.serveUpTo(this.#components.node.appliedIndex, this.#components.clock.now());
     if (this.#queue.window.count < count) {
       this.#open = undefined;
       this.#isStalled = false;
@@ -323,10 +326,10 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** `peer` has answered a request, which was forwarded in `flight` if it is still pending. */
   onAnswered(peer: NodeId, result: ForwardResult, flight: Flight | undefined): void {
-    if (peer !== this.#rooms.node.leader) return;
+    if (peer !== this.#components.node.leader) return;
     const window = this.ensureWindow();
     if (window.count === 0) return;
-    const now = this.#rooms.clock.now();
+    const now = this.#components.clock.now();
     // A leader applies commands in their order, so the earlier ones have been answered too, or are lost.
     if (result.ok) this.#queue.serveUpTo(result.requestId, now);
     else {
@@ -342,7 +345,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Ticks have passed. `awaitsAnswer` says whether any forwarded command is still pending. */
   onTicks(awaitsAnswer: boolean): void {
-    const { clock, electionTimeoutMs } = this.#rooms.options;
+    const { clock, electionTimeoutMs } = this.#components.options;
     const window = this.ensureWindow();
     const now = clock.now();
     this.#update(now);
@@ -357,7 +360,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   release(): void {
     if (this.heldCount === 0 || this.#first !== undefined) return;
     const window = this.ensureWindow();
-    const now = this.#rooms.clock.now();
+    const now = this.#components.clock.now();
     this.#update(now);
     // Each append wakes the replica, which then releases the next part.
     const isPaced = this.#leads() && this.load.state === "overloaded";
@@ -368,7 +371,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   /** Refuses the held commands that no longer have the time, also those behind more patient ones. */
   refuseLate(): void {
     if (this.heldCount === 0) return;
-    const now = this.#rooms.clock.now();
+    const now = this.#components.clock.now();
     for (const commands of this.#queue.waiting.byOrigin()) {
       // A command that frees memory must not time out behind commands that wait for memory. So once it has
       // used half of its time, each command up to it is passed on if it can be, and refused otherwise.
@@ -392,7 +395,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Refuses a late command, unless it frees memory, or may use the rest of its time to wait for a leader. */
   refuse(command: Command): boolean {
-    if (this.#rooms.node.leader === none || this.#freeing.has(command)) return false;
+    if (this.#components.node.leader === none || this.#freeing.has(command)) return false;
     this.giveUp(command);
     return true;
   }
@@ -410,7 +413,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   }
 
   #leads(): boolean {
-    return this.#rooms.node.role === "leader";
+    return this.#components.node.role === "leader";
   }
 
   #heldBytes(): number {
@@ -419,19 +422,20 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Describes the backlog that is beyond its limit in bytes, if one is. */
   #fullBacklog(): string | undefined {
-    const { unpersistedBytes } = this.#rooms.disk.queue;
-    if (unpersistedBytes > this.#rooms.options.unpersistedBytesMax) {
+    const { unpersistedBytes } = this.#components.disk.queue;
+    if (unpersistedBytes > this.#components.options.unpersistedBytesMax) {
       return `${unpersistedBytes} bytes of entries are waiting for the disk`;
     }
     // A follower only forwards commands, so the backlog of its own state machine does not matter.
-    const unappliedBytes = this.#rooms.state.backlog.bytes;
-    if (unappliedBytes <= this.#rooms.options.unappliedBytesMax || !this.#leads()) return undefined;
+    const unappliedBytes = this.#components.state.backlog.bytes;
+    if (unappliedBytes <= this.#components.options.unappliedBytesMax || !this.#leads())
+      return undefined;
     return `${unappliedBytes} bytes of entries are waiting for the state machine`;
   }
 
   #fitsWindow(candidate: Command): boolean {
     if (candidate === this.#first && this.#fullBacklog() !== undefined) return false;
-    const { clock } = this.#rooms;
+    const { clock } = this.#components;
     const window = this.ensureWindow();
     if (this.#isStalled) return false;
     if (window.admits(candidate.costBytes, candidate.leftMs(clock), clock)) return true;

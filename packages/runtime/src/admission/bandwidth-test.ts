@@ -1,7 +1,7 @@
 import type { NodeId } from "@quorate/core";
 import type { Timer } from "../api/ports.ts";
 import { spareVoters } from "../base/majority.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { smallFrameBytesMax } from "../network/overtaking.ts";
 import { fastLinkMsMax } from "../queues/command-window.ts";
 
@@ -13,17 +13,17 @@ const pollMs = 10;
  * let the first command end, and tells the window that the links are not what limits it.
  */
 export class BandwidthTest {
-  readonly #rooms: RoomsWith<"network">;
+  readonly #components: ComponentsWith<"network">;
   #timer: Timer | undefined;
 
-  constructor(rooms: RoomsWith<"network">) {
-    this.#rooms = rooms;
+  constructor(components: ComponentsWith<"network">) {
+    this.#components = components;
   }
 
   /** The window has just become full. If the links pass the trial, calls `onFastLinks` and wakes the replica. */
   begin(onFastLinks: () => void): void {
     this.stop();
-    this.#poll(onFastLinks, this.#rooms.clock.now() + fastLinkMsMax);
+    this.#poll(onFastLinks, this.#components.clock.now() + fastLinkMsMax);
   }
 
   stop(): void {
@@ -31,7 +31,7 @@ export class BandwidthTest {
   }
 
   #poll(onFastLinks: () => void, endsAt: number): void {
-    const { clock, loop } = this.#rooms;
+    const { clock, loop } = this.#components;
     this.#timer = loop.after(pollMs, () => {
       if (clock.now() > endsAt) return;
       if (!this.#hasSentAll()) return this.#poll(onFastLinks, endsAt);
@@ -42,7 +42,7 @@ export class BandwidthTest {
 
   /** Whether the whole log has left for a majority. */
   #hasSentAll(): boolean {
-    const { node, network, options } = this.#rooms;
+    const { node, network, options } = this.#components;
     const { confState, progress, last } = node.status();
     const hasLeftFor = (id: NodeId): boolean =>
       network.contacts.isConnected(id) &&

@@ -1,12 +1,12 @@
 import { entryMemoryBytes, ignoreError, type LogIndex, none, RaftError } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { noMemory } from "../api/peer-texts.ts";
 import type { MemoryUse } from "../api/status.ts";
 import type { Shortening } from "../snapshots/snapshotter.ts";
 import { withSubcode } from "../api/subcode.ts";
 import { guarded } from "../time/guarded.ts";
 
-type UsedRooms = RoomsWith<"snapshots">;
+type UsedComponents = ComponentsWith<"snapshots">;
 
 /** For each reason why a command may wait for memory, what its error says if the time runs out. */
 const delays: Readonly<Record<Shortening | "garbage" | "commands", string>> = {
@@ -45,7 +45,7 @@ const fullLogShare = 1 / 32;
  * commands wait to be committed, which slows the writers too.
  */
 export class MemoryGuard {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   /** The user's functions, which give undefined if they fail. */
   readonly #memoryBytes: () => number | undefined;
   readonly #isMemoryFull: () => boolean | undefined;
@@ -63,9 +63,9 @@ export class MemoryGuard {
   /** Whether there was no memory for a command since the last tick. */
   #wasShort = false;
 
-  constructor(rooms: UsedRooms) {
-    this.#rooms = rooms;
-    const { clock, stateMachine, onFunctionError, isMemoryFull } = rooms.options;
+  constructor(components: UsedComponents) {
+    this.#components = components;
+    const { clock, stateMachine, onFunctionError, isMemoryFull } = components.options;
     this.#memoryBytes = guarded(clock, () => stateMachine.memoryBytes?.(), onFunctionError);
     this.#frees = guarded(clock, (command) => stateMachine.frees?.(command), onFunctionError);
     this.#isMemoryFull = guarded(clock, isMemoryFull, onFunctionError);
@@ -79,7 +79,7 @@ export class MemoryGuard {
       // The state machine is broken, which stops the replica elsewhere. The status must be able to say so.
       ignoreError(error);
     }
-    const { memoryBytesMax } = this.#rooms.options;
+    const { memoryBytesMax } = this.#components.options;
     return {
       stateBytes: this.#stateBytes,
       logBytes: this.#logBytes,
@@ -90,9 +90,9 @@ export class MemoryGuard {
 
   /** Whether a follower should take no more entries until its snapshot is done. */
   get isBehind(): boolean {
-    if (this.#rooms.snapshots.snapshotter.progress === undefined) return false;
-    const { memoryBytesMax, logCountMax = Infinity } = this.#rooms.options;
-    const index = this.#rooms.store.newest?.snapshot.index ?? none;
+    if (this.#components.snapshots.snapshotter.progress === undefined) return false;
+    const { memoryBytesMax, logCountMax = Infinity } = this.#components.options;
+    const index = this.#components.store.newest?.snapshot.index ?? none;
     if (this.#logCountAfter(index) > logCountMax) return true;
     return (
       this.#stateBytes + this.#logBytes > memoryBytesMax &&
@@ -107,7 +107,7 @@ export class MemoryGuard {
 
   onTicks(): void {
     // Without new commands, no snapshot would ever be due, and the log would never free its memory.
-    if (this.#wasShort) this.#rooms.snapshots.snapshotter.shorten();
+    if (this.#wasShort) this.#components.snapshots.snapshotter.shorten();
     this.#wasShort = false;
     // The log may have been compacted.
     this.measure();
@@ -125,7 +125,7 @@ export class MemoryGuard {
     this.#logBytes = this.#logBytesAfter(none);
     this.#stateBytes = this.#sizeOfState();
     this.#measureReserve();
-    this.#rooms.options.onMemoryUse?.(this.#stateBytes, this.#logBytes);
+    this.#components.options.onMemoryUse?.(this.#stateBytes, this.#logBytes);
   }
 
   /**
@@ -147,7 +147,7 @@ export class MemoryGuard {
     const fits = this.#fits(commandBytes);
     if ((fits && !this.#isLogLong()) || this.frees(command)) return undefined;
     this.#wasShort = true;
-    const { stateMachine, memoryBytesMax } = this.#rooms.options;
+    const { stateMachine, memoryBytesMax } = this.#components.options;
     if (stateMachine.mayUseReserve?.(command) === true) return this.#waitForLog(reservedLogShare);
     const earlierBytes = pendingBytes - heldBytes - command.length;
     const fitsState = !fits && (stateMachine.fitsWhenFull?.(command, earlierBytes) ?? false);
@@ -156,7 +156,7 @@ export class MemoryGuard {
     // Without `memoryBytes`, the state's size is estimated from the log, and a snapshot may show it smaller.
     const lastingBytes = stateMachine.memoryBytes === undefined ? 0 : this.#stateBytes;
     if (lastingBytes + 2 * command.length > memoryBytesMax) return this.#refusal(pendingBytes);
-    if (this.#rooms.snapshots.snapshotter.shortening() !== undefined) return "wait";
+    if (this.#components.snapshots.snapshotter.shortening() !== undefined) return "wait";
     if (fits) return undefined;
     if (this.#isExhausted && this.#exhaustedTicks < garbageTicks) return "wait";
     // Earlier pending commands may take less memory than was counted for them, so this one waits for them.
@@ -170,20 +170,21 @@ export class MemoryGuard {
 
   /** The error for a command that cannot wait any longer. */
   delay(): RaftError {
-    const shortening = this.#rooms.snapshots.snapshotter.shortening();
+    const shortening = this.#components.snapshots.snapshotter.shortening();
     const cause = delays[shortening ?? (this.#isExhausted ? "garbage" : "commands")];
     return memoryError(`${noMemory} yet: ${this.#sizes()}, and ${cause}`);
   }
 
   /** Holds a command back while the log takes more than `share` of the limit, and will become shorter. */
   #waitForLog(share: number): "wait" | undefined {
-    const isLong = this.#isLogLong() || this.#logBytes > this.#rooms.options.memoryBytesMax * share;
-    const { snapshotter } = this.#rooms.snapshots;
+    const isLong =
+      this.#isLogLong() || this.#logBytes > this.#components.options.memoryBytesMax * share;
+    const { snapshotter } = this.#components.snapshots;
     return isLong && snapshotter.shortening() !== undefined ? "wait" : undefined;
   }
 
   #refusal(pendingBytes: number): RaftError {
-    const { stateMachine, memoryBytesMax } = this.#rooms.options;
+    const { stateMachine, memoryBytesMax } = this.#components.options;
     const cause = this.#isExhausted
       ? "the process has next to none left"
       : `${this.#sizes()}, pending commands ${pendingBytes}, and the limit is ${memoryBytesMax}`;
@@ -200,11 +201,11 @@ export class MemoryGuard {
 
   #fits(commandBytes: number): boolean {
     const bytes = this.#stateBytes + this.#logBytes + this.#reservedBytes + commandBytes;
-    return bytes <= this.#rooms.options.memoryBytesMax && !this.#isExhausted;
+    return bytes <= this.#components.options.memoryBytesMax && !this.#isExhausted;
   }
 
   #isLogLong(): boolean {
-    const { logCountMax } = this.#rooms.options;
+    const { logCountMax } = this.#components.options;
     if (logCountMax === undefined) return false;
     return this.#logCountAfter(none) + this.#reservedCount >= logCountMax;
   }
@@ -216,18 +217,18 @@ export class MemoryGuard {
 
   /** How many of the entries after `index` are in memory. */
   #logCountAfter(index: LogIndex): number {
-    return this.#rooms.node.lastIndex - this.#inMemoryAfter(index);
+    return this.#components.node.lastIndex - this.#inMemoryAfter(index);
   }
 
   /** Returns `index`, or the index after which the log is in memory if that is later. */
   #inMemoryAfter(index: LogIndex): LogIndex {
-    const { firstIndex, evictedIndex } = this.#rooms.node;
+    const { firstIndex, evictedIndex } = this.#components.node;
     return Math.max(index, firstIndex - 1, evictedIndex);
   }
 
   /** How much memory the entries after `index` take. Evicted ones take none. */
   #logBytesAfter(index: LogIndex): number {
-    const { node, snapshots } = this.#rooms;
+    const { node, snapshots } = this.#components;
     const after = this.#inMemoryAfter(index);
     return snapshots.compactor.bytesAfter(after) + (node.lastIndex - after) * entryMemoryBytes;
   }
@@ -239,7 +240,7 @@ export class MemoryGuard {
   #measureReserve(): void {
     this.#reservedBytes = 0;
     this.#reservedCount = 0;
-    const { progress } = this.#rooms.snapshots.snapshotter;
+    const { progress } = this.#components.snapshots.snapshotter;
     if (progress === undefined) return;
     const expectedBytes = Math.min(this.#stateBytes, this.#sizeOfSnapshotAndLog());
     if (progress.writtenBytes >= expectedBytes) return;
@@ -251,7 +252,7 @@ export class MemoryGuard {
   }
 
   #sizeOfState(): number {
-    const { stateMachine } = this.#rooms.options;
+    const { stateMachine } = this.#components.options;
     const bytes = stateMachine.memoryBytes && this.#memoryBytes();
     if (bytes !== undefined) return bytes;
     if (stateMachine.snapshots?.kind === "durable") return 0;
@@ -260,8 +261,10 @@ export class MemoryGuard {
 
   /** The size of the latest snapshot and the commands since. */
   #sizeOfSnapshotAndLog(): number {
-    const { newest } = this.#rooms.store;
-    const laterBytes = this.#rooms.snapshots.compactor.bytesAfter(newest?.snapshot.index ?? none);
+    const { newest } = this.#components.store;
+    const laterBytes = this.#components.snapshots.compactor.bytesAfter(
+      newest?.snapshot.index ?? none,
+    );
     return (newest?.contentBytes ?? 0) + laterBytes;
   }
 }

@@ -5,7 +5,7 @@ import type { CallEnd, CallReply } from "./call.ts";
 import { callCountMax, Calls } from "./calls.ts";
 import { Deadlines } from "../time/deadlines.ts";
 import { PeerRequests } from "./peer-requests.ts";
-import { fakeRooms } from "../../test/fake-rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 import { SeededRandom } from "../testing/seeded-random.ts";
 
@@ -50,7 +50,7 @@ class Bench {
     );
     this.requests = requests;
     this.calls = new Calls(
-      fakeRooms({
+      fakeComponents({
         node,
         clock,
         options: { retryMs: 20 },

@@ -16,7 +16,7 @@ import type { Timer } from "../api/ports.ts";
 import type { CallOptions } from "../api/replica.ts";
 import { retrying, routinely } from "../time/routine.ts";
 import { LazySet } from "../time/lazy-collections.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 
 /** How many calls may be pending; more are refused as `busy`. */
 export const callCountMax = 1024;
@@ -58,7 +58,7 @@ const retryable: ReadonlySet<string> = new Set([
  * method has extended is also repeated after its leader is lost.
  */
 export class Calls {
-  readonly #rooms: RoomsWith<"peers">;
+  readonly #components: ComponentsWith<"peers">;
   readonly #methods = new Map<number, Method>();
   /** The methods that every node performs, not only the leader. */
   readonly #anyones = new Set<number>();
@@ -66,11 +66,11 @@ export class Calls {
   readonly #pending = new LazySet<Call>();
   #retry: Timer | undefined;
   readonly #onExpired = (call: Call): void => {
-    this.#settle(call, expiryOf(call, this.#rooms.node.leader));
+    this.#settle(call, expiryOf(call, this.#components.node.leader));
   };
 
-  constructor(rooms: RoomsWith<"peers">) {
-    this.#rooms = rooms;
+  constructor(components: ComponentsWith<"peers">) {
+    this.#components = components;
   }
 
   get count(): number {
@@ -98,23 +98,23 @@ export class Calls {
     timeoutMs: number,
   ): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
-      const refusal = this.#rooms.loop.refusalOf(options);
+      const refusal = this.#components.loop.refusalOf(options);
       if (refusal !== undefined) {
         reject(refusal);
         return;
       }
       const asked = { method, payload, timeoutMs: options.timeoutMs ?? timeoutMs };
-      this.#rooms.loop.resume(() => this.#submit(asked, options, replyTo(resolve, reject)));
+      this.#components.loop.resume(() => this.#submit(asked, options, replyTo(resolve, reject)));
     });
   }
 
   /** A `call` frame arrived from `peer`. A duplicate is ignored. */
   onCall(peer: NodeId, frame: CallFrame): void {
     const { requestId } = frame;
-    const { requests } = this.#rooms.peers;
+    const { requests } = this.#components.peers;
     if (!requests.isNew(peer, "call", requestId)) return;
     const reply: CallReply = (result) => requests.answer(peer, requestId, result);
-    const refusal = refusalOfTerm(frame.term, this.#rooms.node.term);
+    const refusal = refusalOfTerm(frame.term, this.#components.node.term);
     if (refusal !== undefined) return reply(refusal);
     const call = this.#accept(frame, reply, { peer, requestId });
     if (call !== undefined) this.#dispatch(call);
@@ -122,7 +122,7 @@ export class Calls {
 
   /** `peer` says that a call which was forwarded to it has `timeoutMs` left. */
   onExtended(peer: NodeId, { requestId, timeoutMs, payload }: CallFrame): void {
-    const { clock, peers } = this.#rooms;
+    const { clock, peers } = this.#components;
     const call = [...this.#pending].find(
       ({ place }) =>
         place.kind === "forwarded" && place.leader === peer && place.requestId === requestId,
@@ -143,8 +143,8 @@ export class Calls {
 
   /** Retries waiting calls: a leader may now be known, or reachable. */
   retry(): void {
-    if (this.#rooms.node.leader === none) return;
-    const now = this.#rooms.clock.now();
+    if (this.#components.node.leader === none) return;
+    const now = this.#components.clock.now();
     // A copy, since a call that is refused again waits again.
     for (const call of [...this.#pending]) {
       if (call.place.kind !== "waiting") continue;
@@ -171,7 +171,7 @@ export class Calls {
     if (call === undefined) return;
     if (signal !== undefined) {
       const unlisten = listen(signal, () =>
-        this.#rooms.loop.resume(() => {
+        this.#components.loop.resume(() => {
           if (call.place.kind !== "settled") this.#settle(call, abortOf(call, signal.reason));
         }),
       );
@@ -190,16 +190,16 @@ export class Calls {
       return undefined;
     }
     const { timeoutMs } = asked;
-    const deadlineAt = this.#rooms.clock.now() + timeoutMs;
+    const deadlineAt = this.#components.clock.now() + timeoutMs;
     const call = new Call(this.#onExpired, asked, reply, remote, deadlineAt);
-    call.deadlineKey = this.#rooms.peers.deadlines.add(call, timeoutMs);
+    call.deadlineKey = this.#components.peers.deadlines.add(call, timeoutMs);
     this.#pending.add(call);
     return call;
   }
 
   /** Performs or forwards a waiting call, if there is a node that can do it. */
   #dispatch(call: Call): void {
-    const { role, leader, id } = this.#rooms.node;
+    const { role, leader, id } = this.#components.node;
     if (role === "leader" || this.#anyones.has(call.method)) this.#perform(call);
     else if (call.remote === undefined) this.#forward(call);
     else {
@@ -213,7 +213,7 @@ export class Calls {
       this.#settle(call, new RaftError("unknown_message", `there is no method ${call.method}`));
       return;
     }
-    const timeoutMs = Math.max(1, Math.ceil(call.deadlineAt - this.#rooms.clock.now()));
+    const timeoutMs = Math.max(1, Math.ceil(call.deadlineAt - this.#components.clock.now()));
     const place: Call["place"] = { kind: "performed", performance: undefined };
     this.#move(call, place);
     try {
@@ -235,9 +235,9 @@ export class Calls {
 
   /** Puts off the deadline of `call`, unless the node that has forwarded it cannot be told. */
   #extend(call: Call, deadlineAt: number, payload: Uint8Array): void {
-    const { deadlines, requests } = this.#rooms.peers;
+    const { deadlines, requests } = this.#components.peers;
     call.resumePayload = payload;
-    const timeoutMs = Math.min(deadlineAt - this.#rooms.clock.now(), forwardTimeoutMsMax);
+    const timeoutMs = Math.min(deadlineAt - this.#components.clock.now(), forwardTimeoutMsMax);
     if (deadlineAt <= call.deadlineAt || timeoutMs <= 0) return;
     if (call.remote !== undefined) {
       const { peer, requestId } = call.remote;
@@ -250,8 +250,8 @@ export class Calls {
   }
 
   #forward(call: Call): void {
-    const { leader, term } = this.#rooms.node;
-    const leftMs = call.deadlineAt - this.#rooms.clock.now();
+    const { leader, term } = this.#components.node;
+    const leftMs = call.deadlineAt - this.#components.clock.now();
     if (leader === none || leftMs <= 0) {
       this.#wait(call);
       return;
@@ -259,7 +259,7 @@ export class Calls {
     const { method, resumePayload: payload = call.payload } = call;
     // The leader gets slightly less time, so that its answer, which is more precise, arrives in time.
     const timeoutMs = Math.ceil(leftMs - Math.min(leftMs / 8, answerMsMax));
-    const { requests } = this.#rooms.peers;
+    const { requests } = this.#components.peers;
     const requestId = requests.newId();
     // A network may report a lost connection from within `send`. That must not settle the call before
     // its place is known, so the call enters the table only after it has been sent.
@@ -291,7 +291,7 @@ export class Calls {
   /** Makes a call wait: for a leader, in which case `retry` is called, or for a moment. */
   #wait(call: Call): void {
     if (call.place.kind !== "waiting") this.#move(call, { kind: "waiting" });
-    this.#retry ??= this.#rooms.loop.after(this.#rooms.options.retryMs, () => {
+    this.#retry ??= this.#components.loop.after(this.#components.options.retryMs, () => {
       this.#retry = undefined;
       this.retry();
     });
@@ -301,7 +301,7 @@ export class Calls {
   #settle(call: Call, result: Uint8Array | RaftError): void {
     if (call.place.kind === "settled") return;
     this.#move(call, { kind: "settled" });
-    this.#rooms.peers.deadlines.remove(call.deadlineKey);
+    this.#components.peers.deadlines.remove(call.deadlineKey);
     call.unlisten?.();
     const isPartlyDone = result instanceof RaftError && call.interruption !== undefined;
     call.reply(isPartlyDone ? expected(withUnknownOutcome(result)) : result);
@@ -309,7 +309,8 @@ export class Calls {
 
   #move(call: Call, place: Call["place"]): void {
     const { place: left } = call;
-    if (left.kind === "forwarded") this.#rooms.peers.requests.remove(left.leader, left.requestId);
+    if (left.kind === "forwarded")
+      this.#components.peers.requests.remove(left.leader, left.requestId);
     call.place = place;
     this.#pending.delete(call);
     if (place.kind !== "settled") this.#pending.add(call);

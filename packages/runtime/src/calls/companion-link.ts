@@ -1,7 +1,7 @@
 import { type NodeId, none, RaftError } from "@quorate/core";
 import { type Call, wholeTimeout } from "@quorate/wire";
 import type { InnerCompanion, InnerHost } from "../api/companion.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { type CallReply, replyTo } from "./call.ts";
 import type { Asker } from "./request-table.ts";
 import { guarded } from "../time/guarded.ts";
@@ -16,7 +16,7 @@ const questionCountMax = 256;
  * that does not answer takes no room from those, and does not hold up a leader that is closing.
  */
 export class CompanionLink<Query, Answer> {
-  readonly #rooms: RoomsWith<"peers">;
+  readonly #components: ComponentsWith<"peers">;
   readonly #method: number;
   readonly #companion: Linked<Query, Answer> | undefined;
   #isRunning = false;
@@ -25,18 +25,18 @@ export class CompanionLink<Query, Answer> {
   constructor(
     method: number,
     companion: Linked<Query, Answer> | undefined,
-    rooms: RoomsWith<"peers">,
+    components: ComponentsWith<"peers">,
   ) {
     this.#method = method;
     this.#companion = companion;
-    this.#rooms = rooms;
+    this.#components = components;
   }
 
   start(given: Omit<InnerHost<Query, Answer>, "node" | "ask">): void {
     this.#isRunning = true;
     this.#companion?.start({
       ...given,
-      node: this.#rooms.node,
+      node: this.#components.node,
       ask: (to, request, timeoutMs) =>
         new Promise((resolve, reject) =>
           this.#ask(to, request, timeoutMs, replyTo(resolve, reject)),
@@ -47,14 +47,14 @@ export class CompanionLink<Query, Answer> {
   stop(): void {
     if (!this.#isRunning) return;
     this.#isRunning = false;
-    const { clock, options } = this.#rooms;
+    const { clock, options } = this.#components;
     guarded(clock, () => this.#companion?.stop(), options.onFunctionError)();
   }
 
   checkVoter(id: NodeId): RaftError | "wait" | undefined {
     if (this.#companion?.checkVoter === undefined) return undefined;
     // A node that has taken no entries may not know its leader yet, and would refuse the leader's question.
-    const { progress } = this.#rooms.node.status();
+    const { progress } = this.#components.node.status();
     const follows = progress.some((peer) => peer.id === id && peer.matchIndex > none);
     return this.#isRunning && follows ? this.#companion.checkVoter(id) : "wait";
   }
@@ -62,15 +62,15 @@ export class CompanionLink<Query, Answer> {
   /** A call arrived from `peer`. Returns whether it is one of these questions. A duplicate is ignored. */
   onCall(peer: NodeId, { requestId, method, payload }: Call): boolean {
     if (method !== this.#method) return false;
-    const { requests } = this.#rooms.peers;
+    const { requests } = this.#components.peers;
     if (!requests.isNew(peer, "call", requestId)) return true;
     this.#answer(payload, (result) => requests.answer(peer, requestId, result));
     return true;
   }
 
   #ask(to: NodeId, payload: Uint8Array, timeoutMs: number, reply: CallReply): void {
-    const { requests } = this.#rooms.peers;
-    const isOwn = to === this.#rooms.node.id;
+    const { requests } = this.#components.peers;
+    const isOwn = to === this.#components.node.id;
     const method = this.#method;
     if (!this.#isRunning) throw new RaftError("closed", "the replica is closed");
     if (requests.countOf(to, method) >= questionCountMax) {
@@ -91,10 +91,10 @@ export class CompanionLink<Query, Answer> {
   }
 
   #answer(request: Uint8Array, reply: CallReply): void {
-    const { id } = this.#rooms.node;
+    const { id } = this.#components.node;
     const tell = (result: unknown): void => {
       if (!this.#isRunning) return;
-      this.#rooms.loop.resume(() => {
+      this.#components.loop.resume(() => {
         if (result instanceof Uint8Array || result instanceof RaftError) reply(result);
         else throw result;
       });

@@ -1,9 +1,9 @@
 import { type Entry, type LogIndex, RaftError } from "@quorate/core";
 import { RunWriter } from "@quorate/wire";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { CoreView } from "../api/core.ts";
 
-type UsedRooms = RoomsWith<"disk">;
+type UsedComponents = ComponentsWith<"disk">;
 
 /** Copies commands, since the originals belong to their callers. */
 export class CommandCopies {
@@ -12,7 +12,7 @@ export class CommandCopies {
   /** Held commands may be refused. In a buffer shared with entries, the log would keep them in memory. */
   readonly #heldWriter: RunWriter;
 
-  constructor({ node, runs, disk: { buffers } }: UsedRooms) {
+  constructor({ node, runs, disk: { buffers } }: UsedComponents) {
     this.#node = node;
     this.#writer = new RunWriter(runs, buffers?.adopt.bind(buffers));
     this.#heldWriter = new RunWriter(runs);

@@ -1,8 +1,8 @@
 import { at, type LogIndex, type Term } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { Moment, ReadIndexCache } from "./read-index-cache.ts";
 
-type UsedRooms = RoomsWith<"network">;
+type UsedComponents = ComponentsWith<"network">;
 
 /** How things stood when a leader asked for a read index. Once that is confirmed, a lease can begin there. */
 export interface LeaseStart {
@@ -28,27 +28,27 @@ export interface HeldLease {
  * after it has begun. A confirmed read index also proves that the leader has committed in its term (§8).
  */
 export class Lease {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #cache: ReadIndexCache;
   /** The starts whose leases may still grow, oldest first. */
   readonly #growing: LeaseStart[] = [];
   /** The lease that ends last. */
   #best: { readonly start: LeaseStart; readonly lengthMs: number } | undefined;
 
-  constructor(rooms: UsedRooms, cache: ReadIndexCache) {
-    this.#rooms = rooms;
+  constructor(components: UsedComponents, cache: ReadIndexCache) {
+    this.#components = components;
     this.#cache = cache;
   }
 
   /** The start for a read index that is being requested. Undefined unless this node leads. */
   startAt(began: Moment): LeaseStart | undefined {
-    const { role, term, confIndex } = this.#rooms.node;
+    const { role, term, confIndex } = this.#components.node;
     if (role !== "leader") return undefined;
-    return { began, term, confIndex, sentRound: this.#rooms.network.promises.sentRound() };
+    return { began, term, confIndex, sentRound: this.#components.network.promises.sentRound() };
   }
 
   onConfirmed(start: LeaseStart): void {
-    const { ownMs } = this.#rooms.network.promises;
+    const { ownMs } = this.#components.network.promises;
     const first = this.#growing.findIndex((older) => this.#ageMs(older) < ownMs);
     this.#growing.splice(0, first < 0 ? this.#growing.length : first);
     this.#review(this.#growing.push(start) - 1);
@@ -69,7 +69,7 @@ export class Lease {
   }
 
   #review(offset: number): void {
-    const { promises } = this.#rooms.network;
+    const { promises } = this.#components.network;
     const start = at(this.#growing, offset);
     const lengthMs = promises.promisedMsAfter(start.sentRound);
     const { ageMs: heldAgeMs = 0, lengthMs: heldMs = 0 } = this.held() ?? {};
@@ -79,7 +79,7 @@ export class Lease {
 
   /** An upper bound for the age of `start`. It is infinite if no lease may rest on that start any more. */
   #ageMs(start: LeaseStart): number {
-    const { role, term, confIndex } = this.#rooms.node;
+    const { role, term, confIndex } = this.#components.node;
     if (role !== "leader" || start.term !== term || start.confIndex !== confIndex) return Infinity;
     return this.#cache.ageMsOf(start.began);
   }

@@ -1,5 +1,5 @@
 import type { NodeId, RaftError } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { Admission } from "../admission/admission.ts";
 import { MemoryGuard } from "../admission/memory-guard.ts";
 import type { CoreOf } from "../api/core.ts";
@@ -7,7 +7,7 @@ import type { Proposal } from "./proposal.ts";
 import { Proposals } from "./proposals.ts";
 import { Reads } from "./reads.ts";
 
-type UsedRooms = RoomsWith<
+type UsedComponents = ComponentsWith<
   | "instrumentation"
   | "sessions"
   | "keys"
@@ -31,19 +31,19 @@ export class CallParts {
   readonly reads: Reads;
   readonly admission: Admission<Proposal>;
   readonly memory: MemoryGuard;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
 
-  constructor(rooms: UsedRooms) {
-    this.memory = new MemoryGuard(rooms);
-    this.proposals = new Proposals(rooms);
+  constructor(components: UsedComponents) {
+    this.memory = new MemoryGuard(components);
+    this.proposals = new Proposals(components);
     this.admission = this.proposals.admission;
-    this.reads = new Reads(rooms);
-    this.#rooms = rooms;
+    this.reads = new Reads(components);
+    this.#components = components;
   }
 
   /** The number of pending calls of all kinds. */
   get count(): number {
-    return this.proposals.count + this.reads.count + this.#rooms.peers.calls.count;
+    return this.proposals.count + this.reads.count + this.#components.peers.calls.count;
   }
 
   get needsTicks(): boolean {
@@ -51,7 +51,7 @@ export class CallParts {
   }
 
   onTicks(lateMs: number): void {
-    const { tickMs, tickCatchUpMax } = this.#rooms.options;
+    const { tickMs, tickCatchUpMax } = this.#components.options;
     if (lateMs >= tickMs * tickCatchUpMax) this.reads.onPause();
     this.reads.onTicks();
     this.memory.onTicks();
@@ -61,23 +61,23 @@ export class CallParts {
   onLeaderChanged(): void {
     this.proposals.onLeaderChanged();
     this.reads.retry();
-    this.#rooms.peers.calls.retry();
+    this.#components.peers.calls.retry();
   }
 
   onConnected(): void {
     this.proposals.retry();
-    this.#rooms.peers.calls.retry();
+    this.#components.peers.calls.retry();
   }
 
   onDisconnected(peer: NodeId): void {
     this.proposals.onDisconnected(peer);
-    this.#rooms.peers.onDisconnected(peer);
+    this.#components.peers.onDisconnected(peer);
   }
 
   /** Settles the calls that cannot have taken effect with `untouched`, and the others with `pending`. */
   stop(untouched: RaftError, pending: RaftError): void {
     this.proposals.stop(untouched, pending);
     this.reads.stop(untouched);
-    this.#rooms.peers.stop(untouched, pending);
+    this.#components.peers.stop(untouched, pending);
   }
 }

@@ -1,6 +1,6 @@
 import { joinChunks, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
 import { type Call, decodeRecord, encodeRecord, forwardTimeoutMsMax } from "@quorate/wire";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { methods } from "./calls.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 
@@ -36,7 +36,9 @@ export interface ApplyAnswer {
 /** How many questions to one peer are remembered. Answers to older ones are ignored. */
 const repeatCountMax = 256;
 
-type UsedRooms = RoomsWith<"peers" | "state" | "calls" | "leadership" | "observer" | "fileWatch">;
+type UsedComponents = ComponentsWith<
+  "peers" | "state" | "calls" | "leadership" | "observer" | "fileWatch"
+>;
 
 interface Peer {
   /** Whether `poll` was called for this peer, so that `answer` must be kept. */
@@ -51,11 +53,11 @@ interface Peer {
  * Any node asks while it is overloaded. The same calls carry the reports on health, and measure round trips.
  */
 export class PeerReports {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #peers = new LazyMap<NodeId, Peer>();
 
-  constructor(rooms: UsedRooms) {
-    this.#rooms = rooms;
+  constructor(components: UsedComponents) {
+    this.#components = components;
   }
 
   /**
@@ -65,15 +67,15 @@ export class PeerReports {
   poll(id: NodeId, since: number): ApplyAnswer | undefined {
     const peer = this.#peerOf(id);
     peer.isPolled = true;
-    const isDue = this.#rooms.clock.now() - peer.askedAt >= this.#pauseMs();
+    const isDue = this.#components.clock.now() - peer.askedAt >= this.#pauseMs();
     if (peer.askedAt < since || isDue) this.ask(id);
     return peer.answer !== undefined && peer.answer.askedAt >= since ? peer.answer : undefined;
   }
 
   /** Asks `id` once. The round trip goes to `Leadership`, and so does the answer to a `payload`. */
   ask(id: NodeId, payload: Uint8Array = new Uint8Array(0)): void {
-    const { clock, loop, leadership } = this.#rooms;
-    const { requests } = this.#rooms.peers;
+    const { clock, loop, leadership } = this.#components;
+    const { requests } = this.#components.peers;
     const peer = this.#peerOf(id);
     const askedAt = (peer.askedAt = clock.now());
     const method = methods.askApplied;
@@ -90,7 +92,7 @@ export class PeerReports {
   }
 
   own(): ApplyReport {
-    const { options, node, state, calls, observer } = this.#rooms;
+    const { options, node, state, calls, observer } = this.#components;
     const { lag, pace } = state;
     const isWitness = options.isWitness === true;
     const { id, appliedIndex, commitIndex, firstIndex, lastIndex, confState } = node;
@@ -111,7 +113,7 @@ export class PeerReports {
 
   /** Answers the question of a peer. Throws `malformed`. */
   onCall(from: NodeId, { requestId, payload }: Call): void {
-    const { peers, leadership, fileWatch } = this.#rooms;
+    const { peers, leadership, fileWatch } = this.#components;
     // The peer may have lost its log, and discard its state on the strength of this answer.
     if (payload.length === 0 && fileWatch !== undefined) {
       fileWatch.schedule();
@@ -127,12 +129,12 @@ export class PeerReports {
   /** Forgets the answer of `peer`, whose process may have ended. */
   forget(peer: NodeId): void {
     this.#peers.delete(peer);
-    this.#rooms.peers.requests.removeAll(peer, methods.askApplied);
+    this.#components.peers.requests.removeAll(peer, methods.askApplied);
   }
 
   /** A peer is polled at most once in this time. */
   #pauseMs(): number {
-    return this.#rooms.options.tickMs / 2;
+    return this.#components.options.tickMs / 2;
   }
 
   #peerOf(id: NodeId): Peer {

@@ -12,7 +12,7 @@ import {
 import type { Clock, Network, Random } from "../api/ports.ts";
 import type { Applied } from "../api/replica.ts";
 import { randomUint52 } from "../base/random.ts";
-import type { LoopWith } from "../base/rooms.ts";
+import type { LoopWith } from "../base/components.ts";
 import type { Deadlines } from "../time/deadlines.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 import { type Asker, type RequestId, RequestTable } from "./request-table.ts";

@@ -1,12 +1,14 @@
 import type { NodeId, RaftError } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { Deadlines } from "../time/deadlines.ts";
 import { PeerReports } from "./peer-reports.ts";
 import { Calls, methods } from "./calls.ts";
 import { CompanionLink } from "./companion-link.ts";
 import { PeerRequests } from "./peer-requests.ts";
 
-type UsedRooms = RoomsWith<"peers" | "state" | "calls" | "leadership" | "observer" | "fileWatch">;
+type UsedComponents = ComponentsWith<
+  "peers" | "state" | "calls" | "leadership" | "observer" | "fileWatch"
+>;
 
 /** The requests between replicas outside Raft's messages, with the ids and deadlines that all calls share. */
 export class PeerCalls {
@@ -17,15 +19,15 @@ export class PeerCalls {
   /** The links to the user's companion, and to that of the instance in a group that forms itself. */
   readonly companions: readonly [CompanionLink<unknown, unknown>, CompanionLink<unknown, unknown>];
 
-  constructor(rooms: UsedRooms) {
-    const { options, clock, loop } = rooms;
+  constructor(components: UsedComponents) {
+    const { options, clock, loop } = components;
     this.deadlines = new Deadlines(clock, loop.resume);
     this.requests = new PeerRequests(options, this.deadlines, loop);
-    this.calls = new Calls(rooms);
-    this.reports = new PeerReports(rooms);
+    this.calls = new Calls(components);
+    this.reports = new PeerReports(components);
     this.companions = [
-      new CompanionLink(methods.askCompanion, options.companion, rooms),
-      new CompanionLink(methods.report, options.instance, rooms),
+      new CompanionLink(methods.askCompanion, options.companion, components),
+      new CompanionLink(methods.report, options.instance, components),
     ];
   }
 

@@ -1,7 +1,7 @@
 import { none, RaftNode } from "@quorate/core";
 import { Runs } from "@quorate/wire";
 import { expect, test } from "vitest";
-import { fakeRooms } from "../../test/fake-rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
 import { Deadlines } from "../time/deadlines.ts";
 import type { Admission } from "../admission/admission.ts";
 import type { Proposal } from "./proposal.ts";
@@ -27,7 +27,7 @@ function newProposals(): { proposals: Proposals; bench: Bench; admission: Admiss
   node.step({ kind: "heartbeat", from: 2, to: 1, term: 1, commitIndex: 0, readRound: 0 });
   const send = (_leader: number, command: Uint8Array): number =>
     bench.isConnected ? bench.forwarded.push(command[0] ?? 0) : none;
-  const rooms = fakeRooms({
+  const components = fakeComponents({
     options: {
       proposalCountMax: 10,
       proposalBytesMax: 1e7,
@@ -49,8 +49,8 @@ function newProposals(): { proposals: Proposals; bench: Bench; admission: Admiss
     witnesses: {},
     observer: { bottlenecks: { bottleneck: "network" } },
   });
-  const proposals = new Proposals(rooms);
-  Object.assign(rooms, { calls: { proposals } });
+  const proposals = new Proposals(components);
+  Object.assign(components, { calls: { proposals } });
   return { proposals, bench, admission: proposals.admission };
 }
 

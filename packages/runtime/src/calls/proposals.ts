@@ -2,7 +2,7 @@
 // settle them as well as an answer.
 import { at, type Entry, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
 import type { ForwardResult } from "@quorate/wire";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { listen } from "../options/abort-signal.ts";
 import { bytesOf } from "../options/bytes.ts";
 import { checkTerm, onRepeat, type ProposalOptions } from "../options/call.ts";
@@ -32,7 +32,7 @@ import { retrying, routinely } from "../time/routine.ts";
 import type { CoreOf } from "../api/core.ts";
 import { errorOfPeer } from "../api/peer-texts.ts";
 
-type UsedRooms = RoomsWith<
+type UsedComponents = ComponentsWith<
   | "network"
   | "instrumentation"
   | "sessions"
@@ -56,7 +56,7 @@ export class Proposals {
   /** The length of all commands that this replica has appended. */
   appendedBytes = 0;
   readonly admission: Admission<Proposal>;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   /** Follows commands through their stages, if anybody observes them. */
   monitor: ProposalMonitor<Proposal> | undefined;
   #count = 0;
@@ -74,19 +74,19 @@ export class Proposals {
   readonly #onExpired = (proposal: Proposal): void => {
     if (proposal.place === settled) return;
     if (proposal.ownResult !== undefined) return this.settle(proposal, proposal.ownResult);
-    const { node } = this.#rooms;
-    const bytes = this.#rooms.observer.unacknowledgedBytes;
+    const { node } = this.#components;
+    const bytes = this.#components.observer.unacknowledgedBytes;
     if (proposal.place !== waiting) this.admission.onExpired(proposal);
     if (this.admission.delete(proposal)) this.admission.giveUp(proposal);
     else this.settle(proposal, expiryOf(proposal, node, this.admission.refusal(), bytes));
   };
 
-  constructor(rooms: UsedRooms) {
-    this.#rooms = rooms;
-    this.monitor = rooms.instrumentation?.monitor;
-    this.#copies = new CommandCopies(rooms);
-    this.admission = new Admission<Proposal>(rooms, this);
-    this.#waiting = new WaitingProposals(rooms, this.#proposed, this.#forwarded);
+  constructor(components: UsedComponents) {
+    this.#components = components;
+    this.monitor = components.instrumentation?.monitor;
+    this.#copies = new CommandCopies(components);
+    this.admission = new Admission<Proposal>(components, this);
+    this.#waiting = new WaitingProposals(components, this.#proposed, this.#forwarded);
   }
 
   get count(): number {
@@ -131,7 +131,7 @@ export class Proposals {
 
   /** Starts the timeout that the latest commands share. Call this at the end of a turn that woke the core. */
   startDeadline(): void {
-    this.#deadline?.start(this.#rooms.clock);
+    this.#deadline?.start(this.#components.clock);
     this.#deadline = undefined;
     this.admission.endBatch();
   }
@@ -167,7 +167,12 @@ export class Proposals {
       } else this.lose(proposal, supersededBy(entry, proposal.place.term));
     }
     if (!this.awaitsAnswer) return;
-    noteOwnResults(this.#forwarded.values(), entries, results, this.#rooms.sessions.isSameAttempt);
+    noteOwnResults(
+      this.#forwarded.values(),
+      entries,
+      results,
+      this.#components.sessions.isSameAttempt,
+    );
   }
 
   /**
@@ -244,7 +249,7 @@ export class Proposals {
     if (this.#deadline?.join(proposal, timeoutMs) !== true) {
       this.startDeadline();
       this.#deadline = new SharedDeadline(
-        this.#rooms.peers.deadlines,
+        this.#components.peers.deadlines,
         timeoutMs,
         this.#onExpired,
         proposal,
@@ -260,7 +265,7 @@ export class Proposals {
   /** Lets `signal` abort `proposal`. If that is not possible, settles it and returns false. */
   #listen(proposal: Proposal, signal: AbortSignalLike): boolean {
     const unlisten = listen(signal, () =>
-      this.#rooms.loop.resume(() => this.settle(proposal, abortOf(proposal, signal.reason))),
+      this.#components.loop.resume(() => this.settle(proposal, abortOf(proposal, signal.reason))),
     );
     if (unlisten instanceof RaftError) {
       this.settle(proposal, unlisten);
@@ -272,7 +277,7 @@ export class Proposals {
 
   /** Returns the bytes to keep for `command`, or the reason why it is not accepted. */
   #keep(command: Uint8Array, overtakes: boolean, isImmutable: boolean): Uint8Array | RaftError {
-    const { loop, sessions, gate } = this.#rooms;
+    const { loop, sessions, gate } = this.#components;
     // Every new command passes here, and needs ticks even if it is refused.
     loop.stir();
     const refusal = sessions.refusalOf(command);
@@ -305,7 +310,7 @@ export class Proposals {
   /** Refuses a waiting command whose `ifTerm` does not hold, and returns whether it has. */
   #refuseIfOutlived(proposal: Proposal): boolean {
     const { ifTerm } = proposal;
-    const refusal = ifTerm === undefined ? undefined : checkTerm(this.#rooms.node, ifTerm);
+    const refusal = ifTerm === undefined ? undefined : checkTerm(this.#components.node, ifTerm);
     if (refusal !== undefined) this.settle(proposal, refusal);
     return refusal !== undefined;
   }
@@ -313,7 +318,7 @@ export class Proposals {
   /** Hands over a waiting command, if it can. */
   dispatch(proposal: Proposal): void {
     // The timer for deadlines may fire late, and a command that has expired must not hold up others.
-    if (proposal.leftMs(this.#rooms.clock) <= 0) return this.#onExpired(proposal);
+    if (proposal.leftMs(this.#components.clock) <= 0) return this.#onExpired(proposal);
     const refusal = this.admission.refusalOfWaiting(proposal);
     if (refusal === undefined) this.#handOver(proposal);
     else this.settle(proposal, refusal);
@@ -325,25 +330,25 @@ export class Proposals {
    */
   #handOver(proposal: Proposal): void {
     if (proposal.ifTerm !== undefined && this.#refuseIfOutlived(proposal)) return;
-    const isLeader = this.#rooms.node.role === "leader";
+    const isLeader = this.#components.node.role === "leader";
     if (proposal.remote && !isLeader) {
-      const { leader, id } = this.#rooms.node;
+      const { leader, id } = this.#components.node;
       const refusal = new RaftError("not_leader", `node ${id} is not the leader`, { leader });
       return this.settle(proposal, refusal);
     }
     if (this.#waiting.isBehind(proposal)) return this.#wait(proposal);
-    const refusal = this.#rooms.gate?.check(proposal.command);
+    const refusal = this.#components.gate?.check(proposal.command);
     // A command that some member's version may not know waits outside the order, and holds up no other.
     if (refusal === "wait") this.#wait(proposal, false);
     else if (refusal !== undefined) this.settle(proposal, refusal);
     else if (!isLeader) this.#forward(proposal);
-    else if (this.#rooms.members.isBootstrapping) this.#wait(proposal);
+    else if (this.#components.members.isBootstrapping) this.#wait(proposal);
     else this.#propose(proposal);
   }
 
   #propose(proposal: Proposal): void {
-    const { node, keys } = this.#rooms;
-    if (!this.#rooms.leadership.own.isTransferring) {
+    const { node, keys } = this.#components;
+    if (!this.#components.leadership.own.isTransferring) {
       // This comes before admission, so that a refused key does not count as load.
       const objection = keys.check(proposal.command);
       if (objection instanceof RaftError) return this.settle(proposal, objection);
@@ -367,7 +372,7 @@ export class Proposals {
   }
 
   #onAppended(proposal: Proposal, index: LogIndex): void {
-    const { term } = this.#rooms.node;
+    const { term } = this.#components.node;
     // Another leader may have cut this node's earlier commands from the log. A term's first append checks
     // that.
     const lost = this.#inLog.term === term ? undefined : this.#proposed.takeFrom(index);
@@ -380,7 +385,7 @@ export class Proposals {
     this.appendedBytes += proposal.bytes;
     this.admission.onAppended(proposal, index);
     this.monitor?.proposed(proposal, index);
-    this.#rooms.loop.wake();
+    this.#components.loop.wake();
     if (lost === undefined) return;
     for (const replaced of lost) {
       // The entry may survive in another node's log and still be committed, so its outcome is unknown.
@@ -390,14 +395,14 @@ export class Proposals {
   }
 
   #forward(proposal: Proposal): void {
-    const { leader, term } = this.#rooms.node;
+    const { leader, term } = this.#components.node;
     if (leader !== none && !this.#mayPass(proposal)) return;
     this.startDeadline();
-    const timeoutMs = Math.ceil(proposal.deadlineAt - this.#rooms.clock.now());
+    const timeoutMs = Math.ceil(proposal.deadlineAt - this.#components.clock.now());
     const requestId =
       leader === none || timeoutMs < 1
         ? none
-        : this.#rooms.peers.requests.forward(leader, proposal.command, timeoutMs, term);
+        : this.#components.peers.requests.forward(leader, proposal.command, timeoutMs, term);
     if (requestId === none) return this.#wait(proposal);
     if (!this.awaitsAnswer) this.#waiting.restartSilence();
     this.#leave(proposal);
@@ -422,14 +427,14 @@ export class Proposals {
       this.#waiting.delete(proposal);
       this.admission.hold(proposal);
       // The command's timeout starts at the end of a turn of the loop, so the loop must run.
-      if (proposal.deadlineAt === Infinity) this.#rooms.loop.wake();
+      if (proposal.deadlineAt === Infinity) this.#components.loop.wake();
       this.#retrySoon();
     } else if (verdict !== undefined) this.settle(proposal, verdict);
     return verdict === undefined;
   }
 
   #retrySoon(): void {
-    this.#retry ??= this.#rooms.loop.after(this.#rooms.options.retryMs, () => {
+    this.#retry ??= this.#components.loop.after(this.#components.options.retryMs, () => {
       this.#retry = undefined;
       this.retry();
     });

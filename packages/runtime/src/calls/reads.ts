@@ -8,7 +8,7 @@ import {
   type ReadState,
   type Term,
 } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { abortedUntouched, listen } from "../options/abort-signal.ts";
 import type { Requester } from "../state/apply-queue.ts";
 import type { DeadlineKey, Expiring } from "../time/deadlines.ts";
@@ -23,7 +23,7 @@ import { type Context, currentContext } from "../time/context.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 import type { CoreOf } from "../api/core.ts";
 
-type UsedRooms = RoomsWith<"network" | "state" | "peers" | "leadership", CoreOf<"calls">>;
+type UsedComponents = ComponentsWith<"network" | "state" | "peers" | "leadership", CoreOf<"calls">>;
 
 /** A read that waits for its answer. */
 class Read implements Requester<unknown, unknown>, Expiring {
@@ -112,7 +112,7 @@ interface PendingReadIndex {
 export class Reads {
   /** The outcomes of reads that have settled, or were refused. */
   readonly outcomes: { answered: number; failed: number } = { answered: 0, failed: 0 };
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #cache: ReadIndexCache;
   /** Present only with `leaseReads`. */
   readonly #lease: Lease | undefined;
@@ -127,11 +127,11 @@ export class Reads {
   #wasAsked = false;
   #retry: Timer | undefined;
 
-  constructor(rooms: UsedRooms) {
-    const { options } = rooms;
-    this.#rooms = rooms;
-    this.#cache = new ReadIndexCache(rooms.clock, clockTrustOf(options));
-    this.#lease = options.leaseReads ? new Lease(rooms, this.#cache) : undefined;
+  constructor(components: UsedComponents) {
+    const { options } = components;
+    this.#components = components;
+    this.#cache = new ReadIndexCache(components.clock, clockTrustOf(options));
+    this.#lease = options.leaseReads ? new Lease(components, this.#cache) : undefined;
   }
 
   get count(): number {
@@ -147,21 +147,21 @@ export class Reads {
   /** Accepts a read, which settles within `timeoutMs`. */
   submit(query: unknown, options: ReadOptions, timeoutMs: number): Promise<Answered<unknown>> {
     return new Promise((resolve, reject) => {
-      const demand = readDemandOf(options, this.#rooms.options.leaseReads);
+      const demand = readDemandOf(options, this.#components.options.leaseReads);
       if (demand instanceof RaftError) {
         this.outcomes.failed++;
         reject(demand);
         return;
       }
-      if (this.#pending.size >= this.#rooms.options.readCountMax) {
+      if (this.#pending.size >= this.#components.options.readCountMax) {
         this.outcomes.failed++;
         reject(new RaftError("busy", `${this.#pending.size} reads are pending`));
         return;
       }
       const read = new Read(this, query, demand.atLeast, resolve, reject);
-      read.context = currentContext(this.#rooms.clock);
+      read.context = currentContext(this.#components.clock);
       this.#pending.add(read);
-      read.deadlineKey = this.#rooms.peers.deadlines.add(read, timeoutMs);
+      read.deadlineKey = this.#components.peers.deadlines.add(read, timeoutMs);
       if (options.signal !== undefined) this.#listen(read, options.signal);
       if (!read.isSettled) this.#begin(read, demand);
     });
@@ -174,7 +174,7 @@ export class Reads {
   request(): void {
     if (this.#retry !== undefined || (this.#arrived.size === 0 && !this.#renews)) return;
     this.#renews = false;
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     // Taken before the core is asked, and therefore before anything is sent.
     const began = this.#cache.moment();
     let readId: ReadId;
@@ -224,7 +224,8 @@ export class Reads {
    * but without writes, only the duration of such rounds shows a leader that it is far from the others.
    */
   onTicks(): void {
-    this.#renews ||= this.#wasAsked && this.#asked.size === 0 && this.#rooms.node.role === "leader";
+    this.#renews ||=
+      this.#wasAsked && this.#asked.size === 0 && this.#components.node.role === "leader";
     this.#wasAsked = false;
   }
 
@@ -254,7 +255,7 @@ export class Reads {
   retry(): void {
     this.#retry?.cancel();
     this.#retry = undefined;
-    if (this.#arrived.size > 0) this.#rooms.loop.wake();
+    if (this.#arrived.size > 0) this.#components.loop.wake();
   }
 
   /** Settles everything with `error`. */
@@ -279,8 +280,8 @@ export class Reads {
     this.#pending.delete(read);
     this.#arrived.delete(read);
     this.#asked.get(read.readId)?.reads.delete(read);
-    this.#rooms.state.queue.forget(read);
-    this.#rooms.peers.deadlines.remove(read.deadlineKey);
+    this.#components.state.queue.forget(read);
+    this.#components.peers.deadlines.remove(read.deadlineKey);
     read.unlisten?.();
     return true;
   }
@@ -309,7 +310,7 @@ export class Reads {
         }
         read.leaseTerm = term;
         // During the lease no other node can acknowledge a write, so the commit index covers all of them.
-        this.#answer(read, this.#rooms.node.commitIndex);
+        this.#answer(read, this.#components.node.commitIndex);
         break;
       }
       case "local": {
@@ -332,9 +333,9 @@ export class Reads {
   #leaseTerm(): Term {
     const lease = this.#lease?.held();
     if (lease === undefined) return none;
-    if (this.#rooms.leadership.own.hasTransferred) return none;
+    if (this.#components.leadership.own.hasTransferred) return none;
     this.#renewAfter(lease.ageMs, lease.lengthMs);
-    return this.#rooms.node.term;
+    return this.#components.node.term;
   }
 
   /**
@@ -352,23 +353,23 @@ export class Reads {
   #renewAfter(ageMs: number, ageMsMax: number): void {
     if (this.#renews || 2 * ageMs < ageMsMax || this.#asked.size > 0) return;
     this.#renews = true;
-    this.#rooms.loop.wake();
+    this.#components.loop.wake();
   }
 
   #arrive(read: Read): void {
     this.#arrived.add(read);
-    this.#rooms.loop.wake();
+    this.#components.loop.wake();
   }
 
   /** Answers `read` once `index` is applied, which may already be the case. */
   #answer(read: Read, index: LogIndex): void {
     this.#await(read, index);
-    this.#rooms.loop.resume(() => this.#rooms.state.queue.run());
+    this.#components.loop.resume(() => this.#components.state.queue.run());
   }
 
   #await(read: Read, index: LogIndex): void {
     read.readIndex = Math.max(read.readIndex, index);
-    this.#rooms.state.queue.ask(read);
+    this.#components.state.queue.ask(read);
   }
 
   #listen(read: Read, signal: AbortSignalLike): void {
@@ -380,9 +381,9 @@ export class Reads {
   }
 
   #backOff(): void {
-    this.#retry ??= this.#rooms.loop.after(this.#rooms.options.retryMs, () => {
+    this.#retry ??= this.#components.loop.after(this.#components.options.retryMs, () => {
       this.#retry = undefined;
-      this.#rooms.loop.wake();
+      this.#components.loop.wake();
     });
     routinely(this.#retry, retrying);
   }

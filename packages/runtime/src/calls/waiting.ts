@@ -1,5 +1,5 @@
 import { none, type Term } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { LazySet } from "../time/lazy-collections.ts";
 import type { AppendedProposals } from "./appended.ts";
 import type { RequestId } from "./request-table.ts";
@@ -18,7 +18,7 @@ const silenceMsMax = 500;
  * commands are answered, or their leader is silent.
  */
 export class WaitingProposals {
-  readonly #rooms: RoomsWith<"calls">;
+  readonly #components: ComponentsWith<"calls">;
   /** The commands that have been handed over. */
   readonly #proposed: AppendedProposals;
   readonly #forwarded: ReadonlyMap<RequestId, Proposal>;
@@ -33,11 +33,11 @@ export class WaitingProposals {
   #appliedSequence = 0;
 
   constructor(
-    rooms: RoomsWith<"calls">,
+    components: ComponentsWith<"calls">,
     proposed: AppendedProposals,
     forwarded: ReadonlyMap<RequestId, Proposal>,
   ) {
-    this.#rooms = rooms;
+    this.#components = components;
     this.#proposed = proposed;
     this.#forwarded = forwarded;
   }
@@ -63,13 +63,13 @@ export class WaitingProposals {
 
   /** Whether `proposal` must wait for an earlier command. */
   isBehind({ hasPlace }: Proposal): boolean {
-    if (this.#rooms.node.term !== this.#term) this.#onNewTerm();
+    if (this.#components.node.term !== this.#term) this.#onNewTerm();
     return hasPlace && (this.#awaitsReturns || (this.#isBlocked && this.#proposals.size > 0));
   }
 
   /** Starts the wait of `silenceMsMax` anew: the leader has answered, or had nothing to answer until now. */
   restartSilence(): void {
-    this.#silentSince = this.#rooms.clock.now();
+    this.#silentSince = this.#components.clock.now();
   }
 
   /** `proposal` was refused or lost, and is about to wait again. */
@@ -84,7 +84,7 @@ export class WaitingProposals {
 
   /** Hands over the commands in their order, each unless an earlier one has to go on waiting. */
   retry(): void {
-    const { node, calls } = this.#rooms;
+    const { node, calls } = this.#components;
     if (node.term !== this.#term) this.#onNewTerm();
     else if (this.#awaitsReturns) this.#reviewReturns();
     if (node.leader === none || this.#proposals.size === 0) return;
@@ -106,7 +106,7 @@ export class WaitingProposals {
   }
 
   #onNewTerm(): void {
-    this.#term = this.#rooms.node.term;
+    this.#term = this.#components.node.term;
     for (const proposal of this.#proposed.pending()) {
       if (!this.#isRepeatableFromEarlierTerm(proposal)) continue;
       // The log may free the buffer of an entry that the next leader cuts off, so a repeat needs a copy.
@@ -119,7 +119,7 @@ export class WaitingProposals {
 
   /** Ends the wait for returns, unless an answer is still to be expected. */
   #reviewReturns(): void {
-    const { node, clock, calls } = this.#rooms;
+    const { node, clock, calls } = this.#components;
     for (const proposal of this.#forwarded.values()) {
       const { place, ownResult } = proposal;
       // This replica has applied the command itself, so it need not wait for the former leader's answer.

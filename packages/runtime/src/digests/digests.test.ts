@@ -2,7 +2,7 @@ import { newEntry, type NodeId, RaftError, RaftNode } from "@quorate/core";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { decodeDigests, encodeDigests, type StateDigest } from "@quorate/wire";
 import { expect, test } from "vitest";
-import { fakeRooms } from "../../test/fake-rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
 import { Digests, keptDigestCount } from "./digests.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
@@ -17,7 +17,7 @@ function newBench(digest: () => Uint8Array | Promise<Uint8Array> = () => Uint8Ar
   const exclusiveTasks: ExclusiveTask[] = [];
   const disk = new MemoryDisk();
   const digests = new Digests(
-    fakeRooms({
+    fakeComponents({
       options: {
         digestEveryCount: 8,
         stateMachine: { digest },

@@ -10,7 +10,7 @@ import {
 } from "@quorate/core";
 import { markDiverged } from "@quorate/wal";
 import { decodeDigests, encodeDigests, forwardTimeoutMsMax, type StateDigest } from "@quorate/wire";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { DigestStatus } from "../api/status.ts";
 import { methods } from "../calls/calls.ts";
 import { digestEveryCountOf, nextDigestIndex } from "../options/digests.ts";
@@ -24,7 +24,7 @@ import { LazyMap } from "../time/lazy-collections.ts";
  */
 export const keptDigestCount = 16;
 
-type UsedRooms = RoomsWith<"state" | "peers" | "members">;
+type UsedComponents = ComponentsWith<"state" | "peers" | "members">;
 
 /** A digest in a form that can be compared. */
 interface Told {
@@ -60,7 +60,7 @@ interface OwnDigest extends Told {
 export class Digests {
   /** The interval of comparison: see `nextDigestIndex`; 0 for none. */
   readonly #everyCount: number;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #taker: DigestTaker;
   /**
    * The latest digests of this replica, ascending. They are of its current state: after a restore, the list
@@ -76,10 +76,10 @@ export class Digests {
   #wasRestored = false;
   #isStopped = false;
 
-  constructor(rooms: UsedRooms) {
-    this.#everyCount = digestEveryCountOf(rooms.options);
-    this.#rooms = rooms;
-    this.#taker = new DigestTaker(rooms, (digest) => this.#onTaken(digest));
+  constructor(components: UsedComponents) {
+    this.#everyCount = digestEveryCountOf(components.options);
+    this.#components = components;
+    this.#taker = new DigestTaker(components, (digest) => this.#onTaken(digest));
   }
 
   /** Which members are known to agree; undefined as long as this replica has no digest. */
@@ -115,7 +115,10 @@ export class Digests {
 
   /** Apart from its caller, which would otherwise allocate the scope of these closures for every batch. */
   #takeSoon(index: LogIndex, term: Term): void {
-    this.#rooms.state.interrupt({ run: () => this.#taker.take(index, term), onStopped: () => {} });
+    this.#components.state.interrupt({
+      run: () => this.#taker.take(index, term),
+      onStopped: () => {},
+    });
   }
 
   /**
@@ -154,7 +157,7 @@ export class Digests {
 
   /** A witness has no state, so nobody sends it digests or waits for its own. */
   #others(): readonly NodeId[] {
-    const { node, members } = this.#rooms;
+    const { node, members } = this.#components;
     return members.withState().filter((id) => id !== node.id);
   }
 
@@ -172,12 +175,12 @@ export class Digests {
     const payload = encodeDigests(this.#own);
     const call = { method: methods.tellDigests, payload, timeoutMs: forwardTimeoutMsMax };
     // If it is lost, the next one makes up for it.
-    for (const member of members) this.#rooms.peers.requests.tell(member, call);
+    for (const member of members) this.#components.peers.requests.tell(member, call);
   }
 
   #check(own: OwnDigest): void {
     if (this.#isStopped) return;
-    const { node, events } = this.#rooms;
+    const { node, events } = this.#components;
     const { index, term } = own;
     const known = new Map([[node.id, own.text]]);
     for (const id of this.#others()) {
@@ -199,14 +202,14 @@ export class Digests {
   #stopServing({ index, term }: StateDigest, known: ReadonlyMap<NodeId, string>): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
-    const { node, loop } = this.#rooms;
+    const { node, loop } = this.#components;
     const others = [...known].filter(([id]) => id !== node.id);
     const theirs = others.map(([id, digest]) => `node ${id} has ${digest}`).join(", ");
     const detail =
       `after entry ${index} of term ${term} the state of node ${node.id} has the digest ` +
       `${known.get(node.id) ?? ""}, and ${theirs}`;
     // If the disk cannot be marked, the node can start again, and will then detect the difference again.
-    this.#marking = markDiverged(this.#rooms.options.disk, detail).catch(ignoreError);
+    this.#marking = markDiverged(this.#components.options.disk, detail).catch(ignoreError);
     loop.fail(new RaftError("diverged", detail));
   }
 

@@ -2,7 +2,7 @@ import type { LogIndex, Term } from "@quorate/core";
 import { digestBytesMax, type StateDigest } from "@quorate/wire";
 import { failureOf } from "../api/failure.ts";
 import type { StateMachine } from "../api/state-machine.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { runsInBackground } from "../state/background-digest.ts";
 import { closeWaitMs } from "../state/close-wait.ts";
 import { Scope } from "../time/scope.ts";
@@ -13,7 +13,7 @@ import { DigestBudget, DigestSchedule } from "./schedule.ts";
  * every agreed index, and otherwise at those for which there is time.
  */
 export class DigestTaker {
-  readonly #rooms: RoomsWith<never>;
+  readonly #components: ComponentsWith<never>;
   readonly #onTaken: (digest: StateDigest) => void;
   /** Undefined if no index may be left out. */
   readonly #schedule: DigestSchedule | undefined;
@@ -21,17 +21,17 @@ export class DigestTaker {
   #background: Promise<void> | undefined;
   #isStopped = false;
 
-  constructor(rooms: RoomsWith<never>, onTaken: (digest: StateDigest) => void) {
-    this.#rooms = rooms;
+  constructor(components: ComponentsWith<never>, onTaken: (digest: StateDigest) => void) {
+    this.#components = components;
     this.#onTaken = onTaken;
-    const { skipsSlowDigests, digestBudget = new DigestBudget() } = rooms.options;
+    const { skipsSlowDigests, digestBudget = new DigestBudget() } = components.options;
     this.#schedule = skipsSlowDigests === true ? new DigestSchedule(digestBudget) : undefined;
   }
 
   /** The state is at an agreed index. It must stay there until the returned promise, if any, resolves. */
   take(index: LogIndex, term: Term): void | Promise<void> {
-    const { clock } = this.#rooms;
-    const stateMachine: Pick<StateMachine<never, unknown>, "digest"> = this.#rooms.options
+    const { clock } = this.#components;
+    const stateMachine: Pick<StateMachine<never, unknown>, "digest"> = this.#components.options
       .stateMachine;
     if (this.#isStopped) return;
     if (this.#background !== undefined) {
@@ -51,12 +51,12 @@ export class DigestTaker {
   async stop(): Promise<void> {
     this.#isStopped = true;
     if (this.#background === undefined) return;
-    await new Scope(this.#rooms.clock).within(closeWaitMs, this.#background);
+    await new Scope(this.#components.clock).within(closeWaitMs, this.#background);
   }
 
   #compute(index: LogIndex, term: Term): undefined | Promise<void> {
-    const { stateMachine, clock } = this.#rooms.options;
-    const { loop } = this.#rooms;
+    const { stateMachine, clock } = this.#components.options;
+    const { loop } = this.#components;
     const beganAt = clock.now();
     const onGiven = (given: unknown): void => {
       this.#schedule?.onTaken(index, beganAt, clock.now());
@@ -82,7 +82,7 @@ export class DigestTaker {
   }
 
   #fail(error: unknown): void {
-    if (!this.#isStopped) this.#rooms.loop.fail(failureOf("state_machine_failed", error));
+    if (!this.#isStopped) this.#components.loop.fail(failureOf("state_machine_failed", error));
   }
 }
 

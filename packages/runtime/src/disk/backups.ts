@@ -1,6 +1,6 @@
 import { assert, joinChunks, RaftError } from "@quorate/core";
 import { type Disk, DiskSnapshotStore } from "@quorate/wal";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { BackupOptions, CallOptions, Replica, SnapshotTaken } from "../api/replica.ts";
 import { type DurableSnapshots, type PinnedState, withRestore } from "../api/state-machine.ts";
 import { type Capture, captureState, writeSnapshot } from "../snapshots/capture.ts";
@@ -12,7 +12,7 @@ import { StopSignal } from "../time/stop-signal.ts";
 import { allEnded } from "../time/all-ended.ts";
 import { closeWaitMs } from "../state/close-wait.ts";
 
-type UsedRooms = RoomsWith<"state" | "snapshots" | "calls" | "members">;
+type UsedComponents = ComponentsWith<"state" | "snapshots" | "calls" | "members">;
 
 /** A state that stays readable until `release`. */
 interface HeldState extends Capture {
@@ -27,7 +27,7 @@ const pieceBytes = 256 * 1024;
 
 /** Writes the state of a running replica to another disk, as a snapshot with content, one at a time. */
 export class Backups {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #closing = new StopSignal();
   /** The backup in progress, which outlasts its call if the state machine hangs. Never rejects. */
   #running: Promise<unknown> | undefined;
@@ -38,8 +38,8 @@ export class Backups {
   /** The scope of the latest backup that a restore has ended. */
   #overtaken: Scope | undefined;
 
-  constructor(rooms: UsedRooms) {
-    this.#rooms = rooms;
+  constructor(components: UsedComponents) {
+    this.#components = components;
   }
 
   /**
@@ -57,7 +57,7 @@ export class Backups {
 
   /** See `Replica.backUpTo`. */
   async write(disk: Disk, options: BackupOptions): Promise<SnapshotTaken> {
-    const refusal = this.#rooms.loop.refusalOf(options);
+    const refusal = this.#components.loop.refusalOf(options);
     if (refusal !== undefined) throw refusal;
     const hold = async (scope: Scope): Promise<HeldState> =>
       labelled(await this.#holdCurrent(options, scope), options.label);
@@ -82,7 +82,7 @@ export class Backups {
     onProgress?: () => Promise<void>,
   ): Promise<SnapshotTaken> {
     const owner = { name: "the replica", signal: this.#closing };
-    const scope = Scope.ofCall(this.#rooms.clock, options, timeoutMsDefault, owner);
+    const scope = Scope.ofCall(this.#components.clock, options, timeoutMsDefault, owner);
     if (this.#running !== undefined) {
       throw new RaftError("busy", "another backup of this replica is in progress: try again later");
     }
@@ -108,7 +108,7 @@ export class Backups {
   }
 
   #untilEnded(): Promise<unknown> {
-    return new Scope(this.#rooms.clock).within(closeWaitMs, Promise.resolve(this.#running));
+    return new Scope(this.#components.clock).within(closeWaitMs, Promise.resolve(this.#running));
   }
 
   #guardRestore(snapshots: DurableSnapshots): DurableSnapshots {
@@ -123,7 +123,7 @@ export class Backups {
 
   /** Holds a state that has all acknowledged writes. */
   async #holdCurrent({ signal, timeoutMs }: CallOptions, scope: Scope): Promise<HeldState> {
-    const { options, calls } = this.#rooms;
+    const { options, calls } = this.#components;
     const { snapshots } = options.stateMachine;
     const read = calls.reads.submit(
       noQuery,
@@ -142,7 +142,7 @@ export class Backups {
     scope: Scope,
     onProgress: (() => Promise<void>) | undefined,
   ): Promise<SnapshotTaken> {
-    const { options, clock, node, log } = this.#rooms;
+    const { options, clock, node, log } = this.#components;
     const { clusterId } = options;
     const held = await hold(scope);
     const owner = { identity: { clusterId, nodeId: node.id }, incarnation: log.incarnation };
@@ -170,8 +170,8 @@ export class Backups {
 
   /** A state in memory goes through a stored snapshot, since two calls of `save` never overlap. */
   async #store(): Promise<HeldState> {
-    const { store } = this.#rooms;
-    await this.#rooms.snapshots.snapshotter.take();
+    const { store } = this.#components;
+    await this.#components.snapshots.snapshotter.take();
     const metadata = store.newest;
     assert(metadata !== undefined, "a snapshot was just stored");
     const reader = await store.read(metadata);
@@ -180,17 +180,20 @@ export class Backups {
 
   /** Takes the view of a state in memory. */
   #view(): HeldState {
-    const { node, snapshots } = this.#rooms;
+    const { node, snapshots } = this.#components;
     if (snapshots.snapshotter.isBusy) {
       throw new RaftError("snapshot_failed", "an earlier call of `save` has not finished");
     }
-    return { ...captureState(node.snapshotPoint(), this.#rooms), release: () => Promise.resolve() };
+    return {
+      ...captureState(node.snapshotPoint(), this.#components),
+      release: () => Promise.resolve(),
+    };
   }
 
   /** Calls `hold` while the state machine applies nothing. */
   #inTurn(hold: () => Promise<HeldState>): Promise<HeldState> {
     return new Promise((resolve, reject) => {
-      this.#rooms.state.interrupt({
+      this.#components.state.interrupt({
         run: () => hold().then(resolve, reject),
         onStopped: () => reject(new RaftError("closed", "the replica is closed")),
       });
@@ -198,10 +201,10 @@ export class Backups {
   }
 
   async #pinNow(snapshots: DurableSnapshots): Promise<HeldState> {
-    const { node, options } = this.#rooms;
+    const { node, options } = this.#components;
     const metadata = {
       snapshot: node.snapshotPoint(),
-      members: this.#rooms.members.encodedTable(),
+      members: this.#components.members.encodedTable(),
       id: newSnapshotId(options.random),
       external: false,
     };

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { fakeRooms } from "../../test/fake-rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
 import { DiskBudget } from "./budget.ts";
 
 const mebi = 1024 * 1024;
@@ -17,7 +17,7 @@ interface Sizes {
 async function planFor({ free, state, log, reserve: reserved, written }: Sizes): Promise<object> {
   let segment = 0;
   const reserve = { looseBytes: reserved * mebi, limitBytes: Infinity, shrink: async () => {} };
-  const rooms = fakeRooms({
+  const components = fakeComponents({
     options: { stateMachine: { snapshots: { kind: "memory" } } },
     log: { bytes: log * mebi, limitSegments: (bytes) => (segment = bytes / mebi) },
     store: {
@@ -31,7 +31,7 @@ async function planFor({ free, state, log, reserve: reserved, written }: Sizes):
       compactor: { bytesAfter: () => log * mebi },
     },
   });
-  const budget = new DiskBudget(rooms, async () => free * mebi);
+  const budget = new DiskBudget(components, async () => free * mebi);
   await budget.update();
   const { isStale, isTight, isSpent } = budget;
   expect(isStale).toBe(false);

@@ -1,7 +1,7 @@
 import { none, orElse } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 
-type UsedRooms = RoomsWith<"snapshots">;
+type UsedComponents = ComponentsWith<"snapshots">;
 
 /** What part of the room a segment may take. */
 const segmentShare = 1 / 32;
@@ -29,7 +29,7 @@ const roomyBytes = 1024 * 1024 * 1024;
  *   Room is then made only after something has failed to fit, as under a quota that `statfs` does not show.
  */
 export class DiskBudget {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #freeBytes: () => Promise<number>;
   /** What the last update was based on. */
   #seen = { logBytes: 0, storedBytes: 0, writtenBytes: 0, isBusy: false };
@@ -42,20 +42,20 @@ export class DiskBudget {
   #isRoomy = false;
 
   /** `freeBytes` is `Disk.freeBytes`. */
-  constructor(rooms: UsedRooms, freeBytes: () => Promise<number>) {
+  constructor(components: UsedComponents, freeBytes: () => Promise<number>) {
     this.#freeBytes = freeBytes;
-    this.#rooms = rooms;
+    this.#components = components;
   }
 
   /** Whether files have come or gone since the last update, or a snapshot has begun, advanced or ended. */
   get isStale(): boolean {
-    const { log, store } = this.#rooms;
+    const { log, store } = this.#components;
     const { logBytes, storedBytes, writtenBytes, isBusy } = this.#seen;
     return (
       log.bytes !== logBytes ||
       store.bytes !== storedBytes ||
       (isBusy && store.unfinishedBytes - writtenBytes >= aheadBytes / 4) ||
-      this.#rooms.snapshots.snapshotter.isBusy !== isBusy
+      this.#components.snapshots.snapshotter.isBusy !== isBusy
     );
   }
 
@@ -66,7 +66,7 @@ export class DiskBudget {
 
   /** Whether the snapshot that is due, or being taken, may need all the room that is left. */
   get isSpent(): boolean {
-    return this.#isSpent && (this.#isTight || this.#rooms.snapshots.snapshotter.isBusy);
+    return this.#isSpent && (this.#isTight || this.#components.snapshots.snapshotter.isBusy);
   }
 
   /** Whether the disk is known to be far from full. */
@@ -80,14 +80,14 @@ export class DiskBudget {
 
   /** The log is being compacted: even if that fails, it is not tight again before its length has changed. */
   onCompacting(): void {
-    this.#triedBytes = this.#rooms.log.bytes;
+    this.#triedBytes = this.#components.log.bytes;
     this.#isTight = false;
   }
 
   /** Asks the disk, and sets the limits of segments and the reserve. Rejects like `Reserve.shrink`. */
   async update(): Promise<void> {
-    const { log, store, reserve } = this.#rooms;
-    const isBusy = this.#rooms.snapshots.snapshotter.isBusy;
+    const { log, store, reserve } = this.#components;
+    const isBusy = this.#components.snapshots.snapshotter.isBusy;
     const stateBytes = store.newest?.contentBytes ?? 0;
     if (!isBusy || !this.#seen.isBusy || store.bytes !== this.#seen.storedBytes) {
       this.#snapshotBytes = stateBytes + this.#growthBytes();
@@ -122,7 +122,7 @@ export class DiskBudget {
 
   /** By how much the next snapshot may be longer than the newest, in bytes. */
   #growthBytes(): number {
-    const { options, store, snapshots } = this.#rooms;
+    const { options, store, snapshots } = this.#components;
     if (options.stateMachine.snapshots?.kind !== "memory") return 0;
     return snapshots.compactor.bytesAfter(store.newest?.snapshot.index ?? none);
   }

@@ -2,11 +2,11 @@ import { asError, none, orElse } from "@quorate/core";
 import type { MissingFileFinder, MissingFiles } from "@quorate/wal";
 import { fileCheckMs, type FileTrouble, type FileWatch } from "../api/file-watch.ts";
 import type { Timer } from "../api/ports.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { Scope } from "../time/scope.ts";
-import { Rescue, type RescueRooms } from "./rescue.ts";
+import { Rescue, type RescueComponents } from "./rescue.ts";
 
-type UsedRooms = RescueRooms & RoomsWith<"members">;
+type UsedComponents = RescueComponents & ComponentsWith<"members">;
 
 /** How long a check may take, and a snapshot that mends the log may make no progress, in milliseconds. */
 const patienceMs = 30_000;
@@ -34,7 +34,7 @@ export class LogFileWatch implements FileWatch {
   onDeleted: (() => Promise<unknown>) | undefined;
   /** Present while the log is being mended. No write counts as durable until it resolves. */
   mending: Promise<void> | undefined;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #finder: MissingFileFinder;
   readonly #scope: Scope;
   #timer: Timer | undefined;
@@ -48,15 +48,15 @@ export class LogFileWatch implements FileWatch {
   /** The check that follows an error of the disk. */
   #failing: Promise<void> | undefined;
 
-  constructor(rooms: UsedRooms, finder: MissingFileFinder) {
-    this.#rooms = rooms;
+  constructor(components: UsedComponents, finder: MissingFileFinder) {
+    this.#components = components;
     this.#finder = finder;
-    this.#scope = new Scope(rooms.clock);
+    this.#scope = new Scope(components.clock);
   }
 
   get trouble(): FileTrouble | undefined {
     const mended = this.#mended;
-    const isRecent = mended !== undefined && this.#rooms.clock.now() < mended.until;
+    const isRecent = mended !== undefined && this.#components.clock.now() < mended.until;
     return this.#rescue?.trouble ?? this.#missing ?? (isRecent ? mended.trouble : undefined);
   }
 
@@ -68,7 +68,7 @@ export class LogFileWatch implements FileWatch {
   /** Makes sure that a check follows. Does not keep the process alive. */
   schedule(): void {
     if (this.#timer !== undefined || !this.#isWatching) return;
-    this.#timer = this.#rooms.loop.after(fileCheckMs, () => {
+    this.#timer = this.#components.loop.after(fileCheckMs, () => {
       this.#timer = undefined;
       if (this.#isChecking) this.schedule();
       else void this.#checkRoutinely();
@@ -93,10 +93,10 @@ export class LogFileWatch implements FileWatch {
   onStorageFailed(fail: () => void): void {
     if (this.#rescue !== undefined) return;
     if (this.#hasNothingToLose) return fail();
-    this.#rooms.loop.withdraw();
+    this.#components.loop.withdraw();
     this.#failing ??= this.#findTwice().then((missing) => {
       if (missing !== undefined) this.#beginRescue(missing);
-      else if (this.#isWatching) this.#rooms.loop.resume(fail);
+      else if (this.#isWatching) this.#components.loop.resume(fail);
     });
   }
 
@@ -116,7 +116,7 @@ export class LogFileWatch implements FileWatch {
   }
 
   get #hasNothingToLose(): boolean {
-    return !this.#isWatching || this.#rooms.node.commitIndex === none;
+    return !this.#isWatching || this.#components.node.commitIndex === none;
   }
 
   #stopChecks(): void {
@@ -152,7 +152,7 @@ export class LogFileWatch implements FileWatch {
 
   /** Begins the rescue unless a start can open the log afterwards. Never rejects. */
   async #mend(missing: MissingFiles): Promise<void> {
-    const { clock, snapshots } = this.#rooms;
+    const { clock, snapshots } = this.#components;
     const trouble = { isMended: true, ...this.#troubleOf(missing) };
     this.#hasMissed = true;
     this.#missing ??= trouble;
@@ -171,7 +171,7 @@ export class LogFileWatch implements FileWatch {
 
   /** Resolves with whether a new snapshot of the whole state is durable. */
   async #takeSnapshot(): Promise<boolean> {
-    const { members, snapshots } = this.#rooms;
+    const { members, snapshots } = this.#components;
     // Until the logs of the founders are known, only `Bootstrap` may rewrite the first snapshot.
     if (this.#savesNothing || members.isFirst) return false;
     const { snapshotter } = snapshots;
@@ -186,7 +186,7 @@ export class LogFileWatch implements FileWatch {
 
   /** A state machine with files of its own may have lost them too, and then gives an empty state. */
   get #savesNothing(): boolean {
-    const { isWitness, stateMachine } = this.#rooms.options;
+    const { isWitness, stateMachine } = this.#components.options;
     return isWitness !== true && stateMachine.snapshots?.kind !== "memory";
   }
 
@@ -199,10 +199,10 @@ export class LogFileWatch implements FileWatch {
     if (!this.#isWatching) return;
     this.#stopChecks();
     const trouble = { ...this.#troubleOf(missing), isDeleted: true };
-    const rescue = new Rescue(this.#rooms, trouble, missing.isProven);
+    const rescue = new Rescue(this.#components, trouble, missing.isProven);
     this.#rescue = rescue;
     rescue
       .run(async () => this.onDeleted?.())
-      .catch((error: unknown) => this.#rooms.loop.fail(asError(error)));
+      .catch((error: unknown) => this.#components.loop.fail(asError(error)));
   }
 }

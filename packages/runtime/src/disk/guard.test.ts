@@ -3,8 +3,8 @@ import { newEntry, RaftError } from "@quorate/core";
 import { openWal, type OpenedWal } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { fakeRooms } from "../../test/fake-rooms.ts";
-import type { Rooms } from "../loop/rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
+import type { Components } from "../loop/components.ts";
 import { growingOptions, walOptions } from "../../../wal/test/harness.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 import { DiskBudget } from "./budget.ts";
@@ -21,13 +21,13 @@ interface Snapshots {
 }
 
 /** The rooms of a node that is alone. */
-function roomsWith(
+function componentsWith(
   { wal: log, reserve, snapshots: store }: OpenedWal,
   snapshots: Snapshots,
   clock = new ManualClock(),
-): Rooms {
+): Components {
   const { isBusy, isReceiving, compact = async () => false, growthBytes = 0 } = snapshots;
-  return fakeRooms({
+  return fakeComponents({
     options: {
       diskFullRetryMs: 1000,
       electionTimeoutTicks: 10,
@@ -67,7 +67,7 @@ test("DiskGuard keeps the log from taking the reserve that a snapshot is being w
     reserveBytes: bytes,
   });
   const { wal: log, reserve } = opened;
-  const guard = new DiskGuard(roomsWith(opened, { isBusy: () => true }), undefined);
+  const guard = new DiskGuard(componentsWith(opened, { isBusy: () => true }), undefined);
   const append = (length: number): Promise<void> => {
     const entry = newEntry(
       { term: 1, index: log.lastIndex + 1 },
@@ -97,10 +97,14 @@ test.each([1999, 2000])(
     const compacted = new Promise<boolean>((resolve) => (finish = () => resolve(true)));
     const clock = new ManualClock();
     const compact = vi.fn((_extent: string) => compacted);
-    const rooms = roomsWith(opened, { isBusy: () => isBusy, compact, growthBytes: 100_000 }, clock);
-    const budget = new DiskBudget(rooms, async () => 100_000);
+    const components = componentsWith(
+      opened,
+      { isBusy: () => isBusy, compact, growthBytes: 100_000 },
+      clock,
+    );
+    const budget = new DiskBudget(components, async () => 100_000);
     await budget.update();
-    const guard = new DiskGuard(rooms, budget);
+    const guard = new DiskGuard(components, budget);
     const appended = guard.append({ entries: [], hardState: { term: 1, vote: 0, commitIndex: 0 } });
     clock.advance(ms);
     await setImmediate();
@@ -124,8 +128,8 @@ async function guarded(
 ) {
   const opened = await openWal(disk, growingOptions);
   const { wal: log, reserve } = opened;
-  const rooms = roomsWith(opened, snapshots, clock);
-  const guard = new DiskGuard(rooms, new DiskBudget(rooms, async () => freeBytes));
+  const components = componentsWith(opened, snapshots, clock);
+  const guard = new DiskGuard(components, new DiskBudget(components, async () => freeBytes));
   onTestFinished(() => guard.stop().then(() => log.close()));
   const append = async (index: number, bytes: number): Promise<void> => {
     const entries = [newEntry({ term: 1, index }, "command", new Uint8Array(bytes))];
@@ -226,8 +230,8 @@ test("DiskGuard does not repeat an early snapshot that has failed before the log
     isBusy = false;
     return true;
   };
-  const rooms = roomsWith(opened, { isBusy: () => isBusy, compact });
-  const guard = new DiskGuard(rooms, new DiskBudget(rooms, async () => 20_000));
+  const components = componentsWith(opened, { isBusy: () => isBusy, compact });
+  const guard = new DiskGuard(components, new DiskBudget(components, async () => 20_000));
   await guard.append({ entries: [], hardState: { term: 1, vote: 0, commitIndex: 0 } });
   for (let turn = 0; turn < 10; turn++) await setImmediate();
   expect(attemptCount).toBe(1);
@@ -243,16 +247,16 @@ test.each([
   "DiskGuard reports the end of each attempt to write, after $refusalCount refusals",
   async ({ refusalCount, calls }) => {
     const opened = await openWal(new MemoryDisk(), growingOptions);
-    const rooms = roomsWith(opened, {});
+    const components = componentsWith(opened, {});
     const seen: string[] = [];
-    const monitor = rooms.leadership.own.health.disk;
+    const monitor = components.leadership.own.health.disk;
     vi.spyOn(monitor, "onBegun").mockImplementation(() => void seen.push("begun"));
     vi.spyOn(monitor, "onEnded").mockImplementation(() => void seen.push("ended"));
     const append = vi.spyOn(opened.wal, "append");
     for (let count = 0; count < refusalCount; count++) {
       append.mockRejectedValueOnce(new RaftError("disk_full", "the disk is full"));
     }
-    const guard = new DiskGuard(rooms, undefined);
+    const guard = new DiskGuard(components, undefined);
     await guard.append({ entries: [], hardState: { term: 1, vote: 0, commitIndex: 0 } }).then(
       () => seen.push("written"),
       () => seen.push("refused"),

@@ -1,6 +1,6 @@
 import { ignoreError, isDiskFull, none, RaftError } from "@quorate/core";
 import { type Append, isPassingDiskError } from "@quorate/wal";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { Timer } from "../api/ports.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 import type { DiskLack } from "../api/status.ts";
@@ -11,7 +11,7 @@ import { isSilent } from "./silence.ts";
 
 type Extent = "some" | "urgent" | "all";
 
-type UsedRooms = RoomsWith<"snapshots" | "disk" | "leadership">;
+type UsedComponents = ComponentsWith<"snapshots" | "disk" | "leadership">;
 
 /** How long a write waits for a snapshot without progress, as a multiple of the time between attempts. */
 const waitCount = 10;
@@ -53,7 +53,7 @@ const firstPauseShare = 1 / 8;
  * The reserve is kept through the `Disk` port, so that the simulator runs the same code.
  */
 export class DiskGuard {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #budget: DiskBudget | undefined;
   readonly #retryMs: number;
   readonly #pause: GrowthPause;
@@ -77,15 +77,15 @@ export class DiskGuard {
   /** Whether the current write has met a transient error. */
   #isRetrying = false;
   readonly #afterAppend = (): void => {
-    const { log, reserve, leadership } = this.#rooms;
+    const { log, reserve, leadership } = this.#components;
     leadership.own.health.disk.onEnded();
     this.#isRetrying = false;
     // Only once after a wait: if there is no room for a segment, empty writes would follow without a pause.
-    if (this.#isWaiting && log.isLeavingSparse) this.#rooms.disk.queue.writeEmptyNext();
+    if (this.#isWaiting && log.isLeavingSparse) this.#components.disk.queue.writeEmptyNext();
     const mayGrow = !this.#pause.isRunning && reserve.isOutgrown;
     const isDue = log.isShortOfRoom || mayGrow || this.#budget?.needsAttention === true;
     if (this.#isFull || this.#isWaiting || isDue) {
-      this.#rooms.loop.resume(() => this.#onAppended());
+      this.#components.loop.resume(() => this.#onAppended());
     }
   };
 
@@ -93,14 +93,16 @@ export class DiskGuard {
    * A disk without its reserve counts as full. There is no `budget` if segments have a fixed length, or if
    * the disk does not say how much room it has.
    */
-  constructor(rooms: UsedRooms, budget: DiskBudget | undefined) {
+  constructor(components: UsedComponents, budget: DiskBudget | undefined) {
     this.#budget = budget;
-    this.#rooms = rooms;
-    this.#scope = new Scope(rooms.clock);
-    this.#retryMs = rooms.options.diskFullRetryMs;
-    this.#pause = new GrowthPause(rooms.clock, () => rooms.loop.resume(() => this.#keepRoom()));
-    this.#isFull = !rooms.reserve.isWhole;
-    rooms.reserve.onGivenUp = () => rooms.loop.resume(() => this.#enter());
+    this.#components = components;
+    this.#scope = new Scope(components.clock);
+    this.#retryMs = components.options.diskFullRetryMs;
+    this.#pause = new GrowthPause(components.clock, () =>
+      components.loop.resume(() => this.#keepRoom()),
+    );
+    this.#isFull = !components.reserve.isWhole;
+    components.reserve.onGivenUp = () => components.loop.resume(() => this.#enter());
   }
 
   /** Whether proposals must be refused. */
@@ -115,10 +117,10 @@ export class DiskGuard {
 
   /** Whether this replica should leave leadership to others. */
   get givesWay(): boolean {
-    const { node, snapshots } = this.#rooms;
+    const { node, snapshots } = this.#components;
     if (!this.#isFull || node.status().voters.length < 2) return false;
     const isFeeding = snapshots.sender.sending.some(({ ackedBytes }) => ackedBytes > 0);
-    return isSilent(this.#fullTicks, this.#rooms.options.electionTimeoutTicks, isFeeding);
+    return isSilent(this.#fullTicks, this.#components.options.electionTimeoutTicks, isFeeding);
   }
 
   /**
@@ -145,7 +147,7 @@ export class DiskGuard {
   /** Starts to act, and reports a disk that is already full. */
   start(): void {
     if (!this.#isFull || this.#isStopped) return;
-    const { clock, loop } = this.#rooms;
+    const { clock, loop } = this.#components;
     clock.defer(() => loop.resume(() => loop.onDiskState("full")));
     this.#armTimer();
   }
@@ -188,14 +190,14 @@ export class DiskGuard {
     this.#scope.stop();
     this.#timer?.cancel();
     this.#pause.cancel();
-    await this.#rooms.reserve.close();
+    await this.#components.reserve.close();
     await this.#working;
     if (this.#measuring !== undefined) await this.#measuring;
   }
 
   #append(append: Append): Promise<void> {
     // A snapshot may free the reserve at any moment for its own use, so a new segment must be small.
-    const makesDo = this.#rooms.log.isShortOfRoom && this.#isStoring();
+    const makesDo = this.#components.log.isShortOfRoom && this.#isStoring();
     return this.#write(append, makesDo).then(this.#afterAppend, (error: unknown) =>
       this.#appendInNeed(append, error),
     );
@@ -203,7 +205,7 @@ export class DiskGuard {
 
   /** Makes one attempt to write. It is measured for this voter's health, so the caller must report its end. */
   #write(append: Append, makesDo: boolean): Promise<void> {
-    const { log, leadership } = this.#rooms;
+    const { log, leadership } = this.#components;
     const how = { makesDo, untilRoom: this.#waitForSpace, untilRetry: this.#waitToRetry };
     const write = log.append(append, how);
     leadership.turn?.onWrite(write);
@@ -213,20 +215,20 @@ export class DiskGuard {
 
   /** Whether a snapshot is being written, either this replica's own or one from the leader. */
   #isStoring(): boolean {
-    const { snapshotter, receiver } = this.#rooms.snapshots;
+    const { snapshotter, receiver } = this.#components.snapshots;
     return snapshotter.isBusy || receiver.receiving !== undefined;
   }
 
   /** Whether this is a follower that still refuses to vote for others, for the sake of its leader. */
   #isLoyal(): boolean {
-    const { role, leader, electionElapsedTicks } = this.#rooms.node.status();
+    const { role, leader, electionElapsedTicks } = this.#components.node.status();
     const isFollowing = role === "follower" && leader !== none;
-    return isFollowing && electionElapsedTicks < this.#rooms.options.electionTimeoutTicks;
+    return isFollowing && electionElapsedTicks < this.#components.options.electionTimeoutTicks;
   }
 
   /** Asks whether the file system can hold no further file. */
   async #lacksFiles(): Promise<boolean> {
-    return (await this.#rooms.options.disk.isOutOfFiles?.()) ?? false;
+    return (await this.#components.options.disk.isOutOfFiles?.()) ?? false;
   }
 
   get #isStopped(): boolean {
@@ -239,12 +241,15 @@ export class DiskGuard {
     if (this.#isStoring()) this.#work(() => this.#relieve());
     else this.#compactOrGrow();
     const done = Promise.resolve(this.#working).then(() => true);
-    const isInTime = await new Scope(this.#rooms.clock).within(graceCount * this.#retryMs, done);
+    const isInTime = await new Scope(this.#components.clock).within(
+      graceCount * this.#retryMs,
+      done,
+    );
     if (isInTime !== true) await this.#freeSpace();
   }
 
   async #appendInNeed(append: Append, error: unknown): Promise<void> {
-    const monitor = this.#rooms.leadership.own.health.disk;
+    const monitor = this.#components.leadership.own.health.disk;
     monitor.onEnded();
     this.#isRetrying = false;
     if (!isDiskFull(error) || this.#isStopped) throw error;
@@ -261,13 +266,13 @@ export class DiskGuard {
   /** Makes room for a write that waits. Resolves with whether the reserve was still there. */
   async #freeSpace(): Promise<boolean> {
     this.#isWaiting = true;
-    this.#rooms.loop.resume(() => this.#enter());
-    const hasGiven = await this.#rooms.reserve.giveUp().catch((error: unknown) => {
+    this.#components.loop.resume(() => this.#enter());
+    const hasGiven = await this.#components.reserve.giveUp().catch((error: unknown) => {
       if (!isPassingDiskError(error)) throw error;
       this.#fail(error);
       return false;
     });
-    this.#rooms.log.prepareToLeave();
+    this.#components.log.prepareToLeave();
     await this.#working;
     // The log now uses the reserve's space, and may leave too little for a snapshot that is taken later.
     await this.#compactInTime("all");
@@ -283,7 +288,7 @@ export class DiskGuard {
   /** Pauses a write that could not create its segment. */
   async #untilRetry(error: RaftError): Promise<void> {
     this.#isRetrying = true;
-    const task = this.#rooms.background.task("write-log");
+    const task = this.#components.background.task("write-log");
     const firstMs = Math.ceil(firstPauseShare * this.#retryMs);
     await this.#scope.sleep(task.fail(error, firstMs, () => this.#isRetrying));
     if (this.#isStopped) throw new RaftError("closed", "the replica was closed");
@@ -293,7 +298,7 @@ export class DiskGuard {
     if (this.#isStopped) return;
     this.#isWaiting = false;
     if (this.#isFull) this.#tryRecovery();
-    else if (this.#rooms.log.isShortOfRoom) this.#work(() => this.#relieve());
+    else if (this.#components.log.isShortOfRoom) this.#work(() => this.#relieve());
     else this.#keepRoom();
   }
 
@@ -305,7 +310,7 @@ export class DiskGuard {
   }
 
   #compactOrGrow(): void {
-    const { reserve } = this.#rooms;
+    const { reserve } = this.#components;
     const budget = this.#budget;
     if (budget?.isTight === true && !reserve.isOutgrown) this.#work(() => this.#relieve());
     else if (!this.#isStoring()) this.#work(() => this.#growReserve());
@@ -321,7 +326,7 @@ export class DiskGuard {
       .catch((error: unknown) => this.#fail(error))
       .finally(() => {
         this.#measuring = undefined;
-        this.#rooms.loop.resume(() => this.#keepRoom());
+        this.#components.loop.resume(() => this.#keepRoom());
       });
   }
 
@@ -329,7 +334,7 @@ export class DiskGuard {
     if (this.#isStopped || this.#isFull) return;
     this.#isFull = true;
     this.#fullTicks = 0;
-    this.#rooms.loop.onDiskState("full");
+    this.#components.loop.onDiskState("full");
     this.#armTimer();
   }
 
@@ -344,14 +349,14 @@ export class DiskGuard {
       },
     );
     this.#timer?.cancel();
-    this.#timer = this.#rooms.loop.after(this.#retryMs, () => this.#tryRecovery());
+    this.#timer = this.#components.loop.after(this.#retryMs, () => this.#tryRecovery());
   }
 
   #tryRecovery(): void {
     if (this.#isStopped || !this.#isFull) return;
     this.#armTimer();
     // The log leaves its segment only with an append, and none may come while proposals are refused.
-    if (this.#rooms.log.isLeavingSparse) this.#rooms.disk.queue.writeEmpty();
+    if (this.#components.log.isLeavingSparse) this.#components.disk.queue.writeEmpty();
     // A waiting write retries by itself, and makes room first.
     if (!this.#isWaiting) this.#work(() => this.#recover());
   }
@@ -371,17 +376,17 @@ export class DiskGuard {
   }
 
   #fail(error: unknown): void {
-    this.#rooms.loop.resume(() => {
+    this.#components.loop.resume(() => {
       if (this.#isStopped) return;
-      if (!isPassingDiskError(error)) return this.#rooms.loop.onStorageFailed(error);
-      const { background, reserve } = this.#rooms;
+      if (!isPassingDiskError(error)) return this.#components.loop.onStorageFailed(error);
+      const { background, reserve } = this.#components;
       background.task("keep-reserve").fail(error, 0, () => this.#isFull || reserve.isOutgrown);
     });
   }
 
   /** Makes room for the next segment before it is needed, so that no proposal is refused. */
   async #relieve(): Promise<void> {
-    const { log } = this.#rooms;
+    const { log } = this.#components;
     const budget = this.#budget;
     const isUrgent = log.isShortOfRoom || budget?.isSpent === true;
     budget?.onCompacting();
@@ -393,19 +398,19 @@ export class DiskGuard {
 
   /** Lets the reserve follow the log. If it cannot, the log is compacted while the reserve still suffices. */
   async #growReserve(): Promise<void> {
-    const { reserve } = this.#rooms;
+    const { reserve } = this.#components;
     const budget = this.#budget;
     const isRoomy = budget?.isRoomy === true;
     if (isRoomy && (this.#pause.isRunning || !reserve.isOutgrown)) return;
-    const beganMs = this.#rooms.clock.now();
+    const beganMs = this.#components.clock.now();
     if (isRoomy && (await reserve.growSlightly())) {
       // Even a reserve that has caught up pauses, since a busy log outgrows it again at once.
-      if (!this.#isStopped) this.#pause.start(this.#rooms.clock.now() - beganMs);
+      if (!this.#isStopped) this.#pause.start(this.#components.clock.now() - beganMs);
     } else if (!(await reserve.grow())) await this.#compactInTime("all");
   }
 
   async #recover(): Promise<void> {
-    const { log, reserve } = this.#rooms;
+    const { log, reserve } = this.#components;
     await this.#compactInTime("all");
     // A waiting write or a running snapshot needs the free space, so the reserve is not restored yet.
     if (this.#isWaiting || this.#isStopped || this.#isStoring()) return;
@@ -415,14 +420,14 @@ export class DiskGuard {
     if (this.#isWaiting) return;
     this.#lack = "segment";
     if (log.isShortOfRoom && !(await log.prepare())) return;
-    this.#rooms.loop.resume(() => this.#onRecovered());
+    this.#components.loop.resume(() => this.#onRecovered());
   }
 
   #onRecovered(): void {
-    if (this.#isStopped || this.#isWaiting || !this.#rooms.reserve.isWhole) return;
+    if (this.#isStopped || this.#isWaiting || !this.#components.reserve.isWhole) return;
     this.#isFull = false;
     this.#timer?.cancel();
-    this.#rooms.loop.onDiskState("running");
+    this.#components.loop.onDiskState("running");
   }
 
   /**
@@ -431,14 +436,14 @@ export class DiskGuard {
    */
   async #compactInTime(extent: Extent): Promise<boolean> {
     if (this.#isStopped) return false;
-    let bytes = this.#rooms.store.unfinishedBytes;
-    const compacting = this.#rooms.snapshots.snapshotter.freeSpace(extent);
+    let bytes = this.#components.store.unfinishedBytes;
+    const compacting = this.#components.snapshots.snapshotter.freeSpace(extent);
     for (;;) {
       const hasFreed = await this.#scope.within(waitCount * this.#retryMs, compacting);
       if (this.#isStopped) return false;
       if (hasFreed !== undefined) return hasFreed;
       const before = bytes;
-      bytes = this.#rooms.store.unfinishedBytes;
+      bytes = this.#components.store.unfinishedBytes;
       if (bytes === before) return false;
     }
   }

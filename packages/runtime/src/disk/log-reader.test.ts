@@ -9,7 +9,7 @@ import {
   type RoleKind,
 } from "@quorate/core";
 import { expect, test } from "vitest";
-import { fakeRooms } from "../../test/fake-rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
 import { promiseJobsDone } from "../../test/promise-jobs.ts";
 import { fetchCountMax, LogReader, pieceCountMax } from "./log-reader.ts";
 
@@ -33,7 +33,7 @@ function newRig() {
   const told: string[] = [];
   const shown = (entries: readonly Entry[]): string => entries.map(({ data }) => data[0]).join();
   const reader = new LogReader(
-    fakeRooms({
+    fakeComponents({
       options: { logTailBytes: 0 },
       node,
       log: { read: (index) => new Promise<Read>((resolve) => reads.push({ index, resolve })) },
@@ -148,7 +148,7 @@ test("many entries are sent and applied in pieces, each of which continues the o
   const sent: AppendEntries[] = [];
   const applied: (readonly Entry[])[] = [];
   const reader = new LogReader(
-    fakeRooms({
+    fakeComponents({
       options: { logTailBytes: 0 },
       node: { role: "leader", term: 3, firstIndex: 1, evictedIndex: count, evict: () => {} },
       log: { read: async (index) => log.slice(index - 1) },

@@ -14,12 +14,12 @@ import {
 } from "@quorate/core";
 import { isPassingDiskError } from "@quorate/wal";
 import type { CoreOf } from "../api/core.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { BackgroundTask } from "../api/background.ts";
 import { LogMeter } from "../state/log-meter.ts";
 import { LazyMap, LazySet } from "../time/lazy-collections.ts";
 
-type UsedRooms = RoomsWith<
+type UsedComponents = ComponentsWith<
   "network" | "state" | "snapshots" | "borrower" | "fileWatch",
   CoreOf<"disk">
 >;
@@ -82,7 +82,7 @@ export const fetchCountMax = 8;
  * - If a segment was deleted, the log is mended without it, or else the replica stops.
  */
 export class LogReader {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   /** Hears of the reads that are repeated after a transient error. */
   readonly #task: BackgroundTask;
   /** How much memory the applied entries may take. */
@@ -100,10 +100,10 @@ export class LogReader {
   #fetchCount = 0;
   #isStopped = false;
 
-  constructor(rooms: UsedRooms) {
-    const tailBytes = rooms.options.logTailBytes;
-    this.#task = rooms.background.task("read-log");
-    this.#rooms = rooms;
+  constructor(components: UsedComponents) {
+    const tailBytes = components.options.logTailBytes;
+    this.#task = components.background.task("read-log");
+    this.#components = components;
     this.#tailBytes = tailBytes;
     this.#meter = new LogMeter(Math.ceil((tailBytes * stepShare) / 4), none);
   }
@@ -129,7 +129,7 @@ export class LogReader {
     if (this.#meter.bytes <= this.#tailBytes) return;
     const index = this.#meter.indexLeaving(this.#tailBytes * (1 - stepShare));
     this.#meter.restartAfter(index);
-    this.#rooms.node.evict(index);
+    this.#components.node.evict(index);
   }
 
   /** Returns those of `messages` that can be sent now. The others are sent later, or dropped. */
@@ -193,7 +193,7 @@ export class LogReader {
 
   #hasHollow(entries: readonly Entry[]): boolean {
     const first = entries[0];
-    if (first === undefined || first.index > this.#rooms.node.evictedIndex) return false;
+    if (first === undefined || first.index > this.#components.node.evictedIndex) return false;
     return entries.some(isHollow);
   }
 
@@ -226,7 +226,7 @@ export class LogReader {
     const [append] = lane.waiting;
     if (append === undefined) return;
     const onRead = (entries: readonly Entry[] | undefined): void => {
-      const { node, loop, network, snapshots } = this.#rooms;
+      const { node, loop, network, snapshots } = this.#components;
       const { role, term } = node;
       lane.waiting.shift();
       if (entries === undefined) {
@@ -242,7 +242,7 @@ export class LogReader {
       this.#sendNext(lane);
     };
     const onPassingError = (): void => {
-      const { background, snapshots } = this.#rooms;
+      const { background, snapshots } = this.#components;
       // The appends are lost, and the core sends them again.
       lane.waiting = [];
       if (!background.keepsFailing("read-log")) return;
@@ -259,14 +259,14 @@ export class LogReader {
       if (lane !== this.#applying) return;
       if (entries === undefined) {
         // A snapshot from the leader has replaced these entries. The lane stands still until `onInstall`.
-        const { firstIndex } = this.#rooms.node;
+        const { firstIndex } = this.#components.node;
         assert(at(committed, 0).index < firstIndex, "only a snapshot takes what is not applied");
         return;
       }
       lane.waiting.shift();
       this.#applyNext(lane);
-      this.#rooms.state.queue.push(entries);
-      this.#rooms.loop.wake();
+      this.#components.state.queue.push(entries);
+      this.#components.loop.wake();
     };
     const onPassingError = (): void => {
       if (lane === this.#applying) this.#retries.push(() => this.#applyNext(lane));
@@ -280,7 +280,7 @@ export class LogReader {
     const end = (work: () => void): void => {
       this.#reads.delete(read);
       lane.wasUsed = true;
-      if (!this.#isStopped) this.#rooms.loop.resume(work);
+      if (!this.#isStopped) this.#components.loop.resume(work);
     };
     const read: Promise<void> = this.#filled(entries, lane, mayBorrow).then(
       (whole) => end(() => onRead(whole)),
@@ -288,7 +288,7 @@ export class LogReader {
         end(
           isPassingDiskError(error)
             ? onPassingError
-            : () => this.#rooms.loop.onStorageFailed(error),
+            : () => this.#components.loop.onStorageFailed(error),
         ),
     );
     this.#reads.add(read);
@@ -308,7 +308,7 @@ export class LogReader {
       if (find(lane.ahead, entry.index) === undefined) {
         if (this.#isStopped) return undefined;
         // What is not evicted yet may still be replaced, so it must not be kept for later.
-        const { evictedIndex } = this.#rooms.node;
+        const { evictedIndex } = this.#components.node;
         const read = await this.#read(entry.index, mayBorrow ? entries : nothing);
         if (read === undefined) return undefined;
         lane.ahead = read.slice(0, Math.max(1, evictedIndex + 1 - entry.index));
@@ -323,7 +323,7 @@ export class LogReader {
     index: LogIndex,
     borrowable: readonly Entry[],
   ): Promise<readonly Entry[] | undefined> {
-    const { log, background, borrower, fileWatch } = this.#rooms;
+    const { log, background, borrower, fileWatch } = this.#components;
     try {
       const read = await log.read(index);
       if (find(read ?? nothing, this.#failedIndex) !== undefined) this.#task.clear();

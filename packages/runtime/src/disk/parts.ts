@@ -1,5 +1,5 @@
 import type { Entry, Ticks } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { CoreOf } from "../api/core.ts";
 import { CommandBuffers } from "../state/command-buffers.ts";
 import { DiskBudget } from "./budget.ts";
@@ -7,7 +7,7 @@ import { DiskGuard } from "./guard.ts";
 import { LogReader } from "./log-reader.ts";
 import { DiskQueue } from "./queue.ts";
 
-type UsedRooms = RoomsWith<
+type UsedComponents = ComponentsWith<
   | "network"
   | "state"
   | "snapshots"
@@ -26,15 +26,15 @@ export class DiskParts {
   readonly reader: LogReader;
   /** Present only if the state machine keeps no commands, and the platform can free buffers. */
   readonly buffers: CommandBuffers | undefined;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
 
-  constructor(rooms: UsedRooms) {
-    this.guard = new DiskGuard(rooms, newBudget(rooms));
-    rooms.events.subscribe((event) => this.guard.observe(event));
-    this.queue = new DiskQueue(rooms);
-    this.reader = new LogReader(rooms);
-    this.buffers = newBuffers(rooms);
-    this.#rooms = rooms;
+  constructor(components: UsedComponents) {
+    this.guard = new DiskGuard(components, newBudget(components));
+    components.events.subscribe((event) => this.guard.observe(event));
+    this.queue = new DiskQueue(components);
+    this.reader = new LogReader(components);
+    this.buffers = newBuffers(components);
+    this.#components = components;
   }
 
   get needsTicks(): boolean {
@@ -45,7 +45,7 @@ export class DiskParts {
   flush(): void {
     this.buffers?.sweep();
     this.queue.flush();
-    if (!this.queue.hasQueued) this.#rooms.runs.forget();
+    if (!this.queue.hasQueued) this.#components.runs.forget();
   }
 
   /** A snapshot replaces the log. */
@@ -63,7 +63,7 @@ export class DiskParts {
     this.reader.onEntriesApplied(entries, bytes);
     this.buffers?.onResults(results);
     // `keepsCommands` can change: the store stops reporting false once a program has patched its `apply`.
-    if (this.#rooms.options.stateMachine.keepsCommands !== false) this.buffers?.giveUp();
+    if (this.#components.options.stateMachine.keepsCommands !== false) this.buffers?.giveUp();
   }
 
   onTicks(count: Ticks): void {
@@ -76,14 +76,14 @@ export class DiskParts {
   }
 }
 
-function newBuffers(rooms: UsedRooms): CommandBuffers | undefined {
-  const { buffers: port, stateMachine } = rooms.options;
+function newBuffers(components: UsedComponents): CommandBuffers | undefined {
+  const { buffers: port, stateMachine } = components.options;
   if (port === undefined || stateMachine.keepsCommands !== false) return undefined;
-  return new CommandBuffers(rooms, port);
+  return new CommandBuffers(components, port);
 }
 
-function newBudget(rooms: UsedRooms): DiskBudget | undefined {
-  const { disk, segmentBytes } = rooms.options;
+function newBudget(components: UsedComponents): DiskBudget | undefined {
+  const { disk, segmentBytes } = components.options;
   if (disk.freeBytes === undefined || segmentBytes !== undefined) return undefined;
-  return new DiskBudget(rooms, disk.freeBytes.bind(disk));
+  return new DiskBudget(components, disk.freeBytes.bind(disk));
 }

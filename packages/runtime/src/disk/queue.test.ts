@@ -9,7 +9,7 @@ import {
 import type { Append } from "@quorate/wal";
 import { expect, test } from "vitest";
 import { Runs } from "@quorate/wire";
-import { fakeRooms } from "../../test/fake-rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
 import { DiskQueue, heldMessageCountMax } from "./queue.ts";
 import { ManualClock } from "../testing.ts";
 
@@ -31,7 +31,7 @@ class Bench {
         this.#settle = { resolve, reject };
       });
     };
-    const rooms = fakeRooms({
+    const components = fakeComponents({
       options: { diskFullRetryMs: retryMs },
       clock: this.clock,
       runs: new Runs(),
@@ -44,7 +44,7 @@ class Bench {
         onStorageFailed: () => this.told.push("failed"),
       },
     });
-    this.queue = new DiskQueue(rooms);
+    this.queue = new DiskQueue(components);
   }
 
   /** Gives the queue a Ready and lets it write. */

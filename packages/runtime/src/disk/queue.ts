@@ -12,10 +12,10 @@ import {
   sliceOf,
   totalEntryBytes,
 } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { Timer } from "../api/ports.ts";
 
-type UsedRooms = RoomsWith<"disk" | "fileWatch" | "instrumentation">;
+type UsedComponents = ComponentsWith<"disk" | "fileWatch" | "instrumentation">;
 
 /** Readys that become durable together. */
 interface Batch {
@@ -50,7 +50,7 @@ export const heldMessageCountMax = 65_536;
  * the next one; losing it costs nothing, since the leader sends it again.
  */
 export class DiskQueue {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   #queued: Batch | undefined;
   #writing: Batch | undefined;
   /** The latest hard state that has not been part of a write yet. */
@@ -64,16 +64,16 @@ export class DiskQueue {
   readonly #written = (): void => this.#onWritten();
   readonly #afterWrite = (): void => {
     // Until the log is mended, no start could read this write.
-    const mending = this.#rooms.fileWatch?.mending;
-    if (mending === undefined) this.#rooms.loop.resumeAtOnce(this.#written);
+    const mending = this.#components.fileWatch?.mending;
+    if (mending === undefined) this.#components.loop.resumeAtOnce(this.#written);
     else void mending.then(this.#afterWrite);
   };
   readonly #afterRefusal = (error: unknown): void => {
-    this.#rooms.loop.resumeAtOnce(() => this.#onRefused(error));
+    this.#components.loop.resumeAtOnce(() => this.#onRefused(error));
   };
 
-  constructor(rooms: UsedRooms) {
-    this.#rooms = rooms;
+  constructor(components: UsedComponents) {
+    this.#components = components;
   }
 
   /** Bytes of entries that are not durable yet. */
@@ -95,7 +95,7 @@ export class DiskQueue {
     }
     const batch = this.#queued ?? this.#writing;
     if (batch === undefined) {
-      this.#rooms.loop.onPersisted(ready.number, ready.messagesAfterPersist);
+      this.#components.loop.onPersisted(ready.number, ready.messagesAfterPersist);
       return;
     }
     batch.number = ready.number;
@@ -141,7 +141,7 @@ export class DiskQueue {
     this.#writing = batch;
     batch.hardState = hardState;
     const { entries, reset } = batch;
-    const { runs, disk, instrumentation } = this.#rooms;
+    const { runs, disk, instrumentation } = this.#components;
     const append = { entries, hardState, reset, records: runs.recordsOf(entries) };
     const write = disk.guard.append(append);
     this.#inFlight = (instrumentation?.persist(append, write) ?? write).then(
@@ -156,16 +156,16 @@ export class DiskQueue {
     assert(batch !== undefined, "a write that ends was begun");
     this.#writing = undefined;
     this.#full = false;
-    this.#rooms.fileWatch?.schedule();
-    if (batch.number === none) this.#rooms.loop.wake();
-    else this.#rooms.loop.onPersisted(batch.number, batch.messages);
+    this.#components.fileWatch?.schedule();
+    if (batch.number === none) this.#components.loop.wake();
+    else this.#components.loop.onPersisted(batch.number, batch.messages);
   }
 
   #onRefused(error: unknown): void {
     if (this.#stopped) return;
     if (!(error instanceof RaftError) || error.code !== "disk_full") {
       this.#stopped = true;
-      this.#rooms.loop.onStorageFailed(error);
+      this.#components.loop.onStorageFailed(error);
       return;
     }
     const batch = this.#writing;
@@ -180,8 +180,8 @@ export class DiskQueue {
     this.#writing = undefined;
     this.#queued = batch;
     this.#hardState ??= batch.hardState;
-    this.#retry = this.#rooms.clock.setTimer(this.#rooms.options.diskFullRetryMs, () =>
-      this.#rooms.loop.resumeAtOnce(() => this.#tryAgain()),
+    this.#retry = this.#components.clock.setTimer(this.#components.options.diskFullRetryMs, () =>
+      this.#components.loop.resumeAtOnce(() => this.#tryAgain()),
     );
     this.#full = true;
   }

@@ -2,13 +2,13 @@ import { assert, messageOf, type NodeId, none, RaftError } from "@quorate/core";
 import type { Disk, SavedFile } from "@quorate/wal";
 import { fileCheckMs, type FileTrouble } from "../api/file-watch.ts";
 import { spareVoters } from "../base/majority.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { allEnded } from "../time/all-ended.ts";
 import { backoffMs } from "../time/backoff.ts";
 import { Scope } from "../time/scope.ts";
 
 /** What a rescue uses of its replica. */
-export type RescueRooms = RoomsWith<"state" | "peers" | "snapshots" | "backups">;
+export type RescueComponents = ComponentsWith<"state" | "peers" | "snapshots" | "backups">;
 
 /** A voter that has lost its files too has noticed that this many milliseconds after the first question. */
 const noticeMs = 2 * fileCheckMs;
@@ -57,7 +57,7 @@ export class Rescue {
   trouble: FileTrouble;
   /** Resolves when the replica has ended, in whichever way. */
   readonly ended: Promise<void>;
-  readonly #rooms: RescueRooms;
+  readonly #components: RescueComponents;
   /** Whether it is certain that the files are gone, and not in a directory that was moved. */
   readonly #isProven: boolean;
   readonly #scope: Scope;
@@ -69,18 +69,18 @@ export class Rescue {
   #progressAt = -Infinity;
   #isClosing = false;
 
-  constructor(rooms: RescueRooms, trouble: FileTrouble, isProven: boolean) {
+  constructor(components: RescueComponents, trouble: FileTrouble, isProven: boolean) {
     this.trouble = trouble;
     this.#isProven = isProven;
-    this.#rooms = rooms;
-    this.#scope = new Scope(rooms.clock);
-    this.#work = new Scope(rooms.clock);
+    this.#components = components;
+    this.#scope = new Scope(components.clock);
+    this.#work = new Scope(components.clock);
     this.ended = this.#scope.within<void>(Infinity, () => () => {});
   }
 
   /** Withdraws the replica from its group at once, and lets it fail in the end, when `alongside` is done too. */
   async run(alongside: () => Promise<unknown>): Promise<void> {
-    const { loop } = this.#rooms;
+    const { loop } = this.#components;
     loop.resume(() => loop.withdraw());
     const other = alongside();
     const [outcome] = await Promise.all([this.#secure(other), other]);
@@ -89,7 +89,7 @@ export class Rescue {
 
   /** The replica is being closed, so the next attempt is the last. Resolves when the replica has ended. */
   async finish(): Promise<void> {
-    const { clock } = this.#rooms;
+    const { clock } = this.#components;
     const closedAt = clock.now();
     this.#isClosing = true;
     this.#work.wake();
@@ -108,7 +108,7 @@ export class Rescue {
   }
 
   #fail(outcome: string): void {
-    const { node, loop } = this.#rooms;
+    const { node, loop } = this.#components;
     const fate = this.#isProven ? "deleted" : "deleted or moved";
     const what = `the file ${this.trouble.name} of the log of node ${node.id} was ${fate}`;
     loop.resume(() => loop.fail(new RaftError("storage_failed", `${what}. ${outcome}`)));
@@ -116,7 +116,7 @@ export class Rescue {
 
   /** Resolves once the state is safe, or is given up, with a sentence that says which. */
   async #secure(alongside: Promise<unknown>): Promise<string> {
-    const { options, node, backups } = this.#rooms;
+    const { options, node, backups } = this.#components;
     if (options.isWitness === true || node.commitIndex === none) return "It has no state to save";
     const stop = (): void => this.#work.stop();
     const [isVouchedFor, saved] = await Promise.all([
@@ -136,7 +136,7 @@ export class Rescue {
 
   /** Resolves with true once a majority runs without this node, and has all that it knows to be committed. */
   async #askOthers(): Promise<boolean> {
-    const { options, clock, node, peers } = this.#rooms;
+    const { options, clock, node, peers } = this.#components;
     const since = clock.now();
     // The first questions only make the others check their own files.
     const hasAll = (id: NodeId): boolean => {
@@ -152,7 +152,7 @@ export class Rescue {
 
   /** Whether the other voters for which `has` holds are a majority. */
   #othersSuffice(has: (id: NodeId) => boolean): boolean {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     return spareVoters(node.confState, (id) => id !== node.id && has(id)) >= 0;
   }
 
@@ -190,7 +190,7 @@ export class Rescue {
   }
 
   async #save(): Promise<[SavedFile, string]> {
-    const { options, clock, node, snapshots } = this.#rooms;
+    const { options, clock, node, snapshots } = this.#components;
     assert(options.disk.saveOutside !== undefined, "only such a disk is watched");
     await this.#untilApplied();
     // Two calls of `save` must not overlap.
@@ -215,7 +215,7 @@ export class Rescue {
   async #write(disk: Disk, onProgress: () => void): Promise<unknown> {
     const freeBytes = async (): Promise<number> => (await disk.freeBytes?.()) ?? Infinity;
     const bytesMin = Math.min(leftBytes, (await freeBytes()) / 2);
-    return this.#rooms.backups.writeApplied(disk, async () => {
+    return this.#components.backups.writeApplied(disk, async () => {
       onProgress();
       if (this.#isClosing || (await freeBytes()) >= bytesMin) return;
       throw new RaftError("disk_full", "the state would leave too little free space on the disk");
@@ -232,7 +232,7 @@ export class Rescue {
 
   /** Lets the state machine apply what is committed, as far as those entries can still be read. */
   async #untilApplied(): Promise<void> {
-    const { clock, node, state } = this.#rooms;
+    const { clock, node, state } = this.#components;
     while (this.#work.isRunning && node.appliedIndex < node.commitIndex) {
       const before = node.appliedIndex;
       await this.#work.pause("the state machine", applyWaitMs);

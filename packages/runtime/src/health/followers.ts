@@ -8,14 +8,14 @@ import {
   none,
   type Ticks,
 } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { smallFrameBytesMax } from "../network/overtaking.ts";
 import { type ProcessHealth, reachMsOf } from "./process.ts";
 
 /** A voter falls behind if its backlog has grown in so many spans in a row. A burst fills only one. */
 const growthCountMin = 2;
 
-type UsedRooms = RoomsWith<"snapshots" | "calls">;
+type UsedComponents = ComponentsWith<"snapshots" | "calls">;
 
 /**
  * An append or a round of reads whose acknowledgement is timed. The number that does not apply is infinite.
@@ -52,13 +52,13 @@ interface Follower {
  * fall behind, and how long voters take to acknowledge. At most one message to each voter is timed in a tick.
  */
 export class FollowerMonitor {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #process: ProcessHealth;
   #followers = new Map<NodeId, Follower>();
   #confState: ConfState | undefined;
 
-  constructor(rooms: UsedRooms, process: ProcessHealth) {
-    this.#rooms = rooms;
+  constructor(components: UsedComponents, process: ProcessHealth) {
+    this.#components = components;
     this.#process = process;
   }
 
@@ -81,7 +81,7 @@ export class FollowerMonitor {
   }
 
   onTicks(count: Ticks): void {
-    const { confState } = this.#rooms.node;
+    const { confState } = this.#components.node;
     if (confState !== this.#confState) this.#follow(confState);
     for (const [id, follower] of this.#followers) {
       follower.silentTicks += count;
@@ -93,7 +93,7 @@ export class FollowerMonitor {
   }
 
   onSent(messages: readonly Message[]): void {
-    const { clock } = this.#rooms;
+    const { clock } = this.#components;
     for (let offset = 0; offset < messages.length; offset++) {
       const message = at(messages, offset);
       const follower = this.#followers.get(message.to);
@@ -126,7 +126,7 @@ export class FollowerMonitor {
     follower.confirmedRound = Math.max(follower.confirmedRound, round);
     const { timed } = follower;
     if (typeof timed !== "object" || (index < timed.index && round < timed.round)) return;
-    const now = this.#rooms.clock.now();
+    const now = this.#components.clock.now();
     this.#process.acknowledgementsOf(id).add(now - timed.sentAt, now);
     follower.timed = undefined;
   }
@@ -139,7 +139,7 @@ export class FollowerMonitor {
 
   /** Whether entries wait for the link to `id`, although it answers. A host's groups share their links. */
   #isFull(id: NodeId): boolean {
-    const { options, snapshots } = this.#rooms;
+    const { options, snapshots } = this.#components;
     return (
       options.hostHealth === undefined &&
       options.network.queuedBytes(id) > smallFrameBytesMax &&
@@ -150,7 +150,7 @@ export class FollowerMonitor {
 
   /** The span of the voter `id` after `count` more ticks with a full link. */
   #spanAfter(count: Ticks, id: NodeId, { span }: Follower): Span {
-    const { options, calls } = this.#rooms;
+    const { options, calls } = this.#components;
     const { appendedBytes } = calls.proposals;
     const evenBytes = appendedBytes + options.network.queuedBytes(id);
     const next = { ticks: 0, evenBytes, appendedBytes, growthCount: 0, earlierBytesPerMs: 0 };
@@ -167,7 +167,7 @@ export class FollowerMonitor {
     this.#confState = confState;
     this.#followers = new Map();
     for (const id of membersOf(confState)) {
-      if (id === this.#rooms.node.id) continue;
+      if (id === this.#components.node.id) continue;
       this.#followers.set(
         id,
         before.get(id) ?? {

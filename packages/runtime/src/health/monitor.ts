@@ -8,7 +8,7 @@ import {
   type Ticks,
 } from "@quorate/core";
 import { smallFrameBytesMax } from "../network/overtaking.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { DiskMonitor } from "../disk/monitor.ts";
 import { EventLoopMonitor } from "./event-loop-monitor.ts";
 import { Gauge, memoryMs, noFigure, type PartFigure, spanMsMin, periodMs } from "./gauge.ts";
@@ -27,13 +27,13 @@ const lagTimeouts = 30;
 /** A node is loaded once commands have had to wait for this long, in milliseconds. */
 const loadedMsMin = 3000;
 
-type UsedRooms = RoomsWith<"network" | "state" | "peers" | "snapshots" | "calls">;
+type UsedComponents = ComponentsWith<"network" | "state" | "peers" | "snapshots" | "calls">;
 
 /** Measures how this node fares, whatever its role. As a follower, it tells its leader when that changes. */
 export class HealthMonitor {
   readonly process: ProcessHealth;
   readonly disk: DiskMonitor;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   /** Undefined on a host, where a handover of each group would only add to the lag of the event loop. */
   readonly #eventLoop: EventLoopMonitor | undefined;
   /** Undefined while all calls of `apply` have been fast, since a host has thousands of replicas. */
@@ -48,10 +48,10 @@ export class HealthMonitor {
   /** What this follower has last told a leader. */
   #told: { readonly term: Term; readonly ms: number; readonly at: number } | undefined;
 
-  constructor(rooms: UsedRooms) {
-    const { options, clock } = rooms;
+  constructor(components: UsedComponents) {
+    const { options, clock } = components;
     const { tickMs, electionTimeoutTicks, electionTimeoutMs, hostHealth: host } = options;
-    this.#rooms = rooms;
+    this.#components = components;
     this.process = host ?? new ProcessHealth(clock, options);
     this.disk = new DiskMonitor(stuckTimeouts * electionTimeoutTicks, clock, this.process.disk);
     // After a heartbeat that arrived in time, followers wait no longer than this for the next.
@@ -63,15 +63,16 @@ export class HealthMonitor {
 
   /** Whether the disk, the state machine or the event loop has lately stood still for an election timeout. */
   get isBlocked(): boolean {
-    const ticks = Math.max(this.disk.writingTicks, this.#rooms.state.lag.waitingTicks);
+    const ticks = Math.max(this.disk.writingTicks, this.#components.state.lag.waitingTicks);
     return (
-      ticks >= this.#rooms.options.electionTimeoutTicks || (this.#eventLoop?.lateCount ?? 0) > 1
+      ticks >= this.#components.options.electionTimeoutTicks ||
+      (this.#eventLoop?.lateCount ?? 0) > 1
     );
   }
 
   /** The latest times of the disk, the state machine and the event loop, each followed by its `lowMs`. */
   latestTimes(): number[] {
-    const now = this.#rooms.clock.now();
+    const now = this.#components.clock.now();
     return [this.process.disk, this.#apply, this.process.loop].flatMap((gauge) => {
       const latestMs = gauge?.latestMs(now) ?? 0;
       return [latestMs, latestMs < notableMs ? 0 : (gauge?.figure(now).lowMs ?? 0)];
@@ -79,7 +80,7 @@ export class HealthMonitor {
   }
 
   report(): HealthReport {
-    const { options, node, clock, state, network, loop } = this.#rooms;
+    const { options, node, clock, state, network, loop } = this.#components;
     const { tickMs, electionTimeoutTicks } = options;
     const now = clock.now();
     const peers = membersOf(node.confState).filter((id) => id !== node.id);
@@ -102,7 +103,7 @@ export class HealthMonitor {
 
   /** Whether commands or frames are waiting, because this node has more to do than it can. */
   isLoaded(): boolean {
-    const { options, node, calls, snapshots } = this.#rooms;
+    const { options, node, calls, snapshots } = this.#components;
     if (calls.admission.load.waitingMs >= loadedMsMin || snapshots.sender.sending.length > 0) {
       return true;
     }
@@ -116,7 +117,7 @@ export class HealthMonitor {
 
   /** Begins a round trip to each of `ids` to which one is due. */
   ping(ids: readonly NodeId[]): void {
-    const { node, network, peers } = this.#rooms;
+    const { node, network, peers } = this.#components;
     if (ids.length > 0) this.process.sampleLoop();
     for (const id of ids) {
       const isPeer =
@@ -127,16 +128,16 @@ export class HealthMonitor {
 
   /** Tests the rate of the link to each of `ids` for which that is due. */
   testRates(ids: readonly NodeId[]): void {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     for (const id of ids) {
       if (id === node.id || !isMember(node.confState, id)) continue;
-      (this.#rateTests ??= new RateTests(this.#rooms)).begin(id);
+      (this.#rateTests ??= new RateTests(this.#components)).begin(id);
     }
   }
 
   /** A call of `apply` has ended at `now`, after `ms`. */
   onApplied(ms: number, now: number): void {
-    const { appliedIndex, commitIndex } = this.#rooms.node;
+    const { appliedIndex, commitIndex } = this.#components.node;
     if (appliedIndex < (this.#replayIndex ??= commitIndex)) return;
     this.#firstAppliedAt ??= now;
     this.#appliedAt = now;
@@ -148,7 +149,7 @@ export class HealthMonitor {
    * `count` ticks have passed, late by `lateMs`. `isNamed` says whether this node is among the slow members.
    */
   onTicks(count: Ticks, lateMs: number, isNamed: boolean): void {
-    const { options, node, clock } = this.#rooms;
+    const { options, node, clock } = this.#components;
     this.disk.onTicks(count);
     this.#eventLoop?.onTicks(lateMs);
     if (options.hostHealth === undefined) this.process.loop.add(lateMs, clock.now());
@@ -167,7 +168,7 @@ export class HealthMonitor {
    * lost `id`.
    */
   onCampaign(id: NodeId): void {
-    if (this.#rooms.options.hostHealth !== undefined) this.#tell(id, this.#toldMs);
+    if (this.#components.options.hostHealth !== undefined) this.#tell(id, this.#toldMs);
   }
 
   #applyFigure(now: number): PartFigure {
@@ -179,16 +180,16 @@ export class HealthMonitor {
   }
 
   get #toldMs(): number {
-    return this.#told?.term === this.#rooms.node.term ? this.#told.ms : 0;
+    return this.#told?.term === this.#components.node.term ? this.#told.ms : 0;
   }
 
   #tell(suspect: NodeId, ms: number): void {
-    const { node, clock, peers } = this.#rooms;
+    const { node, clock, peers } = this.#components;
     const { id, leader, term, confState } = node;
     if (leader === none || leader === id || !confState.voters.includes(id)) return;
     const now = clock.now();
     if (now - (this.#told?.at ?? -Infinity) < periodMs) return;
-    if (!this.#rooms.network.contacts.isConnected(leader)) return;
+    if (!this.#components.network.contacts.isConnected(leader)) return;
     this.#told = { term, ms, at: now };
     peers.reports.ask(leader, encodeHealth({ suspect }));
   }

@@ -1,5 +1,5 @@
 import { type NodeId, RaftError } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { methods } from "../calls/calls.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 import { encodeHealth, rateTestBytes } from "./messages.ts";
@@ -16,22 +16,22 @@ interface Link {
 
 /** Finds out whether an idle link is narrow, which small round trips do not show, by one large round trip. */
 export class RateTests {
-  readonly #rooms: RoomsWith<"peers">;
+  readonly #components: ComponentsWith<"peers">;
   readonly #links = new LazyMap<NodeId, Link>();
 
-  constructor(rooms: RoomsWith<"peers">) {
-    this.#rooms = rooms;
+  constructor(components: ComponentsWith<"peers">) {
+    this.#components = components;
   }
 
   /** How long the latest test of the link to `id` has taken; undefined if there was none lately. */
   msOf(id: NodeId): number | undefined {
     const { beganAt = -Infinity, ms } = this.#links.get(id)?.result ?? {};
-    return this.#rooms.clock.now() - beganAt < 2 * pauseMs ? ms : undefined;
+    return this.#components.clock.now() - beganAt < 2 * pauseMs ? ms : undefined;
   }
 
   /** Tests the link to `id`, unless that was done a moment ago. */
   begin(id: NodeId): void {
-    const { clock, peers } = this.#rooms;
+    const { clock, peers } = this.#components;
     const beganAt = clock.now();
     const link: Link = this.#links.get(id) ?? { testedAt: -Infinity };
     if (beganAt - link.testedAt < pauseMs) return;

@@ -1,5 +1,5 @@
 import type { NodeId, Ticks } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { ApplyReport } from "../calls/peer-reports.ts";
 import type { ApplyProgress } from "./situation.ts";
 
@@ -13,7 +13,7 @@ const changingTimeouts = 60;
 /** For how long a leader waits for a query. */
 const queryTimeouts = 2;
 
-type UsedRooms = RoomsWith<"state" | "peers" | "members" | "observer">;
+type UsedComponents = ComponentsWith<"state" | "peers" | "members" | "observer">;
 
 /** The reports of this node and its peers at one moment. */
 interface Sample {
@@ -42,7 +42,7 @@ interface Sample {
  * lost, since nobody else may have the log, and then hands over.
  */
 export class ApplyMonitor {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #timeoutTicks: Ticks;
   /** The earlier sample; undefined while this node has no reason to compare itself. */
   #sample: Sample | undefined;
@@ -50,15 +50,15 @@ export class ApplyMonitor {
   /** The longest `#patienceNow` of the calls that have held up the entry which is waiting. */
   #patienceTimeouts = 0;
 
-  constructor(rooms: UsedRooms) {
-    this.#timeoutTicks = rooms.options.electionTimeoutTicks;
-    this.#rooms = rooms;
+  constructor(components: UsedComponents) {
+    this.#timeoutTicks = components.options.electionTimeoutTicks;
+    this.#components = components;
   }
 
   /** `count` ticks have passed. Returns a comparison, if a new one is complete. */
   onTicks(count: Ticks): ApplyProgress | undefined {
-    const { node } = this.#rooms;
-    const { lag } = this.#rooms.state;
+    const { node } = this.#components;
+    const { lag } = this.#components.state;
     const isBehind = lag.waitingTicks >= this.#timeoutTicks || this.#overloadedTicks() > 0;
     this.#patienceTimeouts =
       lag.waitingTicks === 0 ? 0 : Math.max(this.#patienceTimeouts, this.#patienceNow());
@@ -80,21 +80,21 @@ export class ApplyMonitor {
 
   /** For how long this leader has been holding commands back because of its state machine. */
   #overloadedTicks(): Ticks {
-    const { observer, options } = this.#rooms;
+    const { observer, options } = this.#components;
     return observer.bottlenecks.applyOverloadedMs / options.tickMs;
   }
 
   /** For how many election timeouts the running call may hold up an entry, if any leader would get it. */
   #patienceNow(): number {
-    const call = this.#rooms.state.queue.running;
+    const call = this.#components.state.queue.running;
     if (call !== "pin or digest") return call === "query" ? queryTimeouts : 0;
-    return this.#rooms.members.change === undefined ? exclusiveTimeouts : changingTimeouts;
+    return this.#components.members.change === undefined ? exclusiveTimeouts : changingTimeouts;
   }
 
   /** Collects the answers to questions since `since`, of the peers that could take over. */
   #takeSample(since: number | undefined): Sample {
-    const { node, clock } = this.#rooms;
-    const { reports } = this.#rooms.peers;
+    const { node, clock } = this.#components;
+    const { reports } = this.#components.peers;
     const at = clock.now();
     const peers = new Map<NodeId, ApplyReport>();
     // Learners are asked too, since one may have applied its promotion, which this node has not reached.
@@ -102,11 +102,11 @@ export class ApplyMonitor {
       const report = reports.poll(id, since ?? at)?.report;
       if (report?.canLead === true) peers.set(id, report);
     }
-    return { at, own: this.#rooms.peers.reports.own(), peers };
+    return { at, own: this.#components.peers.reports.own(), peers };
   }
 
   #compare(earlier: Sample, latest: Sample): ApplyProgress | undefined {
-    const { lag } = this.#rooms.state;
+    const { lag } = this.#components.state;
     if (lag.waitingTicks < this.#patienceTimeouts * this.#timeoutTicks) return undefined;
     const { appliedIndex } = latest.own;
     const furthestFirst = [...latest.peers].sort(([, a], [, b]) => b.appliedIndex - a.appliedIndex);

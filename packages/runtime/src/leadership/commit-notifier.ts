@@ -1,7 +1,7 @@
 // While a client's writes follow one another within 2 ms, an announcement waits that long for the next. A
 // member with a thread of its own first gives the application a turn, for up to 5 ms.
 import { type LogIndex, none, type RaftNode } from "@quorate/core";
-import type { LoopWith } from "../base/rooms.ts";
+import type { LoopWith } from "../base/components.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 
 type NotifiedNode = Pick<RaftNode, "role" | "commitIndex" | "lastIndex" | "commitNotices">;

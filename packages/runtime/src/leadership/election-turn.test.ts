@@ -1,6 +1,6 @@
 import { type Message, RaftNode, type RaftOptions } from "@quorate/core";
 import { expect, test } from "vitest";
-import { fakeRooms } from "../../test/fake-rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 import { ElectionQueue } from "./election-queue.ts";
 import { ElectionTurn } from "./election-turn.ts";
@@ -14,14 +14,14 @@ function newCopy(raft: RaftOptions, areOthersAway = false) {
     while (queue.take(newOther()));
   };
   const node = new RaftNode(1, [2, 3], raft);
-  const rooms = fakeRooms({
+  const components = fakeComponents({
     node,
     options: { raft, electionTimeoutTicks: 10 },
     network: { isAway: () => areOthersAway },
     leadership: { own: { isFrozen: false } },
     disk: { guard: { isAtRest: false } },
   });
-  const turn = new ElectionTurn(rooms, queue);
+  const turn = new ElectionTurn(components, queue);
   /** Returns the kinds of the messages that leave. */
   const pump = (): Message["kind"][] => {
     const ready = node.ready();

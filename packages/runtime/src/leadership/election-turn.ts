@@ -1,11 +1,11 @@
 import { type Message, type NodeId, none, type Term } from "@quorate/core";
 import type { CoreOf } from "../api/core.ts";
 import { spareVoters } from "../base/majority.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { Campaigner, ElectionQueue } from "./election-queue.ts";
 import { isPromise } from "./fast-failover.ts";
 
-type UsedRooms = RoomsWith<"network" | "disk" | "leadership", CoreOf<"leadership">>;
+type UsedComponents = ComponentsWith<"network" | "disk" | "leadership", CoreOf<"leadership">>;
 
 /**
  * Makes a copy on a host wait for its turn in the `ElectionQueue` before it starts an election.
@@ -16,7 +16,7 @@ type UsedRooms = RoomsWith<"network" | "disk" | "leadership", CoreOf<"leadership
  * It also lets the turn pass if, without `preVote`, its timeout has grown meanwhile.
  */
 export class ElectionTurn implements Campaigner {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #queue: ElectionQueue;
   readonly #hasPreVote: boolean;
   /** The term and the vote when a campaign was held back, unless this copy has granted a pre-vote since. */
@@ -26,15 +26,15 @@ export class ElectionTurn implements Campaigner {
   /** The latest term in which this copy has written to its log under a leader. */
   #ledTerm: Term = none;
 
-  constructor(rooms: UsedRooms, queue: ElectionQueue) {
-    this.#rooms = rooms;
+  constructor(components: UsedComponents, queue: ElectionQueue) {
+    this.#components = components;
     this.#queue = queue;
-    this.#hasPreVote = rooms.options.raft.preVote !== false;
+    this.#hasPreVote = components.options.raft.preVote !== false;
   }
 
   /** Whether this copy would campaign, if it had its turn. It cuts no election short that it has voted in since. */
   get isWaiting(): boolean {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     if (this.#held?.term !== node.term || this.#held.vote !== node.status().vote) return false;
     return this.#hasPreVote ? node.role === "pre-candidate" : this.#isTimerDue();
   }
@@ -54,7 +54,7 @@ export class ElectionTurn implements Campaigner {
   }
 
   onTurn(): boolean {
-    const { node, loop, leadership, disk } = this.#rooms;
+    const { node, loop, leadership, disk } = this.#components;
     const isAble = !leadership.own.isFrozen && !disk.guard.isAtRest;
     const isWanted = this.isWaiting && isAble && this.#reachesMajority();
     this.#held = undefined;
@@ -75,7 +75,7 @@ export class ElectionTurn implements Campaigner {
 
   /** An election writes terms and votes, and then the first entry of its leader. */
   onWrite(write: Promise<unknown>): void {
-    const { leader, term } = this.#rooms.node;
+    const { leader, term } = this.#components.node;
     this.#queue.onWrite(this, write, leader === none || term !== this.#ledTerm);
     if (leader !== none) this.#ledTerm = term;
   }
@@ -90,7 +90,7 @@ export class ElectionTurn implements Campaigner {
     this.#held = undefined;
     if (this.#queue.take(this)) return false;
     if (this.#reachesMajority()) {
-      const { term, vote } = this.#rooms.node.status();
+      const { term, vote } = this.#components.node.status();
       this.#held = { term, vote };
       this.#queue.join(this);
     }
@@ -98,13 +98,13 @@ export class ElectionTurn implements Campaigner {
   }
 
   #reachesMajority(): boolean {
-    const { node, network } = this.#rooms;
+    const { node, network } = this.#components;
     return spareVoters(node.confState, (id) => id === node.id || !network.isAway(id)) >= 0;
   }
 
   /** Whether the next tick would start a campaign, and may wait. */
   #isTimerDue(): boolean {
-    const { node, options } = this.#rooms;
+    const { node, options } = this.#components;
     if (node.role === "leader" || node.confState.learners.includes(node.id)) return false;
     const { electionElapsedTicks, electionTimeoutTicks, leasePromiseTicks } = node.status();
     // A copy without ticks would go on refusing its vote for the sake of its last leader.

@@ -1,6 +1,6 @@
 import { confStateOf, type Message, type NodeId, none } from "@quorate/core";
 import { expect, test } from "vitest";
-import { fakeRooms } from "../../test/fake-rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
 import { FastFailover } from "./fast-failover.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 
@@ -35,7 +35,7 @@ class Bench {
   constructor(leaseReads = false, liveness?: object) {
     const options = { earlyElections: true, leaseReads, tickMs: 100, electionTimeoutTicks: 10 };
     this.failover = new FastFailover(
-      fakeRooms({
+      fakeComponents({
         options: { ...options, liveness, random: { uint32: () => 0 } },
         node: this.node,
         clock: this.clock,

@@ -1,9 +1,9 @@
 import { isJoint, type Message, type NodeId, none, type Term } from "@quorate/core";
 import type { CoreOf } from "../api/core.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { Timer } from "../api/ports.ts";
 
-type UsedRooms = RoomsWith<"disk" | "leadership", CoreOf<"leadership">>;
+type UsedComponents = ComponentsWith<"disk" | "leadership", CoreOf<"leadership">>;
 
 /** The least wait before the first campaign, in milliseconds: by then, the others have noticed, too. */
 const firstWaitMs = 10;
@@ -44,16 +44,16 @@ interface LeaderlessPeriod {
  *   when it is back.
  */
 export class FastFailover {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   #isEnabled: boolean;
   readonly #timeoutMs: number;
   /** For how long after the end of a leader nobody may vote. */
   readonly #leaseMs: number;
   #leaderless: LeaderlessPeriod | undefined;
 
-  constructor(rooms: UsedRooms) {
-    const { options } = rooms;
-    this.#rooms = rooms;
+  constructor(components: UsedComponents) {
+    const { options } = components;
+    this.#components = components;
     this.#isEnabled = options.earlyElections;
     this.#timeoutMs = options.electionTimeoutMs;
     this.#leaseMs = options.leaseReads ? this.#timeoutMs : 0;
@@ -61,7 +61,7 @@ export class FastFailover {
 
   /** The process of `peer` has ended, as far as the network can tell. */
   onPeerGone(peer: NodeId): void {
-    const { node, options } = this.#rooms;
+    const { node, options } = this.#components;
     if (!this.#giveUp(peer) || this.#leaseMs > 0) return;
     const hasOneRival = node.confState.voters.length <= 3 && !isJoint(node.confState);
     // Two nodes cannot split the vote, since one gives way in the pre-vote, so they need no random wait. The
@@ -76,16 +76,16 @@ export class FastFailover {
 
   /** Begins the time without a leader. Returns false if `peer` does not lead, or was given up before. */
   #giveUp(peer: NodeId): boolean {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     if (!this.#isEnabled || node.leader !== peer || this.#leaderless?.leader === peer) return false;
     this.#stop();
     // A leader may count on its leases until they have run out, and nobody may vote before.
     if (this.#leaseMs === 0) node.forgetLeader();
     const { leader, term } = node;
     const waitMs = Math.min(firstWaitMs, this.#timeoutMs / 4);
-    const sinceMs = this.#rooms.clock.now() + this.#leaseMs;
+    const sinceMs = this.#components.clock.now() + this.#leaseMs;
     this.#leaderless = { leader, sinceMs, term, waitMs, timer: this.#wait(this.#leaseMs, waitMs) };
-    this.#rooms.loop.wake();
+    this.#components.loop.wake();
     return true;
   }
 
@@ -112,18 +112,18 @@ export class FastFailover {
 
   /** The time so far. An election that begins slowly, as among hundreds on a host, also ends slowly. */
   #tookMs({ sinceMs }: LeaderlessPeriod): number {
-    return this.#rooms.clock.now() - sinceMs;
+    return this.#components.clock.now() - sinceMs;
   }
 
   #wait(leastMs: number, waitMs: number): Timer {
-    const { options, loop } = this.#rooms;
+    const { options, loop } = this.#components;
     const delayMs = leastMs + waitMs * (1 + options.random.uint32() / 2 ** 32);
     return loop.after(delayMs, () => this.#onTimer());
   }
 
   /** Campaigns, unless the disk could not store a vote. */
   #campaign(): void {
-    const { node, leadership, disk, loop } = this.#rooms;
+    const { node, leadership, disk, loop } = this.#components;
     if (leadership.own.isFrozen || disk.guard.isAtRest) return;
     node.campaign();
     loop.wake();
@@ -132,7 +132,7 @@ export class FastFailover {
   #onTimer(): void {
     const leaderless = this.#leaderless;
     if (leaderless === undefined) return;
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     const isLed = node.leader !== none && node.leader !== leaderless.leader;
     leaderless.waitMs *= 2;
     if (isLed || leaderless.waitMs >= this.#timeoutMs) {

@@ -1,26 +1,26 @@
 import { none } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { CoreOf } from "../api/core.ts";
 
-type UsedRooms = RoomsWith<never, CoreOf<"leadership">>;
+type UsedComponents = ComponentsWith<never, CoreOf<"leadership">>;
 
 /** Lets a node that has just started campaign at once, if no leader is worth waiting for. */
 export class FirstCampaign {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   #mayLeadAlone: boolean;
   #state: "due" | "waits" | "over";
 
-  constructor(rooms: UsedRooms) {
-    this.#rooms = rooms;
-    this.#mayLeadAlone = rooms.options.leadsAlone;
-    this.#state = rooms.options.leadsFirst ? "waits" : "over";
+  constructor(components: UsedComponents) {
+    this.#components = components;
+    this.#mayLeadAlone = components.options.leadsAlone;
+    this.#state = components.options.leadsFirst ? "waits" : "over";
   }
 
   /** Campaigns if that is due. */
   observe(): void {
     if (this.#mayLeadAlone) this.#leadIfAlone();
     if (this.#state === "over") return;
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     if (node.leader !== none || node.role === "candidate") this.#state = "over";
     if (this.#state !== "due") return;
     node.campaign();
@@ -29,7 +29,7 @@ export class FirstCampaign {
   }
 
   onConnected(): void {
-    const { options, node, loop } = this.#rooms;
+    const { options, node, loop } = this.#components;
     // A group that forms itself begins with node 1 as its leader.
     if (options.instance !== undefined && node.id === 1 && node.term === none) {
       node.campaign();
@@ -41,7 +41,7 @@ export class FirstCampaign {
   }
 
   #leadIfAlone(): void {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     const { role, voters } = node.status();
     const isAlone = role === "follower" && voters.length === 1 && voters[0] === node.id;
     if (isAlone) node.campaign();

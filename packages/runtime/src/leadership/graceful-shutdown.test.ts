@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { fakeRooms } from "../../test/fake-rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
 import { GracefulShutdown } from "./graceful-shutdown.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 
@@ -16,7 +16,7 @@ function newGracefulShutdown(): {
   const handOver = (timeoutMs: number): Promise<void> | undefined =>
     timeoutMs === 0 ? undefined : new Promise((resolve) => clock.setTimer(40, resolve));
   const shutdown = new GracefulShutdown(
-    fakeRooms({ clock, leadership: { own: { handOver } }, calls: pending }),
+    fakeComponents({ clock, leadership: { own: { handOver } }, calls: pending }),
   );
   return { shutdown, clock, pending };
 }

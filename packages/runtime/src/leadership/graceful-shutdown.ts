@@ -1,18 +1,18 @@
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { Scope } from "../time/scope.ts";
 
-type UsedRooms = RoomsWith<"calls" | "leadership">;
+type UsedComponents = ComponentsWith<"calls" | "leadership">;
 
 /**
  * Closes a leader in good order: first another node takes over, then the calls that it has accepted are
  * answered, both for its own users and for those of other replicas. No other call is accepted meanwhile.
  */
 export class GracefulShutdown {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   #end: (() => void) | undefined;
 
-  constructor(rooms: UsedRooms) {
-    this.#rooms = rooms;
+  constructor(components: UsedComponents) {
+    this.#components = components;
   }
 
   /** Whether all that remains is to wait for answers. */
@@ -22,18 +22,18 @@ export class GracefulShutdown {
 
   /** Resolves when it is over, after at most `timeoutMs` milliseconds; undefined if it is not needed. */
   begin(timeoutMs: number): Promise<void> | undefined {
-    const { clock, leadership } = this.#rooms;
+    const { clock, leadership } = this.#components;
     const deadlineAt = clock.now() + timeoutMs;
     return leadership.own.handOver(timeoutMs)?.then(() => this.#wait(deadlineAt - clock.now()));
   }
 
   /** Call this when calls may have settled. */
   observe(): void {
-    if (this.#end !== undefined && this.#rooms.calls.count === 0) this.#end();
+    if (this.#end !== undefined && this.#components.calls.count === 0) this.#end();
   }
 
   #wait(timeoutMs: number): Promise<void> {
-    return new Scope(this.#rooms.clock).within<void>(Math.max(0, timeoutMs), (resolve) => {
+    return new Scope(this.#components.clock).within<void>(Math.max(0, timeoutMs), (resolve) => {
       this.#end = resolve;
       this.observe();
       return () => (this.#end = undefined);

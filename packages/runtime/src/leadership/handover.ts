@@ -1,5 +1,5 @@
 import { assert, type NodeId, none, RaftError, type Term, type Ticks } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { Timer } from "../api/ports.ts";
 import type { HandoverReason } from "../api/slowness.ts";
 import type { Inquiry } from "./inquiry.ts";
@@ -10,7 +10,7 @@ import type { CoreOf } from "../api/core.ts";
 /** Receives the new leader, or the reason why nobody took over. Called once. */
 export type TransferReply = (result: NodeId | RaftError) => void;
 
-type UsedRooms = RoomsWith<"network" | "leadership", CoreOf<"leadership">>;
+type UsedComponents = ComponentsWith<"network" | "leadership", CoreOf<"leadership">>;
 
 /** The wait for the reports from which the rule chooses a successor. */
 interface Asking {
@@ -50,7 +50,7 @@ export class Handover {
   readonly term: Term;
   readonly replies: Set<TransferReply> = new Set();
   reason: HandoverReason;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #inquiry: Inquiry;
   #asking: Asking | undefined;
   #attempt: Attempt | undefined;
@@ -58,10 +58,10 @@ export class Handover {
   readonly #tried: NodeId[] = [];
   #isOver = false;
 
-  constructor(reason: HandoverReason, rooms: UsedRooms, inquiry: Inquiry) {
-    this.term = rooms.node.term;
+  constructor(reason: HandoverReason, components: UsedComponents, inquiry: Inquiry) {
+    this.term = components.node.term;
     this.reason = reason;
-    this.#rooms = rooms;
+    this.#components = components;
     this.#inquiry = inquiry;
   }
 
@@ -76,7 +76,7 @@ export class Handover {
 
   /** Asks the voters how they fare, waits at most `patienceMs` for them, and then lets the rule choose. */
   ask(wish: Wish, patienceMs: number): void {
-    const { clock, loop } = this.#rooms;
+    const { clock, loop } = this.#components;
     this.#asking?.timer.cancel();
     const timer = loop.after(patienceMs, () => {
       asking.isOverdue = true;
@@ -119,7 +119,7 @@ export class Handover {
 
   /** The core may have changed. */
   observe(): void {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     if (this.#isOver) return;
     if (node.term > this.term) {
       if (node.leader === node.id) this.end(failed("this node was elected again"));
@@ -144,7 +144,7 @@ export class Handover {
   }
 
   get #leads(): boolean {
-    const { role, term } = this.#rooms.node;
+    const { role, term } = this.#components.node;
     return role === "leader" && term === this.term;
   }
 
@@ -163,7 +163,7 @@ export class Handover {
   }
 
   #reviewAttempt({ to, since, ticks }: Attempt): void {
-    const { options, node, network } = this.#rooms;
+    const { options, node, network } = this.#components;
     const { electionTimeoutTicks } = options;
     const inquiry = this.#inquiry;
     const isOverdue = 3 * ticks >= electionTimeoutTicks;
@@ -189,7 +189,7 @@ export class Handover {
   }
 
   #transferTo(wanted: NodeId): void {
-    const { node, clock, leadership } = this.#rooms;
+    const { node, clock, leadership } = this.#components;
     assert(!this.#isOver && node.term === this.term, "a handover acts only in its own term");
     const to = node.transferLeadership(wanted);
     this.#asking?.timer.cancel();
@@ -198,17 +198,17 @@ export class Handover {
     this.#tried.push(to);
     leadership.own.onAttempt({ from: node.id, to, term: this.term, reason: this.reason });
     this.#inquiry.askAll();
-    this.#rooms.loop.wake();
+    this.#components.loop.wake();
   }
 
   #giveUp(target: NodeId): void {
     const inquiry = this.#inquiry;
     if (this.reason === "disk-stuck" || this.reason === "event-loop-lag") {
-      this.#rooms.node.stepDown();
-      this.#rooms.loop.wake();
+      this.#components.node.stepDown();
+      this.#components.loop.wake();
     } else {
       inquiry.onFailed(this.#tried, this.reason === "requested");
-      this.#rooms.leadership.own.onGivenUp(this.term);
+      this.#components.leadership.own.onGivenUp(this.term);
       inquiry.askAll();
     }
     const why = inquiry.declines(target)

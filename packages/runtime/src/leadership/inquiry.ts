@@ -8,7 +8,7 @@ import {
   type Ticks,
 } from "@quorate/core";
 import type { Bottleneck } from "../api/observations.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { ApplyAnswer } from "../calls/peer-reports.ts";
 import { findSlowMembers, type Voters } from "../health/compare.ts";
 import { FollowerMonitor } from "../health/followers.ts";
@@ -27,7 +27,7 @@ import type { Follower, Situation } from "./situation.ts";
 /** The most unreachable members that one question names. */
 const lostCountMax = 8;
 
-type UsedRooms = RoomsWith<"network" | "peers" | "snapshots" | "calls" | "members">;
+type UsedComponents = ComponentsWith<"network" | "peers" | "snapshots" | "calls" | "members">;
 
 /** The part of a situation that the leader does not get from its followers. */
 export type Occasion = Partial<Pick<Situation, "wish" | "apply" | "isPriorityDue">>;
@@ -46,7 +46,7 @@ interface Answer {
 export class Inquiry {
   readonly term: Term;
   readonly followers: FollowerMonitor;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #health: HealthMonitor;
   readonly #history: LeadershipHistory;
   readonly #schedule = new SurveySchedule();
@@ -66,11 +66,11 @@ export class Inquiry {
   #isOnTrial = false;
   #wasChosen = false;
 
-  constructor(rooms: UsedRooms, health: HealthMonitor, history: LeadershipHistory) {
-    const { node } = rooms;
+  constructor(components: UsedComponents, health: HealthMonitor, history: LeadershipHistory) {
+    const { node } = components;
     this.term = node.term;
-    this.followers = new FollowerMonitor(rooms, health.process);
-    this.#rooms = rooms;
+    this.followers = new FollowerMonitor(components, health.process);
+    this.#components = components;
     this.#health = health;
     this.#history = history;
     this.#tickIndex = node.commitIndex;
@@ -86,14 +86,14 @@ export class Inquiry {
     const missed = this.#missed;
     return (
       missed !== undefined &&
-      this.#rooms.clock.now() < missed.until &&
-      this.#rooms.network.isAway(missed.id)
+      this.#components.clock.now() < missed.until &&
+      this.#components.network.isAway(missed.id)
     );
   }
 
   /** `count` ticks have passed. With `needsReports`, the voters are asked even if no survey is running. */
   onTicks(count: Ticks, needsReports: boolean): void {
-    const { options, node, clock } = this.#rooms;
+    const { options, node, clock } = this.#components;
     this.#recentIndex = this.#tickIndex;
     this.#tickIndex = node.commitIndex;
     this.followers.onTicks(count);
@@ -119,7 +119,7 @@ export class Inquiry {
 
   /** Asks all voters now, which also tells them the history. With `measures`, they measure their links. */
   askAll(measures = false): void {
-    this.#ask(measures ? this.#rooms.node.confState.voters : [], true);
+    this.#ask(measures ? this.#components.node.confState.voters : [], true);
   }
 
   /** `from` has answered a question of this node. Throws `malformed`. */
@@ -128,7 +128,7 @@ export class Inquiry {
     this.followers.onAnswer(from, none, none);
     this.#answers.set(from, {
       askedAt,
-      arrivedAt: this.#rooms.clock.now(),
+      arrivedAt: this.#components.clock.now(),
       declines: report?.canLead === false,
       health,
     });
@@ -140,7 +140,7 @@ export class Inquiry {
 
   /** The follower `from` asks this leader to look at `suspect`. */
   onSuspect(from: NodeId, suspect: NodeId): void {
-    const { options, clock } = this.#rooms;
+    const { options, clock } = this.#components;
     if (suspect === from) this.#schedule.run();
     else if (options.handOverWhenSlow) {
       this.#missed = { id: suspect, until: clock.now() + 3 * reachMsOf(options) };
@@ -165,7 +165,7 @@ export class Inquiry {
     const { waits } = this.#health.process;
     this.#failed = [...new Set([...this.#failed, ...ids])];
     for (const id of wasRequested ? [] : ids) {
-      if (waits.waitMs(id) === 0) waits.onLoss(id, "failure", this.#rooms.clock.now());
+      if (waits.waitMs(id) === 0) waits.onLoss(id, "failure", this.#components.clock.now());
     }
   }
 
@@ -184,15 +184,19 @@ export class Inquiry {
     { wish, apply, isPriorityDue = false }: Occasion,
     since: number = -Infinity,
   ): Situation {
-    const rooms = this.#rooms;
-    const { electionTimeoutMs, handOverWhenSlow } = this.#rooms.options;
-    const { id, progress, confState, commitIndex, persistedIndex } = rooms.node.status();
+    const components = this.#components;
+    const { electionTimeoutMs, handOverWhenSlow } = this.#components.options;
+    const { id, progress, confState, commitIndex, persistedIndex } = components.node.status();
     const { process, disk } = this.#health;
     const all = progress.map((peer) => this.#followerOf(peer, since));
     // The list is rotated, so that the groups which leave a slow host do not all choose the same successor.
     const first = process.handoverCount % Math.max(1, all.length);
     const followers = [...all.slice(first), ...all.slice(0, first)];
-    const leader = { id, priority: rooms.members.priorityOf(id), health: this.#health.report() };
+    const leader = {
+      id,
+      priority: components.members.priorityOf(id),
+      health: this.#health.report(),
+    };
     const reached = all.filter(({ role, isReached }) => role === "voter" && isReached);
     return {
       voters: { leader, reached: [leader, ...reached], count: confState.voters.length },
@@ -201,7 +205,7 @@ export class Inquiry {
       slow: this.#history.slow.flatMap((slow) => [slow.id, slow.peer ?? slow.id]),
       commitIndex,
       recentIndex: this.#recentIndex,
-      witnessIndex: rooms.members.isWitness(id) ? rooms.node.lastIndex : undefined,
+      witnessIndex: components.members.isWitness(id) ? components.node.lastIndex : undefined,
       // If the other disks are stuck too, nobody could be elected, and this leader still serves reads. If all
       // disks are slow, each is ahead at times, and the leadership would keep moving. So only a disk that has
       // become slower counts.
@@ -209,15 +213,15 @@ export class Inquiry {
       apply,
       loadedMs: process.loadedMs,
       isLoadExplained:
-        rooms.options.hostHealth !== undefined || this.#history.hasLatelyFailedToHelp,
+        components.options.hostHealth !== undefined || this.#history.hasLatelyFailedToHelp,
       wasChosen: this.#wasChosen || this.#history.wasChosen(id, this.term),
       // The next leader would not continue a change of members that this one is making.
-      isChangingMembers: isJoint(confState) || rooms.members.change !== undefined,
+      isChangingMembers: isJoint(confState) || components.members.change !== undefined,
       isBackingOff: this.#history.isBackingOff,
       isPriorityDue,
       handOverWhenSlow,
       electionTimeoutMs,
-      reachMs: reachMsOf(this.#rooms.options),
+      reachMs: reachMsOf(this.#components.options),
     };
   }
 
@@ -244,7 +248,7 @@ export class Inquiry {
     );
     // A member that seems to have recovered stays in the list for one more period. It may only have missed a
     // report, or its slow link may not be measured yet. And in a real recovery, its figures fall one by one.
-    const now = this.#rooms.clock.now();
+    const now = this.#components.clock.now();
     const isAnyCleared = before.some(
       ({ id, cause }) => !slow.some((one) => one.id === id && one.cause === cause),
     );
@@ -265,7 +269,7 @@ export class Inquiry {
 
   /** Decides whether a survey is needed. */
   #look(): void {
-    const { options, node, clock } = this.#rooms;
+    const { options, node, clock } = this.#components;
     const now = clock.now();
     const others = node.confState.voters.filter((id) => id !== node.id);
     const theirs = others.map((id) => this.#health.process.acknowledgementsOf(id).latestMs(now));
@@ -286,12 +290,12 @@ export class Inquiry {
    * Unless `isReportDue`, it is left out if another group of this host has just measured that link.
    */
   #ask(pings: readonly NodeId[], isReportDue: boolean): void {
-    const { node, clock, peers } = this.#rooms;
+    const { node, clock, peers } = this.#components;
     const behind = node.confState.voters.filter((id) => this.followers.isFallingBehind(id));
     const rateTests = behind.length > 0 ? behind : undefined;
     let question: Uint8Array | undefined;
     for (const id of node.confState.voters) {
-      if (id === node.id || !this.#rooms.network.contacts.isConnected(id)) continue;
+      if (id === node.id || !this.#components.network.contacts.isConnected(id)) continue;
       if (!this.#health.process.takePing(id) && !isReportDue) continue;
       question ??= encodeHealth({ notice: this.#history.noticeOf(this.term), pings, rateTests });
       peers.reports.ask(id, question);
@@ -302,40 +306,40 @@ export class Inquiry {
 
   /** The members that another voter might reach although this leader does not. Voters come first. */
   #lost(): readonly NodeId[] {
-    if (!this.#rooms.options.handOverWhenSlow) return [];
-    const { voters, learners } = this.#rooms.node.confState;
+    if (!this.#components.options.handOverWhenSlow) return [];
+    const { voters, learners } = this.#components.node.confState;
     return [...voters, ...learners].filter((id) => this.#isSilent(id)).slice(0, lostCountMax);
   }
 
   #isReached(id: NodeId): boolean {
-    const { network } = this.#rooms;
+    const { network } = this.#components;
     return network.contacts.isConnected(id) && !network.isAway(id) && !this.#isSilent(id);
   }
 
   #isSilent(id: NodeId): boolean {
-    const { options, node } = this.#rooms;
+    const { options, node } = this.#components;
     const timeoutCount = isOneOfMany(node.confState, id) ? idleLearnerTimeouts + 1 : 1;
     return this.followers.silentTicks(id) > timeoutCount * options.electionTimeoutTicks;
   }
 
   #followerOf({ id, isVoter, kind, matchIndex }: PeerStatus, since: number): Follower {
-    const rooms = this.#rooms;
-    const now = rooms.clock.now();
+    const components = this.#components;
+    const now = components.clock.now();
     const latest = this.hasAnswered(id, since) ? this.#answers.get(id) : undefined;
-    const isFresh = latest !== undefined && now - latest.arrivedAt <= reachMsOf(rooms.options);
+    const isFresh = latest !== undefined && now - latest.arrivedAt <= reachMsOf(components.options);
     const answer = isFresh ? latest : undefined;
     const otherRole = isVoter ? "outgoing" : "learner";
-    const role = rooms.node.confState.voters.includes(id) ? "voter" : otherRole;
+    const role = components.node.confState.voters.includes(id) ? "voter" : otherRole;
     return {
       id,
-      priority: rooms.members.priorityOf(id),
+      priority: components.members.priorityOf(id),
       health: answer?.health,
       isFallingBehind: this.followers.isFallingBehind(id),
       neededBytesPerMs: this.followers.neededBytesPerMs(id),
-      role: rooms.members.isWitness(id) ? "witness" : role,
+      role: components.members.isWitness(id) ? "witness" : role,
       isReached: this.#isReached(id),
-      silentMs: this.followers.silentTicks(id) * this.#rooms.options.tickMs,
-      isReplicating: kind === "replicate" && rooms.network.contacts.isConnected(id),
+      silentMs: this.followers.silentTicks(id) * this.#components.options.tickMs,
+      isReplicating: kind === "replicate" && components.network.contacts.isConnected(id),
       matchIndex,
       reportAgeMs: answer && now - answer.askedAt,
       declines: answer?.declines === true,

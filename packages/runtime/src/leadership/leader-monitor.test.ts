@@ -1,6 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import { expect, test } from "vitest";
-import { fakeRooms } from "../../test/fake-rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
 import { LeaderMonitor } from "./leader-monitor.ts";
 
 /** A watch on node 1 with an election timeout of ten ticks, and everything that it does. */
@@ -17,12 +17,12 @@ class Bench {
       this.asked.push({ leader, timeoutMs });
       return new Promise((resolve) => (this.#answer = resolve));
     };
-    const rooms = fakeRooms({
+    const components = fakeComponents({
       options: { ...options, network: { answers }, instance: formsItself ? {} : undefined },
       node: this.node,
       leadership: { failover: { onLeaderSilent: (leader) => this.gone.push(leader) } },
     });
-    this.monitor = new LeaderMonitor(rooms);
+    this.monitor = new LeaderMonitor(components);
   }
 
   tick(count: number): void {

@@ -1,8 +1,8 @@
 import { type NodeId, none, type Ticks } from "@quorate/core";
 import { leaderStride } from "../time/idle.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 
-type UsedRooms = RoomsWith<"leadership">;
+type UsedComponents = ComponentsWith<"leadership">;
 
 /**
  * Finds out whether a leader that has fallen silent is busy or gone.
@@ -14,7 +14,7 @@ type UsedRooms = RoomsWith<"leadership">;
  * much less.
  */
 export class LeaderMonitor {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   /** For how long a leader may be silent before this node asks. */
   readonly #timeoutTicks: Ticks;
   readonly #answerMs: number;
@@ -22,14 +22,14 @@ export class LeaderMonitor {
   #silentTicks: Ticks = 0;
   #isAsking = false;
 
-  constructor(rooms: UsedRooms) {
-    const { options } = rooms;
+  constructor(components: UsedComponents) {
+    const { options } = components;
     const { earlyElections, leaseReads, tickMs, electionTimeoutTicks } = options;
     const ticks = Math.ceil(0.3 * electionTimeoutTicks);
     // In a group that forms itself, a leader may take several ticks at once, so its heartbeats are further
     // apart.
     const extraTicks = options.instance === undefined ? 0 : leaderStride(options) - 1;
-    this.#rooms = rooms;
+    this.#components = components;
     // With leases, nobody may vote for an election timeout, and by then the election timer fires anyway.
     const isUseful = earlyElections && !leaseReads;
     this.#timeoutTicks = isUseful ? ticks + extraTicks : Number.POSITIVE_INFINITY;
@@ -42,7 +42,7 @@ export class LeaderMonitor {
   }
 
   onTicks(count: Ticks): void {
-    const { id, leader } = this.#rooms.node;
+    const { id, leader } = this.#components.node;
     if (leader !== this.#leader) {
       this.#leader = leader;
       this.#silentTicks = 0;
@@ -54,17 +54,20 @@ export class LeaderMonitor {
 
   /** Whether a leader that is well sends this node only a few of its heartbeats. */
   #isSilenceUsual(): boolean {
-    const { options, node } = this.#rooms;
+    const { options, node } = this.#components;
     return options.instance !== undefined && node.confState.learners.includes(node.id);
   }
 
   async #ask(leader: NodeId): Promise<void> {
     this.#isAsking = true;
-    const isThere = await this.#rooms.options.network.answers(leader, this.#answerMs);
+    const isThere = await this.#components.options.network.answers(leader, this.#answerMs);
     this.#isAsking = false;
     if (leader !== this.#leader || this.#silentTicks < this.#timeoutTicks) return;
     // If it is only busy, there is no reason to ask again at once.
     if (isThere) this.#silentTicks = 0;
-    else this.#rooms.loop.resume(() => this.#rooms.leadership.failover.onLeaderSilent(leader));
+    else
+      this.#components.loop.resume(() =>
+        this.#components.leadership.failover.onLeaderSilent(leader),
+      );
   }
 }

@@ -7,7 +7,7 @@ import {
   type Term,
   type Ticks,
 } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { HandoverNews, HandoverReason } from "../api/slowness.ts";
 import type { LeadershipEnd } from "../api/status.ts";
 import type { ApplyAnswer } from "../calls/peer-reports.ts";
@@ -23,7 +23,7 @@ import { chooseLeader, type Decision } from "./rule.ts";
 import type { Wish } from "./situation.ts";
 import type { CoreOf } from "../api/core.ts";
 
-type UsedRooms = RoomsWith<
+type UsedComponents = ComponentsWith<
   "network" | "state" | "peers" | "snapshots" | "calls" | "members" | "leadership" | "observer",
   CoreOf<"leadership">
 >;
@@ -43,7 +43,7 @@ export class Leadership {
   readonly health: HealthMonitor;
   readonly history: LeadershipHistory;
   readonly #applyMonitor: ApplyMonitor;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   /** The latest leader that this node has known, and for how long this node has been leading. */
   #leader: { readonly id: NodeId; readonly term: Term; readonly since: number } | undefined;
   #leadsTicks: Ticks = 0;
@@ -58,11 +58,11 @@ export class Leadership {
   #reason: HandoverReason | undefined;
   #lastEnd: LeadershipEnd | undefined;
 
-  constructor(rooms: UsedRooms) {
-    this.#applyMonitor = new ApplyMonitor(rooms);
-    this.#rooms = rooms;
-    this.health = new HealthMonitor(rooms);
-    this.history = new LeadershipHistory(rooms.clock);
+  constructor(components: UsedComponents) {
+    this.#applyMonitor = new ApplyMonitor(components);
+    this.#components = components;
+    this.health = new HealthMonitor(components);
+    this.history = new LeadershipHistory(components.clock);
   }
 
   /**
@@ -70,12 +70,14 @@ export class Leadership {
    * only disturb the others.
    */
   get isFrozen(): boolean {
-    return this.health.disk.isStuck && this.#rooms.node.role !== "leader";
+    return this.health.disk.isStuck && this.#components.node.role !== "leader";
   }
 
   /** Whether this leader is handing over, and the core refuses commands. */
   get isTransferring(): boolean {
-    return this.#handover?.hasBegun === true && this.#rooms.node.status().transferTarget !== none;
+    return (
+      this.#handover?.hasBegun === true && this.#components.node.status().transferTarget !== none
+    );
   }
 
   /**
@@ -83,12 +85,12 @@ export class Leadership {
    * campaign may still be on its way.
    */
   get hasTransferred(): boolean {
-    return this.#transferTerm === this.#rooms.node.term;
+    return this.#transferTerm === this.#components.node.term;
   }
 
   /** Whether this node leads a group of one: nobody relies on it to go on. */
   get isAlone(): boolean {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     const { voters, votersOutgoing, learners } = node.confState;
     return voters.length + votersOutgoing.length + learners.length === 1 && node.role === "leader";
   }
@@ -98,7 +100,7 @@ export class Leadership {
     return (
       this.#handover === undefined &&
       this.#retirement === undefined &&
-      !this.#rooms.members.mayHaveWitness
+      !this.#components.members.mayHaveWitness
     );
   }
 
@@ -123,12 +125,12 @@ export class Leadership {
    * Returns a function that drops `reply`; the handover continues.
    */
   transfer(to: NodeId, reply: TransferReply): () => void {
-    const { id, term, leader, confState } = this.#rooms.node;
+    const { id, term, leader, confState } = this.#components.node;
     const inquiry = this.#leading();
     if (inquiry === undefined) {
       throw new RaftError("not_leader", `node ${id} is not the leader of term ${term}`, { leader });
     }
-    if (to !== none && this.#rooms.members.isWitness(to)) {
+    if (to !== none && this.#components.members.isWitness(to)) {
       throw new RaftError(
         "invalid_argument",
         `node ${to} is a witness, which has no state to lead with`,
@@ -142,7 +144,7 @@ export class Leadership {
       return () => {};
     }
     if (this.#isHandingOver) {
-      const target = this.#rooms.node.status().transferTarget;
+      const target = this.#components.node.status().transferTarget;
       throw new RaftError("transferring", `node ${id} is handing leadership over`, {
         leader: target,
       });
@@ -152,11 +154,11 @@ export class Leadership {
     // Without a successor the core would choose one, and it might choose a witness.
     if (
       successors.length === 0 &&
-      confState.voters.some((voter) => this.#rooms.members.isWitness(voter))
+      confState.voters.some((voter) => this.#components.members.isWitness(voter))
     ) {
       throw failed("no other voter with state can take over now");
     }
-    const handover = new Handover(wish.reason, this.#rooms, inquiry);
+    const handover = new Handover(wish.reason, this.#components, inquiry);
     if (successors.length > 1) handover.ask(wish, askingShare * this.#timeoutMs);
     else handover.begin(successors);
     this.#keep(handover);
@@ -168,7 +170,7 @@ export class Leadership {
   offer(to: NodeId): Promise<void> {
     const inquiry = this.#leading();
     if (inquiry === undefined || this.#isHandingOver) return Promise.resolve();
-    const handover = this.#keep(new Handover("placement", this.#rooms, inquiry));
+    const handover = this.#keep(new Handover("placement", this.#components, inquiry));
     handover.ask({ reason: "placement", to }, this.#timeoutMs);
     return this.#awaitEnd(handover, 5 * this.#timeoutMs);
   }
@@ -185,7 +187,7 @@ export class Leadership {
     const successors = successorsFor(inquiry, wish);
     const running = this.#isHandingOver ? this.#handover : undefined;
     if (running?.hasBegun !== true && successors.length === 0) return undefined;
-    const handover = running ?? this.#keep(new Handover(wish.reason, this.#rooms, inquiry));
+    const handover = running ?? this.#keep(new Handover(wish.reason, this.#components, inquiry));
     handover.reason = wish.reason;
     if (handover.hasBegun) {
       this.#reason = wish.reason;
@@ -200,7 +202,7 @@ export class Leadership {
    * to campaign. Unlike a handover, this commits nothing more, and does not wait for that voter to catch up.
    */
   abdicate(): readonly Message[] {
-    const { node, members, network } = this.#rooms;
+    const { node, members, network } = this.#components;
     const inquiry = this.#leading();
     if (inquiry === undefined) return [];
     const { id: from, term, confState, progress } = node.status();
@@ -219,8 +221,8 @@ export class Leadership {
   resign(reason: "removed" | "shutting-down" | undefined): void {
     if (this.#leading() === undefined) return;
     this.#reason = reason;
-    this.#rooms.node.stepDown();
-    this.#rooms.loop.wake();
+    this.#components.node.stepDown();
+    this.#components.loop.wake();
   }
 
   /**
@@ -246,7 +248,7 @@ export class Leadership {
    * a leader with a full disk falls silent instead.
    */
   onTicks(count: Ticks, lateMs: number): void {
-    const { options, node } = this.#rooms;
+    const { options, node } = this.#components;
     const inquiry = this.#leading();
     this.health.onTicks(count, lateMs, this.history.isSlow(node.id));
     const apply = this.#applyMonitor.onTicks(count);
@@ -266,12 +268,12 @@ export class Leadership {
     this.#handover?.observe();
     if (this.#handover?.isOver === true) this.#handover = undefined;
     const inquiry = this.#leading();
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     if (node.leader !== none && node.term !== this.#leader?.term) this.#onNewLeader();
     if (inquiry === undefined) return;
     if (node.confState.voters.includes(node.id)) {
       // Commands wait while a witness leads, so it does not wait for a tick.
-      if (this.#rooms.members.isWitness(node.id)) this.#consult({});
+      if (this.#components.members.isWitness(node.id)) this.#consult({});
       return;
     }
     if (this.#retirement?.term !== node.term) inquiry.askAll();
@@ -290,12 +292,12 @@ export class Leadership {
 
   /** Returns the `health` for the answer to a question that is not empty. Throws `malformed`. */
   onQuestion(from: NodeId, question: Uint8Array): Uint8Array | undefined {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     if (!isMember(node.confState, from) && from !== node.leader) return undefined;
     const { notice, pings = [], rateTests = [], suspect } = decodeHealthQuestion(question);
     if (suspect !== undefined) {
       this.#leading()?.onSuspect(from, suspect);
-      this.#rooms.loop.wake();
+      this.#components.loop.wake();
       return undefined;
     }
     if (notice !== undefined && notice.term <= node.term) this.history.onNotice(notice);
@@ -312,7 +314,7 @@ export class Leadership {
     if (this.#retirement?.term === inquiry.term) this.#planRetirement(inquiry);
     if (this.#isHandingOver) this.#handover?.review();
     // The rule is asked now, since before the next tick a hosted group may go idle, or the loop block again.
-    else if (this.#rooms.options.hostHealth !== undefined || this.health.isBlocked) {
+    else if (this.#components.options.hostHealth !== undefined || this.health.isBlocked) {
       this.#consult({});
     }
   }
@@ -340,7 +342,7 @@ export class Leadership {
    * whether its disk is full.
    */
   onEnded(isFull: boolean): LeadershipEnd | undefined {
-    this.#lastEnd = endOf(this.#rooms.node.status().stepDownReason, this.#reason, isFull);
+    this.#lastEnd = endOf(this.#components.node.status().stepDownReason, this.#reason, isFull);
     return this.#lastEnd;
   }
 
@@ -351,16 +353,16 @@ export class Leadership {
   }
 
   get #timeoutMs(): number {
-    return this.#rooms.options.electionTimeoutMs;
+    return this.#components.options.electionTimeoutMs;
   }
 
   get #isHandingOver(): boolean {
-    return this.#handover?.isOver === false && this.#handover.term === this.#rooms.node.term;
+    return this.#handover?.isOver === false && this.#handover.term === this.#components.node.term;
   }
 
   /** Whether a voter that is there has a higher priority than this node. */
   get #isOutranked(): boolean {
-    const { node, members, network } = this.#rooms;
+    const { node, members, network } = this.#components;
     const own = members.priorityOf(node.id);
     return node.confState.voters.some(
       (id) =>
@@ -370,10 +372,10 @@ export class Leadership {
 
   /** Returns the inquiry of the current term, or undefined if this node does not lead. */
   #leading(): Inquiry | undefined {
-    const { role, term } = this.#rooms.node;
+    const { role, term } = this.#components.node;
     if (role !== "leader") this.#inquiry = undefined;
     else if (this.#inquiry?.term !== term) {
-      this.#inquiry = new Inquiry(this.#rooms, this.health, this.history);
+      this.#inquiry = new Inquiry(this.#components, this.health, this.history);
       this.#reason = undefined;
       this.#leadsTicks = 0;
     }
@@ -382,7 +384,7 @@ export class Leadership {
 
   /** Notes how the former leader has lost its office. Every voter does, since any may lead next. */
   #onNewLeader(): void {
-    const { options, node, clock } = this.#rooms;
+    const { options, node, clock } = this.#components;
     const { waits } = this.health.process;
     const former = this.#leader;
     this.#leader = { id: node.leader, term: node.term, since: clock.now() };
@@ -413,7 +415,7 @@ export class Leadership {
   }
 
   #carryOut(inquiry: Inquiry, { reason, successors }: Decision): void {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     const [first = none] = successors;
     if ((reason === "slow" || reason === "unreachable") && !this.health.process.takeTurn()) return;
     if (reason === "state-machine" && !node.confState.voters.includes(first)) {
@@ -422,7 +424,7 @@ export class Leadership {
       node.stepDown();
       return;
     }
-    this.#keep(new Handover(reason, this.#rooms, inquiry)).begin(successors);
+    this.#keep(new Handover(reason, this.#components, inquiry)).begin(successors);
   }
 
   #planRetirement(inquiry: Inquiry): void {
@@ -439,7 +441,7 @@ export class Leadership {
   }
 
   #awaitEnd({ replies }: Handover, timeoutMs: number): Promise<void> {
-    return new Scope(this.#rooms.clock).within<void>(timeoutMs, (resolve) => {
+    return new Scope(this.#components.clock).within<void>(timeoutMs, (resolve) => {
       const reply = (): void => resolve();
       replies.add(reply);
       return () => replies.delete(reply);

@@ -1,5 +1,5 @@
 import type { Message, RaftError } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { CoreOf } from "../api/core.ts";
 import { CommitNotifier } from "./commit-notifier.ts";
 import { ElectionTurn } from "./election-turn.ts";
@@ -9,7 +9,7 @@ import { GracefulShutdown } from "./graceful-shutdown.ts";
 import { LeaderMonitor } from "./leader-monitor.ts";
 import { Leadership } from "./leadership.ts";
 
-type UsedRooms = RoomsWith<
+type UsedComponents = ComponentsWith<
   | "network"
   | "state"
   | "peers"
@@ -35,15 +35,15 @@ export class LeadershipParts {
   /** Tells followers of commits at once. Present only if the companion has `awaitsCommits`. */
   readonly notifier: CommitNotifier | undefined;
 
-  constructor(rooms: UsedRooms) {
-    const { options, clock, node, loop } = rooms;
+  constructor(components: UsedComponents) {
+    const { options, clock, node, loop } = components;
     const { companion } = options;
-    this.own = new Leadership(rooms);
-    this.firstCampaign = new FirstCampaign(rooms);
-    this.failover = new FastFailover(rooms);
-    this.turn = options.elections && new ElectionTurn(rooms, options.elections);
-    this.leaderMonitor = new LeaderMonitor(rooms);
-    this.shutdown = new GracefulShutdown(rooms);
+    this.own = new Leadership(components);
+    this.firstCampaign = new FirstCampaign(components);
+    this.failover = new FastFailover(components);
+    this.turn = options.elections && new ElectionTurn(components, options.elections);
+    this.leaderMonitor = new LeaderMonitor(components);
+    this.shutdown = new GracefulShutdown(components);
     this.notifier =
       companion?.awaitsCommits === true
         ? new CommitNotifier(node, clock, loop, companion.afterProposers)

@@ -10,7 +10,7 @@ import {
 import { type IdlePoint, isSamePoint, type Liveness } from "../api/liveness.ts";
 import { spareVoters } from "../base/majority.ts";
 import type { TickSchedule } from "../time/idle.ts";
-import type { Rooms } from "./rooms.ts";
+import type { Components } from "./components.ts";
 import { tellHeard } from "./tell.ts";
 
 /**
@@ -29,7 +29,7 @@ import { tellHeard } from "./tell.ts";
 export class IdleGroup implements TickSchedule {
   readonly #timeoutTicks: Ticks;
   readonly #liveness: Liveness;
-  readonly #rooms: Rooms;
+  readonly #components: Components;
   #announced: IdlePoint | undefined;
   #isHolding = false;
   /** The peers whose announcements stand in for their heartbeats, or for their answers. */
@@ -40,12 +40,12 @@ export class IdleGroup implements TickSchedule {
   /** The ticks since there last was a leader or a connection. */
   #loneTicks: Ticks = 0;
 
-  constructor(rooms: Rooms, liveness: Liveness) {
-    this.#timeoutTicks = rooms.options.electionTimeoutTicks;
+  constructor(components: Components, liveness: Liveness) {
+    this.#timeoutTicks = components.options.electionTimeoutTicks;
     this.#liveness = liveness;
-    this.#rooms = rooms;
+    this.#components = components;
     liveness.watch(() => {
-      if (this.#isHolding) rooms.loop.wake();
+      if (this.#isHolding) components.loop.wake();
     });
   }
 
@@ -62,7 +62,7 @@ export class IdleGroup implements TickSchedule {
   }
 
   onTicks(count: Ticks): Ticks {
-    const { id, term, lastIndex, leader } = this.#rooms.node;
+    const { id, term, lastIndex, leader } = this.#components.node;
     const hasMoved = term !== this.#term || lastIndex !== this.#lastIndex;
     this.#term = term;
     this.#lastIndex = lastIndex;
@@ -83,7 +83,7 @@ export class IdleGroup implements TickSchedule {
   stir(): void {
     if (!this.#isHolding) return;
     this.#isHolding = false;
-    this.#rooms.loop.wake();
+    this.#components.loop.wake();
   }
 
   /** The replica has ended. Its network may stay open for long, if its disk or its state machine hangs. */
@@ -103,12 +103,12 @@ export class IdleGroup implements TickSchedule {
   }
 
   #hear(): void {
-    for (const peer of this.#vouching) tellHeard(this.#rooms, peer);
+    for (const peer of this.#vouching) tellHeard(this.#components, peer);
   }
 
   /** Where this replica stands; undefined if it has no leader, or anything to do. */
   #point(): IdlePoint | undefined {
-    const { leader, term, lastIndex: index, appliedIndex } = this.#rooms.node;
+    const { leader, term, lastIndex: index, appliedIndex } = this.#components.node;
     const isSettled = leader !== none && appliedIndex === index && !this.#isBusy();
     return isSettled ? { leader, term, index } : undefined;
   }
@@ -120,13 +120,13 @@ export class IdleGroup implements TickSchedule {
       if (this.#vouching.length > 0) this.#vouching = [];
       return;
     }
-    const { id, confState } = this.#rooms.node;
+    const { id, confState } = this.#components.node;
     const peers = point.leader === id ? membersOf(confState) : [point.leader];
     this.#vouching = peers.filter((peer) => isSamePoint(this.#liveness.pointOf(peer), point));
   }
 
   #isSupported({ leader }: IdlePoint): boolean {
-    const { id, confState } = this.#rooms.node;
+    const { id, confState } = this.#components.node;
     if (leader !== id) return this.#vouching.includes(leader);
     const supports = (peer: NodeId): boolean => peer === id || this.#vouching.includes(peer);
     const isAccountedFor = (peer: NodeId): boolean => supports(peer) || this.#liveness.isAway(peer);
@@ -135,7 +135,7 @@ export class IdleGroup implements TickSchedule {
 
   /** Whether the core is as a round of heartbeats leaves it. It will stay so. */
   #mayBegin({ leader, index }: IdlePoint): boolean {
-    const { id, progress, electionElapsedTicks, pendingReadCount } = this.#rooms.node.status();
+    const { id, progress, electionElapsedTicks, pendingReadCount } = this.#components.node.status();
     if (pendingReadCount > 0) return false;
     // Otherwise single ticks, hours apart, would add up to an election timeout.
     if (leader !== id) return 2 * electionElapsedTicks < this.#timeoutTicks;
@@ -148,23 +148,23 @@ export class IdleGroup implements TickSchedule {
 
   /** Whether it has campaigned in vain and can reach nobody. By then, it owes no leader a lease. */
   #isIsolated(): boolean {
-    const { id, leader } = this.#rooms.node;
+    const { id, leader } = this.#components.node;
     if (leader !== none || this.#loneTicks <= 2 * this.#timeoutTicks) return false;
     return !this.#hasContact() && !this.#isBusy() && !this.#isMajority((voter) => voter === id);
   }
 
   #isMajority(isAmong: (voter: NodeId) => boolean): boolean {
-    return spareVoters(this.#rooms.node.confState, isAmong) >= 0;
+    return spareVoters(this.#components.node.confState, isAmong) >= 0;
   }
 
   /** Whether any node is connected, member or not. */
   #hasContact(): boolean {
-    return this.#rooms.network.contacts.connected.length > 0;
+    return this.#components.network.contacts.connected.length > 0;
   }
 
   /** Whether the group must not go idle. Every room that can need ticks or pumps is asked here. */
   #isBusy(): boolean {
-    const { calls, disk, members, gate, leadership } = this.#rooms;
+    const { calls, disk, members, gate, leadership } = this.#components;
     return (
       calls.needsTicks ||
       disk.needsTicks ||

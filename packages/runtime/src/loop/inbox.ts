@@ -29,7 +29,7 @@ import { refusalOfTerm } from "../calls/peer-requests.ts";
 import type { Reply } from "../calls/proposal.ts";
 import { isBacklogFull } from "../admission/follower-backlog.ts";
 import type { TickSchedule } from "../time/idle.ts";
-import type { Rooms } from "./rooms.ts";
+import type { Components } from "./components.ts";
 
 /**
  * The kinds of message that the core must not receive directly from the network. It may learn of a
@@ -51,7 +51,7 @@ const contradictionTimeoutCount = 10;
  * changes nothing, and does not affect the messages that came with it.
  */
 export class Inbox {
-  readonly #rooms: Rooms;
+  readonly #components: Components;
   readonly #schedule: TickSchedule | undefined;
   /**
    * The term whose leader has a log that contradicts this node's log, and when this node first
@@ -59,8 +59,8 @@ export class Inbox {
    */
   #contradiction: { readonly term: Term; readonly sinceMs: number } | undefined;
 
-  constructor(rooms: Rooms, schedule: TickSchedule | undefined) {
-    this.#rooms = rooms;
+  constructor(components: Components, schedule: TickSchedule | undefined) {
+    this.#components = components;
     this.#schedule = schedule;
   }
 
@@ -73,11 +73,11 @@ export class Inbox {
   }
 
   #take(from: NodeId, frame: Frame): void {
-    if (from === this.#rooms.node.id) {
+    if (from === this.#components.node.id) {
       throw new RaftError("stranger", `node ${from} sends to itself`);
     }
-    const { calls, peers, gate, witnesses } = this.#rooms;
-    const { sender, receiver } = this.#rooms.snapshots;
+    const { calls, peers, gate, witnesses } = this.#components;
+    const { sender, receiver } = this.#components.snapshots;
     switch (frame.type) {
       case "raft":
         this.#onMessages(from, frame.payload);
@@ -126,12 +126,12 @@ export class Inbox {
    * knows all members.
    */
   #checkMember(from: NodeId): void {
-    if (isMember(this.#rooms.node.confState, from)) return;
+    if (isMember(this.#components.node.confState, from)) return;
     throw new RaftError("stranger", `node ${from} is not a member of this group`);
   }
 
   #onMessages(from: NodeId, payload: Uint8Array): void {
-    const { node, runs } = this.#rooms;
+    const { node, runs } = this.#components;
     const messages = readBatch(payload, runs);
     const { lastIndex } = node;
     for (let offset = 0; offset < messages.length; offset++) {
@@ -141,8 +141,8 @@ export class Inbox {
         this.#refuse(from, error);
       }
     }
-    if (node.lastIndex > lastIndex) this.#rooms.disk.buffers?.adoptFrame(payload, messages);
-    this.#rooms.loop.wake();
+    if (node.lastIndex > lastIndex) this.#components.disk.buffers?.adoptFrame(payload, messages);
+    this.#components.loop.wake();
   }
 
   #onMessage(from: NodeId, message: Message): void {
@@ -156,7 +156,7 @@ export class Inbox {
 
   /** Takes one of the two kinds of message that every write causes. Only a few rooms need to see them. */
   #onReplication(message: AppendEntries | AppendEntriesResponse): void {
-    const { witnesses, leadership, instrumentation } = this.#rooms;
+    const { witnesses, leadership, instrumentation } = this.#components;
     if (witnesses.own?.ignores(message) === true) return;
     const isAppend = message.kind === "append-entries" && message.entries.length > 0;
     if (!isAppend || !this.#isBehind()) this.#step(message);
@@ -171,16 +171,16 @@ export class Inbox {
     if (withFrames.has(message.kind)) {
       throw new RaftError("invalid_message", `${message.kind} comes in frames of its own`);
     }
-    const { network, state, calls, members, leadership, observer } = this.#rooms;
-    const witness = this.#rooms.witnesses.own;
+    const { network, state, calls, members, leadership, observer } = this.#components;
+    const witness = this.#components.witnesses.own;
     // A silent leader starts no reads. The sender will repeat its request.
-    if (message.kind === "read-index" && this.#rooms.loop.isSilent()) return;
+    if (message.kind === "read-index" && this.#components.loop.isSilent()) return;
     // A node whose state machine is far behind declines the leadership.
     if (message.kind === "timeout-now" && state.lag.isStalled) return;
     if (members.isFutile(message) || witness?.ignores(message) === true) return;
     if (message.kind === "append-entries-rejection") this.#stepRejection(message);
     else this.#step(message);
-    this.#rooms.witnesses.onMessage(message);
+    this.#components.witnesses.onMessage(message);
     observer.onMessage(message);
     leadership.own.onMessage(message);
     network.promises.onMessage(message);
@@ -189,14 +189,14 @@ export class Inbox {
   }
 
   #stepRejection(rejection: AppendEntriesRejection): void {
-    const wasProbing = this.#rooms.node.isProbing(rejection.from);
+    const wasProbing = this.#components.node.isProbing(rejection.from);
     this.#step(rejection);
-    this.#rooms.network.onRejection(rejection, wasProbing);
+    this.#components.network.onRejection(rejection, wasProbing);
   }
 
   /** Whether so much waits for the disk or the state machine that appends must be dropped. */
   #isBehind(): boolean {
-    const { options, node, disk, state, calls } = this.#rooms;
+    const { options, node, disk, state, calls } = this.#components;
     return (
       disk.queue.unpersistedBytes > options.unpersistedBytesMax ||
       isBacklogFull(node, state.backlog.bytes, options) ||
@@ -211,14 +211,14 @@ export class Inbox {
    * may be lying.
    */
   #step(message: Message): void {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     try {
       node.step(message);
     } catch (error) {
       if (error instanceof RaftError && isMember(node.confState, message.from)) {
         const isLost = error.code === "log_lost";
         if (isLost || (error.code === "diverged" && this.#lasts(message.term))) {
-          this.#rooms.loop.fail(error);
+          this.#components.loop.fail(error);
         }
       }
       throw error;
@@ -231,14 +231,14 @@ export class Inbox {
    * soon steps down.
    */
   #lasts(term: Term): boolean {
-    const { clock, electionTimeoutMs } = this.#rooms.options;
+    const { clock, electionTimeoutMs } = this.#components.options;
     const now = clock.now();
     if (this.#contradiction?.term !== term) this.#contradiction = { term, sinceMs: now };
     return now - this.#contradiction.sinceMs > contradictionTimeoutCount * electionTimeoutMs;
   }
 
   #onCall(from: NodeId, call: Call): void {
-    const { peers, gate, witnesses, digests } = this.#rooms;
+    const { peers, gate, witnesses, digests } = this.#components;
     if (call.method === methods.tellDigests) return digests.onTold(from, call.payload);
     if (call.method === methods.extendCall) return peers.calls.onExtended(from, call);
     if (call.method === methods.abandonCall) return peers.calls.onAbandoned(from, call);
@@ -248,21 +248,21 @@ export class Inbox {
     if (call.method === methods.askWitness) return witnesses.onCall(from, call);
     if (call.method === methods.listCommands && gate !== undefined) return gate.onCall(from, call);
     const isForCompanion = call.method === methods.askCompanion;
-    if (!isForCompanion || from !== this.#rooms.node.leader) this.#checkMember(from);
+    if (!isForCompanion || from !== this.#components.node.leader) this.#checkMember(from);
     if (peers.companions.some((companion) => companion.onCall(from, call))) return;
     peers.calls.onCall(from, call);
   }
 
   #onForward(from: NodeId, { requestId, command, timeoutMs, term }: Forward): void {
-    const { requests } = this.#rooms.peers;
-    const { proposals } = this.#rooms.calls;
+    const { requests } = this.#components.peers;
+    const { proposals } = this.#components.calls;
     if (!requests.isNew(from, "forward", requestId)) return;
     const reply: Reply = (result) => {
       requests.answerForward(from, requestId, result);
-      if (!(result instanceof RaftError)) this.#rooms.leadership.notifier?.onAnswered();
+      if (!(result instanceof RaftError)) this.#components.leadership.notifier?.onAnswered();
     };
     const refusal =
-      refusalOfTerm(term, this.#rooms.node.term) ?? this.#rooms.witnesses.own?.refusal();
+      refusalOfTerm(term, this.#components.node.term) ?? this.#components.witnesses.own?.refusal();
     if (refusal === undefined) proposals.submitRemote(from, command, timeoutMs, reply);
     else reply(refusal);
   }
@@ -273,6 +273,6 @@ export class Inbox {
    */
   #refuse(from: NodeId, error: unknown): void {
     if (!(error instanceof RaftError)) throw error;
-    this.#rooms.events.refuse(from, error);
+    this.#components.events.refuse(from, error);
   }
 }

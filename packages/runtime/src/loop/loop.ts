@@ -25,7 +25,7 @@ import { allEnded } from "../time/all-ended.ts";
 import { type Context, currentContext } from "../time/context.ts";
 import { Inbox } from "./inbox.ts";
 import type { Opened, RunningOptions } from "./opened.ts";
-import { Rooms } from "./rooms.ts";
+import { Components } from "./components.ts";
 import {
   type Ending,
   hasWithdrawn,
@@ -39,12 +39,12 @@ import {
 import { replicaStatusOf } from "./status.ts";
 import {
   startCompanions,
-  stopRooms,
+  stopComponents,
   tellConnected,
   tellDisconnected,
   tellHeard,
   tellRestored,
-  withdrawRooms,
+  withdrawComponents,
 } from "./tell.ts";
 import { ReplicaTicks } from "./ticks.ts";
 
@@ -75,7 +75,7 @@ import { ReplicaTicks } from "./ticks.ts";
  * The replica as a whole has a state too, whose transitions `ReplicaState` shows.
  */
 export class ReplicaLoop {
-  readonly rooms: Rooms;
+  readonly components: Components;
   /** The context of the call that opened the replica. Events run in it, whichever caller has caused them. */
   readonly context: Context;
   readonly #node: RaftNode;
@@ -110,25 +110,25 @@ export class ReplicaLoop {
   readonly #pumpNow = (): void => this.#pump();
   readonly #pumpEvent = (): void => this.resume(this.#pumpNow);
   readonly #onLeadershipEnded = (): LeadershipEnd | undefined =>
-    this.rooms.leadership.own.onEnded(this.isDiskFull());
+    this.components.leadership.own.onEnded(this.isDiskFull());
 
   constructor(options: RunningOptions, opened: Opened, read: Entries) {
     this.context = currentContext(options.clock);
     this.#node = opened.node;
-    this.rooms = new Rooms(options, opened, read, this);
-    this.#ticks = new ReplicaTicks(this.rooms);
-    this.#inbox = new Inbox(this.rooms, this.#ticks.schedule);
-    this.rooms.snapshots.snapshotter.start();
-    if (this.rooms.disk.guard.isFull) this.#state = { kind: "full" };
+    this.components = new Components(options, opened, read, this);
+    this.#ticks = new ReplicaTicks(this.components);
+    this.#inbox = new Inbox(this.components, this.#ticks.schedule);
+    this.components.snapshots.snapshotter.start();
+    if (this.components.disk.guard.isFull) this.#state = { kind: "full" };
     // The network must be told the members before it is opened.
-    this.rooms.members.start();
+    this.components.members.start();
   }
 
   // The path of a write. `propose` has appended an entry to the core's log, and has asked for a pump.
 
   /** Passes the core's decisions to the rooms, and then starts the sends, the write and the applies. */
   #pump(): void {
-    const { network, disk, state, calls } = this.rooms;
+    const { network, disk, state, calls } = this.components;
     if (!this.#beginPump()) return;
     while (this.#node.hasReady && !isOver(this.#state)) {
       const ready = this.#node.ready();
@@ -145,7 +145,7 @@ export class ReplicaLoop {
     this.#pumping = "flushes";
     network.frameSender.flush();
     disk.flush();
-    this.rooms.leadership.notifier?.observe();
+    this.components.leadership.notifier?.observe();
     state.flush();
     this.#endPump();
   }
@@ -156,7 +156,7 @@ export class ReplicaLoop {
    */
   onPersisted(number: number, messages: readonly Message[]): void {
     this.#node.persisted(number);
-    if (messages.length > 0) this.rooms.bootstrap.promise(messages);
+    if (messages.length > 0) this.components.bootstrap.promise(messages);
     this.send();
   }
 
@@ -165,7 +165,7 @@ export class ReplicaLoop {
    * is at least one entry, and each command has its result at the same place. `onApplied` follows.
    */
   onEntriesApplied(entries: readonly Entry[], results: readonly (Uint8Array | undefined)[]): void {
-    const { members, snapshots, disk, calls, digests, gate } = this.rooms;
+    const { members, snapshots, disk, calls, digests, gate } = this.components;
     this.#wereCommands = !results.includes(undefined);
     if (!this.#wereCommands) members.onEntriesApplied(entries);
     const bytes = totalEntryBytes(entries);
@@ -188,13 +188,13 @@ export class ReplicaLoop {
 
   /** Tells the core, and then the rooms, that the state machine has applied everything up to `index`. */
   onApplied(index: LogIndex): void {
-    const { members, snapshots, disk, calls, leadership, gate } = this.rooms;
+    const { members, snapshots, disk, calls, leadership, gate } = this.components;
     this.#node.applied(index);
     disk.reader.evict();
     const restored = this.#restored;
     this.#restored = undefined;
     if (restored === undefined) members.onApplied();
-    else tellRestored(this.rooms, restored);
+    else tellRestored(this.components, restored);
     snapshots.onApplied(index);
     calls.memory.measure();
     leadership.notifier?.onApplied();
@@ -209,7 +209,7 @@ export class ReplicaLoop {
    * Lets the rooms give the core the inputs that they have collected. Returns false if the replica is over.
    */
   #beginPump(): boolean {
-    const { calls, members, leadership } = this.rooms;
+    const { calls, members, leadership } = this.components;
     this.#pumpIsDue = false;
     if (isOver(this.#state)) return false;
     this.#pumping = "hands out";
@@ -224,7 +224,7 @@ export class ReplicaLoop {
   }
 
   #endPump(): void {
-    this.rooms.calls.admission.onApplied();
+    this.components.calls.admission.onApplied();
     if (!hasWithdrawn(this.#state)) this.#ticks.adjust();
     this.#pumping = undefined;
     if (this.#node.hasReady) this.wake();
@@ -234,7 +234,7 @@ export class ReplicaLoop {
    * Returns the messages that leave now. Appends of evicted entries and snapshots are read and sent later.
    */
   #sendable(messages: readonly Message[]): readonly Message[] {
-    const { leadership, network, disk, snapshots } = this.rooms;
+    const { leadership, network, disk, snapshots } = this.components;
     const addressed = leadership.own.redirect(messages);
     if (addressed.length === 0) return addressed;
     return snapshots.sender.sendInstalls(disk.reader.sendable(network.needed(addressed)));
@@ -243,7 +243,7 @@ export class ReplicaLoop {
   /** Sends `messages` without a pump, after the appends that the core has handed out. */
   sendNow(messages: readonly Message[]): void {
     if (isOver(this.#state)) return;
-    const { network, disk } = this.rooms;
+    const { network, disk } = this.components;
     network.frameSender.add(disk.reader.sendable(messages));
     network.frameSender.flush();
     // The core probes a peer for which the network has refused a frame.
@@ -251,7 +251,7 @@ export class ReplicaLoop {
   }
 
   #install(snapshot: Snapshot): void {
-    const { disk, state, snapshots } = this.rooms;
+    const { disk, state, snapshots } = this.components;
     disk.onInstall();
     state.queue.install(snapshots.receiver.restorable(snapshot));
   }
@@ -260,7 +260,7 @@ export class ReplicaLoop {
   #observe(): void {
     const { roleMark, confState } = this.#node;
     const isKnown = roleMark === this.#observedRole && confState === this.#observedConf;
-    if (isKnown && this.#removedBy === none && this.rooms.leadership.own.isSettled) return;
+    if (isKnown && this.#removedBy === none && this.components.leadership.own.isSettled) return;
     this.#observedRole = roleMark;
     this.#observedConf = confState;
     this.#observeRole();
@@ -268,7 +268,7 @@ export class ReplicaLoop {
 
   /** Reports a new leader or role, and lets work that waited for a leader continue. */
   #observeRole(): void {
-    const { events, roleMonitor, background, leadership, snapshots, calls } = this.rooms;
+    const { events, roleMonitor, background, leadership, snapshots, calls } = this.components;
     leadership.own.observe();
     snapshots.sender.observe();
     const role = roleMonitor.roleChange(this.#onLeadershipEnded);
@@ -287,7 +287,7 @@ export class ReplicaLoop {
   wake(): void {
     if (this.#pumpIsDue || isOver(this.#state)) return;
     this.#pumpIsDue = true;
-    this.rooms.clock.defer(this.#pumpEvent);
+    this.components.clock.defer(this.#pumpEvent);
   }
 
   /** Makes sure that a pump flushes the messages that wait in the frame sender. */
@@ -312,19 +312,19 @@ export class ReplicaLoop {
     return new Promise((resolve, reject) => {
       const refusal = this.refusalOf(options);
       if (refusal !== undefined) throw refusal;
-      const { timeoutMs = this.rooms.options.callTimeoutMs } = options;
+      const { timeoutMs = this.components.options.callTimeoutMs } = options;
       try {
-        this.rooms.calls.proposals.submit(command, timeoutMs, options, resolve, reject);
+        this.components.calls.proposals.submit(command, timeoutMs, options, resolve, reject);
       } catch (error) {
         this.fail(asError(error));
       }
-      this.rooms.leadership.shutdown.observe();
+      this.components.leadership.shutdown.observe();
     });
   }
 
   /** Returns the handlers for what the network delivers. */
   receiver(): Receiver {
-    const { network, members, leadership } = this.rooms;
+    const { network, members, leadership } = this.components;
     return {
       onFrame: (from, frame) => this.context(() => this.#onFrame(from, frame)),
       onConnected: (peer, incarnation) => this.resume(() => this.#onConnected(peer, incarnation)),
@@ -349,7 +349,7 @@ export class ReplicaLoop {
 
   /** Runs `work` as one event after `ms` milliseconds. */
   after(ms: number, work: () => void): Timer {
-    return this.rooms.clock.setTimer(ms, () => this.resume(work));
+    return this.components.clock.setTimer(ms, () => this.resume(work));
   }
 
   /** Like `resume`, for a caller that is already in the replica's context. */
@@ -359,7 +359,7 @@ export class ReplicaLoop {
     } catch (error) {
       this.fail(asError(error));
     }
-    this.rooms.leadership.shutdown.observe();
+    this.components.leadership.shutdown.observe();
   }
 
   /**
@@ -377,11 +377,11 @@ export class ReplicaLoop {
   #onConnected(peer: NodeId, incarnation: Uint8Array | undefined): void {
     if (isOver(this.#state)) return;
     this.#ticks.schedule?.onConnected?.();
-    tellConnected(this.rooms, peer, incarnation);
+    tellConnected(this.components, peer, incarnation);
   }
 
   #onDisconnected(peer: NodeId, reason: string): void {
-    if (!isOver(this.#state)) tellDisconnected(this.rooms, peer, reason);
+    if (!isOver(this.#state)) tellDisconnected(this.components, peer, reason);
   }
 
   #onFrame(from: NodeId, frame: Frame): void {
@@ -392,18 +392,18 @@ export class ReplicaLoop {
     const isHeld = frame.type === "raft" && this.#holdPump();
     try {
       this.#inbox.take(from, frame);
-      tellHeard(this.rooms, from);
+      tellHeard(this.components, from);
     } catch (error) {
       this.fail(asError(error));
     }
     if (isHeld) this.#run(this.#pumpNow);
-    else this.rooms.leadership.shutdown.observe();
+    else this.components.leadership.shutdown.observe();
   }
 
   #onRemoved(by: NodeId): void {
     if (isOver(this.#state)) return;
     this.#removedBy = by;
-    this.rooms.leadership.own.resign("removed");
+    this.components.leadership.own.resign("removed");
     this.wake();
   }
 
@@ -412,7 +412,7 @@ export class ReplicaLoop {
     if (isOver(this.#state)) return;
     const isWithdrawn = this.#state.kind === "withdrawn";
     this.#state = isWithdrawn ? { kind: "withdrawn", isDiskFull: kind === "full" } : { kind };
-    this.rooms.events.emit({ kind: kind === "full" ? "disk-full" : "disk-recovered" });
+    this.components.events.emit({ kind: kind === "full" ? "disk-full" : "disk-recovered" });
     this.stir();
   }
 
@@ -430,8 +430,8 @@ export class ReplicaLoop {
     if (isOver(this.#state)) return;
     this.#ticks.start();
     this.#pumpIsDue = false;
-    this.rooms.disk.guard.start();
-    startCompanions(this.rooms, replica);
+    this.components.disk.guard.start();
+    startCompanions(this.components, replica);
     this.wake();
   }
 
@@ -441,7 +441,7 @@ export class ReplicaLoop {
 
   status(): ReplicaStatus {
     const core = this.#node.status();
-    return replicaStatusOf(this.#ticks.idleGroup?.amend(core) ?? core, this.rooms);
+    return replicaStatusOf(this.#ticks.idleGroup?.amend(core) ?? core, this.components);
   }
 
   /**
@@ -449,7 +449,7 @@ export class ReplicaLoop {
    * since they would send heartbeats.
    */
   isSilent(): boolean {
-    const { guard } = this.rooms.disk;
+    const { guard } = this.components.disk;
     return guard.isFull && this.#node.role === "leader" && guard.givesWay;
   }
 
@@ -470,7 +470,7 @@ export class ReplicaLoop {
 
   /** Returns why a call with `options` cannot be accepted now, or undefined if it can. */
   refusalOf(options: ProposalOptions): RaftError | undefined {
-    const isClosing = this.#isFinishing || this.rooms.leadership.shutdown.isWaiting;
+    const isClosing = this.#isFinishing || this.components.leadership.shutdown.isWaiting;
     const state = isClosing ? ({ kind: "closed" } as const) : this.#state;
     const check = options?.isInternal === true ? checkNotAborted : checkCallOptions;
     return refusalIn(state) ?? check(options);
@@ -479,7 +479,7 @@ export class ReplicaLoop {
   close(): Promise<void> {
     if (this.#closing !== undefined) return this.#closing;
     if (isOver(this.#state)) return this.#close();
-    const { options, leadership } = this.rooms;
+    const { options, leadership } = this.components;
     const shutdown = leadership.shutdown.begin(options.handOverTimeoutMs);
     if (shutdown !== undefined) return (this.#closing = shutdown.then(() => this.#finish()));
     return this.#finish();
@@ -487,7 +487,7 @@ export class ReplicaLoop {
 
   /** Closes the replica once it is clear that its state is not the last copy of the data. */
   #finish(): Promise<void> {
-    const checking = isOver(this.#state) ? undefined : this.rooms.fileWatch?.finish();
+    const checking = isOver(this.#state) ? undefined : this.components.fileWatch?.finish();
     if (checking === undefined) return this.#close();
     this.#isFinishing = true;
     return (this.#closing = checking.then(() => this.#close()));
@@ -509,7 +509,7 @@ export class ReplicaLoop {
     if (isOver(this.#state) || this.#state.kind === "withdrawn") return;
     this.#state = { kind: "withdrawn", isDiskFull: this.isDiskFull() };
     this.#ticks.stop();
-    withdrawRooms(this.rooms);
+    withdrawComponents(this.components);
     this.wake();
   }
 
@@ -521,7 +521,7 @@ export class ReplicaLoop {
   /** Stops the replica because its disk has failed with `error`, and can no longer be trusted. */
   onStorageFailed(error: unknown): void {
     const fail = (): void => this.fail(failureOf("storage_failed", error));
-    const { fileWatch } = this.rooms;
+    const { fileWatch } = this.components;
     if (fileWatch === undefined) fail();
     else fileWatch.onStorageFailed(fail);
   }
@@ -537,7 +537,7 @@ export class ReplicaLoop {
   /** Stops the replica, unless it has stopped. */
   #end(ending: Ending): void {
     if (isOver(this.#state)) return;
-    const { events, roleMonitor } = this.rooms;
+    const { events, roleMonitor } = this.components;
     this.#state = { wasWithdrawn: hasWithdrawn(this.#state), ...ending };
     this.#closing = this.#shutDown(pendingIn(ending, this.#node.id));
     for (const event of roleMonitor.endings()) events.emit(event);
@@ -550,10 +550,10 @@ export class ReplicaLoop {
    */
   async #shutDown(pending: RaftError): Promise<void> {
     const closed = unhandedIn(this.#state);
-    const { options, log, store } = this.rooms;
+    const { options, log, store } = this.components;
     await this.context(() => {
       this.#ticks.stop();
-      return stopRooms(this.rooms, closed, pending);
+      return stopComponents(this.components, closed, pending);
     });
     await allEnded([log.close(), store.close(), options.network.close()]);
     if (options.unlockDisk !== undefined) await options.unlockDisk();

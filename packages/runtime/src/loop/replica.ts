@@ -24,7 +24,7 @@ import type { ProposalOptions } from "../options/call.ts";
 import { Scope } from "../time/scope.ts";
 import { lacksState } from "../witness/options.ts";
 import type { ReplicaLoop } from "./loop.ts";
-import type { Rooms } from "./rooms.ts";
+import type { Components } from "./components.ts";
 import { isOver, refusalIn } from "./state.ts";
 
 const noOptions: ProposalOptions = {};
@@ -35,19 +35,19 @@ export class RunningReplica implements Replica<unknown, unknown> {
   readonly members: ReplicaMembers;
   readonly background: Background;
   readonly #loop: ReplicaLoop;
-  readonly #rooms: Rooms;
+  readonly #components: Components;
   #closeWasCalled = false;
 
   constructor(loop: ReplicaLoop) {
-    const { options, node, background, members, peers } = loop.rooms;
+    const { options, node, background, members, peers } = loop.components;
     this.id = node.id;
     this.members = membersCallsOf(members, peers.calls, options.memberTimeoutMs);
     this.background = background;
     this.#loop = loop;
-    this.#rooms = loop.rooms;
+    this.#components = loop.components;
     setCallTimeout(this, options.callTimeoutMs);
     setCommandBytesMax(this, options.commandBytesMax);
-    setObserve(this, (observer) => loop.rooms.observe(observer));
+    setObserve(this, (observer) => loop.components.observe(observer));
     setCloseWasCalled(this, () => this.#closeWasCalled);
   }
 
@@ -58,35 +58,39 @@ export class RunningReplica implements Replica<unknown, unknown> {
   read(query: unknown, options: ReadOptions = {}): Promise<Answered<unknown>> {
     const refusal = this.#loop.refusalOf(options);
     if (refusal !== undefined) return Promise.reject(refusal);
-    const { timeoutMs = this.#rooms.options.callTimeoutMs } = options;
-    return this.#rooms.calls.reads.submit(query, options, timeoutMs);
+    const { timeoutMs = this.#components.options.callTimeoutMs } = options;
+    return this.#components.calls.reads.submit(query, options, timeoutMs);
   }
 
   transferLeadership(to?: NodeId, options: CallOptions = {}): Promise<NodeId> {
-    const { callTimeoutMs } = this.#rooms.options;
-    return transferLeadership(this.#rooms.peers.calls, to, options, callTimeoutMs);
+    const { callTimeoutMs } = this.#components.options;
+    return transferLeadership(this.#components.peers.calls, to, options, callTimeoutMs);
   }
 
   async offerLeadership(to: NodeId): Promise<void> {
     if (isOver(this.#loop.state)) return;
-    await this.#loop.context(() => this.#rooms.leadership.own.offer(to));
+    await this.#loop.context(() => this.#components.leadership.own.offer(to));
   }
 
   forgetLeader(): NodeId {
     const refusal = refusalIn(this.#loop.state);
     if (refusal !== undefined) throw refusal;
     this.#loop.wake();
-    return this.#rooms.node.forgetLeader();
+    return this.#components.node.forgetLeader();
   }
 
   async snapshot(options: CallOptions = {}): Promise<SnapshotTaken> {
     const refusal = this.#loop.refusalOf(options);
     if (refusal !== undefined) throw refusal;
-    const scope = Scope.ofCall(this.#rooms.clock, options, this.#rooms.options.callTimeoutMs);
+    const scope = Scope.ofCall(
+      this.#components.clock,
+      options,
+      this.#components.options.callTimeoutMs,
+    );
     try {
       const { snapshot, contentBytes } = await scope.wait(
         "a snapshot",
-        this.#loop.context(() => this.#rooms.snapshots.snapshotter.take()),
+        this.#loop.context(() => this.#components.snapshots.snapshotter.take()),
       );
       return { index: snapshot.index, term: snapshot.term, bytes: contentBytes };
     } catch (error) {
@@ -101,35 +105,37 @@ export class RunningReplica implements Replica<unknown, unknown> {
   }
 
   backUpTo(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
-    return this.#rooms.backups.write(disk, options);
+    return this.#components.backups.write(disk, options);
   }
 
   get fileWatch(): FileWatch | undefined {
-    return this.#rooms.fileWatch;
+    return this.#components.fileWatch;
   }
 
   get mayBeStrained(): boolean {
-    const { state, calls, leadership, observer, fileWatch } = this.#rooms;
+    const { state, calls, leadership, observer, fileWatch } = this.#components;
     if (fileWatch?.trouble !== undefined) return true;
     if (leadership.own.history.shownSlow !== undefined) return true;
     if (leadership.own.health.disk.isStuck || observer.lacksLeader) return true;
     const isSlow = calls.admission.load.state !== "calm" || state.pace.repeatedBlockMs > 0;
     return (
-      isSlow || state.queue.running !== undefined || this.#rooms.background.failing() !== undefined
+      isSlow ||
+      state.queue.running !== undefined ||
+      this.#components.background.failing() !== undefined
     );
   }
 
   noteOverload(refusingMs?: number): void {
-    this.#rooms.calls.admission.onOverloadAhead(refusingMs);
+    this.#components.calls.admission.onOverloadAhead(refusingMs);
   }
 
   flightRecord(): Uint8Array | undefined {
     const state = this.#loop.state;
-    return flightRecordOf(this.#rooms.node, state.kind === "failed" ? state.error : undefined);
+    return flightRecordOf(this.#components.node, state.kind === "failed" ? state.error : undefined);
   }
 
   subscribe(listener: (event: ReplicaEvent) => void): () => void {
-    return this.#rooms.events.subscribe(listener);
+    return this.#components.events.subscribe(listener);
   }
 
   close(): Promise<void> {

@@ -1,18 +1,18 @@
 import { none, type Status } from "@quorate/core";
 import type { ReplicaStatus } from "../api/status.ts";
 import { figuresOf } from "../observe/figures.ts";
-import type { Rooms } from "./rooms.ts";
+import type { Components } from "./components.ts";
 import { isOver, publishedKindOf } from "./state.ts";
 
 /** Assembles the status of a replica from that of its core, which it changes, and from its rooms. */
-export function replicaStatusOf(status: Status, rooms: Rooms): ReplicaStatus {
-  const { options, disk, peers, gate, observer, digests } = rooms;
-  const { state } = rooms.loop;
-  const { contacts } = rooms.network;
-  const { sender, receiver } = rooms.snapshots;
-  const { proposals, reads, memory } = rooms.calls;
-  const leadership = rooms.leadership.own;
-  const figures = figuresOf(status, rooms);
+export function replicaStatusOf(status: Status, components: Components): ReplicaStatus {
+  const { options, disk, peers, gate, observer, digests } = components;
+  const { state } = components.loop;
+  const { contacts } = components.network;
+  const { sender, receiver } = components.snapshots;
+  const { proposals, reads, memory } = components.calls;
+  const leadership = components.leadership.own;
+  const figures = figuresOf(status, components);
   // Spreading objects of this size would take a hundred times as long.
   const whole = Object.assign(status, observer.report(status), figures, {
     clusterId: options.clusterId,
@@ -26,18 +26,18 @@ export function replicaStatusOf(status: Status, rooms: Rooms): ReplicaStatus {
     snapshots: { sending: sender.sending, receiving: receiver.receiving },
     proposalBytes: proposals.bytes,
     unpersistedBytes: disk.queue.unpersistedBytes,
-    unappliedBytes: rooms.state.backlog.bytes,
+    unappliedBytes: components.state.backlog.bytes,
     digest: digests.status,
     diskLacks: disk.guard.lack,
     memory: memory.use,
     format: gate?.format,
     isWitness: options.isWitness,
-    witnesses: rooms.members.witnesses(),
-    refusesFounding: rooms.members.refusesFounding || undefined,
-    witnessTrouble: rooms.witnesses.trouble,
-    fileTrouble: rooms.fileWatch?.trouble,
-    keyTable: rooms.keys.status,
-    failingTasks: rooms.background.failing(),
+    witnesses: components.members.witnesses(),
+    refusesFounding: components.members.refusesFounding || undefined,
+    witnessTrouble: components.witnesses.trouble,
+    fileTrouble: components.fileWatch?.trouble,
+    keyTable: components.keys.status,
+    failingTasks: components.background.failing(),
   });
   return isOver(state) ? withoutLeadership(whole) : whole;
 }

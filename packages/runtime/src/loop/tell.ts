@@ -5,66 +5,66 @@ import { restoredMembership } from "../members/table.ts";
 import { prepareForJoiner } from "../snapshots/for-joiner.ts";
 import type { Restorable } from "../state/apply-queue.ts";
 import { allEnded } from "../time/all-ended.ts";
-import type { Rooms } from "./rooms.ts";
+import type { Components } from "./components.ts";
 
 /** Something has arrived from `peer`, or an idle peer counts as heard from. */
-export function tellHeard({ observer, leadership }: Rooms, peer: NodeId): void {
+export function tellHeard({ observer, leadership }: Components, peer: NodeId): void {
   observer.onFrame(peer);
   leadership.leaderMonitor.onHeard(peer);
 }
 
 /** A connection to `peer` was made. */
 export function tellConnected(
-  rooms: Rooms,
+  components: Components,
   peer: NodeId,
   incarnation: Uint8Array | undefined,
 ): void {
-  const { node, events, loop } = rooms;
-  rooms.network.onConnected(peer);
-  rooms.members.onConnected(peer, incarnation);
+  const { node, events, loop } = components;
+  components.network.onConnected(peer);
+  components.members.onConnected(peer, incarnation);
   events.emit({ kind: "peer-connected", peer });
-  if (rooms.network.frameSender.makeUp(peer, node)) loop.wake();
-  rooms.leadership.firstCampaign.onConnected();
-  rooms.snapshots.sender.onConnected(peer);
-  rooms.digests.onConnected(peer);
-  rooms.gate?.onConnected(peer);
-  rooms.calls.onConnected();
+  if (components.network.frameSender.makeUp(peer, node)) loop.wake();
+  components.leadership.firstCampaign.onConnected();
+  components.snapshots.sender.onConnected(peer);
+  components.digests.onConnected(peer);
+  components.gate?.onConnected(peer);
+  components.calls.onConnected();
 }
 
 /** The connection to `peer` was lost. */
-export function tellDisconnected(rooms: Rooms, peer: NodeId, reason: string): void {
-  rooms.network.onDisconnected(peer, reason);
-  rooms.snapshots.sender.onDisconnected(peer);
-  rooms.leadership.own.onDisconnected(peer);
-  rooms.loop.wake();
-  rooms.calls.onDisconnected(peer);
-  rooms.gate?.onDisconnected(peer);
-  rooms.witnesses.keeper?.onDisconnected(peer);
-  rooms.events.emit({ kind: "peer-disconnected", peer, reason });
+export function tellDisconnected(components: Components, peer: NodeId, reason: string): void {
+  components.network.onDisconnected(peer, reason);
+  components.snapshots.sender.onDisconnected(peer);
+  components.leadership.own.onDisconnected(peer);
+  components.loop.wake();
+  components.calls.onDisconnected(peer);
+  components.gate?.onDisconnected(peer);
+  components.witnesses.keeper?.onDisconnected(peer);
+  components.events.emit({ kind: "peer-disconnected", peer, reason });
 }
 
 /** The state machine was restored from a snapshot, and the core knows that. */
-export function tellRestored(rooms: Rooms, { snapshot, members }: Restorable): void {
+export function tellRestored(components: Components, { snapshot, members }: Restorable): void {
   const { confState, index, term } = snapshot;
-  rooms.members.onRestored(restoredMembership(confState, members));
-  rooms.snapshots.snapshotter.onRestored(snapshot);
-  rooms.digests.onRestored();
-  rooms.gate?.onApplied(term);
-  rooms.calls.proposals.onRestored(index);
-  rooms.snapshots.receiver.onRestored(index);
-  rooms.instrumentation?.restored(index);
+  components.members.onRestored(restoredMembership(confState, members));
+  components.snapshots.snapshotter.onRestored(snapshot);
+  components.digests.onRestored();
+  components.gate?.onApplied(term);
+  components.calls.proposals.onRestored(index);
+  components.snapshots.receiver.onRestored(index);
+  components.instrumentation?.restored(index);
 }
 
 /**
  * Stops all that makes a replica a member: it gives up its leadership, sends no more of Raft's messages, and
  * writes nothing more. Only the state machine goes on.
  */
-export function withdrawRooms(rooms: Rooms): void {
-  const { network, leadership, bootstrap, digests, snapshots, disk } = rooms;
+export function withdrawComponents(components: Components): void {
+  const { network, leadership, bootstrap, digests, snapshots, disk } = components;
   network.frameSender.stop(leadership.own.abdicate());
   leadership.failover.close();
   leadership.turn?.stop();
-  // `stopRooms` waits for them.
+  // `stopComponents` waits for them.
   void allEnded([bootstrap, digests, snapshots, disk.guard, disk.queue].map((part) => part.stop()));
 }
 
@@ -72,27 +72,27 @@ export function withdrawRooms(rooms: Rooms): void {
  * Settles every call and stops all rooms. Calls that cannot have taken effect fail with
  * `untouched`, and the others with `pending`. Resolves when only the files and the network are left open.
  */
-export async function stopRooms(
-  rooms: Rooms,
+export async function stopComponents(
+  components: Components,
   untouched: RaftError,
   pending: RaftError,
 ): Promise<void> {
-  rooms.fileWatch?.stop();
-  rooms.network.contacts.clear();
-  rooms.calls.stop(untouched, pending);
-  rooms.leadership.stop(pending);
-  rooms.borrower.stop();
+  components.fileWatch?.stop();
+  components.network.contacts.clear();
+  components.calls.stop(untouched, pending);
+  components.leadership.stop(pending);
+  components.borrower.stop();
   // The parts that wait for their turn at the state machine stop first, so that the apply queue
   // can finish.
-  const { bootstrap, digests, snapshots, backups, disk, state } = rooms;
+  const { bootstrap, digests, snapshots, backups, disk, state } = components;
   await Promise.all(
     [bootstrap, digests, snapshots, backups, disk, state].map((room) => room.stop()),
   );
 }
 
 /** The replica has begun to work, so its companions can. */
-export function startCompanions(rooms: Rooms, replica: Replica<unknown, unknown>): void {
-  const { options, network, peers, members } = rooms;
+export function startCompanions(components: Components, replica: Replica<unknown, unknown>): void {
+  const { options, network, peers, members } = components;
   for (const companion of peers.companions) {
     companion.start({
       replica,
@@ -100,10 +100,10 @@ export function startCompanions(rooms: Rooms, replica: Replica<unknown, unknown>
       restoredIndex: () => members.membership.table.restoredIndex,
       lease: () => members.membership.table.lease,
       proposeLease: (lease, index) => members.proposeLease(lease, index),
-      stepDown: () => rooms.leadership.own.resign(undefined),
+      stepDown: () => components.leadership.own.resign(undefined),
       connected: () => network.contacts.connected,
       isUnfit: (id) => members.checkVoter(id) instanceof RaftError,
-      prepareSnapshot: () => prepareForJoiner(rooms),
+      prepareSnapshot: () => prepareForJoiner(components),
     });
   }
 }

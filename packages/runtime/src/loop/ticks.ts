@@ -3,7 +3,7 @@ import { IdleGroup } from "./idle-group.ts";
 import { IdleTicks } from "../time/idle-ticks.ts";
 import type { TickSchedule } from "../time/idle.ts";
 import { Ticker } from "../time/ticker.ts";
-import type { Rooms } from "./rooms.ts";
+import type { Components } from "./components.ts";
 
 /**
  * Passes ticks to the rooms and to the core, and lets an idle group take fewer of them.
@@ -17,18 +17,18 @@ export class ReplicaTicks {
   /** Withholds ticks while the group is idle. Present only on a host. */
   readonly idleGroup: IdleGroup | undefined;
   readonly schedule: TickSchedule | undefined;
-  readonly #rooms: Rooms;
+  readonly #components: Components;
   #ticker: Ticker | undefined;
 
-  constructor(rooms: Rooms) {
-    const { options, node } = rooms;
-    this.#rooms = rooms;
-    this.idleGroup = options.liveness && new IdleGroup(rooms, options.liveness);
+  constructor(components: Components) {
+    const { options, node } = components;
+    this.#components = components;
+    this.idleGroup = options.liveness && new IdleGroup(components, options.liveness);
     this.schedule = options.instance ? new IdleTicks(options, node) : this.idleGroup;
   }
 
   start(): void {
-    const { options, loop } = this.#rooms;
+    const { options, loop } = this.#components;
     this.#ticker = new Ticker(
       options.clock,
       options.tickMs,
@@ -39,7 +39,7 @@ export class ReplicaTicks {
 
   /** Decides after a pump when the next ticks come, and whether their timer keeps the process alive. */
   adjust(): void {
-    this.#ticker?.keepAlive(!this.#rooms.leadership.own.isAlone);
+    this.#ticker?.keepAlive(!this.#components.leadership.own.isAlone);
     if (this.schedule !== undefined) this.#ticker?.setStride(this.schedule.stride(this.#isCalm()));
   }
 
@@ -49,13 +49,13 @@ export class ReplicaTicks {
   }
 
   #isCalm(): boolean {
-    const { options, members } = this.#rooms;
+    const { options, members } = this.#components;
     return options.instance?.isCalm() === true && members.change === undefined;
   }
 
   #onTicks(count: Ticks, lateMs: number): void {
-    const { node, loop, background } = this.#rooms;
-    const { network, state, disk, calls, gate, leadership, observer } = this.#rooms;
+    const { node, loop, background } = this.#components;
+    const { network, state, disk, calls, gate, leadership, observer } = this.#components;
     leadership.leaderMonitor.onTicks(count);
     network.onTicks(count, this.#isCalm());
     disk.onTicks(count);
@@ -64,8 +64,8 @@ export class ReplicaTicks {
     calls.onTicks(lateMs);
     observer.onTicks(lateMs, loop.isDiskFull());
     gate?.onTicks();
-    this.#rooms.keys.onTicks();
-    this.#rooms.witnesses.onTicks(count);
+    this.#components.keys.onTicks();
+    this.#components.witnesses.onTicks(count);
     const unheld = this.schedule?.onTicks(count) ?? count;
     if (unheld === 0) calls.memory.onTicksHeld();
     if (!disk.guard.isAtRest) {
@@ -73,7 +73,7 @@ export class ReplicaTicks {
       const isHeld = leadership.own.isFrozen || leadership.turn?.holdsTick() === true;
       const passing = isHeld ? 0 : unheld;
       for (let tick = 0; tick < passing; tick++) node.tick();
-      if (passing > 0) this.#rooms.witnesses.own?.campaignIfDue();
+      if (passing > 0) this.#components.witnesses.own?.campaignIfDue();
     }
     loop.wake();
   }

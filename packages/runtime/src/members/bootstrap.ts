@@ -6,9 +6,9 @@ import {
   type SnapshotWriter,
 } from "@quorate/wal";
 import { encodeMembers } from "@quorate/wire";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 
-type UsedRooms = RoomsWith<"network" | "members">;
+type UsedComponents = ComponentsWith<"network" | "members">;
 
 /**
  * The first thing that a founder does before it promises anything to anybody (a vote, an acknowledgement, its
@@ -19,17 +19,17 @@ type UsedRooms = RoomsWith<"network" | "members">;
  * Once the first leader has recorded the logs of all founders, every node learns them from the log.
  */
 export class Bootstrap {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   /** The index of the snapshot with which this replica has started. */
   readonly #startIndex: LogIndex | undefined;
   /** What waits until everything is written down; undefined if nothing has to be, or it was. */
   #held: Message[] | undefined;
   #writing: Promise<void> | undefined;
 
-  constructor(rooms: UsedRooms) {
-    this.#startIndex = rooms.store.newest?.snapshot.index;
-    this.#rooms = rooms;
-    this.#held = rooms.members.isFirst ? [] : undefined;
+  constructor(components: UsedComponents) {
+    this.#startIndex = components.store.newest?.snapshot.index;
+    this.#components = components;
+    this.#held = components.members.isFirst ? [] : undefined;
   }
 
   /** Sends `messages`, which promise something about this node's disk, as soon as that is allowed. */
@@ -50,14 +50,14 @@ export class Bootstrap {
 
   #write(): void {
     this.#writing ??= this.#writeFounders().then(
-      () => this.#rooms.loop.resume(() => this.#onWritten()),
-      (error: unknown) => this.#rooms.loop.resume(() => this.#onFailed(error)),
+      () => this.#components.loop.resume(() => this.#onWritten()),
+      (error: unknown) => this.#components.loop.resume(() => this.#onFailed(error)),
     );
   }
 
   /** Writes down which logs the other founders have, as far as this node is connected with them. */
   async #writeFounders(): Promise<void> {
-    const { store, loop, background, members } = this.#rooms;
+    const { store, loop, background, members } = this.#components;
     if (!this.#isAtStart()) return;
     const founders = members.founders();
     await replaceStart(store, encodeMembers(founders));
@@ -72,13 +72,13 @@ export class Bootstrap {
    * has changed them.
    */
   #isAtStart(): boolean {
-    const { node, store } = this.#rooms;
+    const { node, store } = this.#components;
     return node.confIndex === this.#startIndex && store.newest?.snapshot.index === node.confIndex;
   }
 
   #send(messages: readonly Message[]): void {
-    this.#rooms.network.frameSender.add(messages);
-    this.#rooms.loop.send();
+    this.#components.network.frameSender.add(messages);
+    this.#components.loop.send();
   }
 
   #onWritten(): void {
@@ -91,7 +91,7 @@ export class Bootstrap {
   #onFailed(error: unknown): void {
     this.#held = [];
     this.#writing = undefined;
-    const { loop, background } = this.#rooms;
+    const { loop, background } = this.#components;
     if (isPassingDiskError(error)) background.task("record-founders").fail(error);
     else if (!isDiskFull(error)) loop.onStorageFailed(error);
   }

@@ -1,6 +1,6 @@
 import { RaftError, RaftNode } from "@quorate/core";
 import { expect, test } from "vitest";
-import { fakeRooms } from "../../test/fake-rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
 import { SeededRandom } from "../testing/seeded-random.ts";
 import { decodeChanged, encodeChangeMembers } from "./codec.ts";
 import { Members } from "./members.ts";
@@ -10,7 +10,7 @@ import { newMemberTable } from "./table.ts";
 function newChanging() {
   const node = new RaftNode(1, []);
   const membership = { confState: node.confState, table: newMemberTable([[1, "host-1"]]) };
-  const rooms = fakeRooms({
+  const components = fakeComponents({
     options: {
       id: 1,
       address: "host-1",
@@ -26,8 +26,8 @@ function newChanging() {
     calls: { admission: { refusal: () => undefined } },
     witnesses: {},
   });
-  const members = new Members(rooms, membership, []);
-  Object.assign(rooms, { members });
+  const members = new Members(components, membership, []);
+  Object.assign(components, { members });
   /** Persists and applies all that the core has, without a call of `observe`. */
   const applyAll = (): void => {
     while (node.hasReady) {

@@ -15,7 +15,7 @@ import {
 } from "@quorate/core";
 import { encodeMembers, type MemberTable, type Origin } from "@quorate/wire";
 import type { Entries } from "../base/resources.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { MemberPlan } from "../api/member-plan.ts";
 import type { CallReply, CallBody, ExtendCall } from "../calls/call.ts";
 import { isForeign, isOfFounders, isOfWitness } from "../network/incarnation.ts";
@@ -43,7 +43,7 @@ import { looksAlike, viewOf } from "./view.ts";
 import { LazySet } from "../time/lazy-collections.ts";
 import type { CoreOf } from "../api/core.ts";
 
-type UsedRooms = RoomsWith<
+type UsedComponents = ComponentsWith<
   "network" | "peers" | "snapshots" | "calls" | "gate" | "members" | "witnesses",
   CoreOf<"members">
 >;
@@ -69,7 +69,7 @@ const declining: ReadonlySet<string> = new Set([
  * also makes the requested changes, one at a time, and records what nodes say about themselves.
  */
 export class Members {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #recorder: MemberRecorder;
   /** What this node says about itself. When it leads, this is recorded like the news of others. */
   readonly #self: Introduction;
@@ -98,8 +98,8 @@ export class Members {
   readonly #operations = new LazySet<MemberOperation>();
 
   /** `membership` is that at the core's `appliedIndex`, and `read` has the entries of the log. */
-  constructor(rooms: UsedRooms, membership: Membership, read: Entries) {
-    const { options, node, log, network } = rooms;
+  constructor(components: UsedComponents, membership: Membership, read: Entries) {
+    const { options, node, log, network } = components;
     const self = { id: options.id, address: options.address, incarnation: log.incarnation };
     const committed = foldMembership(membership, node.appliedIndex, read, node.commitIndex);
     assert(
@@ -110,7 +110,7 @@ export class Members {
     this.#atStart = { membership: committed, index: node.commitIndex };
     this.#latest = committed;
     this.#changedIndex = node.confIndex;
-    this.#rooms = rooms;
+    this.#components = components;
     this.#self = self;
     this.#recorder = new MemberRecorder((id) => id === self.id || network.contacts.isConnected(id));
     this.#recorder.onSeen(self);
@@ -127,7 +127,7 @@ export class Members {
    * No command may come before that.
    */
   get isBootstrapping(): boolean {
-    return this.#isNew() && this.#recordedIn !== this.#rooms.node.term;
+    return this.#isNew() && this.#recordedIn !== this.#components.node.term;
   }
 
   /**
@@ -136,7 +136,7 @@ export class Members {
    * were never meant to be one group.
    */
   get founded(): Introduction | undefined {
-    if (!this.#isNew() || this.#rooms.node.lastIndex !== none) return undefined;
+    if (!this.#isNew() || this.#components.node.lastIndex !== none) return undefined;
     return [...this.#claims.values()].find(({ node }) => node.origin !== undefined)?.node;
   }
 
@@ -145,7 +145,7 @@ export class Members {
    * of those that have connected, so a majority that starts before the second witness still founds the group.
    */
   get refusesFounding(): boolean {
-    const { lastIndex, confState } = this.#rooms.node;
+    const { lastIndex, confState } = this.#components.node;
     if (lastIndex !== none || !this.#isNew() || this.founded !== undefined) return false;
     return confState.voters.filter((id) => this.isWitness(id)).length > 1;
   }
@@ -155,7 +155,7 @@ export class Members {
    * too many witnesses.
    */
   isFutile(message: Message): boolean {
-    if (this.#rooms.node.lastIndex !== none) return false;
+    if (this.#components.node.lastIndex !== none) return false;
     const isCandidacy = message.kind === "pre-vote" || message.kind === "request-vote";
     if (!isCandidacy || message.last.index !== none) return false;
     return this.founded !== undefined || this.refusesFounding;
@@ -188,13 +188,13 @@ export class Members {
   /** Returns the members of the core's configuration that are known to be witnesses; undefined if none is. */
   witnesses(): readonly NodeId[] | undefined {
     if (!this.#mayHaveWitness) return undefined;
-    const ids = membersOf(this.#rooms.node.confState).filter((id) => this.isWitness(id));
+    const ids = membersOf(this.#components.node.confState).filter((id) => this.isWitness(id));
     return ids.length === 0 ? undefined : ids;
   }
 
   /** Returns the members of the core's configuration that have a state machine, which a witness has not. */
   withState(): readonly NodeId[] {
-    return membersOf(this.#rooms.node.confState).filter((id) => !this.isWitness(id));
+    return membersOf(this.#components.node.confState).filter((id) => !this.isWitness(id));
   }
 
   /** The priority of `id` for becoming leader; 0 for a witness, and if it is unknown. */
@@ -208,7 +208,7 @@ export class Members {
    * undefined if it may become one.
    */
   checkVoter(id: NodeId): RaftError | "wait" | undefined {
-    const { gate, peers } = this.#rooms;
+    const { gate, peers } = this.#components;
     return gate?.checkVoter(id) ?? peers.companions[0].checkVoter(id);
   }
 
@@ -242,7 +242,7 @@ export class Members {
 
   /** The members, according to what has been applied here. */
   view(): MembersView {
-    return viewOf(this.#membership, this.#rooms.node.appliedIndex);
+    return viewOf(this.#membership, this.#components.node.appliedIndex);
   }
 
   /** The last entry that visibly changed the membership; at most the core's `appliedIndex`. */
@@ -266,7 +266,7 @@ export class Members {
    */
   plan(wish: MemberWish, ifIndex?: LogIndex): MemberPlan {
     checkUnchanged(this.#changedIndex, ifIndex);
-    return planMembers(this.#membership, wish, this.#rooms.node.leader);
+    return planMembers(this.#membership, wish, this.#components.node.leader);
   }
 
   /**
@@ -274,14 +274,14 @@ export class Members {
    * refusal.
    */
   perform(payload: Uint8Array, reply: CallReply, extend: ExtendCall): CallBody {
-    this.#rooms.loop.stir();
-    const refusal = this.#rooms.witnesses.own?.refusal();
+    this.#components.loop.stir();
+    const refusal = this.#components.witnesses.own?.refusal();
     if (refusal !== undefined) throw refusal;
     const asked = decodeChangeMembers(payload);
     if (![...this.#operations].reverse().every((each) => each.giveWay(asked.wish))) {
       throw new RaftError("change_pending", "another change of members is in progress");
     }
-    const operation = new MemberOperation(asked, this.#rooms, reply, extend);
+    const operation = new MemberOperation(asked, this.#components, reply, extend);
     this.#operations.add(operation);
     operation.advance();
     return operation;
@@ -290,11 +290,12 @@ export class Members {
   /** Does what `InnerHost.proposeLease` describes. */
   proposeLease(lease: Uint8Array, restoredIndex?: LogIndex): boolean {
     const { confState, table } = this.#membership;
-    if (isJoint(confState) || this.#rooms.calls.admission.refusal() !== undefined) return false;
+    if (isJoint(confState) || this.#components.calls.admission.refusal() !== undefined)
+      return false;
     const told = { ...table, restoredIndex: restoredIndex ?? table.restoredIndex };
     const change = { ...retelling(confState, told), context: contextOf(told, lease) };
     if (!this.#propose(change)) return false;
-    this.#rooms.loop.wake();
+    this.#components.loop.wake();
     return true;
   }
 
@@ -302,7 +303,7 @@ export class Members {
   get isBusy(): boolean {
     const { table } = this.#membership;
     if (this.#operations.size > 0) return true;
-    if (this.#rooms.node.role !== "leader" || !this.#recorder.hasNews(table)) return false;
+    if (this.#components.node.role !== "leader" || !this.#recorder.hasNews(table)) return false;
     const isUnfinished = table.origin === undefined || table.leaving.length > 0;
     return isUnfinished || this.#recorder.informed(this.#membership) !== table;
   }
@@ -313,7 +314,7 @@ export class Members {
     if (node.origin !== undefined) this.#claim({ node, isForeign: false });
     this.#recorder.onSeen(node);
     this.#mayHaveWitness ||= isOfWitness(node.incarnation);
-    this.#rooms.loop.wake();
+    this.#components.loop.wake();
   }
 
   /** The group of a node began elsewhere. This is remembered if the node has the id of a member. */
@@ -339,7 +340,8 @@ export class Members {
       if (!looksAlike(this.#membership, after)) this.#changedIndex = index;
       // A group that forms itself gives out ids in order, so it need remember only the last few of the
       // removed.
-      this.#membership = this.#rooms.options.instance === undefined ? after : withFewRemoved(after);
+      this.#membership =
+        this.#components.options.instance === undefined ? after : withFewRemoved(after);
     }
     this.#passed = [];
     this.#onChanged();
@@ -350,7 +352,7 @@ export class Members {
     // Earlier versions take snapshots without an origin.
     const origin = table.origin ?? this.#membership.table.origin;
     this.#membership = { confState, table: { ...table, origin } };
-    this.#changedIndex = this.#rooms.node.confIndex;
+    this.#changedIndex = this.#components.node.confIndex;
     this.#passed = [];
     this.#onChanged();
   }
@@ -381,7 +383,7 @@ export class Members {
 
   /** Whether nothing has been applied yet that says who the members are. */
   #isNew(): boolean {
-    return this.#membership.table.origin === undefined && this.#rooms.node.confIndex === none;
+    return this.#membership.table.origin === undefined && this.#components.node.confIndex === none;
   }
 
   #claim(claim: SelfReport): void {
@@ -400,7 +402,7 @@ export class Members {
     const { confState, table } = this.#membership;
     const { voters } = confState;
     const isFirst = (): boolean => this.#isNew() || isOfFounders(this.#self.incarnation, voters);
-    this.#drawn ??= newOrigin(this.#rooms.options.random, isFirst() ? voters : []);
+    this.#drawn ??= newOrigin(this.#components.options.random, isFirst() ? voters : []);
     return table.origin ?? this.#toldOrigin() ?? this.#drawn;
   }
 
@@ -414,7 +416,7 @@ export class Members {
 
   /** Earlier versions leave the origin out of their snapshots, and a leader records it only once. */
   #recallOrigin(): void {
-    const { role, appliedIndex } = this.#rooms.node;
+    const { role, appliedIndex } = this.#components.node;
     if (this.#isNew() || role === "leader" || appliedIndex < this.#atStart.index) return;
     const origin = this.#toldOrigin();
     if (origin === undefined) return;
@@ -423,11 +425,11 @@ export class Members {
   }
 
   #onChanged(): void {
-    const { confIndex, appliedIndex } = this.#rooms.node;
+    const { confIndex, appliedIndex } = this.#components.node;
     // The core already has a newer configuration, from a snapshot that the state machine is about to get.
     if (confIndex > appliedIndex) return;
     assert(
-      sameConfState(this.#membership.confState, this.#rooms.node.confState),
+      sameConfState(this.#membership.confState, this.#components.node.confState),
       "the table of members and the core have one configuration",
     );
     const before = this.#latest;
@@ -444,7 +446,7 @@ export class Members {
 
   /** Tells the network, the other rooms and the listeners who the members are. */
   #tell(): void {
-    const { options, node, events, network, snapshots, peers } = this.#rooms;
+    const { options, node, events, network, snapshots, peers } = this.#components;
     const { confState, table } = this.#membership;
     const addressed = peersOf(this.#latest, node.id);
     this.#mayHaveWitness ||= addressed.some(({ incarnation }) => isOfWitness(incarnation));
@@ -465,7 +467,7 @@ export class Members {
 
   /** Records news about members, if this node leads and there is no other change to make. */
   #record(): void {
-    const { node, clock, calls, loop } = this.#rooms;
+    const { node, clock, calls, loop } = this.#components;
     const { confState, table: known } = this.#membership;
     if (node.role !== "leader" || isJoint(confState) || !this.#recorder.hasNews(known)) return;
     const now = clock.now();
@@ -489,7 +491,7 @@ export class Members {
   /** Appends `change`, or returns false if the core refuses it for the moment. */
   #propose(change: ConfChange): boolean {
     try {
-      this.#rooms.node.proposeChange(change);
+      this.#components.node.proposeChange(change);
       return true;
     } catch (error) {
       if (error instanceof RaftError && declining.has(error.code)) return false;

@@ -9,7 +9,7 @@ import {
   shown,
   type Term,
 } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { PlannedStep } from "../api/member-plan.ts";
 import { abortedUntouched } from "../options/abort-signal.ts";
 import type { MemberWish } from "../api/member-wish.ts";
@@ -23,7 +23,7 @@ import { type Membership, memberOf } from "./table.ts";
 import type { MemberChangeReport, MemberChangeWait } from "../api/observations.ts";
 import type { CoreOf } from "../api/core.ts";
 
-type UsedRooms = RoomsWith<
+type UsedComponents = ComponentsWith<
   "network" | "peers" | "snapshots" | "calls" | "members" | "witnesses",
   CoreOf<"members">
 >;
@@ -68,7 +68,7 @@ const postponing: ReadonlySet<string> = new Set([
 export class MemberOperation implements CallBody {
   readonly #asked: ChangeMembers;
   readonly #reply: (result: Uint8Array | RaftError) => void;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   /** Adds time to the timeout of the change. */
   readonly #extendCall: ExtendCall;
   /** An election timeout, in milliseconds: a round of catching up must take less than this. */
@@ -93,17 +93,17 @@ export class MemberOperation implements CallBody {
   /** `reply` is called once, unless `end` is called first. */
   constructor(
     asked: ChangeMembers,
-    rooms: UsedRooms,
+    components: UsedComponents,
     reply: (result: Uint8Array | RaftError) => void,
     extend: ExtendCall,
   ) {
     this.#asked = asked;
-    this.#rooms = rooms;
+    this.#components = components;
     this.#reply = reply;
     this.#extendCall = extend;
-    this.#electionTimeoutMs = rooms.options.electionTimeoutMs;
-    this.#term = rooms.node.term;
-    this.#beganMs = rooms.clock.now();
+    this.#electionTimeoutMs = components.options.electionTimeoutMs;
+    this.#term = components.node.term;
+    this.#beganMs = components.clock.now();
     this.#waiting = { kind: "turn", since: this.#beganMs };
   }
 
@@ -120,13 +120,13 @@ export class MemberOperation implements CallBody {
   get report(): MemberChangeReport | undefined {
     const { kind } = this.#asked.wish;
     const waiting = this.#report();
-    const forMs = this.#rooms.clock.now() - this.#beganMs;
+    const forMs = this.#components.clock.now() - this.#beganMs;
     return waiting && { kind, forMs, waiting };
   }
 
   /** Continues if possible: something has changed, or time has passed. */
   advance(): void {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     if (this.isOver) return;
     if (node.role !== "leader" || node.term !== this.#term) {
       const waiting = this.#waiting;
@@ -190,10 +190,10 @@ export class MemberOperation implements CallBody {
   }
 
   #advance(): void {
-    let since = this.#rooms.clock.now();
+    let since = this.#components.clock.now();
     switch (this.#waiting.kind) {
       case "applied":
-        if (this.#rooms.node.appliedIndex < this.#waiting.index) return;
+        if (this.#components.node.appliedIndex < this.#waiting.index) return;
         break;
       case "catching-up": {
         const { catchUp } = this.#waiting;
@@ -205,7 +205,7 @@ export class MemberOperation implements CallBody {
         const mayVote = this.#mayVote(catchUp.ids);
         const haveRestored = this.#haveRestored(catchUp.ids, look, state === "done");
         if (state === "going-on") return;
-        if (!mayVote || !haveRestored || this.#rooms.members.isTurnTaken) {
+        if (!mayVote || !haveRestored || this.#components.members.isTurnTaken) {
           // By the time they answer, they may be behind again.
           const again = new CatchUp(catchUp.ids, this.#electionTimeoutMs, look);
           this.#waiting = { kind: "catching-up", catchUp: again };
@@ -228,16 +228,16 @@ export class MemberOperation implements CallBody {
 
   /** Takes the next step, which has been due `since` that time, if it can be taken. */
   #takeTurn(since: number): void {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     if (node.confIndex > node.appliedIndex) {
       const detail = "the state is being restored, and what is known of the members with it";
       this.#postponement = new RaftError("leader_not_ready", detail);
       return;
     }
-    const membership = this.#rooms.members.informed();
+    const membership = this.#components.members.informed();
     if (this.#proposedCount === 0) {
-      checkUnchanged(this.#rooms.members.changedIndex, this.#asked.ifIndex);
-      const refusal = this.#rooms.calls.admission.refusal();
+      checkUnchanged(this.#components.members.changedIndex, this.#asked.ifIndex);
+      const refusal = this.#components.calls.admission.refusal();
       if (refusal !== undefined) throw refusal;
     }
     // The leader leaves the joint configuration automatically.
@@ -286,7 +286,7 @@ export class MemberOperation implements CallBody {
    * which is before they can acknowledge anything.
    */
   #checkJoined(ids: readonly NodeId[]): void {
-    const id = ids.find((each) => this.#rooms.members.isForeign(each));
+    const id = ids.find((each) => this.#components.members.isForeign(each));
     if (id === undefined) return;
     throw new RaftError(
       "invalid_change",
@@ -297,25 +297,25 @@ export class MemberOperation implements CallBody {
 
   /** Refuses a witness that the group cannot take, also because it would be a second one. */
   #checkWitnesses(ids: readonly NodeId[]): void {
-    const rules = this.#rooms.witnesses.keeper;
+    const rules = this.#components.witnesses.keeper;
     if (rules === undefined) return;
     const refusal = ids.map((id) => rules.checkWitness(id)).find((each) => each !== undefined);
     if (refusal !== undefined) throw refusal;
-    this.#plan(this.#rooms.members.informed());
+    this.#plan(this.#components.members.informed());
   }
 
   /** Whether every entry is on enough machines after `step`, although a witness may lack it. May pause commands. */
   #keepsEntries({ confState: { voters } }: PlannedStep): boolean {
-    const before = this.#rooms.node.confState.voters;
+    const before = this.#components.node.confState.voters;
     if (voters.length === before.length && voters.every((id) => before.includes(id))) return true;
-    const objection = this.#rooms.witnesses.keeper?.checkVoters(voters);
+    const objection = this.#components.witnesses.keeper?.checkVoters(voters);
     this.#postponement = objection ?? this.#postponement;
     return objection === undefined;
   }
 
   /** Whether all of `ids` are known to be able to apply the log. Refuses one that is known not to be. */
   #mayVote(ids: readonly NodeId[]): boolean {
-    const verdicts = ids.map((id) => this.#rooms.members.checkVoter(id));
+    const verdicts = ids.map((id) => this.#components.members.checkVoter(id));
     const refusal = verdicts.find((verdict) => verdict instanceof RaftError);
     if (refusal !== undefined) throw refusal;
     return !verdicts.includes("wait");
@@ -333,7 +333,7 @@ export class MemberOperation implements CallBody {
     const { isResumed = false } = this.#asked;
     // A restore can block the learner before the acknowledgement of its snapshot has left.
     const receivedIndexOf = (id: NodeId): LogIndex =>
-      Math.max(matchIndexOf(id), this.#rooms.snapshots.sender.deliveredIndex(id));
+      Math.max(matchIndexOf(id), this.#components.snapshots.sender.deliveredIndex(id));
     const takesLong =
       now - this.#beganMs >= this.#electionTimeoutMs &&
       ids.some((id) => receivedIndexOf(id) > none);
@@ -342,7 +342,7 @@ export class MemberOperation implements CallBody {
       const hasReceived = (id: NodeId): boolean =>
         receivedIndexOf(id) > (this.#firstLook?.matchIndexOf(id) ?? none);
       const mayBeRestoring = isResumed || ids.some(hasReceived);
-      this.#restoreWait ??= new RestoreWait(this.#rooms, ids, now, mayBeRestoring, extend);
+      this.#restoreWait ??= new RestoreWait(this.#components, ids, now, mayBeRestoring, extend);
     }
     if (haveLog) this.#restoreWait?.onCaughtUp(now);
     this.#restoreWait?.look(now);
@@ -354,12 +354,12 @@ export class MemberOperation implements CallBody {
     if (isTimeoutFixed === true) return;
     // The steps that this change has taken itself must not make the next leader refuse it.
     const isPast = ifIndex !== undefined && this.#proposedCount > 0;
-    const index = isPast ? this.#rooms.node.appliedIndex : ifIndex;
+    const index = isPast ? this.#components.node.appliedIndex : ifIndex;
     this.#extendCall(ms, encodeChangeMembers({ wish, ifIndex: index, isResumed: true }));
   }
 
   #precedenceOf(other: MemberWish, catchUp: CatchUp): Precedence {
-    const { clock, network } = this.#rooms;
+    const { clock, network } = this.#components;
     const electionTimeoutMs = this.#electionTimeoutMs;
     const now = clock.now();
     const wait = this.#restoreWait;
@@ -376,7 +376,7 @@ export class MemberOperation implements CallBody {
    * so before a vote is taken away, that majority must also answer a question that was asked `since` then.
    */
   #isBorne({ confState: { voters } }: PlannedStep, since: number): boolean {
-    const { node, peers } = this.#rooms;
+    const { node, peers } = this.#components;
     const { hears } = this.#look();
     const others = voters.filter((id) => id !== node.id);
     const spareCount = voters.length - quorum(voters.length);
@@ -400,7 +400,7 @@ export class MemberOperation implements CallBody {
   #propose(change: PlannedStep["change"]): void {
     let index: LogIndex;
     try {
-      index = this.#rooms.node.proposeChange(change);
+      index = this.#components.node.proposeChange(change);
     } catch (error) {
       if (!(error instanceof RaftError) || !postponing.has(error.code)) throw error;
       this.#postponement = error;
@@ -409,9 +409,9 @@ export class MemberOperation implements CallBody {
     }
     this.#proposedCount += 1;
     this.#postponement = undefined;
-    this.#rooms.witnesses.keeper?.onChangeProposed();
+    this.#components.witnesses.keeper?.onChangeProposed();
     this.#waiting = { kind: "applied", index };
-    this.#rooms.loop.wake();
+    this.#components.loop.wake();
   }
 
   #report(): MemberChangeWait | undefined {
@@ -434,14 +434,14 @@ export class MemberOperation implements CallBody {
   }
 
   #look(): CatchUpLook {
-    const { progress, last } = this.#rooms.node.status();
+    const { progress, last } = this.#components.node.status();
     return {
       lastIndex: last.index,
       matchIndexOf: (id) => progress.find((peer) => peer.id === id)?.matchIndex ?? none,
       hears: (id) =>
-        !this.#rooms.network.isAway(id) &&
+        !this.#components.network.isAway(id) &&
         progress.some((peer) => peer.id === id && peer.recentlyActive),
-      now: this.#rooms.clock.now(),
+      now: this.#components.clock.now(),
     };
   }
 
@@ -454,7 +454,7 @@ export class MemberOperation implements CallBody {
         `${reason}, and ${unfinished}; it stays a learner: ${remedy}`,
       );
     }
-    const receiver = this.#rooms.node
+    const receiver = this.#components.node
       .status()
       .progress.find(
         ({ id, kind }) => kind === "snapshot" && catchUp.ids.includes(id) && look.hears(id),
@@ -466,7 +466,7 @@ export class MemberOperation implements CallBody {
           "transfer goes on: ask again, with a longer timeoutMs for a large state",
       );
     }
-    const { table } = this.#rooms.members.informed();
+    const { table } = this.#components.members.informed();
     const addresses = catchUp.ids.map((id) => memberOf(table, id)?.address ?? "");
     return new RaftError(
       "catch_up_failed",
@@ -476,7 +476,7 @@ export class MemberOperation implements CallBody {
   }
 
   #lost(): RaftError {
-    const { leader, id } = this.#rooms.node;
+    const { leader, id } = this.#components.node;
     if (this.#proposedCount === 0) {
       return new RaftError("not_leader", `node ${id} is no longer the leader`, { leader });
     }

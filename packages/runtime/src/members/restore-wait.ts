@@ -1,11 +1,11 @@
 import { type LogIndex, type NodeId, none } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { ApplyAnswer, ApplyReport } from "../calls/peer-reports.ts";
 
 /** By how much the state machines of learners can extend the timeout of a change, in milliseconds. */
 const extensionMsMax = 3_600_000;
 
-type UsedRooms = RoomsWith<"network" | "peers">;
+type UsedComponents = ComponentsWith<"network" | "peers">;
 
 interface Learner {
   /** What the learner knew to be committed once its log had caught up; undefined until then. */
@@ -42,7 +42,7 @@ interface Learner {
 export class RestoreWait {
   readonly beganAt: number;
   readonly #ids: readonly NodeId[];
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   /** Whether a learner may have begun a restore before it could be asked. */
   readonly #mayBeRestoring: boolean;
   /** Adds time to the change's timeout: the time in which a learner has restored or applied. */
@@ -56,7 +56,7 @@ export class RestoreWait {
   #silentId: NodeId | undefined;
 
   constructor(
-    rooms: UsedRooms,
+    components: UsedComponents,
     ids: readonly NodeId[],
     now: number,
     mayBeRestoring: boolean,
@@ -64,7 +64,7 @@ export class RestoreWait {
   ) {
     this.beganAt = now;
     this.#ids = ids;
-    this.#rooms = rooms;
+    this.#components = components;
     this.#mayBeRestoring = mayBeRestoring;
     this.#extend = extend;
     this.#awaited = ids;
@@ -98,7 +98,7 @@ export class RestoreWait {
 
   /** Asks the learners, and takes note of their answers. Call this at least once per tick. */
   look(now: number): void {
-    const { options, peers } = this.#rooms;
+    const { options, peers } = this.#components;
     const silenceMs = options.electionTimeoutMs / 2;
     const since = this.#caughtUpAt ?? this.beganAt;
     this.#silentId = undefined;
@@ -121,7 +121,7 @@ export class RestoreWait {
   #mayWorkSilently(id: NodeId): boolean {
     const wasRestoring = this.#learners.get(id)?.hadSnapshot ?? this.#mayBeRestoring;
     const mayWork = wasRestoring || this.#caughtUpAt !== undefined;
-    return mayWork && this.#rooms.network.contacts.seemsRunning(id);
+    return mayWork && this.#components.network.contacts.seemsRunning(id);
   }
 
   #extendUntil(time: number): void {

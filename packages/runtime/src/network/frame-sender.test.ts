@@ -1,7 +1,7 @@
 import { type Message, newEntry, none } from "@quorate/core";
 import { BatchFramer, decodeBatch, decodeFrame } from "@quorate/wire";
 import { expect, test } from "vitest";
-import { fakeRooms } from "../../test/fake-rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
 import { FrameSender } from "./frame-sender.ts";
 import { VotePromises } from "./vote-promises.ts";
 import type { Network } from "../api/ports.ts";
@@ -28,7 +28,7 @@ function newBench(
     setRemoved: () => {},
     close: async () => {},
   };
-  const rooms = fakeRooms({
+  const components = fakeComponents({
     options: { network },
     node: { reportUnreachable: (peer) => unreachable.push(peer) },
     members: { isFutile },
@@ -36,7 +36,7 @@ function newBench(
     leadership: { onSent() {} },
     observer: { onSent() {} },
   });
-  const frameSender = new FrameSender(rooms, new BatchFramer(), new VotePromises(rooms));
+  const frameSender = new FrameSender(components, new BatchFramer(), new VotePromises(components));
   return { frameSender, frames, unreachable };
 }
 

@@ -1,6 +1,6 @@
 import { at, type Message, type NodeId, none, type RaftNode, totalEntryBytes } from "@quorate/core";
 import type { BatchFramer } from "@quorate/wire";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { CoreOf } from "../api/core.ts";
 import { smallFrameBytesMax } from "./overtaking.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
@@ -34,11 +34,14 @@ interface Waiting {
   next: Waiting | undefined;
 }
 
-type UsedRooms = RoomsWith<"members" | "witnesses" | "leadership" | "observer", CoreOf<"network">>;
+type UsedComponents = ComponentsWith<
+  "members" | "witnesses" | "leadership" | "observer",
+  CoreOf<"network">
+>;
 
 /** Collects the messages of one turn, and sends them as one frame per peer. */
 export class FrameSender {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #framer: BatchFramer;
   readonly #promises: VotePromises;
   /**
@@ -54,7 +57,7 @@ export class FrameSender {
    * election before its turn on a host.
    */
   readonly #isFutile = (message: Message): boolean => {
-    const { members, witnesses, leadership } = this.#rooms;
+    const { members, witnesses, leadership } = this.#components;
     return (
       members.isFutile(message) ||
       witnesses.own?.withholds(message) === true ||
@@ -62,8 +65,8 @@ export class FrameSender {
     );
   };
 
-  constructor(rooms: UsedRooms, framer: BatchFramer, promises: VotePromises) {
-    this.#rooms = rooms;
+  constructor(components: UsedComponents, framer: BatchFramer, promises: VotePromises) {
+    this.#components = components;
     this.#framer = framer;
     this.#promises = promises;
   }
@@ -78,8 +81,8 @@ export class FrameSender {
     if (all.length === 0) return;
     const useful = all.some(this.#isFutile) ? this.#withoutFutile(all) : all;
     const messages = this.#promises.stated(useful);
-    this.#rooms.observer.onSent(messages);
-    this.#rooms.leadership.onSent(messages);
+    this.#components.observer.onSent(messages);
+    this.#components.leadership.onSent(messages);
     for (let offset = 0; offset < messages.length; offset++) this.#queue(at(messages, offset));
   }
 
@@ -127,7 +130,7 @@ export class FrameSender {
   #onMissed({ to, messages }: Waiting): void {
     const message = messages.findLast(({ kind }) => madeUpKinds.has(kind));
     if (message !== undefined) this.#missed.set(to, message);
-    this.#rooms.node.reportUnreachable(to);
+    this.#components.node.reportUnreachable(to);
   }
 
   #withoutFutile(messages: readonly Message[]): readonly Message[] {
@@ -151,7 +154,7 @@ export class FrameSender {
 
   #send(to: NodeId, messages: readonly Message[]): boolean {
     if (messages.length === 1) return this.#sendFrame(to, messages);
-    const { network } = this.#rooms.options;
+    const { network } = this.#components.options;
     let start = 0;
     let bytes = 0;
     const sizes = messages.map(messageBytes);
@@ -177,7 +180,7 @@ export class FrameSender {
   }
 
   #sendFrame(to: NodeId, messages: readonly Message[]): boolean {
-    const isTaken = this.#rooms.options.network.send(to, this.#framer.frame(messages));
+    const isTaken = this.#components.options.network.send(to, this.#framer.frame(messages));
     if (isTaken) this.#messageCount += messages.length;
     return isTaken;
   }

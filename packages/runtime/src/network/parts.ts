@@ -1,6 +1,6 @@
 import type { AppendEntriesRejection, Message, NodeId, Ticks } from "@quorate/core";
 import { BatchFramer } from "@quorate/wire";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { CoreOf } from "../api/core.ts";
 import { Contacts } from "./contacts.ts";
 import { HeartbeatFilter } from "./heartbeat-filter.ts";
@@ -10,26 +10,29 @@ import { ProbeFilter } from "./probe-filter.ts";
 import { withShortProbes } from "./short-probes.ts";
 import { VotePromises } from "./vote-promises.ts";
 
-type UsedRooms = RoomsWith<"members" | "witnesses" | "leadership" | "observer", CoreOf<"network">>;
+type UsedComponents = ComponentsWith<
+  "members" | "witnesses" | "leadership" | "observer",
+  CoreOf<"network">
+>;
 
 /** The path of the core's messages to other nodes, and what is known about the connections to them. */
 export class NetworkParts {
   readonly frameSender: FrameSender;
   readonly contacts: Contacts;
   readonly promises: VotePromises;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #probes: ProbeFilter;
   /** Present only in a group that forms itself. */
   readonly #heartbeats: HeartbeatFilter | undefined;
 
-  constructor(rooms: UsedRooms) {
-    const { options, node, runs } = rooms;
+  constructor(components: UsedComponents) {
+    const { options, node, runs } = components;
     const { clock, network, electionTimeoutTicks, instance, liveness } = options;
     const framer = new BatchFramer(runs, liveness === undefined ? pieceFormOf(network) : undefined);
-    this.promises = new VotePromises(rooms);
-    this.frameSender = new FrameSender(rooms, framer, this.promises);
+    this.promises = new VotePromises(components);
+    this.frameSender = new FrameSender(components, framer, this.promises);
     this.contacts = new Contacts(clock);
-    this.#rooms = rooms;
+    this.#components = components;
     this.#probes = new ProbeFilter(node, electionTimeoutTicks);
     this.#heartbeats = instance && new HeartbeatFilter(node, electionTimeoutTicks);
   }
@@ -39,7 +42,7 @@ export class NetworkParts {
    * replica does not run on a host.
    */
   isAway(id: NodeId): boolean {
-    return this.#rooms.options.liveness?.isAway(id) === true;
+    return this.#components.options.liveness?.isAway(id) === true;
   }
 
   /**
@@ -47,14 +50,14 @@ export class NetworkParts {
    * long probes cut short.
    */
   needed(messages: readonly Message[]): readonly Message[] {
-    const taken = this.#rooms.witnesses.keeper?.select(messages) ?? messages;
+    const taken = this.#components.witnesses.keeper?.select(messages) ?? messages;
     const selected = this.#heartbeats?.select(taken) ?? taken;
-    return this.#probes.select(withShortProbes(selected, this.#rooms.node));
+    return this.#probes.select(withShortProbes(selected, this.#components.node));
   }
 
   /** The core has taken `rejection`. `wasProbing` says whether it was already probing that follower. */
   onRejection(rejection: AppendEntriesRejection, wasProbing: boolean): void {
-    const { options, node } = this.#rooms;
+    const { options, node } = this.#components;
     const { from } = rejection;
     // The follower would reject all appends that still wait for it, and the probe would wait behind them.
     if (!wasProbing && node.isProbing(from)) options.network.dropAppends(from);
@@ -74,8 +77,8 @@ export class NetworkParts {
   }
 
   onDisconnected(peer: NodeId, reason: string): void {
-    this.contacts.onDisconnected(peer, reason, this.#rooms.node.confState);
-    this.#rooms.node.reportUnreachable(peer);
+    this.contacts.onDisconnected(peer, reason, this.#components.node.confState);
+    this.#components.node.reportUnreachable(peer);
     this.#probes.forget(peer);
   }
 }

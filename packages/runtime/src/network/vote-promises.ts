@@ -9,7 +9,7 @@ import {
   votersOf,
 } from "@quorate/core";
 import type { TimingDifference } from "../api/observations.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { leaseMsOf } from "../options/read-lease.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 
@@ -36,7 +36,7 @@ interface Differing {
 export class VotePromises {
   /** This node's own promise, in milliseconds of true time. */
   readonly ownMs: number;
-  readonly #rooms: RoomsWith<never>;
+  readonly #components: ComponentsWith<never>;
   /** The newest term whose leader has stated a promise to this node. */
   #askedTerm: Term = none;
   /** The term of leadership that the fields below belong to. */
@@ -45,10 +45,10 @@ export class VotePromises {
   readonly #confirmations = new LazyMap<NodeId, Confirmation>();
   readonly #differing = new LazyMap<NodeId, Differing>();
 
-  constructor(rooms: RoomsWith<never>) {
-    const { options } = rooms;
+  constructor(components: ComponentsWith<never>) {
+    const { options } = components;
     this.ownMs = options.leaseReads ? Math.floor(leaseMsOf(options)) : 0;
-    this.#rooms = rooms;
+    this.#components = components;
   }
 
   /** The newest round of this leader that has left. A heartbeat of a later round will leave after this call. */
@@ -76,7 +76,7 @@ export class VotePromises {
    * milliseconds. It is at most this leader's own promise.
    */
   promisedMsAfter(round: number): number {
-    const { id: own, confState } = this.#rooms.node;
+    const { id: own, confState } = this.#components.node;
     this.#followTerm();
     const promiseOf = (id: NodeId): number => {
       if (id === own) return this.ownMs;
@@ -89,7 +89,7 @@ export class VotePromises {
 
   /** How the promise of `peer` differs from this leader's. Undefined if it does not, or is not known to. */
   differenceOf(peer: NodeId): TimingDifference | undefined {
-    const { node, clock } = this.#rooms;
+    const { node, clock } = this.#components;
     const differing = this.#differing.get(peer);
     if (differing === undefined || node.role !== "leader" || node.term !== this.#term) {
       return undefined;
@@ -112,7 +112,7 @@ export class VotePromises {
   /** An earlier release states nothing. It is trusted to have the same options as this leader. */
   #onAnswer({ from, term, readRound, promiseMs = this.ownMs }: HeartbeatResponse): void {
     if (promiseMs === 0 && this.ownMs === 0 && this.#differing.size === 0) return;
-    const { node, clock } = this.#rooms;
+    const { node, clock } = this.#components;
     if (node.role !== "leader" || term !== node.term || !isMember(node.confState, from)) return;
     this.#followTerm();
     if (readRound > (this.#confirmations.get(from)?.round ?? none)) {
@@ -126,7 +126,7 @@ export class VotePromises {
 
   /** Rounds are counted anew in each term. */
   #followTerm(): void {
-    const { term } = this.#rooms.node;
+    const { term } = this.#components.node;
     if (term === this.#term) return;
     this.#term = term;
     this.#sentRound = none;

@@ -1,5 +1,5 @@
 import { type NodeId, none } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { Bottleneck, Overload } from "../api/observations.ts";
 import type { ApplyReport } from "../calls/peer-reports.ts";
 
@@ -16,20 +16,20 @@ const tickWeight = 0.1;
 /** A command needs about this many turns of event loops. */
 const turnCount = 10;
 
-type UsedRooms = RoomsWith<"peers" | "calls">;
+type UsedComponents = ComponentsWith<"peers" | "calls">;
 
 /**
  * Finds what limits an overloaded group. Commands pile up in front of the slowest stage, so each tick counts
  * where those in flight are. If late event loops explain the delay, the processor is the limit instead.
  */
 export class BottleneckMonitor {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   #ownLateMs = 0;
   /** Averages over the ticks of this overload: the commands at each stage, and the delay of event loops. */
   #average: { network: number; disk: number; apply: number; lateMs: number } | undefined;
 
-  constructor(rooms: UsedRooms) {
-    this.#rooms = rooms;
+  constructor(components: UsedComponents) {
+    this.#components = components;
   }
 
   /** By how much this node's recent ticks were late, on average. */
@@ -48,20 +48,20 @@ export class BottleneckMonitor {
 
   get overload(): Overload | undefined {
     const { bottleneck } = this;
-    const { load, refusingMs } = this.#rooms.calls.admission;
+    const { load, refusingMs } = this.#components.calls.admission;
     const forMs = Math.max(load.isDraining ? 0 : load.waitingMs, refusingMs);
     return bottleneck === undefined || forMs <= reportedMsMin ? undefined : { bottleneck, forMs };
   }
 
   /** For how long this leader has been holding commands back because of its state machine. */
   get applyOverloadedMs(): number {
-    const isOwn = this.#rooms.node.role === "leader" && this.bottleneck === "state-machine";
-    const { state, waitingMs } = this.#rooms.calls.admission.load;
+    const isOwn = this.#components.node.role === "leader" && this.bottleneck === "state-machine";
+    const { state, waitingMs } = this.#components.calls.admission.load;
     return isOwn && state === "overloaded" ? waitingMs : 0;
   }
 
   onTicks(lateMs: number): void {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     this.#ownLateMs += tickWeight * (lateMs - this.#ownLateMs);
     if (this.#loadedMs === 0 || node.leader === none) this.#average = undefined;
     else this.#sample();
@@ -69,18 +69,18 @@ export class BottleneckMonitor {
 
   /** For how long commands have been waiting, or being refused. */
   get #loadedMs(): number {
-    const { load, refusingMs } = this.#rooms.calls.admission;
+    const { load, refusingMs } = this.#components.calls.admission;
     return Math.max(load.waitingMs, refusingMs);
   }
 
   get #delayMs(): number {
-    const window = this.#rooms.calls.admission.ensureWindow();
-    return Math.max(window.latencyMs, window.oldestMs(this.#rooms.clock.now()));
+    const window = this.#components.calls.admission.ensureWindow();
+    return Math.max(window.latencyMs, window.oldestMs(this.#components.clock.now()));
   }
 
   #sample(): void {
-    const { node } = this.#rooms;
-    const { admission } = this.#rooms.calls;
+    const { node } = this.#components;
+    const { admission } = this.#components.calls;
     const voters = node.confState.voters.filter((id) => id !== node.leader);
     const followers = voters.flatMap((id) => this.#reportOf(id) ?? []);
     // The fastest followers that make a majority with the leader decide the pace.
@@ -116,7 +116,7 @@ export class BottleneckMonitor {
   }
 
   #reportOf(id: NodeId): ApplyReport | undefined {
-    const { node, clock, peers } = this.#rooms;
+    const { node, clock, peers } = this.#components;
     if (id === node.id) return peers.reports.own();
     if (this.#loadedMs <= askedMsMin) return undefined;
     return peers.reports.poll(id, clock.now() - answerMsMax)?.report;

@@ -1,20 +1,26 @@
 import { membersOf, type Status } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { ReplicaCounters, LinkFigures, ReplicaFigures } from "../api/figures.ts";
 
-type UsedRooms = RoomsWith<"roleMonitor" | "network" | "snapshots" | "calls">;
+type UsedComponents = ComponentsWith<"roleMonitor" | "network" | "snapshots" | "calls">;
 
 /** The current figures of a replica whose core has `status`, as a copy. */
-export function figuresOf(status: Status, rooms: UsedRooms): ReplicaFigures {
+export function figuresOf(status: Status, components: UsedComponents): ReplicaFigures {
   return {
-    counters: countersOf(rooms),
-    links: linksOf(status, rooms),
-    logBytes: rooms.log.bytes,
-    certificates: rooms.options.network.certificates(),
+    counters: countersOf(components),
+    links: linksOf(status, components),
+    logBytes: components.log.bytes,
+    certificates: components.options.network.certificates(),
   };
 }
 
-function countersOf({ options, roleMonitor, network, calls, events }: UsedRooms): ReplicaCounters {
+function countersOf({
+  options,
+  roleMonitor,
+  network,
+  calls,
+  events,
+}: UsedComponents): ReplicaCounters {
   const { started, won, leaderChanges } = roleMonitor.counts;
   const { frames, bytes, droppedFrames } = options.network.sent;
   return {
@@ -35,7 +41,7 @@ function countersOf({ options, roleMonitor, network, calls, events }: UsedRooms)
   };
 }
 
-function linksOf(status: Status, { options, snapshots }: UsedRooms): readonly LinkFigures[] {
+function linksOf(status: Status, { options, snapshots }: UsedComponents): readonly LinkFigures[] {
   return membersOf(status.confState)
     .filter((id) => id !== status.id)
     .map((id) => {

@@ -1,5 +1,5 @@
 import { at, type Message, type NodeId, none, type Status } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { ElectionMonitor } from "./election-monitor.ts";
 import { messageBytes } from "../network/frame-sender.ts";
 import { largeMessageBytes } from "../options/frames.ts";
@@ -8,7 +8,9 @@ import { BottleneckMonitor } from "./bottleneck.ts";
 import { Stall } from "../time/stall.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 
-type UsedRooms = RoomsWith<"network" | "state" | "peers" | "calls" | "members" | "leadership">;
+type UsedComponents = ComponentsWith<
+  "network" | "state" | "peers" | "calls" | "members" | "leadership"
+>;
 
 /** The minimum time for which the longest delay of the event loop is remembered, in milliseconds. */
 const lateMemoryMs = 5000;
@@ -19,7 +21,7 @@ const uncommittedBytesDefault = 64 * 1024 * 1024;
 /** Watches a replica, so that its behaviour can be explained. It changes nothing. */
 export class Observer {
   readonly bottlenecks: BottleneckMonitor;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #elections: ElectionMonitor;
   readonly #leaderless = new Stall();
   readonly #commit = new Stall();
@@ -38,17 +40,17 @@ export class Observer {
   /** The longest delay since `sinceMs`, and in the period before that. */
   #late = { sinceMs: 0, worstMs: 0, beforeMs: 0 };
 
-  constructor(rooms: UsedRooms) {
-    this.#rooms = rooms;
-    this.bottlenecks = new BottleneckMonitor(rooms);
-    this.#elections = new ElectionMonitor(rooms.clock);
+  constructor(components: UsedComponents) {
+    this.#components = components;
+    this.bottlenecks = new BottleneckMonitor(components);
+    this.#elections = new ElectionMonitor(components.clock);
   }
 
   /** A frame from `from` was accepted. */
   onFrame(from: NodeId): void {
-    const { node, clock } = this.#rooms;
+    const { node, clock } = this.#components;
     const now = clock.now();
-    this.#rooms.network.contacts.onHeard(from, node.confState, now);
+    this.#components.network.contacts.onHeard(from, node.confState, now);
     if (node.leader !== from) return;
     this.#heardLeader = from;
     this.#leaderHeardMs = now;
@@ -61,7 +63,7 @@ export class Observer {
     const { from, term } = message;
     if (term > (this.#handOver?.term ?? 0)) this.#handOver = { from, term };
     // After `timeout-now` the core no longer takes the sender for its leader, so `onFrame` would miss this.
-    if (from === this.#heardLeader) this.#leaderHeardMs = this.#rooms.clock.now();
+    if (from === this.#heardLeader) this.#leaderHeardMs = this.#components.clock.now();
   }
 
   onSent(messages: readonly Message[]): void {
@@ -81,25 +83,25 @@ export class Observer {
 
   /** Whether this node has known no leader for longer than an election usually takes. */
   get lacksLeader(): boolean {
-    const { electionTimeoutMs } = this.#rooms.options;
-    return this.#leaderless.lastedMs(this.#rooms.clock.now()) > 3 * electionTimeoutMs;
+    const { electionTimeoutMs } = this.#components.options;
+    return this.#leaderless.lastedMs(this.#components.clock.now()) > 3 * electionTimeoutMs;
   }
 
   /** Ticks arrived, late by `lateMs`; `isFull` says whether the disk is full. */
   onTicks(lateMs: number, isFull: boolean): void {
-    const now = this.#rooms.clock.now();
+    const now = this.#components.clock.now();
     this.bottlenecks.onTicks(lateMs);
     this.#noteLate(lateMs, now);
     this.#full.look(isFull ? true : undefined, now);
-    if (this.#rooms.node.leader !== none) this.#elections.onLed();
-    const { electionTimeoutMs } = this.#rooms.options;
+    if (this.#components.node.leader !== none) this.#elections.onLed();
+    const { electionTimeoutMs } = this.#components.options;
     if (now - this.#sampledMs < electionTimeoutMs / 4) return;
     this.#sampledMs = now;
-    this.#sample(this.#rooms.node.status(), now);
+    this.#sample(this.#components.node.status(), now);
   }
 
   report(status: Status): Observations {
-    const { options, clock, members } = this.#rooms;
+    const { options, clock, members } = this.#components;
     const { electionTimeoutMs } = options;
     const { proposalCountMax, proposalBytesMax, unpersistedBytesMax, unappliedBytesMax } = options;
     const now = clock.now();
@@ -109,7 +111,7 @@ export class Observer {
     this.#noteLate(0, now);
     const leader = this.#heardLeader;
     return {
-      runningMs: this.#rooms.network.contacts.runningMs,
+      runningMs: this.#components.network.contacts.runningMs,
       electionTimeoutMs,
       peers: this.#contactsOf(status, now),
       handOver: this.#handOver,
@@ -131,8 +133,8 @@ export class Observer {
   }
 
   #contactsOf({ confState, id }: Status, now: number): readonly PeerContact[] {
-    const { network } = this.#rooms.options;
-    return this.#rooms.network.contacts
+    const { network } = this.#components.options;
+    return this.#components.network.contacts
       .report(confState, id, (peer) => this.#peers.get(peer)?.lastedMs(now) ?? 0)
       .map((contact): PeerContact =>
         network.isNarrow(contact.id) ? { ...contact, isNarrow: true } : contact,
@@ -144,13 +146,13 @@ export class Observer {
           : { ...contact, unacknowledgedBytes };
       })
       .map((contact) => {
-        const timing = this.#rooms.network.promises.differenceOf(contact.id);
+        const timing = this.#components.network.promises.differenceOf(contact.id);
         return timing === undefined ? contact : { ...contact, timing };
       });
   }
 
   #strain(now: number): Strain {
-    const { leadership, state, calls } = this.#rooms;
+    const { leadership, state, calls } = this.#components;
     const { writingTicks, isStuck } = leadership.own.health.disk;
     return {
       leaderlessMs: this.#leaderless.lastedMs(now),
@@ -162,9 +164,9 @@ export class Observer {
       commandDelayMs: calls.admission.delayMs,
       applyBlockedMs: state.pace.repeatedBlockMs,
       readStalledMs: this.#read.lastedMs(now),
-      writingMs: writingTicks * this.#rooms.options.tickMs,
+      writingMs: writingTicks * this.#components.options.tickMs,
       diskIsStuck: isStuck,
-      poolWaitMs: this.#rooms.options.poolWaitMs?.(),
+      poolWaitMs: this.#components.options.poolWaitMs?.(),
       awaitsElectionTurn: leadership.turn?.isWaiting,
       diskFullMs: this.#full.lastedMs(now),
       loopLateMs: Math.max(this.#late.worstMs, this.#late.beforeMs),
@@ -178,14 +180,14 @@ export class Observer {
     this.#commit.look(hasUncommitted ? commitIndex : undefined, now);
     const isApplyDue = Math.min(commitIndex, persistedIndex) > appliedIndex;
     this.#apply.look(isApplyDue ? appliedIndex : undefined, now);
-    this.#read.look(this.#rooms.calls.reads.oldest, now);
-    const { electionTimeoutMs } = this.#rooms.options;
+    this.#read.look(this.#components.calls.reads.oldest, now);
+    const { electionTimeoutMs } = this.#components.options;
     for (const { id, matchIndex } of progress) {
       const stall = this.#peers.get(id) ?? new Stall();
       this.#peers.set(id, stall);
       stall.look(matchIndex < last.index ? matchIndex : undefined, now);
       // A follower that does not even answer heartbeats has not stalled because a message was too large.
-      const isSilent = this.#rooms.network.contacts.silentMs(id) > 2 * electionTimeoutMs;
+      const isSilent = this.#components.network.contacts.silentMs(id) > 2 * electionTimeoutMs;
       if (isSilent || stall.lastedMs(now) === 0) this.#unacknowledged.delete(id);
       else if (!this.#unacknowledged.has(id)) this.#unacknowledged.set(id, 0);
     }

@@ -2,7 +2,7 @@ import { type LogIndex, none, RaftError, type Term } from "@quorate/core";
 import { noKeySpace } from "../api/peer-texts.ts";
 import type { KeyTableStatus } from "../api/status.ts";
 import { withSubcode } from "../api/subcode.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { decodeHeaded, mayAddSession } from "./command.ts";
 import { resultBytesMax, sessionCountMax } from "./limits.ts";
 import { nameOf, type SessionName, type SessionTable } from "./table.ts";
@@ -46,7 +46,7 @@ interface Lead {
  * is never before they were committed, so a new leader may overestimate what is recent, but misses nothing.
  */
 export class KeyGuard {
-  readonly #rooms: RoomsWith<"sessions">;
+  readonly #components: ComponentsWith<"sessions">;
   /** The `restoreCount` of the table, and when it was first seen with that count. */
   #restoreCount = -1;
   #seenSince = 0;
@@ -54,13 +54,13 @@ export class KeyGuard {
   /** Refusals share an error until the next tick, since making one costs more than a small command. */
   #refusal: RaftError | undefined;
 
-  constructor(rooms: RoomsWith<"sessions">) {
-    this.#rooms = rooms;
+  constructor(components: ComponentsWith<"sessions">) {
+    this.#components = components;
   }
 
   /** Undefined unless this replica leads, and its table has keys and is nearly full. */
   get status(): KeyTableStatus | undefined {
-    const { node, clock, sessions } = this.#rooms;
+    const { node, clock, sessions } = this.#components;
     const { table } = sessions;
     if (node.role !== "leader" || table === undefined || table.keyCount === 0) return undefined;
     const { size: count, bytes, uses } = table;
@@ -93,7 +93,7 @@ export class KeyGuard {
     if (table === undefined) {
       return usesReserve || pending.size < uncheckedCountMax ? undefined : "wait";
     }
-    const unknownCount = inheritedIndex - this.#rooms.node.appliedIndex;
+    const unknownCount = inheritedIndex - this.#components.node.appliedIndex;
     if (unknownCount > 0) {
       const fits = table.uses.recentCount + pending.size + unknownCount < recentCountMax;
       return usesReserve || fits ? undefined : "wait";
@@ -116,12 +116,12 @@ export class KeyGuard {
 
   onTicks(): void {
     this.#refusal = undefined;
-    if (this.#rooms.node.role !== "leader") this.#lead = undefined;
+    if (this.#components.node.role !== "leader") this.#lead = undefined;
     this.#update();
   }
 
   #ensureLead(): Lead {
-    const { term, lastIndex } = this.#rooms.node;
+    const { term, lastIndex } = this.#components.node;
     if (this.#lead?.term === term) return this.#lead;
     const pending: Lead["pending"] = new UseOrder();
     return (this.#lead = { term, inheritedIndex: lastIndex, pending, hasInherited: false });
@@ -129,7 +129,7 @@ export class KeyGuard {
 
   /** Takes account of the entries that were applied and of the time that has passed. Returns the table. */
   #update(): SessionTable | undefined {
-    const { node, clock, sessions } = this.#rooms;
+    const { node, clock, sessions } = this.#components;
     const pending = this.#lead?.pending;
     while (pending !== undefined && (pending.oldest?.index ?? Infinity) <= node.appliedIndex) {
       pending.delete(pending.oldest?.name ?? none);
@@ -151,7 +151,7 @@ export class KeyGuard {
    * much of the table as not recent in any case: a restarted group must be able to open its sessions.
    */
   #inherit(lead: Lead, { uses, logTime }: SessionTable): void {
-    const now = this.#rooms.clock.now();
+    const now = this.#components.clock.now();
     if (now - this.#seenSince < recentMs) {
       let ageMs = -marginMs;
       let later = logTime;

@@ -1,6 +1,6 @@
 import { ignoreError, RaftError, type Snapshot } from "@quorate/core";
 import type { SnapshotMetadata, SnapshotStore, StoredSnapshot } from "@quorate/wal";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { Random } from "../api/ports.ts";
 import { type SnapshotChunks, SnapshotContent, snapshotFailed, type Watch } from "./content.ts";
 import { newSnapshotId } from "./source.ts";
@@ -11,14 +11,14 @@ export interface Capture {
   readonly chunks: SnapshotChunks;
 }
 
-type UsedRooms = RoomsWith<"members">;
+type UsedComponents = ComponentsWith<"members">;
 
 /**
  * Captures the present state for a snapshot that covers what `snapshot` says. Throws `snapshot_failed`, also
  * if that is undefined.
  */
-export function captureState(snapshot: Snapshot | undefined, rooms: UsedRooms): Capture {
-  const { snapshots } = rooms.options.stateMachine;
+export function captureState(snapshot: Snapshot | undefined, components: UsedComponents): Capture {
+  const { snapshots } = components.options.stateMachine;
   if (snapshots === undefined) throw failed("the state machine does not support snapshots");
   if (snapshot === undefined) {
     throw failed(
@@ -26,8 +26,8 @@ export function captureState(snapshot: Snapshot | undefined, rooms: UsedRooms): 
     );
   }
   const external = snapshots.kind === "durable";
-  const members = rooms.members.encodedTable();
-  const metadata = { snapshot, members, id: newSnapshotId(rooms.options.random), external };
+  const members = components.members.encodedTable();
+  const metadata = { snapshot, members, id: newSnapshotId(components.options.random), external };
   if (external) return { metadata, chunks: [] };
   try {
     return { metadata, chunks: snapshots.save() };

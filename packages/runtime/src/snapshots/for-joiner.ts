@@ -1,5 +1,5 @@
 import { ignoreError, none } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 
 /** From how many entries, or bytes of them, a new process restores a snapshot sooner than it applies them. */
 const entryCountMin = 500;
@@ -12,7 +12,7 @@ export async function prepareForJoiner({
   node,
   store,
   snapshots,
-}: RoomsWith<"snapshots">): Promise<void> {
+}: ComponentsWith<"snapshots">): Promise<void> {
   const { newest } = store;
   const index = newest?.snapshot.index ?? none;
   const bytes = snapshots.compactor.bytesAfter(index);

@@ -8,7 +8,7 @@ import {
 import { openWal } from "@quorate/wal";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
-import { fakeRooms } from "../../test/fake-rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
 import { validateSnapshotOptions } from "../options/snapshots.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 import { LogCompactor } from "./log-compactor.ts";
@@ -30,7 +30,7 @@ test("a full disk keeps evicted entries until they are applied, even if a snapsh
   await (await store.create({ snapshot, members, id, external: false })).commit();
   const compactor = new LogCompactor(
     validateSnapshotOptions({}),
-    fakeRooms({
+    fakeComponents({
       node,
       store,
       log,
@@ -73,7 +73,7 @@ test.each([
     const sender = { neededIndex: 0, sentBytes: 100 * 2 ** 20 };
     const compactor = new LogCompactor(
       validateSnapshotOptions(options),
-      fakeRooms({
+      fakeComponents({
         node,
         store: opened.snapshots,
         log: opened.wal,

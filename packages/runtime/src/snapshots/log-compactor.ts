@@ -1,13 +1,13 @@
 import { type Entry, type LogIndex, none } from "@quorate/core";
 import { isPassingDiskError } from "@quorate/wal";
 import { allEnded } from "../time/all-ended.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { Timer } from "../api/ports.ts";
 import { LogMeter } from "../state/log-meter.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 import type { CoreOf } from "../api/core.ts";
 
-type UsedRooms = RoomsWith<"snapshots" | "disk" | "witnesses", CoreOf<"snapshots">>;
+type UsedComponents = ComponentsWith<"snapshots" | "disk" | "witnesses", CoreOf<"snapshots">>;
 
 /** Every limit other than 0 is at least this many portions. */
 const portionCount = 64;
@@ -27,7 +27,7 @@ const againMs = 10_000;
  */
 export class LogCompactor {
   readonly #options: CompleteSnapshotOptions;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #meter: LogMeter;
   /** The current work on the disk, if any; never rejects. */
   #working: Promise<void> | undefined;
@@ -45,9 +45,9 @@ export class LogCompactor {
   #isStopped = false;
 
   /** Measures the entries after `index`. */
-  constructor(options: CompleteSnapshotOptions, rooms: UsedRooms, index: LogIndex) {
+  constructor(options: CompleteSnapshotOptions, components: UsedComponents, index: LogIndex) {
     this.#options = options;
-    this.#rooms = rooms;
+    this.#components = components;
     const { snapshotEveryBytes, snapshotTailBytes, snapshotKeepBytesMax } = options;
     const limits = [snapshotEveryBytes, snapshotTailBytes, snapshotKeepBytesMax];
     const least = Math.min(...limits.filter((bytes) => bytes > 0));
@@ -74,7 +74,7 @@ export class LogCompactor {
    * snapshot must cover, go even if followers need them.
    */
   compact(leastIndex: LogIndex = none): void {
-    const { node, store } = this.#rooms;
+    const { node, store } = this.#components;
     const snapshot = store.newest?.snapshot;
     if (this.#isStopped || snapshot === undefined || snapshot.index === none) return;
     if (snapshot.index > node.appliedIndex) return;
@@ -95,7 +95,7 @@ export class LogCompactor {
    */
   async compactAll(keepsNeeded = false): Promise<void> {
     // A snapshot that the core has not installed yet counts, too: a restart would begin with it.
-    const index = this.droppableIndex(this.#rooms.store.newest?.snapshot.index ?? none);
+    const index = this.droppableIndex(this.#components.store.newest?.snapshot.index ?? none);
     if (this.#isStopped || index === none) return;
     this.#nextIndex = Math.max(
       keepsNeeded ? this.unneededIndex(index) : index,
@@ -111,7 +111,7 @@ export class LogCompactor {
    * which needs them is sent a snapshot.
    */
   followDisk(): void {
-    const { node, store, log } = this.#rooms;
+    const { node, store, log } = this.#components;
     const snapshot = store.newest?.snapshot;
     const index = Math.min(log.base.index, node.evictedIndex);
     if (snapshot === undefined || snapshot.index > node.appliedIndex) return;
@@ -125,7 +125,7 @@ export class LogCompactor {
    * `compact` would remove some of it, `needed` if followers need all of it.
    */
   surplus(): "removable" | "needed" | undefined {
-    const { node, store } = this.#rooms;
+    const { node, store } = this.#components;
     const index = store.newest?.snapshot.index ?? none;
     const firstIndex = Math.max(node.firstIndex, node.evictedIndex + 1);
     if (index > node.appliedIndex || this.#tailIndex(index) < firstIndex) return undefined;
@@ -144,7 +144,7 @@ export class LogCompactor {
   /** How much of what a snapshot that ends at `index` covers may ever be dropped. */
   droppableIndex(index: LogIndex): LogIndex {
     // A witness drops only what its leader allows, whatever else limits its log.
-    return Math.min(index, this.#rooms.witnesses.own?.droppableIndex ?? index);
+    return Math.min(index, this.#components.witnesses.own?.droppableIndex ?? index);
   }
 
   /**
@@ -152,7 +152,7 @@ export class LogCompactor {
    * ends at `index`.
    */
   unneededIndex(index: LogIndex): LogIndex {
-    const { snapshots, disk } = this.#rooms;
+    const { snapshots, disk } = this.#components;
     const needed = snapshots.sender.neededIndex;
     // The log may grow with the snapshot that was sent to a follower only if the disk has room for that.
     const sentBytes = disk.guard.isRoomy ? snapshots.sender.sentBytes : 0;
@@ -171,7 +171,7 @@ export class LogCompactor {
   #compactionIndex(index: LogIndex): LogIndex {
     // A group that forms itself drops its first entry at once, so that a node without a log is sent a
     // snapshot.
-    const least = this.#rooms.options.instance === undefined ? none : 1;
+    const least = this.#components.options.instance === undefined ? none : 1;
     return Math.max(least, Math.min(this.#tailIndex(index), this.unneededIndex(index)));
   }
 
@@ -184,13 +184,13 @@ export class LogCompactor {
 
   #compactAfter(ms: number): void {
     this.#againTimer?.cancel();
-    this.#againTimer = this.#rooms.loop.after(ms, () => this.compact());
+    this.#againTimer = this.#components.loop.after(ms, () => this.compact());
     this.#againTimer.keepAlive?.(false);
   }
 
   async #compactDisk(): Promise<void> {
-    const { node, log, store } = this.#rooms;
-    const task = this.#rooms.background.task("compact-log");
+    const { node, log, store } = this.#components;
+    const task = this.#components.background.task("compact-log");
     const limitMs = this.#options.snapshotStallMs;
     try {
       while (this.#nextIndex !== undefined) {
@@ -217,7 +217,7 @@ export class LogCompactor {
 
   /** Removes segments and older snapshots side by side, since writes may wait for the syncs of both. */
   async #free(index: LogIndex): Promise<unknown> {
-    const { log, store } = this.#rooms;
+    const { log, store } = this.#components;
     const removals = [log.compact(index), store.prune()];
     await allEnded(removals);
     return Promise.all(removals);
@@ -225,7 +225,7 @@ export class LogCompactor {
 
   /** Lets an idle log give back the room of its kept files. */
   #watchKept(): void {
-    const { log, clock } = this.#rooms;
+    const { log, clock } = this.#components;
     const { keptBytes } = log;
     this.#keptTimer?.cancel();
     this.#keptTimer = undefined;
@@ -239,18 +239,20 @@ export class LogCompactor {
   }
 
   #dropKept(): void {
-    this.#rooms.log.dropKept().then(
-      () => this.#rooms.background.task("compact-log").clear(),
+    this.#components.log.dropKept().then(
+      () => this.#components.background.task("compact-log").clear(),
       (error: unknown) => this.#fail(error, () => this.#watchKept()),
     );
   }
 
   /** After a passing error, calls `retry` with the pause that is due. Any other error stops the replica. */
   #fail(error: unknown, retry: (pauseMs: number) => void): void {
-    this.#rooms.loop.resume(() => {
+    this.#components.loop.resume(() => {
       if (this.#isStopped) return;
-      if (!isPassingDiskError(error)) return this.#rooms.loop.onStorageFailed(error);
-      retry(this.#rooms.background.task("compact-log").fail(error, this.#options.snapshotRetryMs));
+      if (!isPassingDiskError(error)) return this.#components.loop.onStorageFailed(error);
+      retry(
+        this.#components.background.task("compact-log").fail(error, this.#options.snapshotRetryMs),
+      );
     });
   }
 }

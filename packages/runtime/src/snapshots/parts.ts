@@ -1,5 +1,5 @@
 import type { LogIndex } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { CoreOf } from "../api/core.ts";
 import type { Entries } from "../base/resources.ts";
 import { keptWithinMemory } from "../options/memory.ts";
@@ -8,7 +8,7 @@ import { SnapshotReceiver } from "./receiver.ts";
 import { SnapshotSender } from "./sender.ts";
 import { Snapshotter } from "./snapshotter.ts";
 
-type UsedRooms = RoomsWith<
+type UsedComponents = ComponentsWith<
   "network" | "state" | "snapshots" | "disk" | "members" | "witnesses",
   CoreOf<"snapshots">
 >;
@@ -20,11 +20,11 @@ export class SnapshotParts {
   readonly sender: SnapshotSender;
   readonly receiver: SnapshotReceiver;
 
-  constructor(rooms: UsedRooms, read: Entries) {
-    this.snapshotter = new Snapshotter(keptWithinMemory(rooms.options), rooms, read);
+  constructor(components: UsedComponents, read: Entries) {
+    this.snapshotter = new Snapshotter(keptWithinMemory(components.options), components, read);
     this.compactor = this.snapshotter.compactor;
-    this.sender = new SnapshotSender(rooms);
-    this.receiver = new SnapshotReceiver(rooms);
+    this.sender = new SnapshotSender(components);
+    this.receiver = new SnapshotReceiver(components);
   }
 
   onApplied(index: LogIndex): void {

@@ -15,7 +15,7 @@ import {
   type SnapshotChunk,
   type SnapshotOffer,
 } from "@quorate/wire";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { SnapshotReceiving } from "../api/status.ts";
 import type { Restorable } from "../state/apply-queue.ts";
 import type { Timer } from "../api/ports.ts";
@@ -26,7 +26,7 @@ import { Scope } from "../time/scope.ts";
 import { LazySet } from "../time/lazy-collections.ts";
 import type { CoreOf } from "../api/core.ts";
 
-type UsedRooms = RoomsWith<never, CoreOf<"snapshots">>;
+type UsedComponents = ComponentsWith<never, CoreOf<"snapshots">>;
 
 /** Identifies a stream: who sends it, and its id. */
 interface Stream {
@@ -65,7 +65,7 @@ const keptStallCount = 4;
  * entry, the log stays, and nothing is restored.
  */
 export class SnapshotReceiver {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   #incoming: Incoming | undefined;
   /** The snapshot that the core has, but the state machine does not have yet. */
   #installing: StoredSnapshot | undefined;
@@ -78,8 +78,8 @@ export class SnapshotReceiver {
   #pauses: Scope | undefined;
   #isStopped = false;
 
-  constructor(rooms: UsedRooms) {
-    this.#rooms = rooms;
+  constructor(components: UsedComponents) {
+    this.#components = components;
   }
 
   /** The snapshot that is being received, if any. */
@@ -96,7 +96,7 @@ export class SnapshotReceiver {
     const { streamId, term, snapshot } = offer;
     const stream = { from, streamId, term };
     const incoming = this.#incoming;
-    const { options, node } = this.#rooms;
+    const { options, node } = this.#components;
     if (term < Math.max(node.term, incoming?.stream.term ?? 0)) {
       this.#refuse(stream, deposed(term));
     } else if (snapshot.index <= node.commitIndex) {
@@ -118,7 +118,7 @@ export class SnapshotReceiver {
     const incoming = this.#incoming;
     if (incoming?.stream.streamId !== chunk.streamId || incoming.stream.from !== from) return;
     const { download, stream } = incoming;
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     if (stream.term < node.term) {
       // What was received is kept for the next leader, but the rest of this stream is ignored.
       incoming.stream = { ...stream, streamId: none };
@@ -133,11 +133,11 @@ export class SnapshotReceiver {
 
   /** The state of the snapshot in a Ready; the snapshot was received earlier. */
   restorable(snapshot: Snapshot): Restorable {
-    const { store, node, clock, background } = this.#rooms;
+    const { store, node, clock, background } = this.#components;
     return restorableOf(store, snapshot, this.#installing, async (error) => {
       const isWanted = (): boolean => node.appliedIndex < snapshot.index;
       const task = background.task("read-snapshot");
-      const pauseMs = task.fail(error, this.#rooms.options.snapshotRetryMs, isWanted);
+      const pauseMs = task.fail(error, this.#components.options.snapshotRetryMs, isWanted);
       if (!this.#isStopped) await (this.#pauses ??= new Scope(clock)).sleep(pauseMs);
       if (this.#isStopped) throw new RaftError("closed", "the replica was closed during a restore");
     });
@@ -145,8 +145,8 @@ export class SnapshotReceiver {
 
   /** The state machine was restored from the snapshot that ends at `index`. `onApplied` follows. */
   onRestored(index: LogIndex): void {
-    const ms = this.#rooms.clock.now() - this.#installingAt;
-    this.#rooms.events.emit({ kind: "snapshot-restored", index, ms });
+    const ms = this.#components.clock.now() - this.#installingAt;
+    this.#components.events.emit({ kind: "snapshot-restored", index, ms });
   }
 
   /** The state machine has applied everything up to `index`: by commands, if the log held them. */
@@ -172,9 +172,9 @@ export class SnapshotReceiver {
    * could install it. What is committed remains committed in every later term.
    */
   #installStored(stream: Stream, { index }: Snapshot): boolean {
-    const { newest } = this.#rooms.store;
+    const { newest } = this.#components.store;
     if (newest === undefined || newest.external || newest.snapshot.index < index) return false;
-    this.#install(stream, newest, this.#rooms.clock.now());
+    this.#install(stream, newest, this.#components.clock.now());
     return true;
   }
 
@@ -184,7 +184,7 @@ export class SnapshotReceiver {
       if (sameBytes(incoming.download.metadata.id, offer.snapshotId)) {
         incoming.stream = stream;
         // Its sender has not given up, however slow it is.
-        incoming.progressAt = this.#rooms.clock.now();
+        incoming.progressAt = this.#components.clock.now();
         if (incoming.download.isOpen) this.#answerMore(incoming);
         return;
       }
@@ -202,13 +202,13 @@ export class SnapshotReceiver {
   }
 
   #begin(stream: Stream, { snapshotId, snapshot, members, bytes }: SnapshotOffer): void {
-    const { clock, store } = this.#rooms;
+    const { clock, store } = this.#components;
     const beganAt = clock.now();
     // Copied: the bytes of the offer are part of a frame, which would otherwise be kept in memory.
     const id = snapshotId.slice();
     const metadata = { snapshot, members: members.slice(), id, external: isStateless(id) };
     const download = new IncomingSnapshot(store, metadata, bytes, {
-      windowBytes: this.#rooms.options.snapshotWindowBytes,
+      windowBytes: this.#components.options.snapshotWindowBytes,
       onOpened: () => this.#answerMore(incoming),
       onWritten: () => {
         incoming.progressAt = clock.now();
@@ -222,7 +222,7 @@ export class SnapshotReceiver {
         this.#forget();
         this.#onFailed(incoming.stream, error);
       },
-      resume: this.#rooms.loop.resume,
+      resume: this.#components.loop.resume,
     });
     const incoming: Incoming = { download, stream, bytes, progressAt: beganAt };
     this.#incoming = incoming;
@@ -233,7 +233,7 @@ export class SnapshotReceiver {
    * Hands a durable snapshot to the core, as a message from its sender. It was first offered at `beganAt`.
    */
   #install(stream: Stream, stored: StoredSnapshot, beganAt: number): void {
-    const { node, clock } = this.#rooms;
+    const { node, clock } = this.#components;
     const { from, term } = stream;
     const { snapshot, contentBytes } = stored;
     if (term < node.term) {
@@ -261,21 +261,21 @@ export class SnapshotReceiver {
     if (node.appliedIndex < snapshot.index) this.#installing = stored;
     this.#installingAt = clock.now();
     this.#answer(stream, contentBytes, "installed");
-    this.#rooms.events.emit({
+    this.#components.events.emit({
       kind: "snapshot-received",
       peer: from,
       index: snapshot.index,
       bytes: contentBytes,
       ms: this.#installingAt - beganAt,
     });
-    this.#rooms.loop.wake();
+    this.#components.loop.wake();
   }
 
   #onFailed(stream: Stream, error: unknown): void {
     const isHarmless =
       isPassingDiskError(error) || (error instanceof RaftError && harmlessCodes.has(error.code));
     if (isHarmless) this.#refuse(stream, error);
-    else this.#rooms.loop.onStorageFailed(error);
+    else this.#components.loop.onStorageFailed(error);
   }
 
   /** Gives up on the snapshot that is being received, if any, and removes its file. */
@@ -289,7 +289,7 @@ export class SnapshotReceiver {
       },
       (error: unknown) => {
         this.#leaving.delete(leaving);
-        const { loop } = this.#rooms;
+        const { loop } = this.#components;
         if (!this.#isStopped) loop.resume(() => loop.onStorageFailed(error));
       },
     );
@@ -306,7 +306,7 @@ export class SnapshotReceiver {
   #armTimer(): void {
     const incoming = this.#incoming;
     if (incoming === undefined) return;
-    const { options, clock, loop } = this.#rooms;
+    const { options, clock, loop } = this.#components;
     const leftMs = incoming.progressAt + keptStallCount * options.snapshotStallMs - clock.now();
     if (leftMs <= 0 && !incoming.download.isEnding) {
       this.#drop();
@@ -323,7 +323,7 @@ export class SnapshotReceiver {
     // A write was in progress when its leader was deposed: nobody waits for the result.
     if (streamId === none) return;
     const receipt = encodeSnapshotReceipt({ streamId, received, state });
-    this.#rooms.options.network.send(from, encodeFrame("snapshot-receipt", receipt));
+    this.#components.options.network.send(from, encodeFrame("snapshot-receipt", receipt));
   }
 
   #refuse({ from, streamId }: Stream, error: RaftError): void {
@@ -331,15 +331,15 @@ export class SnapshotReceiver {
     const receipt = { streamId, received: 0, state: "refused", code, message } as const;
     if (streamId !== none) {
       const payload = encodeSnapshotReceipt(receipt);
-      this.#rooms.options.network.send(from, encodeFrame("snapshot-receipt", payload));
+      this.#components.options.network.send(from, encodeFrame("snapshot-receipt", payload));
     }
     if (error.code !== "busy" && error.code !== "not_leader") {
-      const { node, background } = this.#rooms;
+      const { node, background } = this.#components;
       const { commitIndex } = node;
       // A node that has moved on has got a snapshot, or has done without.
       background.task("receive-snapshot").fail(error, 0, () => node.commitIndex === commitIndex);
     }
-    this.#rooms.events.refuse(from, error);
+    this.#components.events.refuse(from, error);
   }
 }
 

@@ -12,7 +12,7 @@ import {
 import { isPassingDiskError } from "@quorate/wal";
 import type { SnapshotReceipt } from "@quorate/wire";
 import { randomUint52 } from "../base/random.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { failureOf } from "../api/failure.ts";
 import { Scope } from "../time/scope.ts";
 import type { SnapshotSending } from "../api/status.ts";
@@ -32,7 +32,7 @@ import type { CoreOf } from "../api/core.ts";
 import { pinWait } from "../api/peer-texts.ts";
 import { closeWaitMs } from "../state/close-wait.ts";
 
-type UsedRooms = RoomsWith<
+type UsedComponents = ComponentsWith<
   "network" | "state" | "snapshots" | "members" | "witnesses",
   CoreOf<"snapshots">
 >;
@@ -57,7 +57,7 @@ const restoreStallCount = 10;
  * its snapshot. Otherwise the newest snapshot replaces it.
  */
 export class SnapshotSender {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #throttle: SnapshotThrottle;
   readonly #streams = new LazyMap<NodeId, SnapshotStream>();
   /** Followers whose stream was given up. When the timer fires, the core is told. */
@@ -70,13 +70,13 @@ export class SnapshotSender {
   #lastStreamId: number;
   #isStopped = false;
 
-  constructor(rooms: UsedRooms) {
-    const { options } = rooms;
-    this.#rooms = rooms;
+  constructor(components: UsedComponents) {
+    const { options } = components;
+    this.#components = components;
     this.#throttle = new SnapshotThrottle(
-      rooms.clock,
+      components.clock,
       options.snapshotBytesPerSecond,
-      rooms.loop.resume,
+      components.loop.resume,
     );
     // Ids start anywhere in [0, 2^52), so that a receipt for an earlier run matches nothing.
     this.#lastStreamId = randomUint52(options.random);
@@ -94,8 +94,8 @@ export class SnapshotSender {
 
   /** Some follower needs the log after this index, or else another snapshot; `Infinity` if none does. */
   get neededIndex(): LogIndex {
-    const { node, network } = this.#rooms;
-    const { electionTimeoutMs } = this.#rooms.options;
+    const { node, network } = this.#components;
+    const { electionTimeoutMs } = this.#components.options;
     let needed = Number.POSITIVE_INFINITY;
     // A pinned state is newer than the snapshot that the core asked for, but the core continues from
     // the latter.
@@ -104,7 +104,7 @@ export class SnapshotSender {
       if (kind === "snapshot") continue;
       const silentMs = network.contacts.silentMs(id);
       const delivered = this.#delivered.get(id);
-      const mayRestore = silentMs < restoreStallCount * this.#rooms.options.snapshotStallMs;
+      const mayRestore = silentMs < restoreStallCount * this.#components.options.snapshotStallMs;
       if (delivered?.term === node.term && mayRestore) {
         needed = Math.min(needed, Math.max(matchIndex, delivered.index));
       } else if (recentlyActive || silentMs < electionTimeoutMs) {
@@ -123,7 +123,7 @@ export class SnapshotSender {
   /** The index of the last snapshot that `peer` has received in full in this term, or `none`. */
   deliveredIndex(peer: NodeId): LogIndex {
     const delivered = this.#delivered.get(peer);
-    return delivered?.term === this.#rooms.node.term ? delivered.index : none;
+    return delivered?.term === this.#components.node.term ? delivered.index : none;
   }
 
   /** Handles each `install-snapshot` among the `messages` of a Ready, and returns the others. */
@@ -136,13 +136,13 @@ export class SnapshotSender {
   /** Handles an `install-snapshot` from a Ready: sends the state that belongs to it. */
   send(message: InstallSnapshot): void {
     // The follower waits for a leader with state, to which a witness hands over as soon as it can.
-    if (this.#isStopped || this.#rooms.witnesses.own !== undefined) return;
+    if (this.#isStopped || this.#components.witnesses.own !== undefined) return;
     const { to: peer, term, snapshot } = message;
     this.#pauses.get(peer)?.cancel();
     this.#pauses.delete(peer);
     const before = this.#streams.get(peer);
     // An older snapshot will do, as long as the log continues from its end.
-    const { firstIndex } = this.#rooms.node.status();
+    const { firstIndex } = this.#components.node.status();
     if (before?.purpose.term === term && before.index + 1 >= firstIndex) return;
     if (before !== undefined) this.#cancel(before);
     this.#begin(peer, term, snapshot.index);
@@ -154,7 +154,7 @@ export class SnapshotSender {
    */
   skip(peer: NodeId): boolean {
     if (this.#isStopped || this.#streams.has(peer) || this.#pauses.has(peer)) return false;
-    const { term, appliedIndex } = this.#rooms.node;
+    const { term, appliedIndex } = this.#components.node;
     this.#begin(peer, term, appliedIndex);
     return true;
   }
@@ -166,7 +166,7 @@ export class SnapshotSender {
   #begin(peer: NodeId, term: Term, index: LogIndex): void {
     const streamId = ++this.#lastStreamId;
     const purpose = { peer, streamId, term, index };
-    const stream = new SnapshotStream(purpose, this.#rooms, {
+    const stream = new SnapshotStream(purpose, this.#components, {
       throttle: this.#throttle,
       open: () => this.#open(peer, () => this.#streams.get(peer)?.purpose.streamId === streamId),
       close: (source) => this.#close(source),
@@ -191,7 +191,7 @@ export class SnapshotSender {
   /** Ends the streams of a leadership that is over. Call this before asking the core for a Ready. */
   observe(): void {
     if (this.#streams.size === 0) return;
-    const { term, role } = this.#rooms.node;
+    const { term, role } = this.#components.node;
     for (const stream of [...this.#streams.values()]) {
       if (role !== "leader" || stream.purpose.term !== term) this.#cancel(stream);
     }
@@ -216,55 +216,55 @@ export class SnapshotSender {
     this.#pauses.clear();
     for (const stream of [...this.#streams.values()]) this.#cancel(stream);
     if (this.#leaving.size === 0) return;
-    await new Scope(this.#rooms.clock).within(closeWaitMs, Promise.all(this.#leaving));
+    await new Scope(this.#components.clock).within(closeWaitMs, Promise.all(this.#leaving));
   }
 
   #onEnded(stream: SnapshotStream, ending: StreamEnding): void {
     const { peer, term } = stream.purpose;
     const { index } = stream;
     this.#cancel(stream);
-    const task = this.#rooms.background.task("send-snapshot", peer);
+    const task = this.#components.background.task("send-snapshot", peer);
     if (ending.kind === "installed") {
       task.clear();
       this.#delivered.set(peer, stream.purpose);
       // A follower that already had the snapshot has acknowledged none of it.
       if (stream.ackedBytes > 0) this.#deliveredBytes = stream.ackedBytes;
       this.#report(peer, term, true);
-      const ms = this.#rooms.clock.now() - stream.beganAt;
-      this.#rooms.events.emit({ kind: "snapshot-sent", peer, index, ms });
+      const ms = this.#components.clock.now() - stream.beganAt;
+      this.#components.events.emit({ kind: "snapshot-sent", peer, index, ms });
       return;
     }
     const failure = asFailure(ending.error);
-    const pauseMs = task.fail(failure, this.#rooms.options.snapshotRetryMs, () =>
+    const pauseMs = task.fail(failure, this.#components.options.snapshotRetryMs, () =>
       this.#needsSnapshot(peer),
     );
-    const pause = this.#rooms.loop.after(pauseMs, () => {
+    const pause = this.#components.loop.after(pauseMs, () => {
       this.#pauses.delete(peer);
       this.#report(peer, term, false);
     });
     this.#pauses.set(peer, pause);
     // A damaged or unreadable snapshot is of no use to anybody, so a new one is taken to replace it.
-    const { snapshotter } = this.#rooms.snapshots;
+    const { snapshotter } = this.#components.snapshots;
     const isUnreadable =
       ending.kind === "given-up" &&
       isPassingDiskError(failure) &&
-      this.#rooms.background.keepsFailing("send-snapshot", peer);
+      this.#components.background.keepsFailing("send-snapshot", peer);
     if (failure.code === "corrupt" || (isUnreadable && !snapshotter.isBusy)) snapshotter.need();
-    this.#rooms.events.emit({ kind: "snapshot-given-up", peer, error: failure });
+    this.#components.events.emit({ kind: "snapshot-given-up", peer, error: failure });
   }
 
   #needsSnapshot(peer: NodeId): boolean {
-    const { progress, firstIndex } = this.#rooms.node.status();
+    const { progress, firstIndex } = this.#components.node.status();
     return progress.some(({ id, matchIndex }) => id === peer && matchIndex + 1 < firstIndex);
   }
 
   async #close(source: SnapshotSource): Promise<void> {
     // A file that was only read has nothing to lose.
     if (!(source instanceof PinnedSource)) return source.close().catch(ignoreError);
-    const task = this.#rooms.background.task("release-state");
+    const task = this.#components.background.task("release-state");
     try {
       const what = "`chunks` to end and `release` to return";
-      await task.watch(what, this.#rooms.options.snapshotStallMs, source.close());
+      await task.watch(what, this.#components.options.snapshotStallMs, source.close());
       task.clear();
     } catch (error) {
       task.fail(asFailure(error));
@@ -272,9 +272,9 @@ export class SnapshotSender {
   }
 
   #report(peer: NodeId, term: Term, ok: boolean): void {
-    if (this.#rooms.node.term !== term) return;
-    this.#rooms.node.reportSnapshot(peer, ok);
-    this.#rooms.loop.wake();
+    if (this.#components.node.term !== term) return;
+    this.#components.node.reportSnapshot(peer, ok);
+    this.#components.loop.wake();
   }
 
   #cancel(stream: SnapshotStream): void {
@@ -282,7 +282,7 @@ export class SnapshotSender {
     const leaving = stream.cancel().then(() => {
       this.#leaving.delete(leaving);
       // The stream needs neither its snapshot nor the log after it any more.
-      const { loop, snapshots } = this.#rooms;
+      const { loop, snapshots } = this.#components;
       if (!this.#isStopped) loop.resume(() => snapshots.compactor.compact());
     });
     this.#leaving.add(leaving);
@@ -293,12 +293,12 @@ export class SnapshotSender {
    * `isWanted` says whether its stream still runs.
    */
   async #open(peer: NodeId, isWanted: () => boolean): Promise<SnapshotSource> {
-    if (this.#rooms.members.isWitness(peer)) return this.#openStateless(peer);
-    const { newest } = this.#rooms.store;
+    if (this.#components.members.isWitness(peer)) return this.#openStateless(peer);
+    const { newest } = this.#components.store;
     assert(newest !== undefined, "who has forgotten a part of the log has a snapshot of it");
-    if (!newest.external) return storedSource(await this.#rooms.store.read(newest));
+    if (!newest.external) return storedSource(await this.#components.store.read(newest));
     return new Promise((resolve, reject) => {
-      this.#rooms.state.interrupt({
+      this.#components.state.interrupt({
         run: () => this.#pin(peer, isWanted).then(resolve, reject),
         onStopped: () => reject(new RaftError("closed", "the replica was closed")),
       });
@@ -307,7 +307,7 @@ export class SnapshotSender {
 
   /** A witness needs no state, so it can skip all that is applied, or else what the stored snapshot covers. */
   #openStateless(peer: NodeId): SnapshotSource {
-    const { node, store, members, witnesses, options } = this.#rooms;
+    const { node, store, members, witnesses, options } = this.#components;
     const applied = { snapshot: node.snapshotPoint(), members: members.encodedTable() };
     const allowed = [applied, store.newest].find(
       (one) => one !== undefined && witnesses.keeper?.maySkip(peer, one.snapshot.index) === true,
@@ -319,20 +319,20 @@ export class SnapshotSender {
 
   /** Called between applies, and none begins before this ends, so the state is that at the current index. */
   async #pin(peer: NodeId, isWanted: () => boolean): Promise<SnapshotSource> {
-    const { snapshots } = this.#rooms.options.stateMachine;
+    const { snapshots } = this.#components.options.stateMachine;
     if (snapshots?.kind !== "durable") {
       throw new RaftError("snapshot_failed", "the stored snapshot has no content");
     }
-    const snapshot = this.#rooms.node.snapshotPoint();
-    const members = this.#rooms.members.encodedTable();
-    const id = newSnapshotId(this.#rooms.options.random);
-    const task = this.#rooms.background.task("send-snapshot", peer);
+    const snapshot = this.#components.node.snapshotPoint();
+    const members = this.#components.members.encodedTable();
+    const id = newSnapshotId(this.#components.options.random);
+    const task = this.#components.background.task("send-snapshot", peer);
     const watch: Watch = (what, step) =>
-      task.watch(what, this.#rooms.options.snapshotStallMs, step);
+      task.watch(what, this.#components.options.snapshotStallMs, step);
     const pinning = orFailed(() => snapshots.pin());
     const pinned = await watch(pinWait, pinning);
     const pause = async (): Promise<void> => {
-      await new Promise<void>((resolve) => this.#rooms.clock.defer(resolve));
+      await new Promise<void>((resolve) => this.#components.clock.defer(resolve));
       if (!isWanted()) throw new RaftError("closed", "the snapshot is no longer being sent");
     };
     return new PinnedSource({ snapshot, members, id }, pinned, pause, watch);

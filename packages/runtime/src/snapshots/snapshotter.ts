@@ -15,7 +15,7 @@ import {
 } from "@quorate/core";
 import { isPassingDiskError, type StoredSnapshot } from "@quorate/wal";
 import type { CoreOf } from "../api/core.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { BackgroundTask } from "../api/background.ts";
 import { failureOf } from "../api/failure.ts";
 import { Scope } from "../time/scope.ts";
@@ -26,7 +26,7 @@ import { orFailed, type Watch } from "./content.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 import { closeWaitMs } from "../state/close-wait.ts";
 
-type UsedRooms = RoomsWith<
+type UsedComponents = ComponentsWith<
   "state" | "snapshots" | "disk" | "members" | "witnesses",
   CoreOf<"snapshots">
 >;
@@ -77,7 +77,7 @@ const unsyncedStallCount = 10;
 export class Snapshotter {
   readonly compactor: LogCompactor;
   readonly #options: CompleteSnapshotOptions;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   #isBusy = false;
   #progress: SnapshotProgress | undefined;
   /** When its view was taken. */
@@ -103,21 +103,21 @@ export class Snapshotter {
     this.#task.watch(what, this.#options.snapshotStallMs, step);
 
   /** `log` has the entries with which the core starts. Those that are already applied count. */
-  constructor(options: CompleteSnapshotOptions, rooms: UsedRooms, log: Iterable<Entry>) {
+  constructor(options: CompleteSnapshotOptions, components: UsedComponents, log: Iterable<Entry>) {
     this.#options = options;
-    this.#rooms = rooms;
-    this.#task = rooms.background.task("take-snapshot");
-    this.#scope = new Scope(rooms.clock);
-    const { appliedIndex } = rooms.node;
+    this.#components = components;
+    this.#task = components.background.task("take-snapshot");
+    this.#scope = new Scope(components.clock);
+    const { appliedIndex } = components.node;
     const [first] = log;
     const baseIndex = Math.min(appliedIndex, (first?.index ?? Infinity) - 1);
-    this.compactor = new LogCompactor(options, rooms, baseIndex);
+    this.compactor = new LogCompactor(options, components, baseIndex);
     for (const entry of log) {
       if (entry.index > appliedIndex) break;
       this.onEntriesApplied([entry], entryBytes(entry));
     }
     // The log may hold nothing up to the end of its snapshot, or no command there.
-    const { term, index } = rooms.store.newest?.snapshot ?? origin;
+    const { term, index } = components.store.newest?.snapshot ?? origin;
     if (index > this.#lastCommand.index) this.#setLastCommand(term, index);
   }
 
@@ -187,7 +187,7 @@ export class Snapshotter {
    * they have become readable meanwhile.
    */
   replaceEntries(index: LogIndex): void {
-    const { store, loop } = this.#rooms;
+    const { store, loop } = this.#components;
     if (this.compactor.droppableIndex(index) < index) return;
     if (index <= (store.newest?.snapshot.index ?? none)) {
       this.compactor.compact(index);
@@ -202,7 +202,7 @@ export class Snapshotter {
    * rejects.
    */
   async freeSpace(extent: "some" | "urgent" | "all"): Promise<boolean> {
-    const { log, store } = this.#rooms;
+    const { log, store } = this.#components;
     // A failure either passes, or has killed the log and is reported by its next write.
     const hasDropped = log.keptBytes > 0 && (await log.dropKept().catch(orElse(false)));
     if (hasDropped && extent !== "all") return true;
@@ -264,7 +264,7 @@ export class Snapshotter {
     this.#waiting = [];
     for (const requester of asking) requester.onFailed(closed());
     const writing = this.#isBusy
-      ? new Scope(this.#rooms.clock).within(closeWaitMs, this.#writing)
+      ? new Scope(this.#components.clock).within(closeWaitMs, this.#writing)
       : undefined;
     await Promise.all([writing, this.compactor.stop()]);
   }
@@ -276,7 +276,7 @@ export class Snapshotter {
 
   /** Whether to take a snapshot, after `share` of the usual entries. */
   #isDue(share = 1): boolean {
-    const { node, store } = this.#rooms;
+    const { node, store } = this.#components;
     const newestIndex = store.newest?.snapshot.index ?? none;
     const { snapshotEveryCount, snapshotEveryBytes } = this.#options;
     const isWanted =
@@ -292,12 +292,12 @@ export class Snapshotter {
 
   /** The newest snapshot, if it has content that a durable state machine has as well. */
   #secondCopy(): StoredSnapshot | undefined {
-    if (this.#rooms.options.stateMachine.snapshots?.kind !== "durable") return undefined;
-    const { newest } = this.#rooms.store;
+    if (this.#components.options.stateMachine.snapshots?.kind !== "durable") return undefined;
+    const { newest } = this.#components.store;
     if (newest === undefined || newest.contentBytes === 0) return undefined;
     if (newest.snapshot.index > this.#lastCommand.index) return undefined;
     // Until the logs of the founders are known, only `Bootstrap` may rewrite the first snapshot.
-    const { members } = this.#rooms.members.membership.table;
+    const { members } = this.#components.members.membership.table;
     return members.every(({ incarnation }) => incarnation === undefined) ? undefined : newest;
   }
 
@@ -308,13 +308,13 @@ export class Snapshotter {
    * since that command.
    */
   #point(): Snapshot | undefined {
-    const { node, options } = this.#rooms;
+    const { node, options } = this.#components;
     const { stateMachine } = options;
     const { snapshot, appliedIndex, confState, confIndex } = node;
     const isRestoring = snapshot !== undefined && snapshot.index > appliedIndex;
     const isJoining = confState.voters.length === 0;
     if (isRestoring || isJoining || stateMachine.snapshots === undefined) return undefined;
-    const isWitness = this.#rooms.witnesses.own !== undefined;
+    const isWitness = this.#components.witnesses.own !== undefined;
     if (stateMachine.snapshots.kind === "memory" || isWitness) return node.snapshotPoint();
     const { term, index } = this.#lastCommand;
     return confIndex <= index ? { term, index, confState } : undefined;
@@ -322,7 +322,10 @@ export class Snapshotter {
 
   #begin(): void {
     this.#isBusy = true;
-    this.#rooms.state.interrupt({ run: () => this.#onTurn(), onStopped: () => this.#onNoTurn() });
+    this.#components.state.interrupt({
+      run: () => this.#onTurn(),
+      onStopped: () => this.#onNoTurn(),
+    });
   }
 
   /** Nothing is applied any more: the replica is stopping. */
@@ -342,12 +345,12 @@ export class Snapshotter {
     const point = this.#point();
     this.#wasPossible = (copy ?? point) !== undefined;
     if (copy !== undefined) {
-      this.#store(() => withoutContent(copy, this.#rooms.options.random));
+      this.#store(() => withoutContent(copy, this.#components.options.random));
       return;
     }
     this.#served = this.#waiting;
     this.#waiting = [];
-    const { newest } = this.#rooms.store;
+    const { newest } = this.#components.store;
     if (point === undefined && this.#served.length === 0) {
       // It was due, and will be again.
       this.#isBusy = false;
@@ -362,13 +365,13 @@ export class Snapshotter {
         return;
       }
     }
-    this.#store(() => captureState(point, this.#rooms));
+    this.#store(() => captureState(point, this.#components));
   }
 
   /** Writes in the background what `take` captures now. */
   #store(take: () => Capture): void {
     let capture: Capture;
-    this.#beganAt = this.#rooms.clock.now();
+    this.#beganAt = this.#components.clock.now();
     try {
       capture = take();
     } catch (error) {
@@ -378,8 +381,8 @@ export class Snapshotter {
     // The state machine may have closed its own replica.
     if (this.#isStopped()) return;
     this.#writing = this.#write(capture).then(
-      (stored) => this.#rooms.loop.resume(() => this.#onTaken(stored, true)),
-      (error: unknown) => this.#rooms.loop.resume(() => this.#onFailed(error)),
+      (stored) => this.#components.loop.resume(() => this.#onTaken(stored, true)),
+      (error: unknown) => this.#components.loop.resume(() => this.#onFailed(error)),
     );
   }
 
@@ -401,15 +404,15 @@ export class Snapshotter {
     this.#progress = progress;
     const pause = (): Promise<void> => {
       progress.writtenBytes += snapshotChunkBytes;
-      this.#rooms.disk.guard.onSnapshotProgress();
+      this.#components.disk.guard.onSnapshotProgress();
       return this.#pause(0);
     };
-    return writeSnapshot(this.#rooms.store, capture, snapshotChunkBytes, pause, this.#watch);
+    return writeSnapshot(this.#components.store, capture, snapshotChunkBytes, pause, this.#watch);
   }
 
   /** Waits until a state machine that keeps its own state has made the command at `index` durable. */
   async #untilDurable(index: LogIndex): Promise<void> {
-    const { snapshots } = this.#rooms.options.stateMachine;
+    const { snapshots } = this.#components.options.stateMachine;
     assert(snapshots?.kind === "durable", "the state machine stores the state itself");
     for (;;) {
       const asked = orFailed(() => snapshots.appliedIndex());
@@ -435,7 +438,7 @@ export class Snapshotter {
     else if (!this.#isStopped()) {
       await this.#scope.within(
         Infinity,
-        new Promise<void>((resolve) => this.#rooms.clock.defer(resolve)),
+        new Promise<void>((resolve) => this.#components.clock.defer(resolve)),
       );
     }
     if (this.#isStopped()) throw closed();
@@ -449,14 +452,14 @@ export class Snapshotter {
     for (const requester of served) requester.onTaken(stored);
     if (isNew) {
       this.#task.clear();
-      const { clock, loop, events } = this.#rooms;
+      const { clock, loop, events } = this.#components;
       const { snapshot, contentBytes: bytes } = stored;
       const ms = clock.now() - this.#beganAt;
       // Wake an idle group, because only a tick measures how much memory the snapshot has freed.
       loop.stir();
       events.emit({ kind: "snapshot-taken", index: snapshot.index, bytes, ms });
       // On a full disk, the tail goes too, and its removal must not queue behind the usual compaction.
-      if (this.#rooms.disk.guard.isFull) void this.compactor.compactAll();
+      if (this.#components.disk.guard.isFull) void this.compactor.compactAll();
       this.compactor.compact();
     }
     if (!this.#goOn()) this.onApplied();
@@ -473,16 +476,16 @@ export class Snapshotter {
     for (const requester of served) requester.onFailed(failure);
     if (this.#isStopped()) return;
     if (!isHarmless) {
-      this.#rooms.loop.onStorageFailed(failure);
+      this.#components.loop.onStorageFailed(failure);
       return;
     }
     this.#retry?.cancel();
-    this.#retry = this.#rooms.loop.after(this.#noteFailure(failure), () => {
+    this.#retry = this.#components.loop.after(this.#noteFailure(failure), () => {
       this.#retry = undefined;
       this.onApplied();
     });
     if (failure.code !== "closed") {
-      this.#rooms.events.emit({ kind: "snapshot-failed", error: failure });
+      this.#components.events.emit({ kind: "snapshot-failed", error: failure });
     }
     this.#goOn();
   }

@@ -1,7 +1,7 @@
 import { confStateOf } from "@quorate/core";
 import { decodeFrame, decodeSnapshotChunk, type SnapshotChunk } from "@quorate/wire";
 import { expect, test } from "vitest";
-import { fakeRooms } from "../../test/fake-rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
 import type { Network } from "../api/ports.ts";
 import type { SnapshotSource } from "./source.ts";
 import { SnapshotStream } from "./stream.ts";
@@ -75,11 +75,11 @@ async function newStream(
     return network.hasRoom;
   };
   const limits = { snapshotChunkBytes: 10, snapshotWindowBytes: 20, snapshotStallMs: 4000 };
-  const rooms = fakeRooms({
+  const components = fakeComponents({
     clock,
     options: { ...limits, network: { send, queuedBytes: () => 0 } },
   });
-  const stream = new SnapshotStream({ peer: 2, streamId: 5, term: 1, index: 8 }, rooms, {
+  const stream = new SnapshotStream({ peer: 2, streamId: 5, term: 1, index: 8 }, components, {
     throttle: new SnapshotThrottle(clock, bytesPerSecond, resume),
     open: async () => {
       await opening;

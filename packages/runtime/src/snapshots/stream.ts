@@ -7,7 +7,7 @@ import {
   type SnapshotReceipt,
 } from "@quorate/wire";
 import type { Timer } from "../api/ports.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { type SnapshotSource, spareExtraBytes } from "./source.ts";
 import type { SnapshotThrottle, ThrottleTicket } from "./throttle.ts";
 
@@ -70,7 +70,7 @@ export class SnapshotStream {
   readonly purpose: StreamPurpose;
   /** When it was started, by the sender's clock. */
   readonly beganAt: number;
-  readonly #rooms: RoomsWith<never>;
+  readonly #components: ComponentsWith<never>;
   readonly #owner: StreamOwner;
   readonly #resendMs: number;
   #phase: Phase = "opening";
@@ -95,21 +95,21 @@ export class SnapshotStream {
   #closing: Promise<void> | undefined;
 
   /** Starts at once. */
-  constructor(purpose: StreamPurpose, rooms: RoomsWith<never>, owner: StreamOwner) {
+  constructor(purpose: StreamPurpose, components: ComponentsWith<never>, owner: StreamOwner) {
     this.purpose = purpose;
-    this.#rooms = rooms;
+    this.#components = components;
     this.#owner = owner;
-    this.#resendMs = Math.min(1000, rooms.options.snapshotStallMs / 4);
-    this.beganAt = rooms.clock.now();
+    this.#resendMs = Math.min(1000, components.options.snapshotStallMs / 4);
+    this.beganAt = components.clock.now();
     this.#progressAt = this.beganAt;
     this.#heardAt = this.beganAt;
     this.#armTimer();
     this.#inFlight = owner.open().then(
       (source) => {
         this.#source = source;
-        rooms.loop.resume(() => this.#onOpened());
+        components.loop.resume(() => this.#onOpened());
       },
-      (error: unknown) => rooms.loop.resume(() => this.#giveUp(error)),
+      (error: unknown) => components.loop.resume(() => this.#giveUp(error)),
     );
   }
 
@@ -130,7 +130,7 @@ export class SnapshotStream {
 
   onReceipt(receipt: SnapshotReceipt): void {
     if (this.#phase !== "offered" && this.#phase !== "streaming") return;
-    this.#heardAt = this.#rooms.clock.now();
+    this.#heardAt = this.#components.clock.now();
     switch (receipt.state) {
       case "installed":
         this.#end({ kind: "installed" });
@@ -166,7 +166,7 @@ export class SnapshotStream {
 
   #onOpened(): void {
     if (this.#phase === "over") return;
-    this.#progressAt = this.#rooms.clock.now();
+    this.#progressAt = this.#components.clock.now();
     this.#offer();
   }
 
@@ -179,11 +179,11 @@ export class SnapshotStream {
   }
 
   #sendOffer(source: SnapshotSource): void {
-    this.#heardAt = this.#rooms.clock.now();
+    this.#heardAt = this.#components.clock.now();
     const { snapshot, members, id: snapshotId, bytes } = source;
     const { peer, streamId, term } = this.purpose;
     const offer = encodeSnapshotOffer({ streamId, snapshotId, term, snapshot, members, bytes });
-    this.#rooms.options.network.send(peer, encodeFrame("snapshot-offer", offer));
+    this.#components.options.network.send(peer, encodeFrame("snapshot-offer", offer));
   }
 
   #onReceived(received: number): void {
@@ -211,7 +211,7 @@ export class SnapshotStream {
 
   /** Reads the next chunk, if it may be sent. One chunk at a time is read, and waits for its turn. */
   #pump(): void {
-    const { options, loop } = this.#rooms;
+    const { options, loop } = this.#components;
     const { snapshotChunkBytes: chunkBytes, snapshotWindowBytes: windowBytes } = options;
     const source = this.#source;
     if (source === undefined || this.#phase !== "streaming" || this.#isEndSent) return;
@@ -253,13 +253,13 @@ export class SnapshotStream {
     const { data, spare } = piece;
     const { peer, streamId } = this.purpose;
     const offset = this.#sentBytes;
-    const last = data.length < this.#rooms.options.snapshotChunkBytes;
+    const last = data.length < this.#components.options.snapshotChunkBytes;
     const chunk: SnapshotChunk = last
       ? { streamId, offset, data, last, checksum: source.checksum }
       : { streamId, offset, data, last };
     const frame = encodeFrame("snapshot-chunk", encodeSnapshotChunk(chunk));
-    if (!this.#rooms.options.network.send(peer, frame, () => this.#spares.push(spare))) {
-      this.#blockedTimer = this.#rooms.loop.after(blockedMs, () => {
+    if (!this.#components.options.network.send(peer, frame, () => this.#spares.push(spare))) {
+      this.#blockedTimer = this.#components.loop.after(blockedMs, () => {
         this.#blockedTimer = undefined;
         this.#send(source, piece);
       });
@@ -271,17 +271,17 @@ export class SnapshotStream {
   }
 
   #armTimer(): void {
-    this.#timer = this.#rooms.loop.after(this.#resendMs, () => this.#onTimer());
+    this.#timer = this.#components.loop.after(this.#resendMs, () => this.#onTimer());
   }
 
   #onTimer(): void {
     if (this.#phase === "over") return;
-    const now = this.#rooms.clock.now();
+    const now = this.#components.clock.now();
     const isDelayed = this.#isDelayedHere;
     // Such a delay does not count against the follower.
     if (isDelayed) this.#progressAt = now;
     const stalledMs = now - this.#progressAt;
-    const { network, snapshotStallMs } = this.#rooms.options;
+    const { network, snapshotStallMs } = this.#components.options;
     if (stalledMs >= snapshotStallMs) {
       const detail =
         `node ${this.purpose.peer} accepted nothing of a snapshot ` +

@@ -1,10 +1,10 @@
 import { at, type Entry, expected, isMember, type NodeId } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { isEntryOf } from "../disk/log-reader.ts";
 import { Scope } from "../time/scope.ts";
 import { answerMs, askForEntries } from "./fetch-entries.ts";
 
-type UsedRooms = RoomsWith<"network" | "peers">;
+type UsedComponents = ComponentsWith<"network" | "peers">;
 
 /** The longest time that a member has to answer, in milliseconds. */
 const answerMsMax = 60_000;
@@ -22,7 +22,7 @@ const answerMsMax = 60_000;
  * command, so the follower then waits for that command, as the finding says.
  */
 export class EntryBorrower {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   /** Created by the first call, since a host has thousands of replicas. */
   #scope: Scope | undefined;
   #isStopped = false;
@@ -32,8 +32,8 @@ export class EntryBorrower {
    */
   #timeoutMs = answerMs;
 
-  constructor(rooms: UsedRooms) {
-    this.#rooms = rooms;
+  constructor(components: UsedComponents) {
+    this.#components = components;
   }
 
   /**
@@ -41,7 +41,7 @@ export class EntryBorrower {
    * one answer holds. Resolves with undefined if no member supplies them.
    */
   async borrow(wanted: readonly Entry[]): Promise<readonly Entry[] | undefined> {
-    const { peers, clock } = this.#rooms;
+    const { peers, clock } = this.#components;
     const { requests } = peers;
     const timeoutMs = this.#timeoutMs;
     let longestMs = 0;
@@ -78,7 +78,7 @@ export class EntryBorrower {
 
   /** The connected members. Those that have long been silent come last, since they may not answer. */
   #lenders(): NodeId[] {
-    const { node, network } = this.#rooms;
+    const { node, network } = this.#components;
     const { contacts } = network;
     return contacts.connected
       .filter((id) => isMember(node.confState, id) || id === node.leader)

@@ -11,7 +11,7 @@ import {
   sliceOf,
   type Snapshot,
 } from "@quorate/core";
-import type { LoopWith } from "../base/rooms.ts";
+import type { LoopWith } from "../base/components.ts";
 import { nextDigestIndex } from "../options/digests.ts";
 import type { ApplyPace } from "./pace.ts";
 import { checked, settle } from "./results.ts";

@@ -1,6 +1,6 @@
 import { type EntryKind, type Message, newEntry } from "@quorate/core";
 import { expect, test } from "vitest";
-import { fakeRooms } from "../../test/fake-rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
 import { CommandBuffers } from "./command-buffers.ts";
 
 /** Creates an owner whose log ends at index 5. */
@@ -8,7 +8,7 @@ function setUp() {
   const node = { firstIndex: 1, lastIndex: 5, appliedIndex: 0, evictedIndex: 0 };
   const holders = { isReading: false, unsent: new Set<ArrayBufferLike>() };
   const freed: number[] = [];
-  const buffers = new CommandBuffers(fakeRooms({ node, disk: { reader: holders } }), {
+  const buffers = new CommandBuffers(fakeComponents({ node, disk: { reader: holders } }), {
     bufferBytesMin: 100,
     commandBytesMin: 10,
     isAlone: ({ byteOffset }) => byteOffset === 0,

@@ -1,11 +1,11 @@
 import type { LogIndex, Message } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { BufferPort } from "../api/buffers.ts";
 
 /** How many bytes of buffers are owned at most. Further ones are left to the garbage collector. */
 const ownedBytesMax = 32 * 1024 * 1024;
 
-type UsedRooms = RoomsWith<"disk">;
+type UsedComponents = ComponentsWith<"disk">;
 
 /**
  * Owns the buffers of long commands, and frees each as soon as nobody needs it. Left to itself, V8 would
@@ -30,7 +30,7 @@ type UsedRooms = RoomsWith<"disk">;
  * Tests find a buffer that is freed too soon with `OverwritingBuffers`.
  */
 export class CommandBuffers {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #port: BufferPort;
   /** A buffer is due once the entry at its `index` is applied, and has left the core's memory. */
   #owned: { readonly buffer: ArrayBufferLike; readonly index: LogIndex }[] = [];
@@ -39,14 +39,14 @@ export class CommandBuffers {
   readonly #inResults = new WeakSet<ArrayBufferLike>();
   #lastInResult: ArrayBufferLike | undefined;
 
-  constructor(rooms: UsedRooms, port: BufferPort) {
+  constructor(components: UsedComponents, port: BufferPort) {
     this.#port = port;
-    this.#rooms = rooms;
+    this.#components = components;
   }
 
   /** Takes a buffer that holds nothing but `count` commands, which the core has been given. */
   adopt(buffer: ArrayBufferLike, count: number): void {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     const port = this.#port;
     const { byteLength } = buffer;
     if (byteLength < port.bufferBytesMin || byteLength < count * port.commandBytesMin) return;
@@ -95,14 +95,14 @@ export class CommandBuffers {
   sweep(): void {
     const owned = this.#owned;
     if (owned.length === 0) return;
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     const port = this.#port;
     const doneIndex = Math.min(node.appliedIndex, Math.max(node.evictedIndex, node.firstIndex - 1));
     let dueCount = 0;
     while ((owned[dueCount]?.index ?? Infinity) <= doneIndex) dueCount++;
     if (dueCount === 0) return;
     // Among the entries that wait for a read of the log may be some that were still in memory.
-    const unsent = this.#rooms.disk.reader.isReading ? undefined : port.unsent();
+    const unsent = this.#components.disk.reader.isReading ? undefined : port.unsent();
     for (const { buffer } of owned.splice(0, dueCount)) {
       this.#ownedBytes -= buffer.byteLength;
       if (unsent?.has(buffer) === false && !this.#inResults.has(buffer)) port.free(buffer);

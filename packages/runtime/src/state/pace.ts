@@ -1,5 +1,5 @@
 import { at, type Entry } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { Timer } from "../api/ports.ts";
 import { BatchSize } from "./batch-size.ts";
 
@@ -28,7 +28,7 @@ interface Block {
 export class ApplyPace {
   readonly batchSize: BatchSize;
   readonly #sliceMs: number;
-  readonly #rooms: RoomsWith<"leadership">;
+  readonly #components: ComponentsWith<"leadership">;
   /** When the latest call began or ended. */
   #markMs = 0;
   /** For how long recent calls have blocked the loop, less what the time between them has made up for. */
@@ -44,10 +44,10 @@ export class ApplyPace {
     this.#hasLoopTurned = true;
   };
 
-  constructor(rooms: RoomsWith<"leadership">, sliceMs: number) {
+  constructor(components: ComponentsWith<"leadership">, sliceMs: number) {
     this.batchSize = new BatchSize(sliceMs);
     this.#sliceMs = sliceMs;
-    this.#rooms = rooms;
+    this.#components = components;
   }
 
   /** Whether the state machine must not be called now. */
@@ -67,14 +67,14 @@ export class ApplyPace {
   get repeatedBlockMs(): number {
     const [first, second] = this.#longest;
     if (first === undefined || second === undefined) return 0;
-    const agoMs = this.#rooms.clock.now() - Math.max(first.endedAt, second.endedAt);
+    const agoMs = this.#components.clock.now() - Math.max(first.endedAt, second.endedAt);
     return agoMs < memoryMs ? second.ms : 0;
   }
 
   /** Returns the most commands for the next call of `apply`, of the `count` that wait. */
   limit(count: number): number {
     if (count === 1) return count;
-    if (this.#rooms.clock.now() - this.#appliedAt > idleMs) this.batchSize.onIdle();
+    if (this.#components.clock.now() - this.#appliedAt > idleMs) this.batchSize.onIdle();
     return Math.min(count, this.batchSize.countMax);
   }
 
@@ -84,7 +84,7 @@ export class ApplyPace {
    * take as long as one with all of them.
    */
   waitsForMore(queued: readonly Entry[]): boolean {
-    const { node, loop } = this.#rooms;
+    const { node, loop } = this.#components;
     const { index } = at(queued, queued.length - 1);
     if (node.commitIndex <= index || node.status().persistedIndex <= index) return false;
     loop.wake();
@@ -93,7 +93,7 @@ export class ApplyPace {
 
   /** A call of `apply`, or a series of queries, begins. */
   begin(): void {
-    const now = this.#rooms.clock.now();
+    const now = this.#components.clock.now();
     this.#blockedMs = Math.max(0, this.#blockedMs - workPerPause * (now - this.#markMs));
     this.#markMs = now;
     this.#hasLoopTurned = false;
@@ -101,17 +101,17 @@ export class ApplyPace {
 
   /** `apply` has returned a promise. It still blocks the loop if it awaits only work that is synchronous. */
   onPromised(): void {
-    this.#rooms.clock.defer(this.#onLoopTurned);
+    this.#components.clock.defer(this.#onLoopTurned);
   }
 
   /** The call of `apply` with `count` commands has ended. */
   onApplied(count: number): void {
-    const now = this.#rooms.clock.now();
+    const now = this.#components.clock.now();
     const ms = Math.max(0, now - this.#markMs);
     this.#markMs = now;
     this.#appliedAt = now;
     this.#totalMs += ms;
-    this.#rooms.leadership.own.health.onApplied(ms, now);
+    this.#components.leadership.own.health.onApplied(ms, now);
     this.batchSize.onCall(count, ms, !this.#hasLoopTurned);
     this.#blockedMs = this.#hasLoopTurned ? 0 : this.#blockedMs + ms;
     // A call of the largest size takes a little less than a slice, and must still be followed by a pause.
@@ -120,7 +120,7 @@ export class ApplyPace {
 
   /** A query has returned. Returns whether the series may go on; if not, a pause has begun. */
   onQueried(): boolean {
-    const now = this.#rooms.clock.now();
+    const now = this.#components.clock.now();
     if (now - this.#markMs < this.#sliceMs) return true;
     this.#pauseAfter(now - this.#markMs, now);
     return false;
@@ -137,9 +137,9 @@ export class ApplyPace {
     this.#longest = [...recent, { ms, endedAt: now }].sort((a, b) => b.ms - a.ms).slice(0, 2);
     this.#blockedMs = 0;
     this.#pause?.cancel();
-    this.#pause = this.#rooms.clock.setTimer(this.#sliceMs / workPerPause, () => {
+    this.#pause = this.#components.clock.setTimer(this.#sliceMs / workPerPause, () => {
       this.#pause = undefined;
-      this.#rooms.loop.wake();
+      this.#components.loop.wake();
     });
   }
 }

@@ -1,5 +1,5 @@
 import { expected } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { digestEveryCountOf } from "../options/digests.ts";
 import { Scope } from "../time/scope.ts";
 import { ApplyBacklog } from "./apply-backlog.ts";
@@ -17,7 +17,7 @@ const slicesPerTimeout = 20;
 /** On a host, a time slice is this many times shorter, since each group's state machine gets one in turn. */
 const hostDivisor = 4;
 
-type UsedRooms = RoomsWith<"leadership">;
+type UsedComponents = ComponentsWith<"leadership">;
 
 /** The only access to the state machine, and the measurements of its speed. */
 export class StateParts {
@@ -25,26 +25,26 @@ export class StateParts {
   readonly backlog: ApplyBacklog;
   readonly pace: ApplyPace;
   readonly lag: ApplyLag;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
 
   /** `machine` is the user's state machine inside all that guards or measures it. */
-  constructor(rooms: UsedRooms, machine: CalledMachine<unknown, unknown>) {
-    const { options, node, loop } = rooms;
+  constructor(components: UsedComponents, machine: CalledMachine<unknown, unknown>) {
+    const { options, node, loop } = components;
     const { electionTimeoutMs, electionTimeoutTicks, liveness } = options;
     const ownSliceMs = Math.min(sliceMsMax, electionTimeoutMs / slicesPerTimeout);
     const sliceMs = liveness === undefined ? ownSliceMs : ownSliceMs / hostDivisor;
-    this.pace = new ApplyPace(rooms, sliceMs);
+    this.pace = new ApplyPace(components, sliceMs);
     this.lag = new ApplyLag(electionTimeoutTicks, node);
     this.backlog = new ApplyBacklog(node, options.unappliedBytesMax);
     const restEveryCount = digestEveryCountOf(options);
     this.queue = new ApplyQueue(machine, loop, node.appliedIndex, restEveryCount, this.pace);
-    this.#rooms = rooms;
+    this.#components = components;
   }
 
   /** Queues `task` to run while the state machine applies nothing, and makes sure that it runs. */
   interrupt(task: ExclusiveTask): void {
     this.queue.interrupt(task);
-    this.#rooms.loop.wake();
+    this.#components.loop.wake();
   }
 
   /** Applies what is queued, and answers the reads that have waited for it. */
@@ -61,7 +61,7 @@ export class StateParts {
     const stopped = this.queue.stop();
     const { running } = this.queue;
     if (running === undefined || running === "apply" || running === "restore") return stopped;
-    return Scope.ofCall(this.#rooms.clock, {}, closeWaitMs)
+    return Scope.ofCall(this.#components.clock, {}, closeWaitMs)
       .wait("the state machine", stopped)
       .catch(expected);
   }

@@ -7,7 +7,7 @@ import {
   type Term,
 } from "@quorate/core";
 import type { Call } from "@quorate/wire";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { FormatStatus } from "../api/status.ts";
 import { decodeSessionCommand } from "../sessions/command.ts";
 import { encodeAbilities } from "./codec.ts";
@@ -17,7 +17,7 @@ import { PeerVersions } from "./peer-versions.ts";
 import { Upgrader } from "./upgrader.ts";
 import { lackRefusal, voterRefusal } from "./words.ts";
 
-type UsedRooms = RoomsWith<"peers" | "calls" | "members">;
+type UsedComponents = ComponentsWith<"peers" | "calls" | "members">;
 
 /**
  * Keeps a command or a format out of the log while a member lacks it, since that member would stop at the
@@ -33,7 +33,7 @@ type UsedRooms = RoomsWith<"peers" | "calls" | "members">;
  */
 export class CommandGate {
   readonly #registry: CommandRegistry;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #versions: PeerVersions;
   readonly #reporter: Reporter;
   readonly #upgrader: Upgrader;
@@ -46,21 +46,21 @@ export class CommandGate {
   /** While every member has all commands of this one, and so none is looked at: what that rests on. */
   #open: { readonly reports: object; readonly confState: ConfState } | undefined;
 
-  constructor(registry: CommandRegistry, rooms: UsedRooms) {
-    const { node } = rooms;
+  constructor(registry: CommandRegistry, components: UsedComponents) {
+    const { node } = components;
     const { appliedIndex, snapshot } = node;
     // In an idle group, nothing more is applied.
     const [last = snapshot] =
       appliedIndex > (snapshot?.index ?? none) ? node.entries(appliedIndex, appliedIndex) : [];
     this.#appliedTerm = last?.term ?? none;
     this.#registry = registry;
-    this.#rooms = rooms;
-    this.#versions = new PeerVersions(registry, rooms, () => {
+    this.#components = components;
+    this.#versions = new PeerVersions(registry, components, () => {
       this.#open = undefined;
       this.#review();
     });
-    this.#reporter = new Reporter(registry, this.#versions, rooms);
-    this.#upgrader = new Upgrader(registry, this.#versions, rooms);
+    this.#reporter = new Reporter(registry, this.#versions, components);
+    this.#upgrader = new Upgrader(registry, this.#versions, components);
   }
 
   get format(): FormatStatus {
@@ -75,12 +75,12 @@ export class CommandGate {
   /** Why `command` must not be handed over, or that it is too early to say; undefined if it may. */
   check(command: Uint8Array): RaftError | "wait" | undefined {
     // A new leader may have reports in its log that it has yet to apply.
-    if (this.#rooms.node.role === "leader" && !this.#isCurrent) return "wait";
+    if (this.#components.node.role === "leader" && !this.#isCurrent) return "wait";
     if (this.#upgrader.holdsBack(command)) return "wait";
     if (this.#isOpen) return undefined;
     const name = this.#nameOf(command);
     if (name === undefined) return undefined;
-    const members = this.#rooms.members.withState();
+    const members = this.#components.members.withState();
     const verdicts = members.map((id) => this.#verdict(id, name));
     if (verdicts.every((verdict) => verdict === "has")) return undefined;
     return verdicts.includes("wait") || !this.#isCurrent ? "wait" : this.#refusal(name);
@@ -99,7 +99,7 @@ export class CommandGate {
   checkVoter(id: NodeId): RaftError | "wait" | undefined {
     const { format, migrations } = this.#registry;
     if (format === 1 && migrations.size === 0) return undefined;
-    if (!this.#rooms.members.withState().includes(id)) return undefined;
+    if (!this.#components.members.withState().includes(id)) return undefined;
     const answer = this.#versions.answerOf(id);
     if (answer === undefined) return "wait";
     if (answer.formatNewest < format) return voterRefusal(id, `format ${format}`, "Quorate");
@@ -121,7 +121,7 @@ export class CommandGate {
 
   /** The state machine has applied more. */
   observe(): void {
-    const { term } = this.#rooms.node;
+    const { term } = this.#components.node;
     if (this.#reviewedTerm !== term && this.#isCurrent) this.#review();
   }
 
@@ -136,30 +136,30 @@ export class CommandGate {
   }
 
   onCall(from: NodeId, { requestId }: Call): void {
-    this.#rooms.peers.requests.answer(from, requestId, encodeAbilities(this.#registry));
+    this.#components.peers.requests.answer(from, requestId, encodeAbilities(this.#registry));
   }
 
   /** Whether this replica has applied all that earlier leaders have committed. */
   get #isCurrent(): boolean {
-    const { term, leader } = this.#rooms.node;
+    const { term, leader } = this.#components.node;
     return leader !== none && this.#appliedTerm === term;
   }
 
   get #isOpen(): boolean {
     const open = this.#open;
     return (
-      open?.reports === this.#registry.reports && open.confState === this.#rooms.node.confState
+      open?.reports === this.#registry.reports && open.confState === this.#components.node.confState
     );
   }
 
   #review(): void {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     if (!this.#isOpen) {
       const { names, reports } = this.#registry;
       const { confState } = node;
       const hasAll = (id: NodeId): boolean =>
         [...names].every((name) => this.#verdict(id, name) === "has");
-      this.#open = this.#rooms.members.withState().every(hasAll)
+      this.#open = this.#components.members.withState().every(hasAll)
         ? { reports, confState }
         : undefined;
     }
@@ -171,13 +171,13 @@ export class CommandGate {
       this.#upgrader.run();
     }
     // Commands that had to wait may pass now, or be refused.
-    this.#rooms.calls.proposals.retry();
+    this.#components.calls.proposals.retry();
   }
 
   /** What a member says itself counts; else what the log says. Without either, it holds up nothing. */
   #verdict(id: NodeId, name: string): "has" | "lacks" | "wait" {
     const { names, uses } = this.#registry;
-    if (id === this.#rooms.node.id) return names.has(name) ? "has" : "lacks";
+    if (id === this.#components.node.id) return names.has(name) ? "has" : "lacks";
     const isReported = isReportedToLack(this.#registry, id, name);
     const isInUse = uses.has(name) && !isReported;
     const mayWait = this.#versions.isRecent(id);
@@ -192,8 +192,8 @@ export class CommandGate {
   }
 
   #refusal(name: string): RaftError {
-    const { id: own } = this.#rooms.node;
-    const ids = new Set([own, ...this.#rooms.members.withState()].sort((a, b) => a - b));
+    const { id: own } = this.#components.node;
+    const ids = new Set([own, ...this.#components.members.withState()].sort((a, b) => a - b));
     const lacking = [...ids].filter((id) => this.#verdict(id, name) === "lacks");
     const absent = lacking.filter((id) => id !== own && !this.#versions.isConnected(id));
     return lackRefusal(name, lacking, absent, this.#registry.uses.has(name));

@@ -1,5 +1,5 @@
 import { type NodeId, none, RaftError } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { methods } from "../calls/calls.ts";
 import type { Asker } from "../calls/request-table.ts";
 import { encodeSessionCommand } from "../sessions/command.ts";
@@ -16,7 +16,7 @@ const waitMs = 2000;
 /** The longest pause between two attempts to ask a peer. */
 const pauseTicksMax = 64;
 
-type UsedRooms = RoomsWith<"peers">;
+type UsedComponents = ComponentsWith<"peers">;
 
 /** What a peer has said. */
 export interface PeerAnswer extends Abilities {
@@ -42,14 +42,14 @@ interface Peer {
  */
 export class PeerVersions {
   readonly #registry: CommandRegistry;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #onAnswered: () => void;
   readonly #peers = new Map<NodeId, Peer>();
 
   /** `onAnswered` is called whenever the answer of a peer is complete. */
-  constructor(registry: CommandRegistry, rooms: UsedRooms, onAnswered: () => void) {
+  constructor(registry: CommandRegistry, components: UsedComponents, onAnswered: () => void) {
     this.#registry = registry;
-    this.#rooms = rooms;
+    this.#components = components;
     this.#onAnswered = onAnswered;
   }
 
@@ -71,13 +71,13 @@ export class PeerVersions {
   /** Whether `id` has connected so recently that commands may wait for it. */
   isRecent(id: NodeId): boolean {
     const peer = this.#peers.get(id);
-    return peer !== undefined && peer.ticks * this.#rooms.options.tickMs < waitMs;
+    return peer !== undefined && peer.ticks * this.#components.options.tickMs < waitMs;
   }
 
   onConnected(id: NodeId): void {
     const peer: Peer = { ticks: 0, probed: undefined, answer: undefined };
     this.#peers.set(id, peer);
-    this.#rooms.peers.requests.removeAll(id, method);
+    this.#components.peers.requests.removeAll(id, method);
     this.#ask(id, peer);
   }
 
@@ -91,7 +91,7 @@ export class PeerVersions {
       const ticks = ++peer.ticks;
       if (peer.answer !== undefined) continue;
       const isOverdue = ticks % pauseTicksMax === 0;
-      if (isOverdue) this.#rooms.peers.requests.removeAll(id, method);
+      if (isOverdue) this.#components.peers.requests.removeAll(id, method);
       if (isOverdue || pauseTicksMax % ticks === 0) this.#ask(id, peer);
     }
   }
@@ -111,12 +111,12 @@ export class PeerVersions {
       peer.answer ??= { names: new Set(names), formatMax: 1, formatNewest: 1, isPartial: true };
     }
     if (peer.answer === undefined) return;
-    this.#rooms.peers.requests.removeAll(from, method);
+    this.#components.peers.requests.removeAll(from, method);
     this.#onAnswered();
   }
 
   #ask(id: NodeId, peer: Peer): void {
-    const { requests } = this.#rooms.peers;
+    const { requests } = this.#components.peers;
     const about = (name?: string): Asker => ({
       onAnswer: (answer) => this.#onAnswer(id, peer, answer, name),
     });

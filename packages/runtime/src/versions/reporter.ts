@@ -1,5 +1,5 @@
 import { type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { BackgroundTask } from "../api/background.ts";
 import type { Applied } from "../api/replica.ts";
 import { Alerts } from "../time/alerts.ts";
@@ -12,7 +12,7 @@ const retryMs = 500;
 
 /** Proposes `command`, and calls `reply` once. */
 export function propose(
-  { options, calls }: RoomsWith<"calls">,
+  { options, calls }: ComponentsWith<"calls">,
   command: Uint8Array,
   reply: (result: Applied | RaftError) => void,
 ): void {
@@ -26,7 +26,7 @@ export function pauseAfter(result: Applied | RaftError, task: BackgroundTask): n
   return 0;
 }
 
-type UsedRooms = RoomsWith<"calls" | "members">;
+type UsedComponents = ComponentsWith<"calls" | "members">;
 
 /**
  * Keeps the log's reports true, so that they can speak for members that are down. A replica corrects its own
@@ -36,7 +36,7 @@ type UsedRooms = RoomsWith<"calls" | "members">;
 export class Reporter {
   readonly #registry: CommandRegistry;
   readonly #versions: PeerVersions;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   /** The answers that the log has had. */
   readonly #logged = new WeakSet<PeerAnswer>();
   readonly #alerts = new Alerts<"difference">();
@@ -46,23 +46,23 @@ export class Reporter {
   #nextAt = Number.NEGATIVE_INFINITY;
   #nextIndex: LogIndex = none;
 
-  constructor(registry: CommandRegistry, versions: PeerVersions, rooms: UsedRooms) {
+  constructor(registry: CommandRegistry, versions: PeerVersions, components: UsedComponents) {
     this.#registry = registry;
     this.#versions = versions;
-    this.#rooms = rooms;
+    this.#components = components;
   }
 
   /** Whether a proposal is pending, or has failed a moment ago. */
   get isWaiting(): boolean {
-    return this.#rooms.clock.now() < this.#nextAt;
+    return this.#components.clock.now() < this.#nextAt;
   }
 
   /** Proposes what the log lacks. Call this only once the replica has caught up. */
   run(): void {
-    const { node, clock } = this.#rooms;
+    const { node, clock } = this.#components;
     if (clock.now() < this.#nextAt || node.appliedIndex < this.#nextIndex) return;
     // A witness applies no commands, so it agrees to every version.
-    const members = this.#rooms.members.withState();
+    const members = this.#components.members.withState();
     if (!members.includes(node.id)) return;
     const reports = new Map<NodeId, CommandReport | undefined>();
     const answers: PeerAnswer[] = [];
@@ -85,9 +85,9 @@ export class Reporter {
       if (!members.includes(id)) reports.set(id, undefined);
     }
     this.#nextAt = Number.POSITIVE_INFINITY;
-    propose(this.#rooms, this.#registry.encodeReports(reports), (result) => {
+    propose(this.#components, this.#registry.encodeReports(reports), (result) => {
       this.#nextAt =
-        clock.now() + pauseAfter(result, this.#rooms.background.task("report-version"));
+        clock.now() + pauseAfter(result, this.#components.background.task("report-version"));
       if (result instanceof RaftError) return;
       this.#nextIndex = result.index;
       for (const answer of answers) this.#logged.add(answer);
@@ -97,7 +97,7 @@ export class Reporter {
   #isOwnWrong(): boolean {
     const { reports, names } = this.#registry;
     if (reports === this.#checked) return false;
-    const reported = reports.get(this.#rooms.node.id)?.names;
+    const reported = reports.get(this.#components.node.id)?.names;
     const isRight =
       reported?.size === names.size &&
       [...names].every((name) => reported.has(name)) &&
@@ -109,7 +109,7 @@ export class Reporter {
   /** The commands in use that this replica lacks, unknown to the log. */
   #dropped(): readonly string[] {
     const { names, uses } = this.#registry;
-    const { id, appliedIndex } = this.#rooms.node;
+    const { id, appliedIndex } = this.#components.node;
     return [...uses]
       .filter(([name, index]) => index <= appliedIndex && !names.has(name))
       .map(([name]) => name)
@@ -135,7 +135,7 @@ export class Reporter {
   #warn(members: readonly NodeId[]): void {
     if (this.#alerts.has("difference")) return;
     const { names, reports, uses, warn } = this.#registry;
-    const before = reports.get(this.#rooms.node.id)?.names ?? names;
+    const before = reports.get(this.#components.node.id)?.names ?? names;
     const added = [...names].filter((name) => !before.has(name) && !uses.has(name));
     // A command that all have given up is history.
     const lacked = this.#dropped().filter((name) =>

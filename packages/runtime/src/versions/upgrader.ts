@@ -1,11 +1,11 @@
 import type { NodeId } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { FormatStatus } from "../api/status.ts";
 import type { CommandRegistry } from "./registry.ts";
 import { pauseAfter, propose } from "./reporter.ts";
 import type { PeerVersions } from "./peer-versions.ts";
 
-type UsedRooms = RoomsWith<"calls" | "members">;
+type UsedComponents = ComponentsWith<"calls" | "members">;
 
 /**
  * Takes the group to the newest format that all members agree to, learners too. Only what a member has said
@@ -14,14 +14,14 @@ type UsedRooms = RoomsWith<"calls" | "members">;
 export class Upgrader {
   readonly #registry: CommandRegistry;
   readonly #versions: PeerVersions;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   /** Nothing is proposed before this time. */
   #nextAt = Number.NEGATIVE_INFINITY;
 
-  constructor(registry: CommandRegistry, versions: PeerVersions, rooms: UsedRooms) {
+  constructor(registry: CommandRegistry, versions: PeerVersions, components: UsedComponents) {
     this.#registry = registry;
     this.#versions = versions;
-    this.#rooms = rooms;
+    this.#components = components;
   }
 
   get status(): FormatStatus {
@@ -32,7 +32,7 @@ export class Upgrader {
 
   /** Whether a proposal is pending, or has failed a moment ago. */
   get isWaiting(): boolean {
-    return this.#rooms.clock.now() < this.#nextAt;
+    return this.#components.clock.now() < this.#nextAt;
   }
 
   /** Whether `command` is a switch that not all agree to. They may have, before it had to wait. */
@@ -43,28 +43,28 @@ export class Upgrader {
 
   /** Proposes the switch, if this replica leads and all agree. Call this only once it has caught up. */
   run(): void {
-    const { node, clock } = this.#rooms;
+    const { node, clock } = this.#components;
     const { format, formatMax } = this.#registry;
     if (format >= formatMax || node.role !== "leader" || clock.now() < this.#nextAt) return;
     const agreed = this.#agreed();
     if (agreed <= format) return;
     this.#nextAt = Number.POSITIVE_INFINITY;
-    propose(this.#rooms, this.#registry.encodeSwitch(agreed), (result) => {
+    propose(this.#components, this.#registry.encodeSwitch(agreed), (result) => {
       this.#nextAt =
-        clock.now() + pauseAfter(result, this.#rooms.background.task("upgrade-format"));
+        clock.now() + pauseAfter(result, this.#components.background.task("upgrade-format"));
     });
   }
 
   #agreed(): number {
     // The log may have a member that was not asked.
-    if (this.#rooms.node.status().hasUnappliedChange) return 0;
+    if (this.#components.node.status().hasUnappliedChange) return 0;
     return Math.min(this.#registry.formatMax, ...this.#members().map(({ newest }) => newest));
   }
 
   #members(): FormatStatus["waitsFor"] {
-    const { id: own } = this.#rooms.node;
+    const { id: own } = this.#components.node;
     const newestOf = (id: NodeId): number =>
       (id === own ? this.#registry : this.#versions.answerOf(id))?.formatMax ?? 0;
-    return this.#rooms.members.withState().map((id) => ({ id, newest: newestOf(id) }));
+    return this.#components.members.withState().map((id) => ({ id, newest: newestOf(id) }));
   }
 }

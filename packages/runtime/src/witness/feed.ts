@@ -1,6 +1,6 @@
 import { type LogIndex, type NodeId, none, type Ticks } from "@quorate/core";
 import type { WitnessTrouble } from "../api/status.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { GroupView } from "./group-view.ts";
 import { aheadBytesOf, type Offer, smallBytes } from "./offers.ts";
 
@@ -24,7 +24,7 @@ export class WitnessFeed {
   isAwaited = false;
   /** Whether it is so short of room that it sets no limit to the members. */
   lacksRoom = false;
-  readonly #rooms: RoomsWith<"snapshots">;
+  readonly #components: ComponentsWith<"snapshots">;
   readonly #view: GroupView;
   /** The snapshot that it has yet to acknowledge, and for how long that has been delivered. */
   #skip: { readonly index: LogIndex; ticks: Ticks } | undefined;
@@ -33,8 +33,8 @@ export class WitnessFeed {
   /** Since when it has been urgent, and due for a skip that it may not make. */
   #blockedSince: number | undefined;
 
-  constructor(rooms: RoomsWith<"snapshots">, view: GroupView, id: NodeId) {
-    this.#rooms = rooms;
+  constructor(components: ComponentsWith<"snapshots">, view: GroupView, id: NodeId) {
+    this.#components = components;
     this.#view = view;
     this.id = id;
   }
@@ -43,14 +43,14 @@ export class WitnessFeed {
   get behind(): WitnessTrouble["behind"] {
     const lag = this.#lag;
     if (lag === undefined || (lag.count < 2 && lag.cause === "rate")) return undefined;
-    const forMs = this.#rooms.clock.now() - lag.since;
+    const forMs = this.#components.clock.now() - lag.since;
     return { cause: lag.cause, forMs, roomBytes: this.offer?.bytes };
   }
 
   /** Present while commits wait for this witness, and the witness for members that must first get its entries. */
   get blockedSkip(): WitnessTrouble["blockedSkip"] {
     if (this.#blockedSince === undefined) return undefined;
-    const { node, clock } = this.#rooms;
+    const { node, clock } = this.#components;
     const awaited = this.#view.awaitedForSkip(this.id, node.appliedIndex);
     if (awaited.length === 0) return undefined;
     const isCompacted = this.#view.reachOf(this.id) < node.firstIndex - 1;
@@ -68,7 +68,7 @@ export class WitnessFeed {
     if (this.#isSkipping()) return true;
     if (!this.#isOverOffer()) return false;
     // Whatever is not committed has room, since the leader appends no more than that.
-    const { commitIndex } = this.#rooms.node;
+    const { commitIndex } = this.#components.node;
     return !this.isUrgent || this.#wouldSkip(commitIndex);
   }
 
@@ -81,7 +81,7 @@ export class WitnessFeed {
     const reach = view.reachOf(this.id);
     if (isNewPeriod) this.#noteLag(reach < dueIndex);
     this.#noteBlocked(reach);
-    if (this.#skip !== undefined && !this.#rooms.snapshots.sender.isSending(this.id)) {
+    if (this.#skip !== undefined && !this.#components.snapshots.sender.isSending(this.id)) {
       this.#skip.ticks += count;
     }
     if (this.#isSkipping()) return false;
@@ -97,7 +97,7 @@ export class WitnessFeed {
   }
 
   #beginSkip(): void {
-    const { node, snapshots, options } = this.#rooms;
+    const { node, snapshots, options } = this.#components;
     const index = node.appliedIndex;
     if (!this.#wouldSkip(index) || !snapshots.sender.skip(this.id)) return;
     this.#skip = { index, ticks: 0 };
@@ -114,7 +114,7 @@ export class WitnessFeed {
   #isSkipping(): boolean {
     const skip = this.#skip;
     if (skip === undefined || this.#matchIndex() >= skip.index) return false;
-    const { snapshots, options } = this.#rooms;
+    const { snapshots, options } = this.#components;
     if (snapshots.sender.isSending(this.id)) return true;
     const isDelivered = snapshots.sender.deliveredIndex(this.id) >= skip.index;
     return isDelivered && skip.ticks < options.electionTimeoutTicks;
@@ -128,7 +128,7 @@ export class WitnessFeed {
   }
 
   #noteBlocked(reach: LogIndex): void {
-    const { node, clock } = this.#rooms;
+    const { node, clock } = this.#components;
     const view = this.#view;
     const isFar = (): boolean =>
       reach < node.firstIndex - 1 || view.appliedBytesAfter(reach) > smallBytes;
@@ -148,7 +148,7 @@ export class WitnessFeed {
     const lag = this.#lag;
     if (!this.#view.isHeard(this.id) || this.isNeeded) this.#lag = undefined;
     else if (isShort || isLate) {
-      const { since = this.#rooms.clock.now(), count = 0 } = lag ?? {};
+      const { since = this.#components.clock.now(), count = 0 } = lag ?? {};
       // An offer is also used up by a backlog that a single skip removes.
       const cause = isShort && (count > 0 || !isLate) ? "room" : "rate";
       this.#lag = { since, cause, count: count + 1, calmCount: 0 };

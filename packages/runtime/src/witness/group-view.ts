@@ -7,7 +7,7 @@ import {
   type NodeId,
   none,
 } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { entryOverheadBytes } from "./offers.ts";
 import type { PausingTerms } from "./pausing-terms.ts";
 import {
@@ -18,41 +18,41 @@ import {
   needsWitness,
 } from "./rules.ts";
 
-type UsedRooms = RoomsWith<"network" | "state" | "snapshots" | "calls" | "members">;
+type UsedComponents = ComponentsWith<"network" | "state" | "snapshots" | "calls" | "members">;
 
 /** What a leader can tell of its group at this moment, in the terms of the rules for witnesses. */
 export class GroupView {
-  readonly isWitness = (id: NodeId): boolean => this.#rooms.members.isWitness(id);
+  readonly isWitness = (id: NodeId): boolean => this.#components.members.isWitness(id);
   /** An entry of this term, usually the first. This leader pauses for every change that comes after it. */
   readonly startIndex: LogIndex;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #pausingTerms: PausingTerms;
 
-  constructor(rooms: UsedRooms, pausingTerms: PausingTerms) {
-    this.#rooms = rooms;
+  constructor(components: UsedComponents, pausingTerms: PausingTerms) {
+    this.#components = components;
     this.#pausingTerms = pausingTerms;
-    this.startIndex = rooms.node.lastIndex;
+    this.startIndex = components.node.lastIndex;
   }
 
   /** Whether a change of members that this leader's log lacks may still be committed. */
   mayMissChange(): boolean {
-    return this.#rooms.node.commitIndex < this.startIndex;
+    return this.#components.node.commitIndex < this.startIndex;
   }
 
   /** The witnesses among the members, learners included. */
   witnesses(): NodeId[] {
-    return membersOf(this.#rooms.node.confState).filter(this.isWitness);
+    return membersOf(this.#components.node.confState).filter(this.isWitness);
   }
 
   /** Whether anything has arrived from `id` within an election timeout. */
   isHeard(id: NodeId): boolean {
-    const { options, network } = this.#rooms;
+    const { options, network } = this.#components;
     return network.contacts.silentMs(id) < options.electionTimeoutMs;
   }
 
   /** Whether nothing is committed without a witness, if a voter must have `dueIndex` to keep up. */
   needsWitness(dueIndex: LogIndex): boolean {
-    const { id: own, confState, progress } = this.#rooms.node.status();
+    const { id: own, confState, progress } = this.#components.node.status();
     const keepsUp = (id: NodeId): boolean =>
       id === own ||
       (this.isHeard(id) &&
@@ -64,7 +64,11 @@ export class GroupView {
 
   /** The index up to which the group can do without the witness's log. */
   droppableIndex(): LogIndex {
-    return droppableIndex(this.#configurations(), this.#rooms.node.commitIndex, this.holdings());
+    return droppableIndex(
+      this.#configurations(),
+      this.#components.node.commitIndex,
+      this.holdings(),
+    );
   }
 
   /**
@@ -74,7 +78,7 @@ export class GroupView {
    */
   awaitedForSkip(id: NodeId, index: LogIndex): NodeId[] {
     const holdings = this.holdings();
-    const { confState } = this.#rooms.node;
+    const { confState } = this.#components.node;
     const inJoint = (joint: ConfState): NodeId[] => awaitedInJoint(joint, id, index, holdings);
     if (this.#haveLaterChangesWaited()) return isJoint(confState) ? inJoint(confState) : [];
     const awaited = this.#configurations().flatMap((each) => {
@@ -94,7 +98,7 @@ export class GroupView {
    * voters held that entry. A change of a later term has waited for the start of that term, in any release.
    */
   #haveLaterChangesWaited(): boolean {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     const isRestoring = node.appliedIndex < node.firstIndex - 1;
     return !isRestoring && this.#pausingTerms.covers(node.snapshotPoint());
   }
@@ -106,7 +110,7 @@ export class GroupView {
   }
 
   holdings(): Holdings {
-    const { id: own, persistedIndex, progress } = this.#rooms.node.status();
+    const { id: own, persistedIndex, progress } = this.#components.node.status();
     return {
       isWitness: this.isWitness,
       matchIndexOf: (id) =>
@@ -116,19 +120,19 @@ export class GroupView {
 
   /** How far `id` seems to have the log. A new leader assumes that it has all, until it rejects an append. */
   reachOf(id: NodeId): LogIndex {
-    const peer = this.#rooms.node.status().progress.find((each) => each.id === id);
+    const peer = this.#components.node.status().progress.find((each) => each.id === id);
     return peer?.kind === "probe" ? peer.nextIndex - 1 : (peer?.matchIndex ?? none);
   }
 
   /** A count of bytes that grows by what each new entry takes on a disk. */
   volume(): number {
-    const { calls, node } = this.#rooms;
+    const { calls, node } = this.#components;
     return calls.proposals.appendedBytes + entryOverheadBytes * node.lastIndex;
   }
 
   /** What the applied entries after `index` take on a disk, at most. Compacted ones do not count. */
   appliedBytesAfter(index: LogIndex): number {
-    const { node, snapshots } = this.#rooms;
+    const { node, snapshots } = this.#components;
     const from = Math.max(index, node.firstIndex - 1);
     const count = Math.max(0, node.appliedIndex - from);
     return snapshots.compactor.bytesAfter(from) + entryOverheadBytes * count;
@@ -136,7 +140,7 @@ export class GroupView {
 
   /** The same for all entries after `index`. */
   bytesAfter(index: LogIndex): number {
-    const { node, state } = this.#rooms;
+    const { node, state } = this.#components;
     const count = node.lastIndex - Math.max(index, node.appliedIndex);
     const laterBytes = state.backlog.bytes + node.status().uncommittedBytes;
     return this.appliedBytesAfter(index) + laterBytes + entryOverheadBytes * count;
@@ -144,7 +148,7 @@ export class GroupView {
 
   /** The applied configuration, and those that the changes later in the log lead to. */
   #configurations(): ConfState[] {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     const from = Math.max(node.appliedIndex + 1, node.firstIndex);
     const changes = node.entries(from, node.lastIndex).filter(({ kind }) => kind === "conf-change");
     return [node.confState, ...changes.flatMap(({ data }) => decodeConfChange(data).result ?? [])];

@@ -11,7 +11,7 @@ import {
 } from "@quorate/core";
 import { type Call, decodeCall, decodeFrame } from "@quorate/wire";
 import { describe, expect, test } from "vitest";
-import { fakeRooms } from "../../test/fake-rooms.ts";
+import { fakeComponents } from "../../test/fake-components.ts";
 import type { CoreView } from "../api/core.ts";
 import type { Network } from "../api/ports.ts";
 import { PeerRequests } from "../calls/peer-requests.ts";
@@ -66,7 +66,7 @@ function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {})
   const requests = new PeerRequests({ clock, random, network: { send } }, deadlines);
   const pausingTerms = new PausingTerms();
   const keeper = new WitnessKeeper(
-    fakeRooms({
+    fakeComponents({
       node: node as unknown as CoreView,
       clock,
       options: { tickMs: 100, electionTimeoutTicks, electionTimeoutMs: 1000 },

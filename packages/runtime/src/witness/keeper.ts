@@ -11,7 +11,7 @@ import {
 import type { LibraryCompanion } from "../api/companion.ts";
 import type { WitnessTrouble } from "../api/status.ts";
 import type { BaseOptions } from "../base/resources.ts";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import { methods } from "../calls/calls.ts";
 import { WitnessFeed } from "./feed.ts";
 import { GroupView } from "./group-view.ts";
@@ -20,7 +20,9 @@ import { aheadBytesOf, entryOverheadBytes, LogTail, type Offer, smallBytes } fro
 import type { PausingTerms } from "./pausing-terms.ts";
 import { VoterChanges } from "./voter-changes.ts";
 
-type UsedRooms = RoomsWith<"network" | "state" | "snapshots" | "peers" | "calls" | "members">;
+type UsedComponents = ComponentsWith<
+  "network" | "state" | "snapshots" | "peers" | "calls" | "members"
+>;
 
 /**
  * Looks after the witnesses of a group, for the leader of one term. It tells them how far they may drop their
@@ -29,7 +31,7 @@ type UsedRooms = RoomsWith<"network" | "state" | "snapshots" | "peers" | "calls"
  */
 export class WitnessKeeper {
   readonly term: Term;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #view: GroupView;
   readonly #changes: VoterChanges;
   /** Whether each member that has answered on its present connection knows witnesses. */
@@ -55,13 +57,13 @@ export class WitnessKeeper {
   #stall: { readonly since: number; readonly index: LogIndex; readonly volume: number } | undefined;
   #refusedAt = -Infinity;
 
-  constructor(rooms: UsedRooms, pausingTerms: PausingTerms) {
-    this.#rooms = rooms;
-    this.#view = new GroupView(rooms, pausingTerms);
-    this.#changes = new VoterChanges(rooms, this.#view);
-    this.term = rooms.node.term;
+  constructor(components: UsedComponents, pausingTerms: PausingTerms) {
+    this.#components = components;
+    this.#view = new GroupView(components, pausingTerms);
+    this.#changes = new VoterChanges(components, this.#view);
+    this.term = components.node.term;
     pausingTerms.add({ term: this.term, index: this.#view.startIndex });
-    this.#tail.reset(rooms.node.lastIndex, this.#view.volume());
+    this.#tail.reset(components.node.lastIndex, this.#view.volume());
     this.#noteNeeded();
     this.#askOthers();
     this.#askWitnesses(false);
@@ -69,7 +71,7 @@ export class WitnessKeeper {
 
   /** What an operator should know; undefined if all is well. */
   get trouble(): WitnessTrouble | undefined {
-    const { node, clock } = this.#rooms;
+    const { node, clock } = this.#components;
     for (const { id, blockedSkip } of this.#feeds) if (blockedSkip) return { id, blockedSkip };
     const feed = this.#feeds.find(({ id }) => this.#votes(id)) ?? this.#feeds[0];
     if (feed === undefined) return undefined;
@@ -98,7 +100,7 @@ export class WitnessKeeper {
 
   onTicks(count: Ticks): void {
     this.#ticks += count;
-    const isNewPeriod = this.#ticks >= this.#rooms.options.electionTimeoutTicks;
+    const isNewPeriod = this.#ticks >= this.#components.options.electionTimeoutTicks;
     if (isNewPeriod) this.#beginPeriod();
     this.#changes.onTicks(count);
     this.#noteNeeded();
@@ -140,7 +142,7 @@ export class WitnessKeeper {
   checkCommand(bytes: number): RaftError | "wait" | undefined {
     if (this.#changes.holdsCommands() || this.#awaitsOffer()) return "wait";
     const volume = this.#view.volume();
-    this.#tail.extend(this.#rooms.node.lastIndex, volume);
+    this.#tail.extend(this.#components.node.lastIndex, volume);
     const addedBytes = entryOverheadBytes + bytes;
     for (const feed of this.#feeds) {
       const offer = this.#offerOf(feed);
@@ -209,7 +211,7 @@ export class WitnessKeeper {
     if (offer.matchIndex === none || Math.min(offer.toldIndex, offer.matchIndex) < index) {
       return undefined;
     }
-    this.#refusedAt = this.#rooms.clock.now();
+    this.#refusedAt = this.#components.clock.now();
     const reason =
       `the disk of node ${id}, the witness, is nearly full of entries that another voter lacks: bring ` +
       "that voter back, replace it, or give the witness more room";
@@ -218,7 +220,7 @@ export class WitnessKeeper {
 
   /** Why the voters must not become `voters` yet. Commands may wait for as long as this is asked in every tick. */
   checkVoters(voters: readonly NodeId[]): RaftError | undefined {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     const { isWitness } = this.#view;
     const witness = voters.find(isWitness);
     if (witness === undefined) return undefined;
@@ -249,7 +251,7 @@ export class WitnessKeeper {
 
   /** Moves the indexes on by one period. A witness is told what the group could do without a period ago. */
   #beginPeriod(): void {
-    const { node, clock } = this.#rooms;
+    const { node, clock } = this.#components;
     const { commitIndex } = node;
     this.#ticks = 0;
     [this.#dueIndex, this.#periodIndex] = [this.#periodIndex, commitIndex];
@@ -272,9 +274,9 @@ export class WitnessKeeper {
     const isNeeded = view.needsWitness(this.#dueIndex);
     this.#feeds = view
       .witnesses()
-      .map((id) => this.#feedOf(id) ?? new WitnessFeed(this.#rooms, view, id));
+      .map((id) => this.#feedOf(id) ?? new WitnessFeed(this.#components, view, id));
     // A member whose disk is stuck still has all that is committed, as long as the witness is sent nothing.
-    const isStuck = this.#rooms.node.commitIndex < this.#overdueIndex;
+    const isStuck = this.#components.node.commitIndex < this.#overdueIndex;
     for (const feed of this.#feeds) {
       feed.isAwaited = this.#changes.isPaused;
       feed.isNeeded = isNeeded && this.#votes(feed.id);
@@ -287,7 +289,7 @@ export class WitnessKeeper {
   }
 
   #votes(id: NodeId): boolean {
-    return !this.#rooms.node.confState.learners.includes(id);
+    return !this.#components.node.confState.learners.includes(id);
   }
 
   /** Whether the witness has answered a call, and so takes snapshots. */
@@ -302,7 +304,7 @@ export class WitnessKeeper {
 
   /** The connected members that have yet to answer on this connection. */
   #unanswered(): NodeId[] {
-    const { node, network } = this.#rooms;
+    const { node, network } = this.#components;
     return membersOf(node.confState).filter(
       (id) => id !== node.id && network.contacts.isConnected(id) && !this.#answers.has(id),
     );
@@ -314,7 +316,7 @@ export class WitnessKeeper {
 
   /** The first call admits an empty witness, so for a period it waits for the answers of the others. */
   #askWitnesses(isNewPeriod: boolean): void {
-    const { contacts } = this.#rooms.network;
+    const { contacts } = this.#components.network;
     const unanswered = this.#unanswered();
     const mustWait = unanswered.some((id) => !this.#view.isWitness(id) && this.#view.isHeard(id));
     for (const id of this.#view.witnesses()) {
@@ -330,7 +332,7 @@ export class WitnessKeeper {
   }
 
   #ask(id: NodeId): void {
-    const { options, peers } = this.#rooms;
+    const { options, peers } = this.#components;
     const matchIndex = this.#view.holdings().matchIndexOf(id);
     const volume = this.#view.volume() - this.#view.bytesAfter(matchIndex);
     const toldIndex = this.#toldIndex;
@@ -354,7 +356,7 @@ export class WitnessKeeper {
 
   /** Throws `malformed`. */
   #onAnswer(from: NodeId, answer: Uint8Array | RaftError, offerOf: (bytes: number) => Offer): void {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     if (node.role !== "leader" || node.term !== this.term) return;
     const knowsWitnesses = !(answer instanceof RaftError);
     const bytes = knowsWitnesses ? decodeRoom(answer) : undefined;
@@ -362,11 +364,11 @@ export class WitnessKeeper {
     const feed = this.#feedOf(from);
     if (feed === undefined) this.#askWitnesses(false);
     else feed.onOffer(bytes === undefined ? undefined : offerOf(bytes));
-    this.#rooms.calls.proposals.retry();
+    this.#components.calls.proposals.retry();
   }
 
   #refusalOf(id: NodeId): RaftError | undefined {
-    const { options, node } = this.#rooms;
+    const { options, node } = this.#components;
     const refusal = groupRefusalOf(options);
     const stays = `node ${id} is a witness`;
     if (refusal !== undefined) return new RaftError("invalid_change", `${stays}, but ${refusal}`);

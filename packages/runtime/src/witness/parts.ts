@@ -1,6 +1,6 @@
 import { membersOf, type Message, type NodeId, type Ticks } from "@quorate/core";
 import type { Call } from "@quorate/wire";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { CoreOf } from "../api/core.ts";
 import type { WitnessTrouble } from "../api/status.ts";
 import { WitnessKeeper } from "./keeper.ts";
@@ -8,7 +8,7 @@ import { decodeQuestion, encodeRoom } from "./messages.ts";
 import { PausingTerms } from "./pausing-terms.ts";
 import { Witness } from "./witness.ts";
 
-type UsedRooms = RoomsWith<
+type UsedComponents = ComponentsWith<
   "network" | "state" | "snapshots" | "peers" | "calls" | "members",
   CoreOf<"witness">
 >;
@@ -17,30 +17,30 @@ type UsedRooms = RoomsWith<
 export class WitnessParts {
   /** Present if this replica is a witness. */
   readonly own: Witness | undefined;
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   readonly #pausingTerms = new PausingTerms();
   #keeper: WitnessKeeper | undefined;
 
-  constructor(rooms: UsedRooms) {
-    this.#rooms = rooms;
-    this.own = rooms.options.isWitness === true ? new Witness(rooms) : undefined;
+  constructor(components: UsedComponents) {
+    this.#components = components;
+    this.own = components.options.isWitness === true ? new Witness(components) : undefined;
   }
 
   /** Present while this replica has state, and leads a group with a witness. */
   get keeper(): WitnessKeeper | undefined {
-    const { node, members } = this.#rooms;
+    const { node, members } = this.#components;
     if (!members.mayHaveWitness) return undefined;
     if (node.role !== "leader" || this.own !== undefined) return (this.#keeper = undefined);
     if (this.#keeper?.term === node.term) return this.#keeper;
     const hasWitness = membersOf(node.confState).some((id) => members.isWitness(id));
     return (this.#keeper = hasWitness
-      ? new WitnessKeeper(this.#rooms, this.#pausingTerms)
+      ? new WitnessKeeper(this.#components, this.#pausingTerms)
       : undefined);
   }
 
   /** See `WitnessKeeper.trouble`. Reading the status creates no keeper, which would send questions. */
   get trouble(): WitnessTrouble | undefined {
-    const { role, term } = this.#rooms.node;
+    const { role, term } = this.#components.node;
     return role === "leader" && this.#keeper?.term === term ? this.#keeper.trouble : undefined;
   }
 
@@ -53,7 +53,8 @@ export class WitnessParts {
   onMessage(message: Message): void {
     this.own?.onMessage(message);
     if (this.#keeper === undefined) return;
-    if (message.kind === "append-entries-response") this.#rooms.calls.admission.onAcknowledged();
+    if (message.kind === "append-entries-response")
+      this.#components.calls.admission.onAcknowledged();
     else if (message.kind === "append-entries-rejection") this.#keeper.onRejection(message.from);
   }
 
@@ -66,6 +67,6 @@ export class WitnessParts {
     const { term, payload, requestId } = call;
     const index = decodeQuestion(payload).pausesAfterIndex;
     if (term !== undefined && index !== undefined) this.#pausingTerms.add({ term, index });
-    this.#rooms.peers.requests.answer(from, requestId, encodeRoom(undefined));
+    this.#components.peers.requests.answer(from, requestId, encodeRoom(undefined));
   }
 }

@@ -1,5 +1,5 @@
 import { type LogIndex, type NodeId, RaftError, type Ticks } from "@quorate/core";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { GroupView } from "./group-view.ts";
 import type { Offer } from "./offers.ts";
 import { CommandPause } from "./pause.ts";
@@ -17,17 +17,17 @@ export interface VoterChange {
  * commands back until they do. A later leader can then let the witness skip without knowing of the change.
  */
 export class VoterChanges {
-  readonly #rooms: RoomsWith<"network">;
+  readonly #components: ComponentsWith<"network">;
   readonly #view: GroupView;
   readonly #pause: CommandPause;
   /** Whether the log may have a joint change without its end, and the last index at which that was confirmed. */
   #mayBeJoint = true;
   #jointIndex: LogIndex | undefined;
 
-  constructor(rooms: RoomsWith<"network">, view: GroupView) {
-    this.#rooms = rooms;
+  constructor(components: ComponentsWith<"network">, view: GroupView) {
+    this.#components = components;
     this.#view = view;
-    this.#pause = new CommandPause(rooms.options.electionTimeoutTicks);
+    this.#pause = new CommandPause(components.options.electionTimeoutTicks);
   }
 
   /** Whether commands wait for a change that is not proposed yet. */
@@ -37,7 +37,7 @@ export class VoterChanges {
 
   /** Whether commands must wait: for a change to be proposed, or for the end of a joint one to be appended. */
   holdsCommands(): boolean {
-    const { lastIndex } = this.#rooms.node;
+    const { lastIndex } = this.#components.node;
     if (this.#mayBeJoint && this.#jointIndex !== lastIndex) {
       this.#mayBeJoint = this.#view.awaitsEndOfJoint();
       this.#jointIndex = lastIndex;
@@ -54,7 +54,7 @@ export class VoterChanges {
     if (obstacle !== undefined) return new RaftError("unavailable", obstacle);
     this.#pause.request();
     const { voters, witness } = change;
-    const [lacking] = votersLacking(voters, this.#rooms.node.lastIndex, this.#view.holdings());
+    const [lacking] = votersLacking(voters, this.#components.node.lastIndex, this.#view.holdings());
     const awaited = lacking ?? (this.#awaitsWitness(change) ? witness : undefined);
     if (awaited === undefined) return undefined;
     // Every change under load waits for a pause, so it gives way to another change only once that has failed.
@@ -90,7 +90,7 @@ export class VoterChanges {
 
   /** Why no pause would let enough voters with state get the whole log. */
   #checkMembers({ voters, witness }: VoterChange, closeIndex: LogIndex): string | undefined {
-    const { id: own, lastIndex } = this.#rooms.node;
+    const { id: own, lastIndex } = this.#components.node;
     const holdings = this.#view.holdings();
     const expectedIndexOf = (id: NodeId): LogIndex => {
       const matchIndex = holdings.matchIndexOf(id);
@@ -111,16 +111,17 @@ export class VoterChanges {
    * that can depend on a voter that is lost. A witness that votes already must not keep the change from passing.
    */
   #awaitsWitness({ witness, offer }: VoterChange): boolean {
-    if (this.#view.holdings().matchIndexOf(witness) >= this.#rooms.node.lastIndex) return false;
+    if (this.#view.holdings().matchIndexOf(witness) >= this.#components.node.lastIndex)
+      return false;
     if (!this.#votesAlready(witness)) return true;
     return offer !== undefined && offer.bytes > 0 && !this.#pause.isEnding;
   }
 
   #votesAlready(id: NodeId): boolean {
-    return this.#rooms.node.confState.voters.includes(id);
+    return this.#components.node.confState.voters.includes(id);
   }
 
   #isPresent(id: NodeId): boolean {
-    return this.#view.isHeard(id) && this.#rooms.network.contacts.isConnected(id);
+    return this.#view.isHeard(id) && this.#components.network.contacts.isConnected(id);
   }
 }

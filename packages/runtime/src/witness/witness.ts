@@ -12,7 +12,7 @@ import {
 } from "@quorate/core";
 import { contentShare } from "@quorate/wal";
 import type { Call } from "@quorate/wire";
-import type { RoomsWith } from "../base/rooms.ts";
+import type { ComponentsWith } from "../base/components.ts";
 import type { CoreOf } from "../api/core.ts";
 import { decodeQuestion, encodeRoom } from "./messages.ts";
 
@@ -32,7 +32,7 @@ const fruitlessTimeouts = 10;
  */
 const offeredShare = 1 / 2;
 
-type UsedRooms = RoomsWith<"peers" | "snapshots", CoreOf<"witness">>;
+type UsedComponents = ComponentsWith<"peers" | "snapshots", CoreOf<"witness">>;
 
 /**
  * What a replica does differently because it is a witness. To Raft it is an ordinary voter. But it drops only
@@ -43,7 +43,7 @@ type UsedRooms = RoomsWith<"peers" | "snapshots", CoreOf<"witness">>;
  * costs one handover. As the leader, it refuses commands and changes of members as `transferring`.
  */
 export class Witness {
-  readonly #rooms: UsedRooms;
+  readonly #components: UsedComponents;
   #droppableIndex: LogIndex = none;
   /** Whether a leader has called. One that does not know witnesses never does. */
   #isAdmitted = false;
@@ -61,8 +61,8 @@ export class Witness {
   /** While this node leads: how much its followers have in sum, and for how long that has not grown. */
   #progress = { sum: 0, idleTicks: 0 };
 
-  constructor(rooms: UsedRooms) {
-    this.#rooms = rooms;
+  constructor(components: UsedComponents) {
+    this.#components = components;
   }
 
   /** The index up to which the log may be dropped. It is not stored, so a restart drops nothing. */
@@ -72,7 +72,7 @@ export class Witness {
 
   /** Whether this node takes entries and snapshots. An empty one waits for a leader that knows its rules. */
   get takesEntries(): boolean {
-    return this.#isAdmitted || this.#rooms.node.lastIndex > none;
+    return this.#isAdmitted || this.#components.node.lastIndex > none;
   }
 
   /** Whether `message`, which has arrived, must not reach the core. */
@@ -84,13 +84,13 @@ export class Witness {
   withholds({ kind }: Message): boolean {
     if (kind !== "pre-vote") return false;
     const hasWaited =
-      this.#leaderlessTicks >= patienceTimeouts * this.#rooms.options.electionTimeoutTicks;
-    return this.#rooms.node.lastIndex === none || !(hasWaited || this.#outranksRival());
+      this.#leaderlessTicks >= patienceTimeouts * this.#components.options.electionTimeoutTicks;
+    return this.#components.node.lastIndex === none || !(hasWaited || this.#outranksRival());
   }
 
   /** The core has taken `message`. */
   onMessage(message: Message): void {
-    const { node } = this.#rooms;
+    const { node } = this.#components;
     if (message.kind === "pre-vote" || message.kind === "request-vote") {
       this.#rivals.set(message.from, { last: message.last, ageTicks: 0 });
       // A rival that can get this node's vote is left to win.
@@ -110,7 +110,7 @@ export class Witness {
    * ticks too: the core does not campaign while it owes a lease, so the campaign stays due until then.
    */
   campaignIfDue(): void {
-    const { node, options } = this.#rooms;
+    const { node, options } = this.#components;
     const hasLeader = node.leader !== none && this.#leaderlessTicks < options.electionTimeoutTicks;
     // Another campaign would cut short the one that waits for its votes.
     if (!this.#isCampaignDue || hasLeader || node.role === "candidate") return;
@@ -122,12 +122,12 @@ export class Witness {
   /** Whether the log of a rival was shorter than this node's is now. */
   #outranksRival(): boolean {
     if (this.#rivals.size === 0) return false;
-    const own = this.#rooms.node.status().last;
+    const own = this.#components.node.status().last;
     return [...this.#rivals.values()].some(({ last }) => !isUpToDate(last, own));
   }
 
   onTicks(count: Ticks): void {
-    const { node, options } = this.#rooms;
+    const { node, options } = this.#components;
     for (const [id, rival] of this.#rivals) {
       rival.ageTicks += count;
       if (rival.ageTicks >= rivalTimeouts * options.electionTimeoutTicks) this.#rivals.delete(id);
@@ -147,7 +147,7 @@ export class Witness {
 
   /** Why a command or a change of members that another member has sent here is not taken. */
   refusal(): RaftError {
-    const { id, role, leader } = this.#rooms.node;
+    const { id, role, leader } = this.#components.node;
     if (role !== "leader") {
       return new RaftError("not_leader", `node ${id} is not the leader`, { leader });
     }
@@ -157,37 +157,38 @@ export class Witness {
 
   /** The leader says how far the log may be dropped, and asks how much room is left. Throws `malformed`. */
   onCall(from: NodeId, { requestId, payload, term }: Call): void {
-    const rooms = this.#rooms;
-    if (from !== rooms.node.leader || term !== rooms.node.term) return;
+    const components = this.#components;
+    if (from !== components.node.leader || term !== components.node.term) return;
     this.#isAdmitted = true;
     const index = decodeQuestion(payload).droppableIndex;
-    const freesMore = this.#droppableIndex < Math.min(index, rooms.node.snapshot?.index ?? none);
+    const freesMore =
+      this.#droppableIndex < Math.min(index, components.node.snapshot?.index ?? none);
     this.#droppableIndex = Math.max(this.#droppableIndex, index);
-    if (freesMore) rooms.snapshots.compactor.compact();
+    if (freesMore) components.snapshots.compactor.compact();
     if (!this.#isMeasuring) void this.#answer(from, requestId);
   }
 
   async #answer(leader: NodeId, requestId: number): Promise<void> {
-    const rooms = this.#rooms;
-    const { disk, reserveBytes, segmentBytes = 0 } = this.#rooms.options;
+    const components = this.#components;
+    const { disk, reserveBytes, segmentBytes = 0 } = this.#components.options;
     this.#isMeasuring = true;
     const measure = async (): Promise<number> =>
       (await disk.freeBytes?.().catch(orElse(Infinity))) ?? Infinity;
     let freeBytes = await measure();
     // No snapshot would become due while the leader refuses commands.
-    if (offeredShare * freeBytes - reserveBytes < rooms.log.bytes) {
-      await rooms.snapshots.snapshotter.freeSpace("all");
+    if (offeredShare * freeBytes - reserveBytes < components.log.bytes) {
+      await components.snapshots.snapshotter.freeSpace("all");
       freeBytes = await measure();
     }
     this.#isMeasuring = false;
-    rooms.loop.resume(() => {
+    components.loop.resume(() => {
       // Space that is too small for a segment of a fixed length takes no entries.
       const usableBytes = Math.min(offeredShare * freeBytes, freeBytes - segmentBytes);
       // The leader counts the bytes of entries, to which the log adds a stamp in each sector.
       const entryBytes = Math.floor(contentShare * (usableBytes - reserveBytes));
-      const offered = rooms.loop.isDiskFull() ? 0 : entryBytes;
+      const offered = components.loop.isDiskFull() ? 0 : entryBytes;
       const bytes = Math.min(Math.max(0, offered), Number.MAX_SAFE_INTEGER);
-      rooms.peers.requests.answer(leader, requestId, encodeRoom(bytes));
+      components.peers.requests.answer(leader, requestId, encodeRoom(bytes));
     });
   }
 }

@@ -37,12 +37,12 @@ import type { Opened, RunningOptions } from "./opened.ts";
 
 /**
  * Everything that one replica consists of. Each part keeps a reference to this object, and calls other parts
- * through it. `RoomsWith` limits what a part sees.
+ * through it. `ComponentsWith` limits what a part sees.
  *
  * The rooms are built in a fixed order. If a room has several parts, its `parts.ts` puts them together. A
  * helper with several users, or one that a part builds for itself, may declare a small interface instead.
  */
-export class Rooms {
+export class Components {
   readonly options: RunningOptions;
   readonly clock: Clock;
   readonly node: RaftNode;
@@ -51,8 +51,8 @@ export class Rooms {
   readonly reserve: Reserve;
   /** The encoded records of the entries that have yet to be sent or written. */
   readonly runs: Runs;
-  /** The loop's own `rooms` is hidden, since it would give every part the whole core. */
-  readonly loop: Omit<ReplicaLoop, "rooms">;
+  /** The loop's own `components` is hidden, since it would give every part the whole core. */
+  readonly loop: Omit<ReplicaLoop, "components">;
   readonly events: Events;
   readonly roleMonitor: RoleMonitor;
   readonly background: BackgroundTasks;

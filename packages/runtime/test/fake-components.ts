@@ -1,5 +1,5 @@
 import type { Timer } from "../src/api/ports.ts";
-import type { Rooms } from "../src/loop/rooms.ts";
+import type { Components } from "../src/loop/components.ts";
 import { ManualClock } from "../src/testing/manual-clock.ts";
 import { BackgroundTasks } from "../src/time/background.ts";
 
@@ -14,13 +14,13 @@ export type Partly<T> = T extends (...given: infer Given) => infer Result
  * Returns rooms for the test of one part, with only what the test gives, a clock and background tasks. The
  * loop runs all work at once. If the part calls anything else, it throws a `TypeError`.
  */
-export function fakeRooms(given: Partly<Rooms>): Rooms {
-  const clock = (given.clock ?? new ManualClock()) as Rooms["clock"];
+export function fakeComponents(given: Partly<Components>): Components {
+  const clock = (given.clock ?? new ManualClock()) as Components["clock"];
   const run = (work: () => void): void => work();
   const after = (ms: number, work: () => void): Timer =>
     clock.setTimer(ms, () => loop.resume(work));
   const loop = { wake() {}, stir() {}, resume: run, resumeAtOnce: run, after, ...given.loop };
   const { tickMs = 100, electionTimeoutTicks = 10 } = given.options ?? {};
   const options = { clock, electionTimeoutMs: tickMs * electionTimeoutTicks, ...given.options };
-  return { background: new BackgroundTasks(clock), ...given, options, clock, loop } as Rooms;
+  return { background: new BackgroundTasks(clock), ...given, options, clock, loop } as Components;
 }

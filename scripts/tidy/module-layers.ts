@@ -1,12 +1,12 @@
-/** The rooms of each package, by the name of its folder. Each room comes with its purpose. */
-export type FloorPlan = Readonly<Record<string, Readonly<Record<string, string>>>>;
+/** The modules of each package, by the name of its folder. Each module comes with its purpose. */
+export type ModuleLayers = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
 /**
- * The rooms of each package that has outgrown one folder, from the ground up. A room is a folder below
+ * The modules of each package that has outgrown one folder, from the ground up. A module is a folder below
  * `src/` without the folders inside it, a single file directly in `src/`, or `./` for all such files. It
- * imports only from rooms above it. The name of a room and its text form a sentence.
+ * imports only from modules above it. The name of a module and its text form a sentence.
  */
-export const floorPlan: FloorPlan = {
+export const moduleLayers: ModuleLayers = {
   wal: {
     "files/":
       "holds the `Disk` port, and what all files share: names, " +
@@ -30,7 +30,7 @@ export const floorPlan: FloorPlan = {
       "sessions, threads, hosts and clients share it (`docs/internals/overload.md`).",
     "flight/": "holds the flight recorder around the core (`docs/guides/monitor.md`).",
     "base/":
-      "holds what every later room is built on: the events, random ids, majorities, maps that " +
+      "holds what every later module is built on: the events, random ids, majorities, maps that " +
       "keep only their latest entries, and the type through which a part sees the others.",
     "network/":
       "sends frames, paces them on a narrow link, and decides who is let in, " +
@@ -68,7 +68,7 @@ export const floorPlan: FloorPlan = {
       "from its statuses, for the dashboard and `quorate status`.",
     "start/": "opens the log, and repairs it with the help of other members.",
     "loop/":
-      "holds `openReplica`, the assembly of the rooms, and the loop with its ticks and incoming frames.",
+      "holds `openReplica`, the assembly of the components, and the loop with its ticks and incoming frames.",
     "testing/": "holds ports for tests, and the suites that every port must pass.",
   },
   typed: {
@@ -144,7 +144,7 @@ export const floorPlan: FloorPlan = {
   coordinate: {
     "front/":
       "holds the calls of a `Store` over any `RawStore`: codecs, `update`, lists and watches to iterate, and " +
-      "leases that renew themselves. The next rooms share its pool of leases and its follower of a range.",
+      "leases that renew themselves. The next modules share its pool of leases and its follower of a range.",
     "limits/":
       "holds counters, and rate limits that are exact or have a tolerance (`docs/internals/store.md`).",
     "mirror/":
@@ -165,7 +165,7 @@ export const floorPlan: FloorPlan = {
       "runs a member on a thread of its own. It holds the protocol on a link, the member's side, and " +
       "the objects that stand for the member on the application's side (`docs/internals/store.md`).",
   },
-  // The rooms from `plan/` to `explore/` run the core alone, and those in `whole/` run whole replicas.
+  // The modules from `plan/` to `explore/` run the core alone, and those in `whole/` run whole replicas.
   sim: {
     "engine/":
       "holds what both levels run on: draws from a seed, the queue of " +
@@ -359,7 +359,7 @@ export const floorPlan: FloorPlan = {
     "command-line.ts": "chooses which command to load.",
     "run-process.ts": "handles the streams and the exit of the process.",
   },
-  // The rooms from `runs/` to `sandbox/` run in a worker.
+  // The modules from `runs/` to `sandbox/` run in a worker.
   dashboard: {
     "scene/": "holds `Scene`, a group at one moment, and what follows from it.",
     "runs/":
@@ -380,7 +380,7 @@ export const floorPlan: FloorPlan = {
   },
 };
 
-/** The files directly in `src/` that other packages import. They may import from every room. */
+/** The files directly in `src/` that other packages import. They may import from every module. */
 export const entryFiles: readonly string[] = [
   "index.ts",
   "internal.ts",
@@ -391,11 +391,11 @@ export const entryFiles: readonly string[] = [
 ];
 
 /**
- * The only imports that may go against the order of rooms, or close a circle, by the file that makes them.
+ * The only imports that may go against the order of modules, or close a circle, by the file that makes them.
  * Each must be an `import type`. The parts of a replica call one another and their loop in all directions.
  * They do so through the class `Rooms`, whose type lets an editor go straight to the method that is called.
  */
 export const typesAgainstOrder: Readonly<Record<string, string>> = {
-  "packages/runtime/src/base/rooms.ts": "packages/runtime/src/loop/rooms.ts",
-  "packages/runtime/src/loop/rooms.ts": "packages/runtime/src/loop/loop.ts",
+  "packages/runtime/src/base/components.ts": "packages/runtime/src/loop/components.ts",
+  "packages/runtime/src/loop/components.ts": "packages/runtime/src/loop/loop.ts",
 };
