@@ -9,10 +9,10 @@ export type ModuleLayers = Readonly<Record<string, Readonly<Record<string, strin
 export const moduleLayers: ModuleLayers = {
   wal: {
     "files/":
-      "holds the `Disk` port, and what all files share: names, " +
-      "headers, creation under a temporary name, and the reserve.",
+      "holds the `Disk` port, and what all files share: names, headers, creation under a " +
+      "temporary name, and the disk space that is reserved for a full disk.",
     "segments/":
-      "encodes, writes and reads the files of the log and the batches in them, and uses such a file again.",
+      "encodes, writes and reads the segment files of the log and the batches in them, and recycles those files.",
     "snapshots/": "holds the files of snapshots, and `SnapshotStore`.",
     "log/":
       "holds `Wal`, which opens a log, recovers it after a crash, appends to it, reads it and inspects it.",
@@ -24,48 +24,54 @@ export const moduleLayers: ModuleLayers = {
       "declares what callers see and give: `Replica`, `StateMachine`, the ports, status, events and findings.",
     "options/": "holds the defaults and the checks of options.",
     "time/":
-      "holds timeouts, ticks, alerts and asynchronous contexts, and slows an idle group down.",
+      "holds timeouts, ticks, backoff, background tasks, alerts and asynchronous " +
+      "contexts, and lengthens the intervals of an idle group.",
     "queues/":
-      "holds the queue for writes, with its window and its model of cost. Replicas, " +
-      "sessions, threads, hosts and clients share it (`docs/internals/overload.md`).",
+      "applies backpressure to writes, with a queue, a delay-based congestion window and a model of latency. " +
+      "Replicas, sessions, threads, hosts and clients share it (`docs/internals/overload.md`).",
     "flight/": "holds the flight recorder around the core (`docs/guides/monitor.md`).",
     "base/":
-      "holds what every later module is built on: the events, random ids, majorities, maps that " +
-      "keep only their latest entries, and the type through which a part sees the others.",
+      "holds what every later module is built on: the events, random ids, majorities, maps that keep only " +
+      "their latest entries, and the type through which a component sees the others.",
     "network/":
-      "sends frames, paces them on a narrow link, and decides who is let in, " +
-      "for real and simulated networks alike (`docs/internals/overload.md`).",
+      "sends frames, and decides which peers are accepted, for real and simulated networks " +
+      "alike. It fragments large frames, does flow control on each link, and lets " +
+      "heartbeats overtake data (`docs/internals/overload.md`).",
     "state/":
-      "has the only access to the state machine, deals with a slow one, and frees the " +
-      "buffers of commands (`docs/internals/log.md`).",
+      "has the only access to the state machine. It sizes the batches for `apply`, measures their " +
+      "backlog, and frees the buffers of commands (`docs/internals/log.md`).",
     "snapshots/":
       "takes, sends and receives snapshots, and compacts the log (`docs/internals/log.md`).",
     "disk/":
-      "writes entries in batches, reads old ones, keeps the budget of a " +
-      "small disk, and deals with a full one (`docs/internals/log.md`).",
+      "writes entries in batches, reads old ones, divides the space of a small disk between log " +
+      "and snapshots, and deals with a full disk (`docs/internals/log.md`).",
     "admission/":
-      "decides whether a command enters the log, waits or is refused (`docs/internals/overload.md`).",
+      "does admission control: it decides whether a command enters the log, " +
+      "waits or is refused (`docs/internals/overload.md`).",
     "calls/":
       "keeps pending proposals and reads, and forwards them to the leader (`docs/internals/reads.md`).",
-    "sessions/": "lets a repeated command take effect once (`docs/internals/reads.md`).",
+    "sessions/":
+      "deduplicates commands, so that one that is retried takes effect once (`docs/internals/reads.md`).",
     "versions/":
-      "keeps a command or a format out of the log while a member lacks it (`docs/internals/membership.md`).",
+      "keeps a command or a format out of the log while a member does not " +
+      "support it (`docs/internals/membership.md`).",
     "members/":
       "knows the members according to the log, and changes them (`docs/internals/membership.md`).",
     "witness/":
-      "holds the voter without state, and what its leader does for it (`docs/internals/witness.md`).",
+      "holds the witness, a voter without a state machine, and what its leader does for it, such as " +
+      "flow control by the witness's free space (`docs/internals/witness.md`).",
     "health/":
-      "measures the disk, the state machine, the event loop and the links of a voter. It " +
-      "decides which voter is slow, and how long a former leader waits for its return.",
+      "measures the disk, the state machine, the event loop and the links of a voter. It decides which " +
+      "voter is slow, and how long a former leader must wait before it leads again.",
     "leadership/":
-      "holds the rule that chooses the leader, handovers and fast failover " +
-      "(`docs/internals/leadership.md`).",
+      "holds the policy for which voter should lead, the transfers of leadership, " +
+      "and fast failover (`docs/internals/leadership.md`).",
     "observe/": "collects facts, counters and timings for status, metrics and traces.",
-    "digests/": "compares this replica's state with those of the others.",
+    "digests/": "compares checksums of this replica's state with those of the others.",
     "explain/": "turns statuses into findings, which say what is wrong and what to do.",
     "overview/":
-      "derives a group's health and the cost of its next loss " +
-      "from its statuses, for the dashboard and `quorate status`.",
+      "derives from a group's statuses its health, and what the next failure " +
+      "would cost, for the dashboard and `quorate status`.",
     "start/": "opens the log, and repairs it with the help of other members.",
     "loop/":
       "holds `openReplica`, the assembly of the components, and the loop with its ticks and incoming frames.",
@@ -74,72 +80,77 @@ export const moduleLayers: ModuleLayers = {
   typed: {
     "values/": "defines plain data, and copies, compares and encodes it.",
     "drafts/":
-      "holds `Transaction`, whose proxies keep a command's changes aside until the command has returned.",
+      "holds `Transaction`, whose proxies buffer a command's changes until the command has returned.",
     "machine/":
       "holds the state machine of a definition, the calls to it, " +
       "and the formats of its commands, results and snapshots.",
   },
   host: {
     "api/":
-      "declares what callers see and give, such as `Host`, `Shards`, " +
-      "status and the ports, and what the parts know of one another.",
+      "declares what callers see and give, such as `Host`, `Shards`, status and " +
+      "the ports, and the interfaces between the modules.",
     "links/":
-      "holds the one link to each other host, with its sessions, " +
-      "fair queues and requests, and the network of each copy.",
+      "multiplexes all groups over one link to each other host, with sessions, flow control, fair queueing " +
+      "and requests. It gives each copy (a group's replica on this host) its `Network`.",
     "routing/":
       "presents a group as a `Replica` on any host, through the copy here " +
       "or by a search for one elsewhere. It also has the hash of shards.",
     "catalog/":
-      "records which groups exist and where their copies are to be. It holds that " +
-      "state, its changes and bytes, a host's member of the catalog's group, and the calls that wait for it.",
+      "records which groups exist and which hosts are to have their copies. It holds that state with its changes " +
+      "and encoding, a host's member of the catalog's group, and the calls that wait for it.",
     "placement/":
-      "holds the rules that spread copies and leaders, as pure functions. " +
-      "It also carries out a move, and hands back a leadership.",
+      "holds the rules that balance copies and leaders across hosts, as pure functions. It also " +
+      "moves a copy, and returns a leadership to the host that should have it.",
     "observe/":
-      "sums up all copies in status, findings and reports, and tells each cause once. " +
-      "It also follows the start of a host, and asks whether a damaged copy is needed.",
+      "aggregates all copies in status, findings and reports, and reports each cause once. It also " +
+      "follows the start of a host, and asks whether a damaged copy is needed.",
     "copies/":
-      "holds the copies on one host, with their directories, state " +
-      "machines and memory, and makes them follow the catalog.",
+      "holds the copies on one host, with their directories, state machines " +
+      "and memory, and reconciles them with the catalog.",
     "backups/": "saves a group through any host, and restores one, with streams between the hosts.",
-    "open/": "holds `openHost`, the calls of a `Host`, and the one timer that looks at what waits.",
+    "open/":
+      "holds `openHost`, the calls of a `Host`, and the one timer that checks on " +
+      "silent hosts, moves, removals and stopped copies.",
   },
   forming: {
-    "rules/": "decides who founds, joins, votes, acknowledges or continues, in pure functions.",
+    "rules/":
+      "decides, in pure functions, which instance founds a group, joins it, votes, may " +
+      "acknowledge calls, or continues after a lost majority.",
     "backup/":
-      "holds the port of a backup target and its files. It decides who may write " +
-      "there, saves backups, and watches a claim (`packages/forming/FORMAT.md`).",
+      "holds the port of a backup target and its files. It decides who may write there, saves backups, and " +
+      "watches the claim that names the target's owner (`packages/forming/FORMAT.md`).",
     "lease/":
-      "holds a member's part in the lease: the leader's record and claims, a voter's right " +
-      "to take over, and the gate that every answer passes (`docs/internals/forming.md`).",
-    "./": "holds `Instance`, which carries the rules out with one replica after another.",
+      "holds a member's side of the group's lease on its backup target: the leader's record and claims, a voter's " +
+      "right to take over, and the check of the lease before every answer (`docs/internals/forming.md`).",
+    "./": "holds `Instance`, which carries out the rules, and runs a new replica whenever it has to join again.",
   },
   store: {
     "model/":
       "defines keys, revisions, operations and their limits, and `RawStore`, which members and clients both offer.",
     "tree/":
-      "holds an ordered tree and a queue whose copies cost nothing, and does long work in slices.",
+      "holds a persistent ordered tree and queue, whose versions share their " +
+      "memory, and divides long computations into time slices.",
     "admin/":
       "holds users, roles, alarms and notes with their changes, and decides what a user may do.",
     "state/":
       "keeps the versions of keys with their history, the memory of their values " +
       "and their implicit leases, and runs ranges and transactions on them.",
     "format/":
-      "holds the table of steps with their rights and their demand for memory, and " +
-      "encodes commands, results, snapshots and the questions between members.",
+      "holds the table of the steps that a command can have, with the permissions and the memory that each " +
+      "needs. It encodes commands, results, snapshots and the requests between members.",
     "machine/": "holds `StoreMachine`, which applies entries to the state.",
     "counters/":
       "holds the table in shared memory from which an application " +
       "reads counts without waiting (`docs/internals/store.md`).",
     "watches/": "knows who watches which keys, and what each watcher has yet to read.",
     "group/":
-      "asks the other members, waits, and runs background work. It knows " +
-      "what is under way here, and stays while others need a majority.",
+      "sends requests to the other members, and runs background tasks. It tracks the work that keeps this " +
+      "process running, and delays a shutdown while others need this member for a majority.",
     "leases/": "renews and expires leases, and keeps the group's clock, by which keys expire.",
     "member/":
-      "holds `StoreMember`, which offers all this as a `RawStore`. It also " +
-      "switches to a newer format, raises revisions after a restore, gives " +
-      "updates their turns, and prunes expired keys (`docs/internals/store.md`).",
+      "holds `StoreMember`, which offers all this as a `RawStore`. It also switches to a " +
+      "newer format, raises revisions after a restore, queues the updates of a contended " +
+      "key, and prunes expired keys (`docs/internals/store.md`).",
   },
   coordinate: {
     "front/":
@@ -148,34 +159,35 @@ export const moduleLayers: ModuleLayers = {
     "limits/":
       "holds counters, and rate limits that are exact or have a tolerance (`docs/internals/store.md`).",
     "mirror/":
-      "holds `store.mirror`, a local copy of some keys, with the watch and the checks that keep it current.",
+      "holds `store.mirror`, a local cache of some keys, with the watch and the checks that keep it current.",
     "locks/":
       "builds locks, leaders and presence as queues of keys on shared " +
       "leases, and lists them in pages (`docs/guides/locks.md`).",
     "jobs/":
-      "holds `schedule`, with its votes on the time and its claims " +
-      "of slots and runs, and the status and the controls of jobs.",
+      "holds `schedule`, whose processes vote on when a job is due and claim " +
+      "each run, and the status and the controls of jobs.",
     "facade/": "holds `Store`, which offers all these calls as one object.",
     "assembly/":
       "puts a member of the store, its replica and the `Store` over them together from ports.",
     "link/":
-      "holds `Link`, which carries calls in both directions between " +
-      "two threads, in one batch for each turn of the event loop.",
+      "holds `Link`, which carries calls in both directions between two threads, with flow " +
+      "control, in one batch for each iteration of the event loop.",
     "remote/":
-      "runs a member on a thread of its own. It holds the protocol on a link, the member's side, and " +
-      "the objects that stand for the member on the application's side (`docs/internals/store.md`).",
+      "runs a member on a thread of its own. It holds the protocol on a link, the member's side, and the " +
+      "proxies for the member on the application's side (`docs/internals/store.md`).",
   },
   // The modules from `plan/` to `explore/` run the core alone, and those in `whole/` run whole replicas.
   sim: {
     "engine/":
-      "holds what both levels run on: draws from a seed, the queue of " +
-      "events, the hash of a run, and the search for a smaller run.",
+      "holds what both levels run on: seeded random numbers, the queue of events, " +
+      "the hash of a run, and the shrinking of a failing run.",
     "checking/": "defines what a checker is, and how the steps of nodes reach it.",
     "checkers/":
       "holds the checkers of the invariants, one in each file (`docs/internals/invariants.md`).",
     "behaviour/":
       "checks other rules: whom a node answers, when it campaigns, and when it stops leading.",
-    "plan/": "holds what a seed decides before a run, and what a range of runs must cover.",
+    "plan/":
+      "holds the parameters that a seed decides before a run, and what a range of runs must cover.",
     "stage/":
       "holds nodes with their hosts and disks, and the steps that they take. Nothing here is left to chance.",
     "world/": "chooses the steps, through the network, clients, faults and an operator.",
@@ -188,23 +200,23 @@ export const moduleLayers: ModuleLayers = {
     "whole/ports/": "simulates time, clocks, disks and the network.",
     "whole/apps/": "defines what a simulated service is, and holds the built-in key-value store.",
     "whole/checkers/": "checks frames, applied commands, configurations and the outcomes of calls.",
-    "whole/decisions/": "describes how a run differs from a calm one, as values and as text.",
+    "whole/decisions/": "describes the calls, faults and delays of a run, as values and as text.",
     "whole/computers/": "simulates a machine, and the processes that run on it.",
     "whole/world/": "brings hosts, callers and operators together, and carries out decisions.",
-    "whole/faults/": "draws the decisions.",
+    "whole/faults/": "chooses those decisions at random.",
     "whole/checks/":
-      "examines a world from outside: its liveness, its explanations, and what its disks hold.",
+      "examines a world from outside: its liveness, its statuses and findings, and what its disks hold.",
     "whole/store/model/":
-      "holds a naive store, and the ledger of what that store makes of the log.",
+      "holds a naive reference model of the store, and the record of its states along the log.",
     "whole/store/checkers/": "checks reads, writes, watches, leases and the format.",
     "whole/store/clients/":
       "holds a `RawStore` whose calls are checked, and the workloads that use it.",
     "whole/store/":
       "runs a member of the store in each process, and says what a healed store must achieve.",
     "whole/scripted/":
-      "passes time, shrinks runs, and handles scenarios as text, for all worlds that run through episodes.",
+      "advances time, shrinks runs, and handles scenarios as text, for all worlds that run through episodes.",
     "whole/platform/ports/":
-      "simulates addresses over the network, a name server that is late, and machines.",
+      "simulates addresses over the network, a name server with stale records, and machines.",
     "whole/platform/thread/":
       "simulates the two event loops of a process, the link between them, and the stages of an exit.",
     "whole/platform/checkers/":
@@ -219,8 +231,7 @@ export const moduleLayers: ModuleLayers = {
     "whole/state-machines/":
       "runs slow, hanging and failing state machines on replicas " +
       "and on hosts, and says what a group must achieve meanwhile.",
-    "whole/overload/":
-      "runs groups with a bottleneck, under more and less load than the bottleneck carries.",
+    "whole/overload/": "runs groups with a bottleneck, under loads above and below its capacity.",
     "whole/slowness/":
       "runs groups in which one member or link is slow, and checks who leads them.",
     "whole/witness/": "runs groups with a witness, which lose disks and change their members.",
@@ -232,9 +243,9 @@ export const moduleLayers: ModuleLayers = {
       "system and watched files, and knows which processes have ended.",
     "addresses/":
       "parses addresses, looks up names, finds out whether anything listens, and guards against DNS rebinding.",
-    "tls/": "holds certificates and keys, and knows which nodes they stand for.",
+    "tls/": "holds certificates and keys, and knows which nodes they identify.",
     "network/":
-      "holds the `Network` port over TCP, which dials, accepts, shakes hands and queues frames.",
+      "holds the `Network` port over TCP, which dials, accepts, performs the handshake and queues frames.",
     "disk/":
       "holds the `Disk` port over files, and decides which thread makes its calls. " +
       "It also has the lock of a data directory, the modes and owners of its files, and the sockets of members in it.",
@@ -264,7 +275,8 @@ export const moduleLayers: ModuleLayers = {
       "declares what clients and servers agree on: paths, headers, limits, answers and errors.",
     "api/store/": "encodes ranges, transactions and the events of watches as queries and JSON.",
     "calls/":
-      "holds the client, with its choice of endpoints, its retries and hedges, its batches and its sessions.",
+      "holds the client, with its choice of endpoints, its retries and " +
+      "hedged requests, its batches and its sessions.",
     "store/":
       "holds `connectStore`, a `RawStore` over that client, with its lists and its watches on a few streams.",
   },
@@ -276,7 +288,7 @@ export const moduleLayers: ModuleLayers = {
       "declares what services are made from and what they offer. It " +
       "also has the errors of etcd, and bytes and ids in both forms.",
     "cluster/": "holds the ids of the group and its members, and the service `Cluster`.",
-    "auth/": "finds out who makes a call, and holds JSON Web Tokens and the service `Auth`.",
+    "auth/": "authenticates callers, and holds JSON Web Tokens and the service `Auth`.",
     "kv/": "holds the service `KV`.",
     "watch/": "holds the service `Watch`.",
     "lease/": "holds the service `Lease`.",
@@ -292,7 +304,7 @@ export const moduleLayers: ModuleLayers = {
     "gateway/": "serves calls as JSON, and the pages about health.",
     "listeners/": "handles TLS, tells the protocols apart, and limits connections.",
     "server.ts": "holds `createEtcdServer`, which puts all these together.",
-    "testing/": "gives fuzzers what a listener reads, without sockets.",
+    "testing/": "lets fuzzers feed a listener with bytes, without sockets.",
   },
   server: {
     "version.ts": "names the version.",
@@ -302,10 +314,10 @@ export const moduleLayers: ModuleLayers = {
       "and events, and gathers all members' reports for viewers.",
     "hosts/": "gathers the reports of all hosts for viewers, and those about one group.",
     "jobs/":
-      "answers with lists of jobs and locks, carries out actions on jobs, and surveys jobs for findings and metrics.",
+      "answers with lists of jobs and locks, carries out actions on jobs, and scans jobs for findings and metrics.",
     "page/": "holds the files of the dashboard, and their compression.",
     "http/admission/":
-      "decides who gets in, through listeners, tokens, logins, and limits on connections and rates.",
+      "controls access, through listeners, tokens, logins, limits on connections, and rate limits.",
     "http/":
       "holds the HTTP server, which turns a request into a call of the replica, and the result into an answer.",
     "operation/":
@@ -323,17 +335,18 @@ export const moduleLayers: ModuleLayers = {
       "serves scripts inside an instance. It holds a member's socket, decides who " +
       "counts as a script, and has the script's client (`docs/guides/deploy.md`).",
     "replica/":
-      "holds the published `startReplica`, which adds the socket for the command and the way in for the dashboard.",
-    "host/": "holds the published `startHost`, which adds the socket for the command.",
+      "holds the published `startReplica`, which adds the socket for the " +
+      "command `quorate`, and access for the dashboard.",
+    "host/": "holds the published `startHost`, which adds the socket for the command `quorate`.",
     "thread/":
       "runs the member on a thread of its own. It holds that thread's program, and the " +
       "options, observers and viewers that cross to it (`docs/internals/store.md`).",
     "./":
-      "holds `schedule`, `defaultStore`, `openStore` and `metricsOf`, what all copies of the library in " +
-      "a process share, and the entries of `quorate` that have no package of their own.",
+      "holds `schedule`, `defaultStore`, `openStore` and `metricsOf`, what all loaded instances of the library " +
+      "in a process share, and the entries of `quorate` that have no package of their own.",
     "limiters/":
       "holds stores for the rate limiters of frameworks: an adapter for each, the windows that they share, and " +
-      "the breaker that spares requests the wait for a group that is out of reach (`docs/guides/counters.md`).",
+      "a circuit breaker for a group that is out of reach (`docs/guides/counters.md`).",
     "test-group/":
       "holds `testGroup`: processes and their faults (`instances.ts`), when time moves " +
       "(`driver.ts`) and how far (`skip.ts`), and what the user's code waits for (`callers.ts`).",
@@ -364,7 +377,7 @@ export const moduleLayers: ModuleLayers = {
     "scene/": "holds `Scene`, a group at one moment, and what follows from it.",
     "runs/":
       "holds `Run`, which has a scene after each step, and names the rule of Raft behind a step.",
-    "stories/": "holds scenarios of the simulator, with comments that tell them.",
+    "stories/": "holds scenarios of the simulator, with comments that narrate them.",
     "records/":
       "holds the runs that cannot be changed: flight records, and simulations of whole replicas.",
     "sandbox/":
@@ -392,8 +405,8 @@ export const entryFiles: readonly string[] = [
 
 /**
  * The only imports that may go against the order of modules, or close a circle, by the file that makes them.
- * Each must be an `import type`. The parts of a replica call one another and their loop in all directions.
- * They do so through the class `Rooms`, whose type lets an editor go straight to the method that is called.
+ * Each must be an `import type`. The components of a replica call one another and their loop in all directions.
+ * They do so through the class `Components`, whose type lets an editor go straight to the method that is called.
  */
 export const typesAgainstOrder: Readonly<Record<string, string>> = {
   "packages/runtime/src/base/components.ts": "packages/runtime/src/loop/components.ts",
