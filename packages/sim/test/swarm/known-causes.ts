@@ -45,8 +45,8 @@ export const knownCauses: readonly KnownCause[] = [
   {
     service: "overload",
     cause:
-      "After a link of 2 Mbit/s has become longer, a follower stays overloaded for a few seconds at half of " +
-      "the capacity, and refuses a few commands.",
+      "After the latency of a link of 2 Mbit/s has risen, a follower stays overloaded for a " +
+      "few seconds at half of the capacity, and refuses a few commands.",
     seeds: [3451],
     frequency: { count: 0, among: searched.overload },
     stall: "write-not-applied",
@@ -99,7 +99,7 @@ export const knownCauses: readonly KnownCause[] = [
     service: "overload",
     cause:
       "With round trips of 300 ms, a follower needs the first 8 s of an overload to open its window to the " +
-      "rate of throttled disks. Until then the disks are often idle, and some forwarded commands time out.",
+      "throughput of throttled disks. Until then the disks are often idle, and some forwarded commands time out.",
     seeds: [599_547_575_183, 670_263_429_138],
     frequency: { count: 2, among: searched.overload },
     stall: "capacity-not-used",
@@ -132,8 +132,9 @@ export const knownCauses: readonly KnownCause[] = [
   {
     service: "overload",
     cause:
-      "Under overload, a leader's estimate of the fixed delay can fall to 0, so that it lets in one large command " +
-      "at a time. If a sync takes as long as writing that command, only half of a throttled disk's rate is used.",
+      "Under overload, a leader's estimate of the base latency can fall to 0, so that it " +
+      "admits one large command at a time. If a sync takes as long as writing that command, " +
+      "only half of a throttled disk's throughput is used.",
     seeds: [297_764_585_610],
     frequency: { count: 1, among: searched.overload },
     stall: "capacity-not-used",
@@ -146,8 +147,8 @@ export const knownCauses: readonly KnownCause[] = [
   {
     service: "overload",
     cause:
-      "On a throttled disk, the first batches of a slight overload can take equally long whatever their size. " +
-      "The leader takes that for a fixed delay, and lets in more than the disk writes within the timeout.",
+      "On a throttled disk, the first batches of a slight overload can take equally long whatever their size. The " +
+      "leader mistakes that time for base latency, and admits more than the disk writes within the timeout.",
     seeds: [661_094_476_566],
     frequency: { count: 1, among: searched.overload },
     stall: "outcomes-not-known",
@@ -166,9 +167,9 @@ export const knownCauses: readonly KnownCause[] = [
   {
     service: "overload",
     cause:
-      "If each call of apply suddenly takes 300 ms, a member takes that for the cost of its commands, and " +
-      "applies two at a time for up to 16 calls. A follower's reads time out behind that backlog, and " +
-      "writes are refused.",
+      "If each call of apply suddenly takes 300 ms, a member mistakes that for the cost of " +
+      "its commands, and applies two at a time for up to 16 calls. A follower's reads time " +
+      "out behind that backlog, and writes are refused.",
     seeds: [952_828_950_907, 306_974_622_511, 121_464_951_674, 991_922_163_269],
     frequency: { count: 4, among: searched.overload },
     stall: ["read-not-answered", "write-not-applied"],
@@ -186,12 +187,13 @@ export const knownCauses: readonly KnownCause[] = [
   {
     service: "overload",
     cause:
-      "On throttled disks at half of their capacity, writes pause for almost 3 s while the log fills its " +
-      "next file. The check blames a slow minority if the pause falls into its time.",
+      "On throttled disks at half of their capacity, writes pause for almost 3 s " +
+      "while the log fills its next segment file in advance.",
     seeds: [173_653_286_562],
     frequency: { count: 0, among: searched.overload },
     stall: "slowed-by-minority",
     isMetBy: underLoad((plan, _, what) => {
+      // The checker blames a slow minority if the pause comes while one is slow.
       const pauseMs = numberIn(what, /^a write takes .* none ends for (\d+) ms/);
       // A minority that held the group up would delay the fastest writes too.
       const fastMs = numberIn(what, /a quarter take at most (\d+) ms/);
@@ -230,8 +232,9 @@ export const knownCauses: readonly KnownCause[] = [
   {
     service: "state-machines",
     cause:
-      "After two handovers that seem not to have helped, a leader whose query, pin or digest hangs stays for " +
-      "two minutes. That also holds if the earlier ones had other causes, and writes fail meanwhile.",
+      "After two handovers that seem not to have helped, a leader whose query, pin or " +
+      "digest hangs keeps the leadership for two minutes, and writes fail meanwhile. " +
+      "That also holds if those handovers had other causes.",
     seeds: [906_303_625_837],
     frequency: { count: 1, among: searched.stateMachines },
     stall: "not-serving",

@@ -14,8 +14,8 @@ export const slownessCauses: readonly KnownCause[] = [
   {
     service: "slowness",
     cause:
-      "A late event loop lengthens the syncs that its process times. While a load excuses the loop of a " +
-      "leader, that leader can be reported for a slow disk, and not for its processor.",
+      "Event loop lag inflates the times that a process measures for its syncs. While a leader's lag is exempt " +
+      "because of its load, that leader can be reported for a slow disk, and not for its processor.",
     seeds: [154_729_639_342],
     frequency: { count: 4, among: searched },
     stall: "wrongly-reported",
@@ -29,8 +29,8 @@ export const slownessCauses: readonly KnownCause[] = [
   {
     service: "slowness",
     cause:
-      "For its first 15 s, a late event loop counts as stalls that chance may explain. The syncs that it " +
-      "lengthens can count as more stalls, so a follower is at first reported for a slow disk.",
+      "For its first 15 s, event loop lag counts as stalls that may be random. The syncs whose measured times it " +
+      "inflates can count as more stalls, so a follower is at first reported for a slow disk.",
     seeds: [453_423_306_171],
     frequency: { count: 1, among: searched },
     stall: "wrongly-reported",
@@ -116,8 +116,9 @@ export const slownessCauses: readonly KnownCause[] = [
   {
     service: "slowness",
     cause:
-      "A voter gets the leadership for its priority only if it has acknowledged all that was committed a tick " +
-      "ago. A distant voter never has while writes follow each other closely, so its priority has no effect.",
+      "A voter gets the leadership for its priority only if it has acknowledged all that was " +
+      "committed a tick ago. A distant voter never meets that condition while writes follow " +
+      "each other closely, so its priority has no effect.",
     seeds: [625_042_713_849],
     frequency: { count: 1, among: searched },
     stall: "leader-not-chosen",

@@ -10,8 +10,9 @@ export const witnessCauses: readonly KnownCause[] = [
   {
     service: "witness",
     cause:
-      "A witness that offers less than 128 KiB sets no limit, even if it is about to drop its log. If a " +
-      "member fails just then, the uncommitted commands can fill its disk.",
+      "A witness that offers to take less than 128 KiB of entries puts no limit on the " +
+      "leader's uncommitted commands, even if it is about to drop its log. If a member " +
+      "fails just then, those commands can fill its disk.",
     seeds: [407_664_824_869, 549_750_741_676],
     frequency: { count: 13, among: searched },
     stall: "witness-full",
@@ -21,8 +22,8 @@ export const witnessCauses: readonly KnownCause[] = [
   {
     service: "witness",
     cause:
-      "A witness that is away sets no limit. If it is needed when it returns, it is sent all that the leader " +
-      "does not know to be committed, which can fill its disk.",
+      "A witness that is away puts no limit on the leader's uncommitted commands. If it is needed when it " +
+      "returns, it is sent all that the leader does not know to be committed, which can fill its disk.",
     seeds: [988_112_015_419],
     frequency: { count: 1, among: searched },
     stall: "witness-full",
@@ -31,8 +32,8 @@ export const witnessCauses: readonly KnownCause[] = [
   {
     service: "witness",
     cause:
-      "The log of a witness can allocate a segment that takes nearly all of its free space, although it holds " +
-      "no entries. Commands that fitted its earlier offer then find the disk full.",
+      "The log of a witness can allocate a segment that takes nearly all of its free space, although it holds no " +
+      "entries. Commands that fitted the space which it had advertised then find the disk full.",
     seeds: [840_055_388_524],
     frequency: { count: 2, among: searched },
     stall: "witness-full",
@@ -43,8 +44,9 @@ export const witnessCauses: readonly KnownCause[] = [
   {
     service: "witness",
     cause:
-      "A witness that leads steps down after ten election timeouts without progress. If half of its reads " +
-      "take up to three, it never gets to send a lagging member the entries of many short segments.",
+      "A witness that leads steps down after ten election timeouts without progress. If " +
+      "half of its disk reads take up to three election timeouts, it never gets to send a " +
+      "lagging member the entries of many short segments.",
     seeds: [407_664_824_882],
     frequency: { count: 0, among: searched },
     stall: "write-not-applied",
@@ -55,8 +57,8 @@ export const witnessCauses: readonly KnownCause[] = [
   {
     service: "witness",
     cause:
-      "If a leader's disk sticks while it reads entries for a lagging witness, all later appends wait behind " +
-      "that read. Nothing is then committed that the disk lacks, so the leader stays, and writes stop.",
+      "If a leader's disk hangs while it reads entries for a lagging witness, all later appends wait behind that " +
+      "read. Nothing is then committed that the disk lacks, so the leader does not hand over, and writes stop.",
     seeds: [747_947_831_788],
     frequency: { count: 4, among: searched },
     stall: "not-serving",
@@ -75,8 +77,8 @@ export const witnessCauses: readonly KnownCause[] = [
   {
     service: "witness",
     cause:
-      "After a witness on a narrow link has skipped, the leader can send it several copies of one large " +
-      "probe. Writes that need the witness wait behind those copies.",
+      "After a witness on a narrow link has skipped entries, the leader can probe it several times with the " +
+      "same large append. Writes that need the witness wait behind those duplicates.",
     seeds: [988_112_015_401],
     frequency: { count: 1, among: searched },
     stall: "not-serving",
