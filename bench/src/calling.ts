@@ -39,7 +39,7 @@ export async function callInLoops(
         times.push(performance.now() - nowMs);
       } catch (error) {
         onFailure(error);
-        // Calls that fail at once must not keep the event loop from turning.
+        // Calls that fail at once must not starve the event loop.
         await setImmediate();
       }
       // A member on this thread must go on sending its heartbeats.

@@ -27,7 +27,7 @@ interface Member {
 const size = 3;
 /** Elections and heartbeats are rare, so that hardly any falls into a count, however slow the machine. */
 const raft = { electionTimeoutTicks: 50, heartbeatTicks: 25 };
-/** One file of the log has room for all that is counted. */
+/** One file of the log is large enough for all that is counted. */
 const settings = { tickMs: 20, raft, segmentBytes: 4 * 1024 * 1024 };
 
 /** Three replicas in this process, over real files and connections, and all that they do counted. */

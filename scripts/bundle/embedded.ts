@@ -133,7 +133,7 @@ async function passwordProgram(): Promise<Embedded> {
 }
 
 /**
- * The program of the store's thread, which unpacks itself. It takes room in the package and on an
+ * The program of the store's thread, which unpacks itself. It takes space in the package and on an
  * application's heap, so that is worth the few milliseconds. Its functions keep their names for stack traces.
  */
 async function storeProgram(): Promise<Embedded> {

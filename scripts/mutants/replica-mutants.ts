@@ -4,7 +4,7 @@ const diskQueue = "packages/runtime/src/disk/queue.ts";
 const requestTable = "packages/runtime/src/calls/request-table.ts";
 const whole = { level: "whole", explored: false } as const;
 
-/** Bugs in how the parts of a replica work together, in various places. */
+/** Bugs in how the components of a replica work together, in various places. */
 export const spotMutants: readonly Mutant[] = [
   {
     id: "D11-log-does-not-begin-anew",

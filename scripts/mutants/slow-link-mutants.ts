@@ -5,7 +5,7 @@ const network = "packages/runtime/src/network";
 const ofReads = ["packages/runtime/test/late-reads.test.ts"];
 const ofPieces = [`${network}/paced.test.ts`];
 
-/** Bugs in the use of late answers to reads, and in frames that wait or travel in pieces. */
+/** Bugs in the use of late answers to reads, and in frames that wait or travel in fragments. */
 export const slowLinkMutants: readonly Mutant[] = [
   {
     id: "L3-late-answer-for-all-reads",

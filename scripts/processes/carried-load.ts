@@ -5,7 +5,7 @@ export interface LoadRange {
   /** The smallest load that still shows what the test is about. A machine that cannot carry it fails. */
   readonly min: number;
   readonly max: number;
-  /** The speed from which a machine carries `max` with room to spare. An idle core of 2 GHz has about 1. */
+  /** The speed from which a machine carries `max` with headroom. An idle core of 2 GHz has about 1. */
   readonly speedForMax: number;
 }
 
@@ -20,7 +20,7 @@ const work = `
 const workMs = 250;
 
 /**
- * Has the machine carry a fixed piece of work, and resolves with a whole number in `range` that is in
+ * Has the machine carry a fixed amount of work, and resolves with a whole number in `range` that is in
  * proportion to its speed. That speed depends on all else that runs, so call this just before each load.
  */
 export async function carriedLoad({ min, max, speedForMax }: LoadRange): Promise<number> {

@@ -52,7 +52,7 @@ export function unpackRelease({ commit }: Release, dir: string): string {
   return pathToFileURL(path).href;
 }
 
-/** Imports a copy of its own of the program of a release, with the code `appended`. The caller states its types. */
+/** Imports a separate instance of the program of a release, with the code `appended`. The caller states its types. */
 export async function importRelease<Exports>(version: string, appended = ""): Promise<Exports> {
   const dir = mkdtempSync(join(tmpdir(), "quorate-release-"));
   try {

@@ -30,7 +30,7 @@ export interface Setting {
   readonly bytes: number;
 }
 
-/** The result of a system's turn. */
+/** The result of a *turn*: one measurement of one system, after which the next system is measured. */
 interface Turn extends LoadResult {
   /** The share of a core that the router of emulated links took meanwhile, which is 0 on loopback. */
   readonly routerShare: number;

@@ -93,7 +93,7 @@ function isScripted(redis: Redis): redis is Redis & Scripted {
 /** Resolves as `write` does, but not before a replica has it, if there is one. */
 function durable<T>(write: Promise<T>): Promise<T> {
   if (replicaCount === 0) return write;
-  // One WAIT covers all earlier writes of its connection, so the writes of one turn of the loop share it.
+  // One WAIT covers all earlier writes of its connection, so the writes of one event loop iteration share it.
   sharedWait ??= setImmediate().then(() => {
     sharedWait = undefined;
     return writer.wait(1, 0);

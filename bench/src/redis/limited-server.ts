@@ -63,7 +63,7 @@ async function listen(
   onRequest: RequestListener,
   signal: AbortSignal | undefined,
 ): Promise<number> {
-  // Another benchmark weighs these instances, so the module is loaded only here.
+  // Another benchmark measures the memory of these instances, so the module is loaded only here.
   const { createServer } = await import("node:http");
   // The visitors close their connections after each turn, and must not find one closed before.
   const server = createServer({ keepAliveTimeout: 0 }, onRequest);

@@ -87,7 +87,7 @@ export class QuorateMember implements Member {
       ...{ seed, storage, appliedIndex },
       forwardProposals: true,
       holdMessages: false,
-      // So few that leaders often have no room for another.
+      // The limit is so low that leaders often reach it, and can take no further read.
       pendingReadCountMax: 2,
     });
     if (!hasReplicaMethods(node)) throw new Error("RaftNode lacks the methods that replicas use");

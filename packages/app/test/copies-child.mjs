@@ -1,4 +1,4 @@
-// Uses the copies of the bundle in the two folders that are its arguments: the CommonJS of the first, and the
+// Loads the library twice, from the two folders that are its arguments: the CommonJS of the first, and the
 // ES modules of the second. Prints what it has found, as JSON.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -213,7 +213,7 @@ function ownTarget(directory) {
   return new OwnTarget(directory, () => hasThread && say("the target is called beside a thread"));
 }
 
-/** Leaves some megabytes in the history, so that a snapshot has many pieces. */
+/** Leaves some megabytes in the history, so that a snapshot has many chunks. */
 async function putLarge(store, key) {
   for (let count = 0; count < 12; count++) await store.put(key, "x".repeat(250_000), patiently);
   return key;

@@ -69,7 +69,7 @@ export class Platform {
   #hostCount = 0;
   #podCount = 0;
 
-  /** Waits until the machine has room for one more platform beside those of concurrent tests. */
+  /** Waits until the machine has capacity for one more platform beside those of concurrent tests. */
   static async open(context: TestContext, options: PlatformOptions = {}): Promise<Platform> {
     needs("more loopback addresses");
     await admitGroup(context);

@@ -42,7 +42,7 @@ type LineOf<Kind extends Line["kind"]> = Extract<Line, { kind: Kind }>;
 export interface Moment {
   /** It waits until so many milliseconds after a slot, */
   readonly afterSlotMs?: number;
-  /** then for so many turns of its event loop, */
+  /** then for so many iterations of its event loop, */
   readonly turnCount?: number;
   /** and then computes for so many milliseconds, in which its member may carry out a claim. */
   readonly busyMs?: number;

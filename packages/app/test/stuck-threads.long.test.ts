@@ -79,7 +79,7 @@ describe.concurrent("an application", { timeout: 360_000 }, () => {
   test("is refused writes before the heap of the store is full, but not for its own", async (context) => {
     const { start } = await newMachine(context);
     const app = await start({ ...(await soleMember()), ...smallHeap }, "stays").ready();
-    // After this, the application's heap would have no room for the 19 MiB that the store may keep.
+    // After this, the application's heap could not fit the 19 MiB that the store may keep.
     await app.ask("hoard 36");
     context.expect(await app.ask("attempt first")).toBe("first");
     context.expect(await app.ask("fill")).toMatch(/^busy .*there is no memory for this command/);

@@ -64,7 +64,7 @@ test("a member goes on while the application blocks", async () => {
   const store = await open({ inMemory: true, thread: true });
   const { keyCount } = store.status();
   void store.put("a", 1);
-  // Each question sends what waits, and this loop never lets the turn end.
+  // Each query sends the calls that are waiting, although this loop never yields to the event loop.
   while (store.raw.machine.query({ key: Uint8Array.of(97) }) === undefined);
   expect(store.replica.status().state).toBe("running");
   await store.get("a");

@@ -1,7 +1,7 @@
 import type { Mutant } from "../mutant.ts";
 import { group, keeper, runtime, simulated } from "./catchers.ts";
 
-/** Bugs in what a witness keeps, and in the room that this takes. */
+/** Bugs in what a witness keeps, and in the disk space that this takes. */
 export const witnessLogMutants: readonly Mutant[] = [
   {
     id: "M19-lagging-voter-ignored",

@@ -1,4 +1,4 @@
-// While the disks of a group hang, its event loop turns and its heartbeats flow. See stall-disk.mjs.
+// While the disks of a group hang, its event loop runs and its heartbeats flow. See stall-disk.mjs.
 import { existsSync, mkdirSync, rmdirSync } from "node:fs";
 import { closeGroup, startGroup, until } from "./group.mjs";
 

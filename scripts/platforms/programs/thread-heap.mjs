@@ -1,4 +1,4 @@
-// The store's thread cannot see V8's flags, but uses the room that they give, and answers `busy` in time.
+// The store's thread cannot see V8's flags, but uses the heap that they allow, and answers `busy` in time.
 import assert from "node:assert/strict";
 import { openStore } from "quorate";
 

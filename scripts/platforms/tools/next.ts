@@ -146,7 +146,7 @@ async function checkLock({ origin }: App, first: number): Promise<void> {
   );
 }
 
-/** However many copies of the library Next.js has loaded, they have one store, and nothing to complain of. */
+/** However often Next.js has loaded the library, those instances have one store, and nothing to complain of. */
 function checkOutput(app: App): void {
   const warnings = app.output().match(/^quorate: .*/gm) ?? [];
   const unexpected = warnings.filter((line) => !/has founded the group|"invoices"/.test(line));

@@ -1,4 +1,5 @@
-// What a day consists of. docs/internals/ordinary-days.md explains the check.
+// A *day* is a scripted workload for one group, which the source and earlier releases each run in virtual time,
+// so that their results can be compared. docs/internals/ordinary-days.md explains the check.
 
 /** The machines and links of a day. All members have the same. */
 export interface Equipment {
@@ -71,7 +72,7 @@ export interface Incident {
 export type Defect =
   | { readonly kind: "away"; readonly by: "close" | "kill" }
   | { readonly kind: "slow-disk"; readonly syncMs: number; readonly diskMBPerSecond: number }
-  /** The disk has no room but what the member frees. */
+  /** The disk has no free space but what the member frees. */
   | { readonly kind: "full-disk" }
   /**
    * The member `absent` is killed, and returns after `absentMs`. Only then does the fault begin: a sector in

@@ -3,7 +3,7 @@
 //
 // - A member is closed or killed, and must catch up when it returns.
 // - The syncs of one member take up to 2.4 s, and its disk may write as little as 2 MB/s.
-// - One member has no room but what it frees.
+// - One member has no free disk space but what it frees itself.
 // - A member returns after 10 s, and needs a sector of its own log or of the leader's that cannot be read. A
 //   member that stops for this is started again after 3 s, and its calls fail until then.
 // - One link of a member is cut or carries at most 5 Mbit/s, or all its links do.

@@ -90,7 +90,7 @@ export function drawPhases(setting: Setting, draw: Draw): Phase[] {
   return draw.pick(kinds)();
 }
 
-/** What one more command of `bytes` costs at the narrowest place of the group. */
+/** What one more command of `bytes` costs at the bottleneck of the group. */
 export function costMsOf(setting: Setting, bytes: number): number {
   const framedBytes = bytes + 100;
   return Math.max(
@@ -153,7 +153,7 @@ function drawLoop(setting: Setting, draw: Draw): Load {
 export function drawBurst(setting: Setting, draw: Draw): Load {
   const bytes = draw.pick([16, 16, 200, 2000, 20_000, 100_000, 100_000, 1_000_000]);
   const timeoutMs = drawTimeout(setting, draw);
-  // A state machine that blocks for longer than this is not well.
+  // A state machine that blocks for longer than this counts as faulty.
   const blockingCount = setting.blocks === true ? 300 / setting.commandMs : Infinity;
   const fitting = Math.min(timeoutMs / 5 / costMsOf(setting, bytes), blockingCount);
   const wanted = draw.pick([10, 100, 100, 100, 300, 1000, 2000]);

@@ -158,7 +158,7 @@ function leastMsOf(day: Day, load: Load): number {
 }
 
 /**
- * How long a load may take that took a release `releasedMs`. A first burst cannot enter whole, so it may take
+ * How long a load may take that took a release `releasedMs`. A first burst is not admitted at once, so it may take
  * three more write times. Other calls may just miss a batch that they caught in the release.
  */
 function allowedMs(

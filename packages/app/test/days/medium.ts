@@ -8,7 +8,7 @@ export interface Sector {
   readonly offset: number;
 }
 
-/** Only on a disk with plenty of room does a log leave its next file sparse. */
+/** Only on a disk with plenty of free space does a log leave its next file sparse. */
 const plentyBytes = 100e9;
 
 /** What a member's disk holds, and what is wrong with it. Both outlast the member's processes. */
@@ -30,7 +30,7 @@ export class Medium {
     this.speed = speed;
   }
 
-  /** Lets another program take all the room that is free now, or give it back. */
+  /** Lets another program take all the space that is free now, or give it back. */
   setFull(isFull: boolean): void {
     this.#capacityBytes = isFull ? this.#usedBytes() : undefined;
   }

@@ -27,7 +27,7 @@ const aboutPeers = new Set<FindingCode>([...absence, "peer_stalled", "member_slo
 /** These findings say that something is wrong with the member that has them. */
 const aboutItself = new Set<FindingCode>(["disk_full", "disk_stuck", "replica_failed"]);
 
-/** The finding about a fault that has stood longest. */
+/** The finding about a fault that has lasted longest. */
 export interface Report {
   readonly code: FindingCode;
   /** For how many seconds in a row a member had it, from when it counts. */

@@ -4,12 +4,12 @@ interface Range {
   readonly end: number;
 }
 
-/** A file system hands out room in blocks of this size. */
+/** A file system allocates space in blocks of this size. */
 const blockBytes = 4096;
 
 /**
  * A file as the list of its writes. Days write a lot, read little and have no power failure, and on a
- * `MemoryDisk` they would spend a fifth of their time on copies and sectors.
+ * `MemoryDisk` they would spend a fifth of their time on copying bytes and tracking sectors.
  */
 export class SparseFile {
   size = 0;
@@ -18,12 +18,12 @@ export class SparseFile {
   /** The blocks that have been written, in ranges that do not touch. */
   #extents: Range[] = [];
 
-  /** The room that the file takes on its disk. */
+  /** The space that the file takes on its disk. */
   usedBytes(): number {
     return this.#extents.reduce((sum, { start, end }) => sum + end - start, 0);
   }
 
-  /** How much more room the file would take after a write. */
+  /** How much more space the file would take after a write. */
   growthBytes(offset: number, length: number): number {
     const { start, end } = blocksOf(offset, length);
     const shared = (extent: Range): number =>

@@ -11,7 +11,7 @@ export interface Tally {
   /** The ordinals of the calls that have succeeded, and of those that have failed. */
   readonly served: readonly number[];
   readonly failed: readonly number[];
-  /** The mean and the longest time of the calls that have succeeded. */
+  /** The mean and the longest latency of the calls that have succeeded. */
   readonly meanMs: number;
   readonly longestMs: number;
   /** The longest time of the calls that began together with the first. */

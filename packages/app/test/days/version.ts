@@ -14,7 +14,7 @@ export type Version = (day: Day) => Promise<Summary>;
 /** The version that `build` has. */
 export function versionOf(build: Build): Version {
   return async (day) => {
-    // A day takes no turn of the event loop, and weak references hold their targets until the next one.
+    // A day runs within one iteration of the event loop, and weak references hold their targets until the next one.
     await setImmediate();
     return summaryOf(day, await play(build, day));
   };

@@ -34,8 +34,8 @@ export type Visit = (low: number, high: number) => void;
  *
  * - A step depends on its machine alone, so it runs once, and is remembered under the node's
  *   `fingerprint()`. The core's tests check that nodes with equal fingerprints behave equally.
- * - The host's turn is part of the step that caused it. No other machine can tell: a late send is a late
- *   message, and a crash before the turn is a crash before the step.
+ * - The host's *turn*, in which it handles its node's Readys, is part of the step that caused it. No other
+ *   machine can tell: a late send is a late message, and a crash before the turn is a crash before the step.
  * - An empty write completes with the write before it, since it has nothing to lose. A commit index alone is
  *   reported at once, and a crash may still lose it.
  * - A crash and its restart are one step. A machine that is down looks like one whose messages are delayed.

@@ -17,7 +17,7 @@ export class StateSet {
   /** One more than the number of a state, or 0 for an empty slot; open addressing, at most half full. */
   #slots = new Int32Array(4096);
 
-  /** Makes room for at most `countMax` states. */
+  /** Allocates memory for at most `countMax` states. */
   constructor(countMax: number) {
     this.#countMax = countMax;
   }

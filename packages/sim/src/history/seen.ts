@@ -26,7 +26,7 @@ export interface Configuration {
 
 /**
  * The result of showing a configuration: it is new; or it was seen, so it cannot lead to anything new; or
- * there is no more room.
+ * the cache is full.
  */
 export type CacheResult = "new" | "seen" | "full";
 

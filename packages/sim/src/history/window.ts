@@ -108,7 +108,7 @@ function shortestPrefix<State, Input, Output>(
 
 /**
  * Finds a smallest set of operations that is illegal even if all others may have any result. It starts with a
- * small contradiction, if there is one, and removes what is not needed, in smaller and smaller pieces. An
+ * small contradiction, if there is one, and removes what is not needed, in smaller and smaller chunks. An
  * operation that is needed in a set is also needed in any smaller one, so a single pass over single
  * operations is enough.
  */

@@ -56,7 +56,7 @@ fires(["ClientsTurnedAway"], "at the first one", "instances", async (scraper) =>
   await scraper.scrape();
 });
 
-/** Scrapes as soon as the survey of jobs, which is kept for a second, has a finding with `code`. */
+/** Scrapes as soon as the scan of jobs, whose result is cached for a second, has a finding with `code`. */
 async function scrapeFinding(scraper: Scraper, store: Store, code: string): Promise<void> {
   const line = `quorate_job_findings{code="${code}"} 1`;
   await until(line, async () => (await metricsOf(store).text()).includes(line));

@@ -43,7 +43,7 @@ export function drawWish(draw: Draw): ProposalKind | undefined {
 /** A first byte that occurs neither in commands of the service nor in those of `exactlyOnce`. */
 const wishByte = 0x70;
 
-/** Creates a call for `command` with a wish, which `prepared` then turns into a real call. */
+/** Creates a placeholder call: `command`, tagged with how to propose it. `prepared` turns it into a real call. */
 export function wishedFor(wish: ProposalKind, command: Uint8Array, label: string): AppCall<never> {
   const bytes = Uint8Array.of(wishByte + wishes.indexOf(wish), ...command);
   // An additional session does no harm, but nobody can use a session before knowing it.

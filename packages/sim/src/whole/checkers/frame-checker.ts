@@ -79,7 +79,7 @@ export class FrameChecker {
     return messages;
   }
 
-  /** A process sent the last piece of `frame`. Only its entries are checked, since others have passed it. */
+  /** A process sent the last fragment of `frame`. Only its entries are checked, since others have overtaken it. */
   sentInPieces({ type, payload }: Frame): void {
     if (type === "raft") for (const message of decodeBatch(payload)) this.#entries.sent(message);
   }

@@ -75,7 +75,7 @@ export class Deadline {
 
   /** The violation if the call ends only now, although nothing kept the process from ending it in time. */
   get defect(): Violation | undefined {
-    // The time of a proposal runs from the end of the turn in which it was made.
+    // The time of a proposal runs from the end of the event loop iteration in which it was made.
     const fromMs = this.#isProposal ? this.#clock.resumptionOf(this.#calledAt) : this.#calledAt;
     const lateMs = this.#clock.overdueMs(fromMs + this.#timeoutMs);
     // Calls may expire late by 1/64 of their timeouts, and at least by a millisecond.

@@ -85,7 +85,7 @@ export abstract class Computer {
   abstract crash(how: CrashKind, survivePerMille: number): void;
   /** Stops the process cleanly; calls `done` when nothing is left of it. */
   abstract close(done: () => void): void;
-  /** Gives a full disk this much more room, up to its real capacity. */
+  /** Gives a full disk this much more free space, up to its real capacity. */
   abstract grow(bytes: number): void;
   /** Does the work of `setFull` on this kind of disk. */
   abstract limitRoom(isFull: boolean, roomBytes: number): void;

@@ -64,7 +64,10 @@ export type WorldEvent =
     }
   /** The disk reports nothing until the time is over. */
   | { readonly kind: "stuck-disk"; readonly node: NodeId; readonly forMs: number }
-  /** The disk has only `roomBytes` left. Later its room returns, `stepBytes` at a time; 0 for all at once. */
+  /**
+   * The disk has only `roomBytes` of free space. Later the space returns, `stepBytes` at a time; 0 for all at once.
+   * Both names are keys of stored scenarios.
+   */
   | {
       readonly kind: "full-disk";
       readonly node: NodeId;

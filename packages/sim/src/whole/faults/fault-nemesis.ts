@@ -195,7 +195,7 @@ export class FaultNemesis {
     };
   }
 
-  /** One disk gets full, or all of them at once. The room comes back all at once, or slowly. */
+  /** One disk gets full, or all of them at once. The free space comes back all at once, or slowly. */
   #fill(node: NodeId, forMs: number): readonly WorldEvent[] {
     const draw = this.#draw;
     const nodes = draw.chance(250) ? this.#world.born : [node];

@@ -39,8 +39,9 @@ export class Cluster
   /** The founders, and then those that may join. */
   readonly computers: readonly HostComputer[];
   readonly network: FrameNetwork;
+  /** The groups that the programs ask for now, by name. */
   readonly wishes: Map<string, Wish>;
-  /** The last wish for each name that was ever wanted. */
+  /** The last spec for each name that was ever wanted. */
   readonly everWished: Map<string, Wish>;
   /** All groups that there have been. */
   readonly groups: Map<GroupId, Group> = new Map();
@@ -49,10 +50,10 @@ export class Cluster
   readonly troubles: Troubles = new Troubles(this);
   /** Draws the fate of a frame. Undefined while there are no faults. */
   drawFate: (() => FrameFate | undefined) | undefined;
-  /** When a copy last told another host something new about itself. */
+  /** When a copy last sent another host a new *card*, which is what it tells that host about itself. */
   cardMs = 0;
   readonly #catalogFrames = new FrameChecker();
-  /** For each link, the frame that it is sending in pieces. */
+  /** For each link, the frame that it is sending in fragments. */
   readonly #assemblies = new Map<string, Assembly>();
   readonly #overlaps: OverlapCoverage = new OverlapCoverage(this);
   readonly #watchers = new Set<() => void>();

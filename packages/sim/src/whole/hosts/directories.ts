@@ -47,7 +47,7 @@ export class Directories {
     for (const memory of this.#contents.values()) memory.capacityBytes = memory.bytes + roomBytes;
   }
 
-  /** Gives each directory this much more room. */
+  /** Gives each directory this much more free space. */
   grow(bytes: number): void {
     this.#roomBytes += bytes;
     for (const memory of this.#contents.values()) memory.capacityBytes += bytes;

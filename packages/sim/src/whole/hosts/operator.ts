@@ -98,7 +98,7 @@ export class HostOperator {
     });
   }
 
-  /** Ends the wish for `name`, and removes it through a host that is not among `avoided`. */
+  /** Stops the programs from asking for `name`, and removes it through a host that is not among `avoided`. */
   async removeName(name: string, avoided: readonly NodeId[] = []): Promise<void> {
     this.#cluster.wishes.delete(name);
     this.removedNames.add(name);

@@ -26,7 +26,7 @@ import {
 } from "../plan/plan.ts";
 import { withUnequalTiming } from "../plan/timing.ts";
 
-/** What the program asks for under one name. */
+/** The spec of the group, or of the shards, that the program asks for under one name. */
 export interface Wish {
   readonly name: string;
   /** How many shards; 0 for a single group. */
@@ -111,7 +111,7 @@ export interface ClusterPlan {
    */
   readonly whole: WholePlan;
   readonly rates: FaultRates;
-  /** What the program asks for from the start. */
+  /** The specs of the groups that the program asks for from the start. The name is a key of stored plans. */
   readonly wishes: readonly Wish[];
   /** Whether it also has the option `groups`. */
   readonly knowsAllNames: boolean;
@@ -124,7 +124,7 @@ export interface HostsPlan extends ClusterPlan {
   readonly episodes: readonly Episode[];
 }
 
-/** A plan without faults or unusual options, in which the program asks for `wishes`. */
+/** A plan without faults or unusual options, in which the program asks for the given groups. */
 export function calmClusterPlan(wishes: readonly Wish[], given: Partial<WholePlan>): ClusterPlan {
   const whole = { ...calmWholePlan, ...given };
   return { whole, rates: drawFaultRates(whole), wishes, knowsAllNames: false };

@@ -120,7 +120,7 @@ export class Troubles {
 
   /**
    * Whether nothing can be expected now of the copy of `group` on `host`. A copy that has lost its
-   * directory is not excused, because it must be replaced at once.
+   * directory is not exempt, because it must be replaced at once.
    */
   isAfflicted(group: GroupId, host: NodeId): boolean {
     const trouble = this.#current;

@@ -37,7 +37,7 @@ export function calmCapacityOf(plan: OverloadPlan): number {
   return capacityOf({ ...plan, diskBytesPerSecond: plan.diskBytesPerSecond / 2 });
 }
 
-/** How long a small write at a follower takes if it just misses a sync and a call of `apply`. */
+/** The base latency: how long a small write at a follower takes if it just misses a sync and a call of `apply`. */
 export function fixedDelayMsOf(speeds: Speeds): number {
   return 2 * (speeds.roundTripMs + speeds.syncMs + speeds.applyCallMs + speeds.applyCommandMs);
 }

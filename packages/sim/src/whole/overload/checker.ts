@@ -38,7 +38,7 @@ const shiftMsMax = 700;
 
 /**
  * How many of the writes from some time on must succeed for each one whose outcome is unknown. The first
- * writes of an overload are let in before the capacity can have been measured.
+ * writes of an overload are admitted before the capacity can have been measured.
  */
 const appliedPerUnknown = [
   { fromMs: 0, countMin: 10 },
@@ -210,7 +210,7 @@ export class LoadChecker {
     if (load === "light-load" && reported.some(({ names }) => names.length > 0)) {
       throw new Violation("contract", `a light load is reported as an overload: ${this.#figures}`);
     }
-    // A host without a copy holds its commands back before any replica sees them.
+    // A host without a copy applies backpressure itself, before any replica sees its commands.
     if (load !== "overload" || factor < 2 || at === "outsider") return;
     const wanted = bottleneckOf(this.#plan);
     const late = reported.filter(({ ms }) => isJudged(ms));

@@ -23,7 +23,7 @@ const recoveryMs = 5000;
 /** A slow host rightly hands over the other groups that it leads. They are offered back after this time. */
 const offerBackMs = 600_000;
 
-/** The value to which a fixed delay rises. */
+/** The value to which a round trip, a sync or a call of `apply` rises, and with it the base latency. */
 const risenMs = 300;
 
 /** Takes a group through the episodes of a plan. */

@@ -21,7 +21,7 @@ export interface LoadEpisode {
   readonly inSessions?: boolean | undefined;
   /** Whether the disk of the leader has no limit, so that only those of the followers hold the group up. */
   readonly isLeaderDiskFast?: boolean | undefined;
-  /** For `rising-delay`, the fixed delay that rises. */
+  /** For `rising-delay`, the part of the base latency that rises. */
   readonly rises?: "roundTripMs" | "syncMs" | "applyCallMs" | undefined;
   /** With a disturbance, only safety and recovery are demanded. */
   readonly disturbance?: (typeof disturbanceNames)[number] | undefined;

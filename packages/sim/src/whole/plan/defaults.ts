@@ -71,7 +71,7 @@ export function withShareOfDefaults(plan: WholePlan): WholePlan {
     lengthMs: scaled(plan.lengthMs),
     lookupMs: scaled(plan.lookupMs),
     deadConnectionMs: scaled(plan.deadConnectionMs),
-    // The small disks have room only for a log that is compacted all the time.
+    // A log fits on the small disks only if it is compacted all the time.
     diskBytes: 0,
   };
 }

@@ -85,7 +85,7 @@ export interface WholePlan extends StorePlan {
   readonly saveUs: number;
   /** The capacity of each disk until it is healed: enough for a compacted log. 0 for no limit. */
   readonly diskBytes: number;
-  /** 1 if overwriting takes as much room on the disks as writing, else 0. */
+  /** 1 if overwriting takes as much space on the disks as writing, else 0. */
   readonly copiesOnWrite: number;
   /** How long deferred work waits. */
   readonly deferUs: number;
@@ -109,7 +109,7 @@ export interface WholePlan extends StorePlan {
 const smallFileBytesMax = 16_384;
 
 /**
- * The capacity of a disk in bytes, without faults. Once healed, it is what a node needs to run for ever: room
+ * The capacity of a disk in bytes, without faults. Once healed, it is what a node needs to run for ever: space
  * for three segments, the reserve, and three snapshots, and for three more segments if it copies on write.
  * Before, it is less.
  */

@@ -17,7 +17,7 @@ const growth = {
 /** A disk that files which grow must share. Here `reserveBytes` only adds to its size once it is healed. */
 const crampedGrowth = { diskBytes: 200_000, reserveBytes: 200_000 } as const;
 
-/** Draws the room of a seed. */
+/** Draws the sizes of the disks and of their reserves for a seed. */
 export function drawRoom(seed: number): Room {
   const draw = new Draw(seed, 19);
   const reserveBytes = draw.pick([0, 2048, 16_384, 32_768]);

@@ -219,7 +219,7 @@ class PathInGroup implements CallPath {
     const stalled = new Deadline(clock, timeoutMs + silenceMsMax, call);
     const wasCallerBlocked = blockingOf(this.#caller);
     const wasMemberBlocked = blockingOf(this.#owner);
-    // The time of a write counts from the end of its turn, which a blocked event loop postpones.
+    // A write's time counts from the end of the event loop iteration that made it, which a blocked loop postpones.
     return () => (wasCallerBlocked() ? undefined : (wasMemberBlocked() ? stalled : usual).defect);
   }
 }

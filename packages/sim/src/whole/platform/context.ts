@@ -91,7 +91,7 @@ export interface Setup extends FormingOptions {
   readonly names?: readonly string[];
   /** The newest format of the store that the process claims to read, as an older release would. */
   readonly newestFormat?: number;
-  /** How much longer each piece of a snapshot takes to reach the process, in milliseconds. */
+  /** How much longer each chunk of a snapshot takes to reach the process, in milliseconds. */
   readonly snapshotMs?: number;
 }
 

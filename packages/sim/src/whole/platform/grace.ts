@@ -43,7 +43,7 @@ export function beginGracePeriod(
     }
   };
   // A slot whose claim was in flight at the signal is still run, and the period then counts from its start.
-  // The longer period of an instance has room for that already.
+  // The longer period of an instance allows for that already.
   const lateMsMax = isForming ? 0 : claimWaitMs;
   timeline.add(graceMs * usPerMs, "world", () =>
     end(Math.min(lateMsMax, (process.application?.lastStartMs ?? sentMs) - sentMs)),

@@ -89,7 +89,7 @@ export class AppProcess implements Running {
   claimedMs: number = -Infinity;
   readonly #world: PlatformContext;
   readonly #store: ProcessStore;
-  /** When the latest pause of more than a second ends. Only such a pause excuses a late exit. */
+  /** When the latest pause of more than a second ends. Only such a pause justifies a late exit. */
   #longPauseEnd: Microseconds = 0;
 
   constructor(world: PlatformContext, computer: Computer, number: number, setup: Setup) {

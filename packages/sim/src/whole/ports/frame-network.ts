@@ -259,7 +259,7 @@ export class FrameNetwork {
       return true;
     }
     const delay = this.#deps.delay(route, number, frame);
-    // A frame in one chunk is a copy.
+    // A frame in one chunk has its own copy of the bytes, so no buffer needs to be held.
     const release = chunks.length > 1 ? this.buffers.hold(chunks) : undefined;
     const arrive = (): void => {
       release?.();

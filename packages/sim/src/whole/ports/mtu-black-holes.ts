@@ -8,7 +8,7 @@ const retryMs = 1e9;
 /**
  * The connections of one process on routes that lose large packets, each with the `LinkProbe` that decides
  * about it in production. A new connection begins with a probe, which gets lost, and nothing that follows
- * arrives. Once this is noticed, the next connection carries small pieces, and everything arrives.
+ * arrives. Once this is noticed, the next connection carries small packets, and everything arrives.
  */
 export class MtuBlackHoles {
   readonly #timeline: Timeline;

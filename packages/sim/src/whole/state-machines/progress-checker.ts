@@ -84,7 +84,7 @@ export class ProgressChecker {
     );
   }
 
-  /** Whether a burst of writes takes a victim so long that some callers must be held back. */
+  /** Whether a burst of writes takes a victim so long that backpressure must reach some callers. */
   get #isOverloaded(): boolean {
     const { fault, ms = 0, writers = 0 } = this.#fault.episode;
     return machineFaults[fault].isPerCommand === true && ms * writers > callTimeoutMs / 2;
@@ -134,8 +134,8 @@ export class ProgressChecker {
     const writes = due.filter(({ call }) => call.kind === "write");
     const later = writes.slice(Math.floor(writes.length / 2));
     if (later.every(({ ending }) => ending.kind !== "applied")) this.#demandNone(later, later);
-    // A caller that is held back learns that its write was not applied. The leader only estimates how long
-    // a write will take, so a few writes are let in too late.
+    // A caller that backpressure refuses learns that its write was not applied. The leader only estimates how long
+    // a write will take, so a few writes are admitted too late.
     const unknown = later.filter(({ ending }) => ending.kind === "unknown");
     if (unknown.length > later.length / 10) this.#demandNone(unknown, later);
   }

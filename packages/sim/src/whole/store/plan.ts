@@ -54,7 +54,7 @@ export function drawStoreFaultRates(plan: WholePlan): FaultRates {
   };
 }
 
-/** Stores need calm spells to get their shares of a tolerance, and clocks that leases could rely on. */
+/** Stores need calm periods to get their shares of a tolerance, and clocks that leases could rely on. */
 function faultRatesForVisitors(plan: WholePlan, faultRates: FaultRates): FaultRates {
   const electionMs = electionMsOf(plan);
   const omitted = ["clock-jump", "set-wall", ...(plan.leaseReads === 1 ? [] : ["clock-rate"])];

@@ -108,7 +108,7 @@ export class WitnessEpisodes {
     flood?.end();
     if (flood !== undefined) world.count("flood-amid-faults");
     if (lost === undefined) return;
-    // While a witness is away or has no room, the leader may append more than fits on its disk.
+    // While a witness is away or its disk is full, the leader may append more than fits on its disk.
     if (isRough || lag?.startsWith("witness") === true) {
       for (const host of world.hosts) {
         if (host.hasRun && host.diskBytes < Infinity) host.diskBytes = Infinity;
@@ -209,7 +209,7 @@ export class WitnessEpisodes {
     const wait = new ReportedWait(world);
     const isAwaited = (): boolean => wait.awaited().includes(lost);
     const isNeeded = (): boolean => !world.hasMajorityWithout([lost]) || isAwaited();
-    // What was written during the lag and since the loss may have used up the room of a small witness.
+    // What was written during the lag and since the loss may have used up the free space of a small witness.
     const isSmall = this.#operator.voters(true).some((id) => world.host(id).diskBytes < Infinity);
     await this.#operator.demandService(
       (write) => isNeeded() || (isSmall && write !== undefined && isRefused(write)),
@@ -235,7 +235,7 @@ export class WitnessEpisodes {
     world.host(witness).setFull(true, smallRoomBytes);
     await world.pass(this.#draw.between(2, 4));
     for (const id of dead) this.#world.keepDown(id);
-    // The witness needs room for what is written until the leader notices, so the large writes come later.
+    // The witness needs free space for what is written until the leader notices, so the large writes come later.
     this.#traffic.isOn = true;
     await world.pass(2);
     this.#traffic.isOn = false;

@@ -15,7 +15,7 @@ export const replaceTimeouts = 20;
 /** How many committed bytes may have to cross the witness's link: a socket's buffer, and one message. */
 const committedBytesMax = 512 * 1024;
 
-/** Commands may be refused once those that the faulty members lack take this share of the witness's room. */
+/** Commands may be refused once those that the faulty members lack take this share of the witness's space. */
 const refusalShare = 1 / 4;
 
 /** The circumstances of a fault. */
@@ -62,7 +62,7 @@ export class FloodClients {
   }
 
   /**
-   * Waits until a write succeeds without the faulty nodes. If the flood has used up the witness's room, a read
+   * Waits until a write succeeds without the faulty nodes. If the flood has filled the witness's disk, a read
    * must succeed instead. Returns how many election timeouts that was allowed to take.
    */
   async demandService(aftermath: Aftermath): Promise<number> {
@@ -131,7 +131,7 @@ export class FloodClients {
     return (1e6 * bytes) / means.linkBytesPerSecond / timeoutUs;
   }
 
-  /** Whether the witness must keep so much after `heldIndex` that its room may be used up. */
+  /** Whether the witness must keep so much after `heldIndex` that its free space may be used up. */
   #fillsRoom(heldIndex: LogIndex): boolean {
     const { world, operator } = this.#stage;
     const isSmall = operator.voters(true).some((id) => world.host(id).diskBytes < Infinity);

@@ -1,8 +1,8 @@
 // The parts of a plan in which the witness is small or far away, and the load is too much for it.
 //
-// The witness has 320 to 1,000 KiB of room, links of 48 to 128 KiB/s, or both. A flood would fill that room
+// The witness has 320 to 1,000 KiB of free space, links of 48 to 128 KiB/s, or both. A flood would fill that space
 // within two seconds, and is at least twice as fast as the link. These runs have the default timeouts, and
-// some have all the default options. A witness's disk may become full only while other files take room on it.
+// some have all the default options. A witness's disk may become full only while other files take space on it.
 //
 // A third of the episodes add the flood to the usual lags, changes and losses, and the others have one fault.
 // If the witness was away or full when a machine is lost, or random faults have struck, the leader may have
@@ -17,7 +17,10 @@ const mebi = 1024 * kibi;
 
 /** The machine and the link of every witness of a run. */
 export interface WitnessMeans {
-  /** Its disk has this many bytes besides what an empty log and the reserve need. 0 for no limit. */
+  /**
+   * The free space of its disk, besides what an empty log and the reserve need. 0 for no limit. The name is a key
+   * of stored plans.
+   */
   readonly roomBytes: number;
   /** The rate of each direction of its links. 0 for no limit. */
   readonly linkBytesPerSecond: number;

@@ -19,7 +19,7 @@ export class Flood {
   #pending: Write[] = [];
   #state: "full" | "trickle" | "over" = "full";
   #stepCount = 0;
-  /** How many bytes are due. Those that a full window has held back for a second are left out. */
+  /** How many bytes are due. Those that a full window has delayed for a second are left out. */
   #dueBytes = 0;
 
   constructor(

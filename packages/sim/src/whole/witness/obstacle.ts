@@ -1,7 +1,7 @@
 // A change of the voters meets an obstacle, while clients write steadily at the leader. The demands are these:
 //
 // - No pause lasts longer than an election timeout, and commands then pass for as long.
-// - Commands never wait for a change that cannot pass: beside a dead member, or to a witness without room.
+// - Commands never wait for a change that cannot pass: beside a dead member, or to a witness whose disk is full.
 //   They stop waiting for a new member whose disk is stuck once that is far behind.
 // - A witness that votes already delays the change by one pause if it is far away, and by none if it is dead.
 // - Once the obstacle is gone, the change passes.

@@ -4,8 +4,10 @@ import { decodeCall, decodeCallResult, type Frame } from "@quorate/wire";
 import type { Link } from "../ports/network-deps.ts";
 
 /**
- * Follows how much room each witness offers, to say why its disk has become full. The offer that matters is the
- * one which the leader's uncommitted commands began to exceed, since the last ones are small in any case.
+ * Follows the *offers* of each witness, to say why its disk has become full. An offer is how many bytes of
+ * entries the witness will still take, which it advertises to its leader like a receive window. The offer that
+ * matters is the one which the leader's uncommitted commands began to exceed, since the last ones are small in
+ * any case.
  */
 export class OfferMonitor {
   readonly #isWitness: (id: NodeId) => boolean;
@@ -41,7 +43,7 @@ export class OfferMonitor {
     // The commands can only begin to exceed an offer that they have fitted.
     if (bytes === undefined || bytes < (this.#uncommittedBytes.get(to) ?? 0)) return;
     this.#offeredBytes.set(from, bytes);
-    // An excess that has been committed, and has left the witness more room than before, explains nothing.
+    // An excess that has been committed, and has left the witness a larger offer than before, explains nothing.
     const hasRecovered = bytes > (this.#exceededBytes.get(from) ?? Infinity);
     if (hasRecovered && this.#uncommittedBytes.get(to) === 0) this.#exceededBytes.delete(from);
   }

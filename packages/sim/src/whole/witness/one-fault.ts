@@ -21,10 +21,10 @@ import type { Stage } from "./stage.ts";
 //   election timeouts. If the witness is needed, its link also gets the time for 512 KiB, and for the
 //   writes that were not committed before the fault.
 // - A write may be refused as `disk_full` only if the witness is needed, and the commands that the faulty
-//   member lacks take at least a quarter of its room. A read must then succeed instead.
+//   member lacks take at least a quarter of the witness's free space. A read must then succeed instead.
 // - A node that is lost for good is replaced within the same time, plus 20 election timeouts.
 
-/** Within this many election timeouts, a leader must know that its witness is back, or has room again. */
+/** Within this many election timeouts, a leader must know that its witness is back, or has free space again. */
 const returnTimeouts = 4;
 
 /** A stuck disk stays so for this long. */

@@ -117,8 +117,8 @@ export class Operator {
   }
 
   /**
-   * Waits until a write succeeds and no change is under way, unless the group `isExcused` from that. The
-   * excuse is given the latest write.
+   * Waits until a write succeeds and no change is under way, unless the group `isExcused` from that.
+   * That function is given the latest write.
    */
   async demandService(isExcused = (_?: Write): boolean => false): Promise<void> {
     const world = this.#world;

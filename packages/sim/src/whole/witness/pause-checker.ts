@@ -15,7 +15,7 @@ export interface Pause {
   readonly forUs: Microseconds;
 }
 
-/** Writes steadily at a leader, and notes from the growth of its log when it holds commands back. */
+/** Writes steadily at a leader, and notes from the growth of its log when it pauses commands. */
 export class PauseChecker {
   readonly #stage: Stage;
   readonly #leader: NodeId;

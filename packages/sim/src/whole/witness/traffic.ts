@@ -17,7 +17,7 @@ const firstNumber = 2_000_000;
 /** A call, and how it has ended. */
 export type Write = CallRecord<unknown, unknown>;
 
-/** Whether a write was refused for lack of room. */
+/** Whether a write was refused for lack of disk space. */
 export function isRefused({ ending }: Write): boolean {
   return "code" in ending && ending.code === "disk_full";
 }

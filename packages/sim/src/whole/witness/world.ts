@@ -71,7 +71,7 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
   readonly #offers = new OfferMonitor((id) => this.isWitness(id));
   readonly #seen = new Map<NodeId, ReplicaStatus>();
   readonly #replicas = new Map<NodeId, Pick<Replica<unknown, unknown>, "status"> | undefined>();
-  /** When the files of others last took room on the disk of each witness. */
+  /** When the files of others last took space on the disk of each witness. */
   readonly #crowdedAt = new Map<NodeId, Microseconds>();
   #checkedIndex = 0;
   #isCheckDue = false;

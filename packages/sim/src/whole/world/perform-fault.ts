@@ -142,7 +142,7 @@ function suspend(world: FaultWorld, host: Computer, forMs: number): void {
   });
 }
 
-/** Leaves little room on the disk of a host for a while. */
+/** Leaves little free space on the disk of a host for a while. */
 function fill(
   world: FaultWorld,
   host: Computer,
@@ -165,5 +165,5 @@ function fill(
   world.later(forMs, giveBack);
 }
 
-/** In how many steps the room on a disk comes back, before all of it does. */
+/** In how many steps the free space on a disk comes back, before all of it does. */
 const stepCount = 8;

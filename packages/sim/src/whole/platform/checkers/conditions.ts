@@ -21,7 +21,7 @@ export const recoveryMs = 7000;
 
 /**
  * What the world has done to a service, and so what can be asked of it. Deploys and short blocks of the
- * event loop are ordinary, and excuse nothing by themselves. All times are the world's.
+ * event loop are ordinary, and by themselves exempt the service from no check. All times are the world's.
  */
 export class Conditions {
   readonly now: () => number;

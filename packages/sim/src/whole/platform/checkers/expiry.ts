@@ -145,7 +145,7 @@ export class ExpiryChecker {
     this.#excuseNewLeader(state);
     this.#excuseSuspensions();
     this.#leader.isSettled ||= this.#hasHadTime(leader, this.#leader.fromMs);
-    // Outside outages, a group that finds no working leader has no excuse either.
+    // Outside outages, a group that finds no working leader is not exempt either.
     const mustWork = nowMs >= conditions.outageEndMs + recoveryMs;
     const slackMs = recoveryMs + 10 * conditions.callMs;
     for (const { key } of state.keys) {
@@ -158,7 +158,7 @@ export class ExpiryChecker {
     for (const { id, ttlMs } of state.leases) {
       const timed = this.#leases.get(id);
       if (timed === undefined) continue;
-      // A copy of a renewal may wait at a blocked leader, and counts from when that leader wakes.
+      // A duplicate of a renewal may wait at a blocked leader, and counts from when that leader wakes.
       if (isBlocked && timed.startMs >= this.#checkedMs) timed.startMs = nowMs;
       const { unanswered } = timed;
       if (unanswered !== undefined) {

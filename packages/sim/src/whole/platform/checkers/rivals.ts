@@ -15,7 +15,7 @@ interface Process {
   readonly isOfService: boolean;
 }
 
-/** The platform, as far as it decides whether two groups are excused. */
+/** The platform, as far as it decides whether two groups may serve at the same time. */
 interface RivalWorld {
   readonly plan: PlatformPlan;
   readonly running: readonly Process[];
@@ -24,7 +24,7 @@ interface RivalWorld {
   isApart(life: Life): boolean;
 }
 
-/** For how long a group may acknowledge beside a later one. */
+/** An exemption from I29: for how long a group may acknowledge beside a later one. */
 type Excuse = "never" | "while-without-target" | "until-they-meet";
 
 /** How long a group may take to read a target that is back: a call that hangs, and a renewal. */
@@ -36,7 +36,7 @@ const noticeMs = 25_000;
  */
 export class RivalChecker {
   readonly #world: RivalWorld;
-  /** For each group that has begun, the excuses of those before it. They are dropped once it serves. */
+  /** For each group that has begun, the exemptions of those before it. They are dropped once it serves. */
   readonly #begun = new Map<Group, Map<Group, Excuse>>();
   readonly #replaced = new Map<Group, { readonly atMs: number; readonly excuse: Excuse }>();
   /** When a member of each group last could not write to the target. */
@@ -61,7 +61,7 @@ export class RivalChecker {
     this.#hasOrder = true;
   }
 
-  /** If only one group is left, and it had an excuse, then that group has prevailed. */
+  /** If only one group is left, and it had an exemption, then that group has prevailed. */
   healed(): void {
     const [group, other] = new Set(this.#world.running.map((process) => process.group));
     if (group === undefined || other !== undefined) return;

@@ -83,7 +83,7 @@ async function runEpisode(platform: Platform, name: EpisodeName): Promise<void> 
   await episodes[name](platform);
   await platform.heal();
   origins.mayBeNew = origins.mayBeContinued = false;
-  // An outage excuses the service, so the library must neither cause one nor prolong it.
+  // An outage exempts the service from most checks, so the library must neither cause one nor prolong it.
   await platform.demand("not-healed", restMs, () => conditions.outageEndMs < Infinity);
   if (!mayLoseMajority && plan.questionMs === 0 && conditions.hadOutage(beganMs + 1)) {
     throw new WholeLivenessFailure(

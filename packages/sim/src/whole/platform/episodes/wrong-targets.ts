@@ -192,7 +192,7 @@ export async function rollToStranger(platform: Platform, target: CheckedTarget):
   if (added !== undefined) throw new Violation("I27", `${added} is in the target of a stranger`);
 }
 
-/** Cuts off a minority of the voters for long. A standing order would rightly make two groups of that. */
+/** Cuts off a minority of the voters for long. With `onLoss: "continue"`, that would rightly make two groups. */
 async function cutOffMinority(platform: Platform): Promise<void> {
   if (platform.plan.options.onLoss === "continue") return;
   await platform.heal();
