@@ -4,33 +4,57 @@ import type { ComponentsWith } from "../base/components.ts";
 import type { GroupView } from "./group-view.ts";
 import { aheadBytesOf, type Offer, smallBytes } from "./offers.ts";
 
-/** A witness counts again once it has kept up for this many election timeouts. */
+/** A witness is no longer reported as behind once it has kept up for this many periods. The value is empirical. */
 const calmPeriodCount = 3;
 
 /**
- * Decides whether one witness is sent entries or *skips* them, by a snapshot without a state. It skips what
- * its link or its disk cannot take, so that it is ready soon when a member fails, however much was committed
- * without it.
+ * The leader's flow control towards one *witness*: a member that stores the log, but has no state machine. The other
+ * members are those *with state*. When one of them fails, commits may need the witness at once, however much was
+ * committed without it. So a witness whose link or disk cannot keep up is not sent its backlog. It *skips* the
+ * backlog: the leader sends it an InstallSnapshot that ends at the applied index and contains no state.
+ *
+ * The witness advertises how many more bytes of entries it can store, as a TCP receiver advertises its window. That
+ * is its *offer*. Entries that exceed the offer are withheld, and the witness skips them once they are applied.
+ * Unlike in TCP, the limit gives way when commits depend on the witness and it cannot skip.
+ *
+ * A witness can never supply the entries that it has skipped. So a skip is safe only if every majority of the voters
+ * includes a voter with state that has those entries. That holds by itself while the voters stay the same: an entry
+ * that the witness lacks was committed by a majority without it, and any two majorities overlap. A change of the
+ * voters can break it, so every skip needs `GroupView.maySkip`. In a joint configuration, that method checks the
+ * condition for the new voters. It also allows for a change that an earlier leader may have proposed before the new
+ * voters had its whole log. Everything else in this file affects only liveness and disk space.
+ *
+ * `WitnessKeeper` owns the feed, and sets its flags. It divides time into *periods* of one election timeout.
  */
 export class WitnessFeed {
   readonly id: NodeId;
-  /** What the witness has last offered on its present connection. */
+  /** The witness's latest offer on its present connection; undefined until it has made one. */
   offer: Offer | undefined;
-  /** Whether nothing is committed without this witness, as of the last tick. */
+  /**
+   * Whether the voters with state that keep up are no majority, so that commits need this witness. It is updated at
+   * least once per tick.
+   */
   isNeeded = false;
-  /** Whether it is needed, or entries have gone uncommitted for so long that it may be. */
+  /** Whether the witness `isNeeded`, or may be, since an entry has stayed uncommitted for a whole period. */
   isUrgent = false;
-  /** Whether commands wait for a change of the voters, which may wait for this witness. */
+  /** Whether commands are paused for a change of the voters, which may wait until this witness has the whole log. */
   isAwaited = false;
-  /** Whether it is so short of room that it sets no limit to the members. */
+  /**
+   * Whether the leader admits commands regardless of this witness's free space, as long as it is not needed. The
+   * keeper sets this if the offer is so small that backpressure would throttle a group that commits without the
+   * witness. A larger offer, or the loss of the connection, clears it.
+   */
   lacksRoom = false;
   readonly #components: ComponentsWith<"snapshots">;
   readonly #view: GroupView;
-  /** The snapshot that it has yet to acknowledge, and for how long that has been delivered. */
+  /** The skip that the witness has yet to acknowledge: its last index, and the ticks since its sending ended. */
   #skip: { readonly index: LogIndex; ticks: Ticks } | undefined;
-  /** Since when it has been behind, in how many periods, and how many have passed since the last of them. */
+  /**
+   * Present while the witness lags. `count` is the number of periods in which it has lagged, and `calmCount` the
+   * number since the last of those. The cause "room" is a lack of disk space, and "rate" a lack of throughput.
+   */
   #lag: { since: number; cause: "rate" | "room"; count: number; calmCount: number } | undefined;
-  /** Since when it has been urgent, and due for a skip that it may not make. */
+  /** Since when the witness has been urgent and far behind, while a skip would be unsafe. */
   #blockedSince: number | undefined;
 
   constructor(components: ComponentsWith<"snapshots">, view: GroupView, id: NodeId) {
@@ -39,7 +63,10 @@ export class WitnessFeed {
     this.id = id;
   }
 
-  /** Why the group cannot count on this witness. One skip, as after an absence, is no reason. */
+  /**
+   * Why the group cannot rely on this witness, for the replica's status. A witness that was late in a single period,
+   * as after an absence, is not reported.
+   */
   get behind(): WitnessTrouble["behind"] {
     const lag = this.#lag;
     if (lag === undefined || (lag.count < 2 && lag.cause === "rate")) return undefined;
@@ -47,7 +74,10 @@ export class WitnessFeed {
     return { cause: lag.cause, forMs, roomBytes: this.offer?.bytes };
   }
 
-  /** Present while commits wait for this witness, and the witness for members that must first get its entries. */
+  /**
+   * For the replica's status: present while commits wait for this witness, and it may not skip until the `awaited`
+   * members with state have the entries.
+   */
   get blockedSkip(): WitnessTrouble["blockedSkip"] {
     if (this.#blockedSince === undefined) return undefined;
     const { node, clock } = this.#components;
@@ -57,27 +87,33 @@ export class WitnessFeed {
     return { awaited, isCompacted, forMs: clock.now() - this.#blockedSince };
   }
 
-  /** The witness has answered, or its connection was lost. */
+  /** Records the witness's new offer, or undefined if its connection was lost or its answer had no offer. */
   onOffer(offer: Offer | undefined): void {
     this.offer = offer;
     this.lacksRoom &&= offer !== undefined && aheadBytesOf(offer) < smallBytes;
   }
 
-  /** Whether an append with entries must not be sent now. To the core, it is then lost. */
+  /** Whether appends with entries must be dropped instead of sent. The core treats them as lost messages. */
   withholdsEntries(): boolean {
     if (this.#isSkipping()) return true;
     if (!this.#isOverOffer()) return false;
-    // Whatever is not committed has room, since the leader appends no more than that.
+    // An urgent witness is sent entries beyond its offer, unless it can skip the committed ones. The uncommitted ones
+    // fit on its disk, since `WitnessKeeper.checkCommand` admits no more than that.
     const { commitIndex } = this.#components.node;
     return !this.isUrgent || this.#wouldSkip(commitIndex);
   }
 
   /**
-   * Lets the witness skip if that is due. A sound one has `dueIndex`. Unless it is urgent or awaited, it
-   * skips at most once in a period. Returns whether its offer has become outdated.
+   * Starts a skip if the witness lags or its offer is used up. It lags if it lacks `dueIndex`, the commit index of
+   * one to two periods ago. It skips at most once per period, unless it is urgent or awaited: then it skips at once,
+   * and also if it lacks more than `smallBytes` of applied entries.
+   *
+   * Returns true if the offer is outdated, so that the keeper asks for a new one. That is so after a skip, and if the
+   * offer was requested before the leader knew the witness's match index.
    */
   onTicks(count: Ticks, dueIndex: LogIndex, isNewPeriod: boolean): boolean {
     const view = this.#view;
+    // This is the match index, or `nextIndex - 1` while the leader still probes the witness's log.
     const reach = view.reachOf(this.id);
     if (isNewPeriod) this.#noteLag(reach < dueIndex);
     this.#noteBlocked(reach);
@@ -101,16 +137,19 @@ export class WitnessFeed {
     const index = node.appliedIndex;
     if (!this.#wouldSkip(index) || !snapshots.sender.skip(this.id)) return;
     this.#skip = { index, ticks: 0 };
-    // The snapshot would wait behind the entries that it replaces.
+    // Otherwise the snapshot would queue behind the entries that it replaces.
     options.network.dropAppends(this.id);
   }
 
-  /** Whether the witness lacks the entry at `index`, and may do without it. */
+  /** Whether the witness seems to lack the committed entry at `index`, and a skip up to that entry is safe. */
   #wouldSkip(index: LogIndex): boolean {
     return this.#view.reachOf(this.id) < index && this.#view.maySkip(this.id, index);
   }
 
-  /** The acknowledgement of a snapshot can be lost, so the wait for it ends after an election timeout. */
+  /**
+   * Whether a skip is under way. Its acknowledgement can be lost, so the wait for that ends an election timeout after
+   * the snapshot was delivered.
+   */
   #isSkipping(): boolean {
     const skip = this.#skip;
     if (skip === undefined || this.#matchIndex() >= skip.index) return false;
@@ -120,7 +159,11 @@ export class WitnessFeed {
     return isDelivered && skip.ticks < options.electionTimeoutTicks;
   }
 
-  /** Whether the entries that it lacks may exceed its room. */
+  /**
+   * Whether the entries that the witness lacks may exceed its offer. Both sides of the comparison are positions in
+   * the leader's log, counted in bytes. A witness without an offer is assumed to take `smallBytes` of applied
+   * entries.
+   */
   #isOverOffer(): boolean {
     const view = this.#view;
     if (this.offer !== undefined) return view.volume() > this.offer.volumeMax;
@@ -140,8 +183,11 @@ export class WitnessFeed {
     this.#blockedSince = isBlocked ? (this.#blockedSince ?? clock.now()) : undefined;
   }
 
+  /** Updates `#lag`, once per period. It affects only the status. */
   #noteLag(isLate: boolean): void {
     const { offer } = this;
+    // Besides its offer, the witness must have headroom for what the leader appends ahead of the voters with state.
+    // Less than `smallBytes` of that counts as a lack of space.
     const isShort =
       offer !== undefined &&
       (this.lacksRoom || aheadBytesOf(offer) < smallBytes || this.#isOverOffer());
@@ -149,7 +195,7 @@ export class WitnessFeed {
     if (!this.#view.isHeard(this.id) || this.isNeeded) this.#lag = undefined;
     else if (isShort || isLate) {
       const { since = this.#components.clock.now(), count = 0 } = lag ?? {};
-      // An offer is also used up by a backlog that a single skip removes.
+      // A backlog that a single skip removes also uses up an offer, so a first late period is not blamed on the disk.
       const cause = isShort && (count > 0 || !isLate) ? "room" : "rate";
       this.#lag = { since, cause, count: count + 1, calmCount: 0 };
     } else if (lag !== undefined && ++lag.calmCount >= calmPeriodCount) this.#lag = undefined;

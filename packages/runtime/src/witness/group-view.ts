@@ -20,10 +20,19 @@ import {
 
 type UsedComponents = ComponentsWith<"network" | "state" | "snapshots" | "calls" | "members">;
 
-/** What a leader can tell of its group at this moment, in the terms of the rules for witnesses. */
+/**
+ * Applies the rules of `rules.ts` to the leader's present state: its configurations, its followers' progress and its
+ * log. A *witness* is a member that stores the log but has no state machine, and the other members are those *with
+ * state*. A witness loses entries in two ways: it *drops* them when it compacts its log, and it *skips* them when it
+ * is sent a snapshot without state. Either is safe only if every majority of the voters includes a voter with state
+ * that has those entries. `droppableIndex` and `maySkip` decide that.
+ *
+ * A leader *pauses* for a change of the voters if it stops appending commands, and proposes the change only once the
+ * new voters meet that condition for its whole log. This release always does, but 0.8.0 and 0.9.0 do not.
+ */
 export class GroupView {
   readonly isWitness = (id: NodeId): boolean => this.#components.members.isWitness(id);
-  /** An entry of this term, usually the first. This leader pauses for every change that comes after it. */
+  /** The index of an entry of this term, usually the first. This leader pauses for every change after it. */
   readonly startIndex: LogIndex;
   readonly #components: UsedComponents;
   readonly #pausingTerms: PausingTerms;
@@ -34,7 +43,7 @@ export class GroupView {
     this.startIndex = components.node.lastIndex;
   }
 
-  /** Whether a change of members that this leader's log lacks may still be committed. */
+  /** Whether a change that this leader's log lacks may still be committed, as it may until `startIndex` is. */
   mayMissChange(): boolean {
     return this.#components.node.commitIndex < this.startIndex;
   }
@@ -50,7 +59,10 @@ export class GroupView {
     return network.contacts.silentMs(id) < options.electionTimeoutMs;
   }
 
-  /** Whether nothing is committed without a witness, if a voter must have `dueIndex` to keep up. */
+  /**
+   * Whether commits need a witness, because the voters with state that keep up are no majority. A follower keeps up
+   * if it was recently heard from, is in the progress state `replicate`, and has `dueIndex`.
+   */
   needsWitness(dueIndex: LogIndex): boolean {
     const { id: own, confState, progress } = this.#components.node.status();
     const keepsUp = (id: NodeId): boolean =>
@@ -62,7 +74,7 @@ export class GroupView {
     return needsWitness(confState, keepsUp, this);
   }
 
-  /** The index up to which the group can do without the witness's log. */
+  /** The index up to which a witness may drop its log, in the applied configuration and in all proposed ones. */
   droppableIndex(): LogIndex {
     return droppableIndex(
       this.#configurations(),
@@ -72,9 +84,14 @@ export class GroupView {
   }
 
   /**
-   * The members that must get the applied entry at `index` before the witness `id` may be sent a snapshot that ends
-   * there. The witness keeps its log if it has that entry. Otherwise a majority has committed the entry without it,
-   * so only a change of the voters can leave too few that hold it.
+   * The members with state that must get the applied entry at `index` before the witness `id` may skip up to it. A
+   * witness that has that entry keeps its log. Otherwise a majority has committed the entry without the witness, so
+   * only a change of the voters can leave a majority in which no voter with state has it.
+   *
+   * - If all later changes are known to have waited for the entry, only an applied joint configuration is checked,
+   *   since its old voters alone may have committed the entry.
+   * - Otherwise every joint configuration in the log is checked too. Until this leader has committed in its term, so
+   *   is any joint change that its log may lack.
    */
   awaitedForSkip(id: NodeId, index: LogIndex): NodeId[] {
     const holdings = this.holdings();
@@ -88,7 +105,7 @@ export class GroupView {
     return [...new Set(awaited)];
   }
 
-  /** Whether the witness `id` may be sent a snapshot that ends at the applied entry at `index`. */
+  /** Whether it is safe to send the witness `id` a snapshot without state that ends at the applied `index`. */
   maySkip(id: NodeId, index: LogIndex): boolean {
     return this.awaitedForSkip(id, index).length === 0;
   }
@@ -109,6 +126,7 @@ export class GroupView {
     return last?.autoLeave === true && last.voters.some(this.isWitness);
   }
 
+  /** The match indexes of all members at this moment. The leader's own is the end of its durable log. */
   holdings(): Holdings {
     const { id: own, persistedIndex, progress } = this.#components.node.status();
     return {
@@ -118,19 +136,25 @@ export class GroupView {
     };
   }
 
-  /** How far `id` seems to have the log. A new leader assumes that it has all, until it rejects an append. */
+  /**
+   * The match index of `id`, or an optimistic guess while the leader probes its log: a new leader assumes that a
+   * follower has every entry, until the follower rejects an append. No rule of safety uses this.
+   */
   reachOf(id: NodeId): LogIndex {
     const peer = this.#components.node.status().progress.find((each) => each.id === id);
     return peer?.kind === "probe" ? peer.nextIndex - 1 : (peer?.matchIndex ?? none);
   }
 
-  /** A count of bytes that grows by what each new entry takes on a disk. */
+  /**
+   * The *byte position* of the end of the log: a counter that grows by the disk space of each new entry, as a TCP
+   * sequence number grows by each byte. Only differences between positions mean anything.
+   */
   volume(): number {
     const { calls, node } = this.#components;
     return calls.proposals.appendedBytes + entryOverheadBytes * node.lastIndex;
   }
 
-  /** What the applied entries after `index` take on a disk, at most. Compacted ones do not count. */
+  /** An upper bound on the disk space of the applied entries after `index`. Compacted entries do not count. */
   appliedBytesAfter(index: LogIndex): number {
     const { node, snapshots } = this.#components;
     const from = Math.max(index, node.firstIndex - 1);
@@ -138,7 +162,7 @@ export class GroupView {
     return snapshots.compactor.bytesAfter(from) + entryOverheadBytes * count;
   }
 
-  /** The same for all entries after `index`. */
+  /** Like `appliedBytesAfter`, but includes the entries that are not applied yet. */
   bytesAfter(index: LogIndex): number {
     const { node, state } = this.#components;
     const count = node.lastIndex - Math.max(index, node.appliedIndex);

@@ -25,36 +25,60 @@ type UsedComponents = ComponentsWith<
 >;
 
 /**
- * Looks after the witnesses of a group, for the leader of one term. It tells them how far they may drop their
- * logs, lets them skip, keeps commands from filling their disks, and holds back what would leave an entry on
- * too few machines. `docs/internals/witness.md` gives the reasons.
+ * The leader's side of the protocol for witnesses, for one term. A *witness* is a member that stores the log and
+ * usually votes, but has no state machine, so it has no snapshot to give. The other members are those *with state*.
+ * The invariant is that every majority of the voters can supply each committed entry: from the witness's log, or else
+ * from a voter with state. The keeper has four tasks:
+ *
+ * - Log compaction. Once per *period*, which is an election timeout, it tells each witness up to which index it may
+ *   drop its log. That is at most the *droppable index*, up to which every majority includes a voter with state that
+ *   has the entries.
+ * - Flow control. The witness answers with an *offer*: how many more bytes it can store, like a TCP receive window. A
+ *   `WitnessFeed` withholds entries beyond the offer, and lets the witness *skip* them by a snapshot without state.
+ * - Backpressure. `checkCommand` delays or refuses commands that could fill the witness's disk.
+ * - Changes of the voters. `checkVoters` delays a change until the new voters satisfy the invariant.
+ *
+ * The question, `askWitness`, also negotiates versions. A member whose release has no witnesses answers with an
+ * error. An empty witness takes no entries until it is first asked, which *admits* it, and the keeper does not ask it
+ * while a member is known to run such a release.
+ *
+ * A witness is *needed* while the voters with state that keep up are no majority. `docs/internals/witness.md` has the
+ * argument for safety.
  */
 export class WitnessKeeper {
   readonly term: Term;
   readonly #components: UsedComponents;
   readonly #view: GroupView;
   readonly #changes: VoterChanges;
-  /** Whether each member that has answered on its present connection knows witnesses. */
+  /** For each member that has answered on its present connection, whether its release supports witnesses. */
   readonly #answers = new Map<NodeId, boolean>();
-  /** The members that have rejected an append. A witness among them takes entries, so a leader has called it. */
+  /** The members that have rejected an append. A witness among them was admitted, or it would have ignored it. */
   readonly #rejecting = new Set<NodeId>();
   /** One for each witness among the members, as of the last tick. */
   #feeds: readonly WitnessFeed[] = [];
   readonly #tail = new LogTail();
-  /** How far the group could do without a witness's log, when that was last calculated. */
+  /** The droppable index when it was last calculated. */
   #droppableIndex: LogIndex = none;
+  /** The ticks since this period began. */
   #ticks: Ticks = 0;
-  /** What the witnesses are told, and what they may be told in the next *period*, an election timeout. */
+  /** The index up to which the witnesses are told that they may drop their logs. */
   #toldIndex: LogIndex = none;
+  /** The droppable index when this period began. The witnesses are told no more than this in the next period. */
   #nextIndex: LogIndex = none;
-  /** What was committed when this period began, and when the one before did. A sound voter has the latter. */
+  /** The commit index when this period began; `none` in the keeper's first period. */
   #periodIndex: LogIndex = none;
+  /** The commit index when the previous period began. A voter *keeps up* only if it has this entry. */
   #dueIndex: LogIndex = none;
-  /** The same for what was appended. If the latter is not committed, the members may be unable to. */
+  /** The last index of the log when this period began. */
   #appendedIndex: LogIndex = none;
+  /** The last index when the previous period began. If it is still uncommitted, commits may need the witness. */
   #overdueIndex: LogIndex = none;
-  /** Since when a voter with state has kept the told index from growing, and what was committed then. */
+  /**
+   * Present while a lagging voter with state keeps the droppable index from advancing, so that the witness's log
+   * grows. It has the time, the commit index and the log's byte position at which that began.
+   */
   #stall: { readonly since: number; readonly index: LogIndex; readonly volume: number } | undefined;
+  /** When a command was last refused because the witness lacks disk space. */
   #refusedAt = -Infinity;
 
   constructor(components: UsedComponents, pausingTerms: PausingTerms) {
@@ -69,7 +93,7 @@ export class WitnessKeeper {
     this.#askWitnesses(false);
   }
 
-  /** What an operator should know; undefined if all is well. */
+  /** What is wrong with a witness, for the replica's status and its findings; undefined if all is well. */
   get trouble(): WitnessTrouble | undefined {
     const { node, clock } = this.#components;
     for (const { id, blockedSkip } of this.#feeds) if (blockedSkip) return { id, blockedSkip };
@@ -112,7 +136,7 @@ export class WitnessKeeper {
     }
   }
 
-  /** Returns `messages` without the entries that a witness has no room for, or is to skip. */
+  /** Returns `messages` without the appends whose entries exceed a witness's offer, or which it is to skip. */
   select(messages: readonly Message[]): readonly Message[] {
     let selected = messages;
     for (const feed of this.#feeds) {
@@ -129,15 +153,16 @@ export class WitnessKeeper {
     this.#rejecting.add(id);
   }
 
-  /** The next process of `id` may be of another version. */
+  /** Forgets the answer and the offer of `id`, whose next process may run another release. */
   onDisconnected(id: NodeId): void {
     this.#answers.delete(id);
     this.#feedOf(id)?.onOffer(undefined);
   }
 
   /**
-   * Why a command of `bytes` must not be appended, or that it must wait. A member may fail at any moment, and
-   * a witness must then have room for all that the members have not committed alone.
+   * Decides on a command of `bytes`. Returns undefined to append it, "wait" to leave it in the admission queue, or
+   * the error with which to refuse it. A voter with state may fail at any moment, and the witness must then be able
+   * to store all entries after the droppable index.
    */
   checkCommand(bytes: number): RaftError | "wait" | undefined {
     if (this.#changes.holdsCommands() || this.#awaitsOffer()) return "wait";
@@ -153,7 +178,7 @@ export class WitnessKeeper {
     return undefined;
   }
 
-  /** What the commands wait for, to which `checkCommand` has answered `wait`. */
+  /** Says why `checkCommand` answers "wait", for the `busy` error of a command that cannot wait any longer. */
   describeWait(): string {
     if (this.#changes.holdsCommands()) return "commands wait while the voters change: try again";
     if (this.#awaitsOffer()) {
@@ -165,7 +190,7 @@ export class WitnessKeeper {
     );
   }
 
-  /** Whether commands depend on a witness whose room is unknown. */
+  /** Whether a witness is needed, but is silent or has made no offer. */
   #awaitsOffer(): boolean {
     const isAwaited = (feed: WitnessFeed): boolean =>
       feed.isNeeded && this.#offerOf(feed) === undefined;
@@ -174,6 +199,7 @@ export class WitnessKeeper {
     return this.#feeds.some(isAwaited);
   }
 
+  /** The result of `checkCommand` for a command of `bytes` that the witness's offer, if any, does not cover. */
   #checkBeyondOffer(
     feed: WitnessFeed,
     offer: Offer | undefined,
@@ -181,23 +207,25 @@ export class WitnessKeeper {
   ): RaftError | "wait" | undefined {
     if (!this.#votes(feed.id) || (feed.lacksRoom && !feed.isNeeded)) return undefined;
     if (offer === undefined) {
-      // A witness that is away sets no limit. But a new leader's first question may just be on its way.
+      // An absent witness causes no backpressure. But in the first period, its first offer may just be on its way.
       const isAwaited = this.#periodIndex === none && this.#view.isHeard(feed.id);
       return isAwaited && !this.#hasRoomAhead(bytes, smallBytes) ? "wait" : undefined;
     }
+    // This much may follow the droppable index. It comes out of the free space that the witness has not offered.
     const aheadBytes = aheadBytesOf(offer);
     const isShort = aheadBytes < smallBytes;
-    // A witness that helps to commit cannot skip, so it has no room but its offer.
+    // An urgent witness helps to commit, and cannot skip such entries. So only its offer counts.
     if (!feed.isUrgent && !isShort && this.#hasRoomAhead(bytes, aheadBytes)) return undefined;
     this.#noteNeeded();
     if (feed.isNeeded) return this.#refusalForRoom(feed, offer) ?? "wait";
-    // What the witness has no room for passes only once the members have committed everything alone.
+    // A command that does not fit passes only once the whole log is droppable. If the headroom is so small that this
+    // would throttle the group, the backpressure is lifted.
     if (!this.#hasRoomAhead(0, 0)) return "wait";
     feed.lacksRoom = isShort;
     return undefined;
   }
 
-  /** Whether with `bytes` more, at most `bytesMax` lie beyond what the group can do without a witness. */
+  /** Whether the entries after the droppable index, plus `bytes`, take at most `bytesMax`. */
   #hasRoomAhead(bytes: number, bytesMax: number): boolean {
     const fits = (): boolean => this.#tail.bytesAfter(this.#droppableIndex) + bytes <= bytesMax;
     if (fits()) return true;
@@ -205,7 +233,10 @@ export class WitnessKeeper {
     return fits();
   }
 
-  /** The error for a command that exceeds `offer`; undefined if a later offer may be larger. */
+  /**
+   * The error for a command that exceeds `offer`. It is undefined if a later offer may be larger, because the witness
+   * made this one before it could drop all that is droppable.
+   */
   #refusalForRoom({ id }: WitnessFeed, offer: Offer): RaftError | undefined {
     const index = this.#view.droppableIndex();
     if (offer.matchIndex === none || Math.min(offer.toldIndex, offer.matchIndex) < index) {
@@ -218,7 +249,10 @@ export class WitnessKeeper {
     return new RaftError("disk_full", reason);
   }
 
-  /** Why the voters must not become `voters` yet. Commands may wait for as long as this is asked in every tick. */
+  /**
+   * Returns why the voters must not become `voters` yet, or undefined if they may. This can pause commands, and the
+   * pause lasts only while this is called in every tick.
+   */
   checkVoters(voters: readonly NodeId[]): RaftError | undefined {
     const { node } = this.#components;
     const { isWitness } = this.#view;
@@ -239,23 +273,24 @@ export class WitnessKeeper {
     this.#changes.onProposed();
   }
 
-  /** Why the witness `id` is given no entries, and no vote; undefined if the group takes it. */
+  /** Why the group gives the witness `id` neither entries nor a vote; undefined if it accepts that node. */
   checkWitness(id: NodeId): RaftError | undefined {
     return this.#view.isWitness(id) ? this.#refusalOf(id) : undefined;
   }
 
-  /** Whether the witness `id` may be sent a snapshot that ends at the applied entry at `index`. */
+  /** Whether it is safe for the witness `id` to skip up to the applied entry at `index`. See `GroupView.maySkip`. */
   maySkip(id: NodeId, index: LogIndex): boolean {
     return this.#view.maySkip(id, index);
   }
 
-  /** Moves the indexes on by one period. A witness is told what the group could do without a period ago. */
+  /** Begins a period. The witnesses are told only an index that was droppable a period ago, and still is. */
   #beginPeriod(): void {
     const { node, clock } = this.#components;
     const { commitIndex } = node;
     this.#ticks = 0;
     [this.#dueIndex, this.#periodIndex] = [this.#periodIndex, commitIndex];
     [this.#overdueIndex, this.#appendedIndex] = [this.#appendedIndex, node.lastIndex];
+    // Until this leader has committed in its term, a change that its log lacks could still be committed.
     if (this.#view.mayMissChange()) return;
     const index = (this.#droppableIndex = this.#view.droppableIndex());
     const volume = this.#view.volume();
@@ -275,7 +310,7 @@ export class WitnessKeeper {
     this.#feeds = view
       .witnesses()
       .map((id) => this.#feedOf(id) ?? new WitnessFeed(this.#components, view, id));
-    // A member whose disk is stuck still has all that is committed, as long as the witness is sent nothing.
+    // A voter whose disk is stuck seems to keep up: nothing more is committed while the witness is sent nothing.
     const isStuck = this.#components.node.commitIndex < this.#overdueIndex;
     for (const feed of this.#feeds) {
       feed.isAwaited = this.#changes.isPaused;
@@ -292,12 +327,15 @@ export class WitnessKeeper {
     return !this.#components.node.confState.learners.includes(id);
   }
 
-  /** Whether the witness has answered a call, and so takes snapshots. */
+  /** Whether the group accepts the witness, and the witness has answered the question, so that it takes snapshots. */
   #isAdmitted({ id, offer }: WitnessFeed): boolean {
     return offer !== undefined && this.#refusalOf(id) === undefined;
   }
 
-  /** A silent witness has no offer. It would still have to take whatever is appended until it returns. */
+  /**
+   * The offer of a witness that was heard from within an election timeout. The offer of a silent one does not count,
+   * since it would still have to store whatever is appended until it returns.
+   */
   #offerOf({ id, offer }: WitnessFeed): Offer | undefined {
     return this.#view.isHeard(id) ? offer : undefined;
   }
@@ -314,7 +352,10 @@ export class WitnessKeeper {
     for (const id of this.#unanswered()) if (!this.#view.isWitness(id)) this.#ask(id);
   }
 
-  /** The first call admits an empty witness, so for a period it waits for the answers of the others. */
+  /**
+   * Asks each witness once per connection, and then once per period. The first question admits an empty witness, so
+   * in the first period it waits until the reachable members with state have shown their releases.
+   */
   #askWitnesses(isNewPeriod: boolean): void {
     const { contacts } = this.#components.network;
     const unanswered = this.#unanswered();
@@ -334,6 +375,7 @@ export class WitnessKeeper {
   #ask(id: NodeId): void {
     const { options, peers } = this.#components;
     const matchIndex = this.#view.holdings().matchIndexOf(id);
+    // The offer counts from the byte position of the last entry that the witness is known to have.
     const volume = this.#view.volume() - this.#view.bytesAfter(matchIndex);
     const toldIndex = this.#toldIndex;
     const offerOf = (bytes: number): Offer => ({
@@ -349,7 +391,7 @@ export class WitnessKeeper {
     const call = { method: methods.askWitness, payload, timeoutMs: 1, term: this.term };
     peers.requests.ask(id, call, {
       onAnswer: (answer) => this.#onAnswer(id, answer, offerOf),
-      // An answer may take several ticks, in which the question is repeated.
+      // An answer may take several ticks, in which the question is repeated. The factor is empirical.
       repeatCountMax: 4 * options.electionTimeoutTicks,
     });
   }
@@ -372,7 +414,7 @@ export class WitnessKeeper {
     const refusal = groupRefusalOf(options);
     const stays = `node ${id} is a witness`;
     if (refusal !== undefined) return new RaftError("invalid_change", `${stays}, but ${refusal}`);
-    // A witness that has entries is needed, whatever version another member has gone back to.
+    // The group relies on a voting witness that has entries, even if another member has been downgraded since.
     if (this.#takesEntries(id) && this.#votes(id)) return undefined;
     const older = membersOf(node.confState).find(
       (other) => !this.#view.isWitness(other) && this.#answers.get(other) === false,
@@ -383,7 +425,10 @@ export class WitnessKeeper {
   }
 }
 
-/** Why the group of a replica with `options` takes no witness. A host speaks to no plain replica at all. */
+/**
+ * Why the group of a replica with `options` accepts no witness; undefined if it does. Groups on hosts need no case
+ * here, since a host does not talk to a plain replica at all.
+ */
 function groupRefusalOf(options: BaseOptions): string | undefined {
   const companion: LibraryCompanion<unknown, unknown> | undefined = options.companion;
   if (options.instance === undefined) return companion?.witnessRefusal;

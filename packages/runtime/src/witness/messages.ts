@@ -1,4 +1,6 @@
-// The payload and the result of the call `askWitness`. `packages/wire/FORMAT.md` specifies both.
+// The payload and the result of the call `askWitness`, which a leader makes to every member of a group with a
+// witness. It tells a witness how far to compact its log, and asks how many more bytes it can store. Any other member
+// shows by its answer that its release supports witnesses. `packages/wire/FORMAT.md` specifies the bytes.
 import { joinChunks, type LogIndex, none } from "@quorate/core";
 import { decodeRecord, encodeRecord } from "@quorate/wire";
 
@@ -6,7 +8,10 @@ import { decodeRecord, encodeRecord } from "@quorate/wire";
 export interface WitnessQuestion {
   /** The index up to which a witness may drop its log. */
   readonly droppableIndex: LogIndex;
-  /** The leader pauses for every change that it appends after this index. Absent up to 0.9.0. */
+  /**
+   * For every change of the voters after this index, the leader pauses commands until enough of the new voters have
+   * its whole log. Members remember that in `PausingTerms`. Absent up to 0.9.0.
+   */
   readonly pausesAfterIndex: LogIndex | undefined;
 }
 
@@ -21,7 +26,7 @@ export function decodeQuestion(payload: Uint8Array): WitnessQuestion {
   return { droppableIndex, pausesAfterIndex };
 }
 
-/** Encodes how many more bytes of entries a witness can take. A member with state gives no number. */
+/** Encodes the result: how many more bytes of entries a witness can store. Any other member gives no number. */
 export function encodeRoom(bytes: number | undefined): Uint8Array {
   return joinChunks(encodeRecord([bytes]));
 }

@@ -1,46 +1,64 @@
+// The units of flow control towards a witness, which is a member that stores the log but has no state machine. The
+// scheme is credit-based, like TCP's receive window: the witness advertises how many more bytes it can store, and the
+// leader turns that *offer* into a limit on the length of its own log.
+//
+// Lengths are measured as a *byte position*, which plays the role of TCP's sequence number. It grows with each entry
+// by the length of the command plus `entryOverheadBytes`. Only differences between positions mean anything.
 import { type LogIndex, none } from "@quorate/core";
 import { LogMeter } from "../state/log-meter.ts";
 
-/** What an entry takes on a disk besides its command, at most: it may have a batch to itself. */
+/**
+ * An upper bound on the disk space that an entry takes besides its command. It allows for an entry that is written
+ * alone, and so bears the whole overhead of a batch in the log file.
+ */
 export const entryOverheadBytes = 128;
 
-/** So few bytes are soon sent over any link, and fit into the reserve of a witness. */
+/**
+ * A backlog of this size is negligible: any link soon carries it, and it fits into the disk space that a witness
+ * keeps in reserve. The exact value is empirical.
+ */
 export const smallBytes: number = 64 * 1024;
 
-/** How much more a witness can take. The *volume* is a count that grows by what each entry takes on a disk. */
+/** How much more a witness can store, with what the leader knew when it asked. */
 export interface Offer {
-  /** The entries that fit into half of its free space, less its reserve. */
+  /** The bytes of entries that fit into half of the witness's free space, less its reserve. */
   readonly bytes: number;
-  /** The volume of the leader's log at which those bytes are used up. */
+  /** The byte position at which the offer is used up: that of the entry at `matchIndex`, plus `bytes`. */
   readonly volumeMax: number;
-  /** How far the witness was known to have the log, and was allowed to drop it, when it was asked. */
+  /** The witness's match index when it was asked. */
   readonly matchIndex: LogIndex;
+  /** The index up to which the question allowed the witness to drop its log. */
   readonly toldIndex: LogIndex;
 }
 
 /**
- * How many bytes may be appended beyond the index that a witness can do without. They must fit even if its
- * offer is used up and it drops nothing, so they come out of the half of its space that it has not offered.
+ * The witness's *headroom*: how many bytes the leader may append, even beyond the offer, after the last entry that
+ * enough voters with state have. The witness must take those bytes if such a voter fails. They must fit even if the
+ * offer is used up and the witness drops nothing, so they come out of the half of its free space that it has not
+ * offered.
  */
 export function aheadBytesOf(offer: Offer): number {
   return offer.bytes / 2;
 }
 
-/** Measures the end of a leader's log: what a witness would have to take if a member failed now. */
+/**
+ * Measures the end of a leader's log in bytes: what a witness would have to store if a voter with state failed now.
+ * To save memory, it records a position only about every quarter of `smallBytes`.
+ */
 export class LogTail {
   readonly #meter = new LogMeter(smallBytes / 4, none);
   #firstIndex: LogIndex = none;
   #lastIndex: LogIndex = none;
   #volume = 0;
 
-  /** Forgets the entries so far. The log ends at `index`, and has that `volume`. */
+  /** Forgets the entries so far. The log ends at `index`, whose byte position is `volume`. */
   reset(index: LogIndex, volume: number): void {
     this.#meter.reset(index);
     this.#firstIndex = this.#lastIndex = index;
     this.#volume = volume;
   }
 
-  /** The log now ends at `index`, and has that `volume`. */
+  /** Records that the log has grown to `index`, whose byte position is `volume`. */
   extend(index: LogIndex, volume: number): void {
     if (index === this.#lastIndex) return;
     this.#meter.add(index, volume - this.#volume);
@@ -48,7 +66,7 @@ export class LogTail {
     this.#volume = volume;
   }
 
-  /** The volume after `index`, or slightly more; infinite if some of those entries are forgotten. */
+  /** The bytes after `index`, or slightly more; infinite if some of those entries are forgotten. */
   bytesAfter(index: LogIndex): number {
     return index < this.#firstIndex ? Infinity : this.#meter.bytesAfter(index);
   }

@@ -1,3 +1,5 @@
+// A witness is a member that votes and stores the log, but has no state machine. It runs as an ordinary replica, with
+// a stub in place of the state machine, and with smaller defaults. This file derives the options of that replica.
 import { RaftError } from "@quorate/core";
 import type { StateMachine } from "../api/state-machine.ts";
 import { refuse } from "../options/check.ts";
@@ -12,10 +14,16 @@ export type WitnessOptions = Omit<ReplicaOptions<never, never>, "stateMachine" |
   readonly witness: boolean;
 };
 
-/** A witness needs no room for snapshots, only for elections and changes of members. */
+/**
+ * The default for the disk space that is kept in reserve. A witness needs none for snapshots, only for elections and
+ * changes of members. The exact value is empirical.
+ */
 const reserveBytes = 1024 * 1024;
 
-/** A witness is meant for a small machine, so it keeps a shorter flight record than other replicas. */
+/**
+ * A witness is meant for a small machine, so it keeps a shorter flight record than other replicas. The exact value is
+ * empirical.
+ */
 const flightRecorderBytes = 1024 * 1024;
 
 /** The error for a call that only a replica with a state can take. */
@@ -26,8 +34,8 @@ export function lacksState(): RaftError {
 const noResult = new Uint8Array(0);
 
 /**
- * It counts as durable, so its snapshots only record which entries they cover. No replica with a state
- * machine, of any version, starts from such a snapshot.
+ * The stub, which ignores all commands. It claims to store its own state (`durable`), so its snapshots only record
+ * which entries they cover. No replica with a real state machine, of any version, starts from such a snapshot.
  */
 const stateMachine: StateMachine<never, never> = {
   apply: (entries) => entries.map(() => noResult),
@@ -52,7 +60,7 @@ export function replicaOptionsOf(options: WitnessOptions): ReplicaOptions<never,
   if (options.join !== true && options.voters?.length === 1) {
     refuse("a witness cannot be the only member: name the others too, or let it join them");
   }
-  // A witness takes back a campaign by not asking for pre-votes, which leaves its term as it is.
+  // A witness suppresses a campaign by not sending its pre-vote requests, which leaves its term as it is.
   const raft = { ...options.raft, preVote: true };
   return {
     ...options,

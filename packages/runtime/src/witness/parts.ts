@@ -13,7 +13,11 @@ type UsedComponents = ComponentsWith<
   CoreOf<"witness">
 >;
 
-/** What a replica does for witnesses. In a group without any, both parts stay undefined. */
+/**
+ * The components of a replica that deal with *witnesses*, the members that store the log but have no state machine.
+ * `own` is the witness's side of the protocol, and `keeper` is the leader's. In a group without a witness, both stay
+ * undefined.
+ */
 export class WitnessParts {
   /** Present if this replica is a witness. */
   readonly own: Witness | undefined;
@@ -49,7 +53,7 @@ export class WitnessParts {
     this.keeper?.onTicks(count);
   }
 
-  /** The core has taken `message`. An acknowledgement may make room for commands that wait. */
+  /** The core has processed `message`. An acknowledgement may let commands pass that wait for admission. */
   onMessage(message: Message): void {
     this.own?.onMessage(message);
     if (this.#keeper === undefined) return;
@@ -59,8 +63,8 @@ export class WitnessParts {
   }
 
   /**
-   * A leader has called `askWitness`. A member with state notes whether that leader pauses for changes, and shows
-   * that it knows the method. Throws `malformed`.
+   * Answers a leader's call of `askWitness`. A member with state notes whether that leader pauses commands for
+   * changes of the voters, and its empty answer shows that its release supports witnesses. Throws `malformed`.
    */
   onCall(from: NodeId, call: Call): void {
     if (this.own !== undefined) return this.own.onCall(from, call);

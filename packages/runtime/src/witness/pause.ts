@@ -1,8 +1,10 @@
 import type { Ticks } from "@quorate/core";
 
 /**
- * Times the pause in which commands wait for a change of the voters. A pause lasts for at most an election
- * timeout. If it ends without the change, commands then pass for an election timeout, whoever asks for the next.
+ * Times the pause in which a leader appends no commands, so that the new voters can get its whole log before a change
+ * of the voters (see `VoterChanges`). A pause lasts for at most an election timeout. If it ends without the change, a
+ * backoff of one election timeout follows, in which no change can pause commands. So a change that cannot succeed
+ * does not starve commands.
  */
 export class CommandPause {
   readonly #timeoutTicks: Ticks;
@@ -25,13 +27,13 @@ export class CommandPause {
     return this.isOn && this.#ticks + 1 >= this.#timeoutTicks;
   }
 
-  /** Begins a pause, unless one has just failed. It lasts only while this is called between any two ticks. */
+  /** Begins a pause, except during the backoff. The pause lasts only while this is called between any two ticks. */
   request(): void {
     if (this.#phase === "idle") this.#enter("paused");
     this.#isRequested = true;
   }
 
-  /** The change was proposed. */
+  /** Ends the pause without a backoff, because the change was proposed. */
   succeed(): void {
     if (this.isOn) this.#enter("idle");
   }

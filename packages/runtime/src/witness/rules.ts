@@ -1,7 +1,12 @@
-// The rules that keep every entry on enough machines, although a witness has no snapshot to give.
+// The quorum arithmetic for groups with a *witness*, a member that stores the log but has no state machine. Raft
+// relies on every majority having each committed entry. A witness has no snapshot to give, so it cannot supply an
+// entry that it has dropped from its log, or has skipped by a snapshot without state. It may therefore do either only
+// if every majority includes a *voter with state* (one that is no witness) that has the entry.
+//
+// The *halves* of a joint configuration are its new and its outgoing voters. All functions here are pure.
 import { type ConfState, type LogIndex, type NodeId, none, quorum } from "@quorate/core";
 
-/** What a leader knows of the voters. */
+/** What a leader knows of the members: which are witnesses, and how far the log is replicated to each. */
 export interface Holdings {
   isWitness(id: NodeId): boolean;
   /** The index up to which the log of `id` is known to be durable. */
@@ -10,7 +15,7 @@ export interface Holdings {
 
 /**
  * The index up to which a witness may drop its log: in both halves of all `configurations`, every majority
- * has those entries on a voter with state. Among three voters, both members must have them.
+ * has those entries on a voter with state. Among three voters, both voters with state must have them.
  */
 export function droppableIndex(
   configurations: readonly ConfState[],
@@ -47,9 +52,11 @@ export function votersLacking(
 }
 
 /**
- * The voters without which `witness`, a new voter of `joint`, cannot do without the committed entry at `index`. If
- * it is an old voter too and lacks the entry, the entry was committed without it. So each majority of the old
- * voters has a voter with state that holds the entry, even if this leader has never heard from that voter.
+ * The voters with state that lack the committed entry at `index`, if that keeps `witness`, a new voter of the joint
+ * configuration, from skipping the entry. Otherwise the result is empty.
+ *
+ * If the witness is an old voter too and lacks the entry, the entry was committed without it. So each majority of the
+ * old voters has a voter with state that holds the entry, even if this leader has never heard from that voter.
  */
 export function awaitedInJoint(
   { voters, votersOutgoing }: ConfState,
@@ -61,15 +68,16 @@ export function awaitedInJoint(
   const lacking = votersLacking(voters, index, holdings);
   if (!votersOutgoing.includes(witness)) return lacking;
   const oldCount = lacking.filter((id) => votersOutgoing.includes(id)).length;
-  // A majority of the old voters has room for this many besides the witness and one that holds the entry.
+  // So at most this many old voters lack the entry: a majority, less the witness and one voter that holds it.
   const oldCountMax = quorum(votersOutgoing.length) - 2;
   const lackingCount = lacking.length - oldCount + Math.min(oldCount, oldCountMax);
   return lackingCount + 1 < quorum(voters.length) ? [] : lacking;
 }
 
 /**
- * The members that must hold the committed entry at `index` before `witness` can do without it, whatever joint
- * change a leader that does not pause has proposed after `confState`. Any member may be among the new voters.
+ * The members with state that must still get the committed entry at `index` before `witness` may skip it, if an
+ * unknown joint change may follow the given configuration. Leaders of 0.8.0 and 0.9.0 propose such a change before
+ * the new voters have their whole log. Any member may be among those new voters.
  */
 export function awaitedUnderAnyChange(
   { voters, learners }: ConfState,
@@ -84,7 +92,7 @@ export function awaitedUnderAnyChange(
   );
 }
 
-/** Whether the voters with state that `keepUp` are no majority, in some half of the configuration. */
+/** Whether the voters with state for which `keepsUp` holds are no majority, in some half of the configuration. */
 export function needsWitness(
   { voters, votersOutgoing }: ConfState,
   keepsUp: (id: NodeId) => boolean,

@@ -5,7 +5,7 @@ import type { Offer } from "./offers.ts";
 import { CommandPause } from "./pause.ts";
 import { votersLacking } from "./rules.ts";
 
-/** The voters after a change, with the witness among them and what that has offered, unless it is silent. */
+/** The voters after a change, the witness among them, and the bytes that it offers to store unless it is silent. */
 export interface VoterChange {
   readonly voters: readonly NodeId[];
   readonly witness: NodeId;
@@ -13,8 +13,17 @@ export interface VoterChange {
 }
 
 /**
- * Lets the voters of a group with a witness change only when the new voters hold the leader's whole log, and holds
- * commands back until they do. A later leader can then let the witness skip without knowing of the change.
+ * Guards a change of the voters after which a *witness* votes, which is a member that stores the log but has no state
+ * machine. A witness may *skip* committed entries, by a snapshot without state, and can then never supply them. The
+ * old voters have those entries, but the new ones might not.
+ *
+ * So the leader proposes the change only once every majority of the new voters includes a voter with state that has
+ * the leader's whole log. The commit index would not be enough, since the old voters can commit later entries
+ * together with the change. A later leader can then let the witness skip without knowing of the change.
+ *
+ * Under load, no follower ever has the whole log. So the leader pauses commands meanwhile, as it does for a
+ * leadership transfer (thesis §3.10). Commands also wait from a joint change until the entry that ends it is
+ * appended, since the old voters alone could commit them.
  */
 export class VoterChanges {
   readonly #components: ComponentsWith<"network">;
@@ -46,8 +55,9 @@ export class VoterChanges {
   }
 
   /**
-   * Why `change` must not be proposed now. Commands wait meanwhile if that can help, which takes voters that have
-   * `closeIndex`. Call this at least once in each tick for as long as the change is wanted.
+   * Returns why `change` must not be proposed now, or undefined if it may be. Commands are paused only if that can
+   * help: enough of the new voters must be reachable, and so nearly caught up that they have `closeIndex`. Call this
+   * at least once in each tick for as long as the change is wanted.
    */
   check(change: VoterChange, closeIndex: LogIndex): RaftError | undefined {
     const obstacle = this.#checkWitness(change) ?? this.#checkMembers(change, closeIndex);
@@ -57,7 +67,8 @@ export class VoterChanges {
     const [lacking] = votersLacking(voters, this.#components.node.lastIndex, this.#view.holdings());
     const awaited = lacking ?? (this.#awaitsWitness(change) ? witness : undefined);
     if (awaited === undefined) return undefined;
-    // Every change under load waits for a pause, so it gives way to another change only once that has failed.
+    // A change that is `unavailable` can be displaced by another. Every change under load needs a pause, so it gets
+    // that code only once the pause has failed.
     if (this.#pause.isOn) {
       return new RaftError(
         "leader_not_ready",
@@ -107,8 +118,9 @@ export class VoterChanges {
   }
 
   /**
-   * Safety does not need the witness. But if it has the log, it need not skip in a joint configuration, where
-   * that can depend on a voter that is lost. A witness that votes already must not keep the change from passing.
+   * Whether the change waits until the witness has the whole log. Safety does not need that. But the witness then
+   * need not skip in the joint configuration, where a skip can depend on a voter that is lost. A witness that votes
+   * already must not block the change, so it is awaited only while it offers space and the pause lasts.
    */
   #awaitsWitness({ witness, offer }: VoterChange): boolean {
     if (this.#view.holdings().matchIndexOf(witness) >= this.#components.node.lastIndex)

@@ -16,37 +16,55 @@ import type { ComponentsWith } from "../base/components.ts";
 import type { CoreOf } from "../api/core.ts";
 import { decodeQuestion, encodeRoom } from "./messages.ts";
 
-/** After this many election timeouts without a leader, every voter with state has had its chance. */
+/**
+ * A witness campaigns after this many election timeouts without a leader. By then, the randomized election timer of
+ * every voter with state has fired.
+ */
 const patienceTimeouts = 2;
 
-/** A voter without a leader asks for votes at least every two election timeouts. One more allows for delays. */
+/**
+ * For how many election timeouts a candidate's request is remembered. A voter without a leader asks for votes at
+ * least every two election timeouts. One more allows for delays.
+ */
 const rivalTimeouts = 3;
 
-/** A witness stops leading once no voter has come closer for this many election timeouts. */
+/**
+ * A witness steps down once no follower's match index has grown for this many election timeouts. The value is
+ * empirical.
+ */
 const fruitlessTimeouts = 10;
 
 /**
- * The share of the free space that a leader may use before the next answer. The rest allows for the headers
- * of batches, and for the next segment. On a copy-on-write file system, one batch can need all of the rest,
- * since its segment is first filled and then overwritten.
+ * The share of the free disk space that the witness offers, and which a leader may fill before the next answer. The
+ * rest allows for the headers of batches, and for the next segment. On a copy-on-write file system, one batch can
+ * need all of the rest, since its segment is first filled and then overwritten.
  */
 const offeredShare = 1 / 2;
 
 type UsedComponents = ComponentsWith<"peers" | "snapshots", CoreOf<"witness">>;
 
 /**
- * What a replica does differently because it is a witness. To Raft it is an ordinary voter. But it drops only
- * the entries that its leader allows, and it leads only to give a voter with state what that lacks.
+ * What a replica does differently because it is a *witness*: a member that stores the log and votes, but has no state
+ * machine. To Raft it is an ordinary voter. Unlike a witness that keeps only indexes and terms, it stores whole
+ * entries, so it can supply them to a lagging *voter with state* (any voter that is no witness).
  *
- * Before it campaigns, it waits out any lease, also after a restart. An empty witness never campaigns. It
- * remembers a rival's log for a while, so it may campaign beside a member that has just caught up, which
- * costs one handover. As the leader, it refuses commands and changes of members as `transferring`.
+ * - Compaction. It has no snapshot to give, so it drops only the entries that its leader allows. That keeps it safe.
+ * - Flow control. It answers each `askWitness` with an *offer*: how many more bytes it can store, like a TCP receive
+ *   window.
+ * - Elections. It cannot serve clients, so it leads only to give a voter with state the entries that this voter
+ *   lacks, and then hands over. It campaigns only if another candidate's log is too short to win its vote, or if no
+ *   leader has appeared for long. As the leader, it refuses commands and changes of members as `transferring`.
+ *
+ * Before it campaigns, it waits out any leader lease, also after a restart. An empty witness never campaigns. It
+ * remembers another candidate's log for a while, so it may campaign against a voter that has just caught up, which
+ * costs one handover.
  */
 export class Witness {
   readonly #components: UsedComponents;
   #droppableIndex: LogIndex = none;
-  /** Whether a leader has called. One that does not know witnesses never does. */
+  /** Whether a leader has called `askWitness`. A leader whose release has no witnesses never does. */
   #isAdmitted = false;
+  /** Whether an answer waits for the free disk space to be measured. Further calls get no answer meanwhile. */
   #isMeasuring = false;
   #leaderlessTicks: Ticks = 0;
   /**
@@ -58,7 +76,7 @@ export class Witness {
   #ledTerm: Term = none;
   /** Whether this node has yet to campaign, if it loses its leader and a rival has a shorter log. */
   #isCampaignDue = false;
-  /** While this node leads: how much its followers have in sum, and for how long that has not grown. */
+  /** While this node leads: the sum of its followers' match indexes, and for how long that has not grown. */
   #progress = { sum: 0, idleTicks: 0 };
 
   constructor(components: UsedComponents) {
@@ -88,7 +106,7 @@ export class Witness {
     return this.#components.node.lastIndex === none || !(hasWaited || this.#outranksRival());
   }
 
-  /** The core has taken `message`. */
+  /** The core has processed `message`. */
   onMessage(message: Message): void {
     const { node } = this.#components;
     if (message.kind === "pre-vote" || message.kind === "request-vote") {
@@ -107,7 +125,8 @@ export class Witness {
 
   /**
    * Campaigns if this node has lost its leader, and a rival cannot win its vote. Call this after the core's
-   * ticks too: the core does not campaign while it owes a lease, so the campaign stays due until then.
+   * ticks too: the core does not campaign while a leader's lease may still rely on this node, so the campaign stays
+   * due until then.
    */
   campaignIfDue(): void {
     const { node, options } = this.#components;
@@ -119,7 +138,9 @@ export class Witness {
     this.#isCampaignDue = node.role === "follower";
   }
 
-  /** Whether the log of a rival was shorter than this node's is now. */
+  /**
+   * Whether the log of some rival, when it asked for a vote, was less up-to-date (§5.4.1) than this node's is now.
+   */
   #outranksRival(): boolean {
     if (this.#rivals.size === 0) return false;
     const own = this.#components.node.status().last;
@@ -155,7 +176,10 @@ export class Witness {
     return new RaftError("transferring", reason);
   }
 
-  /** The leader says how far the log may be dropped, and asks how much room is left. Throws `malformed`. */
+  /**
+   * Handles `askWitness`, by which the leader says how far the log may be dropped, and asks for an offer. Throws
+   * `malformed`.
+   */
   onCall(from: NodeId, { requestId, payload, term }: Call): void {
     const components = this.#components;
     if (from !== components.node.leader || term !== components.node.term) return;
@@ -175,7 +199,7 @@ export class Witness {
     const measure = async (): Promise<number> =>
       (await disk.freeBytes?.().catch(orElse(Infinity))) ?? Infinity;
     let freeBytes = await measure();
-    // No snapshot would become due while the leader refuses commands.
+    // Space is freed here, because no snapshot would become due while the leader refuses commands.
     if (offeredShare * freeBytes - reserveBytes < components.log.bytes) {
       await components.snapshots.snapshotter.freeSpace("all");
       freeBytes = await measure();
@@ -184,7 +208,7 @@ export class Witness {
     components.loop.resume(() => {
       // Space that is too small for a segment of a fixed length takes no entries.
       const usableBytes = Math.min(offeredShare * freeBytes, freeBytes - segmentBytes);
-      // The leader counts the bytes of entries, to which the log adds a stamp in each sector.
+      // The leader counts the bytes of entries, to which the log file adds a few bytes in each sector.
       const entryBytes = Math.floor(contentShare * (usableBytes - reserveBytes));
       const offered = components.loop.isDiskFull() ? 0 : entryBytes;
       const bytes = Math.min(Math.max(0, offered), Number.MAX_SAFE_INTEGER);
