@@ -14,7 +14,7 @@ class SlowStore implements StateMachine<unknown, readonly string[]> {
   /** The first word of each command. */
   readonly names: string[] = [];
   bytes = 0;
-  /** How long each piece of a snapshot takes. */
+  /** How long each chunk of a snapshot takes. */
   pieceMs = 100;
   fails = false;
   readonly #cluster: Cluster;
@@ -113,7 +113,7 @@ class Load {
   }
 }
 
-/** A group whose leader has no room until a snapshot that hangs is done. */
+/** A group whose leader has no free memory until a snapshot that hangs is done. */
 async function stalled(size: number): Promise<{ load: Load; leader: Member; store: SlowStore }> {
   const load = await Load.of(size);
   const { leader } = load.cluster;

@@ -21,9 +21,9 @@ import { componentsOf } from "./components.ts";
 
 // A `Cluster` is the `MemoryGroup` of plain replicas. Its `links` lose, hold or delay single messages.
 //
-// Do not wire the parts of a replica together in a test. Either test one part alone over `fakeComponents`, or
+// Do not wire the components of a replica together in a test. Either test one component alone over `fakeComponents`, or
 // open a real replica. For what the interface of a replica can neither show nor cause, each member has the
-// replica's parts in `components`, and its core in `raft`.
+// replica's components in `components`, and its core in `raft`.
 
 /** What a test may choose about its replicas. */
 export type ClusterOptions = Partial<ReplicaOptions<JournalQuery, readonly string[]>> & {
@@ -80,7 +80,7 @@ export interface Member {
   readonly buffers: OverwritingBuffers;
   readonly events: ReplicaEvent[];
   readonly clock: ProcessClock;
-  /** The replica's own parts and its core, for what its interface can neither show nor cause. */
+  /** The replica's own components and its core, for what its interface can neither show nor cause. */
   readonly components: Components;
   readonly raft: RaftNode;
 }
@@ -138,7 +138,10 @@ export class Cluster extends MemoryGroup<Member, StartArgs> {
     return this.within(ms, () => calls.every(({ isSettled }) => isSettled));
   }
 
-  /** Starts `id` on `memory` or an empty disk. No turn passes, so that a test sees the first ones. */
+  /**
+   * Starts `id` on `memory` or an empty disk. It does not yield to the event loop, so a test sees the replica's first
+   * steps.
+   */
   override start(id: NodeId, ...args: StartArgs): Promise<Member> {
     return this.launch(id, ...args);
   }

@@ -11,7 +11,7 @@ ReplicaLoop.prototype.start = function (this: ReplicaLoop, replica): void {
   start.call(this, replica);
 };
 
-/** Returns the parts that `openReplica` has built for `replica`. */
+/** Returns the components that `openReplica` has built for `replica`. */
 export function componentsOf(replica: object): Components {
   const components = started.get(replica);
   assert(

@@ -213,7 +213,7 @@ test("a restore outlasts a read that fails in the middle of the snapshot", async
   await cluster.until(() => failingAt(behind).length > 0);
   expect(failingAt(behind)).toEqual([expect.stringContaining("cannot read the snapshot")]);
   Reflect.deleteProperty(memory, "open");
-  // If the first piece were given again, the word would be there twice.
+  // If the first chunk were given again, the word would be there twice.
   await cluster.until(hasWord);
   await cluster.run(100);
   expect(failingAt(behind)).toEqual([]);

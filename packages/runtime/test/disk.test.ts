@@ -222,7 +222,7 @@ test("a leader with a full disk falls silent although it is asked to read", asyn
     isLed = others.some(({ replica }) => replica.status().role === "leader");
   }
   expect(isLed).toBe(true);
-  // Reads at the full one may need what it has no room for.
+  // Reads at the full one may need what does not fit on its disk.
   full.memory.intercept = undefined;
   await cluster.until(() => reads.every(({ isSettled }) => isSettled));
   expect(new Set(reads.map(({ code }) => code))).toEqual(new Set(["resolved"]));
@@ -249,7 +249,7 @@ test("a cluster whose disks are all full still answers reads", async () => {
   await cluster.close();
 });
 
-/** Writes on `member` until its disk, which has no room for another segment, is full. */
+/** Writes on `member` until its disk, which has no space for another segment, is full. */
 async function fill(cluster: Cluster, member: Member): Promise<void> {
   member.memory.intercept = ({ kind }) => (kind === "create" ? "full" : undefined);
   while (member.replica.status().state === "running") {

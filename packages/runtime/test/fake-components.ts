@@ -11,8 +11,8 @@ export type Partly<T> = T extends (...given: infer Given) => infer Result
     : T;
 
 /**
- * Returns rooms for the test of one part, with only what the test gives, a clock and background tasks. The
- * loop runs all work at once. If the part calls anything else, it throws a `TypeError`.
+ * Returns the `Components` for the test of one component, with only what the test gives, a clock and background
+ * tasks. The loop runs all work at once. If the component calls anything else, it throws a `TypeError`.
  */
 export function fakeComponents(given: Partly<Components>): Components {
   const clock = (given.clock ?? new ManualClock()) as Components["clock"];

@@ -28,7 +28,7 @@ describe("a disk at its limit", () => {
       for (let number = 0; number < 300; number++) {
         expect(await cluster.write(member, `${big}${number}`)).toBe(`${big}${number}`);
       }
-      // Nobody was refused: room was made ahead.
+      // Nobody was refused: space was freed ahead.
       expect(kinds(member)).not.toContain("disk-full");
       expect(kinds(member)).toContain("snapshot-taken");
       expect(member.memory.bytes).toBeLessThanOrEqual(member.memory.capacityBytes);
@@ -62,7 +62,7 @@ describe("a disk at its limit", () => {
     member.memory.capacityBytes += 100_000;
     await fill(cluster, member);
     await cluster.run(2000);
-    // What was taken went into the room of the reserve.
+    // What was taken went into the space of the reserve.
     expect(member.replica.status()).toMatchObject({ state: "full", unpersistedBytes: 0 });
     expect(["segment", "reserve"]).toContain(member.replica.status().diskLacks);
     const refused = cluster.propose(member, "refused");
@@ -97,7 +97,7 @@ describe("a disk at its limit", () => {
     const member = await cluster.start(1, new MemoryDisk({ copiesOnWrite: true }));
     await cluster.untilLed();
     await cluster.write(member, "before");
-    // Others take all that is left, while the current file of the log has room.
+    // Others take all that is left, while the current file of the log has space.
     member.memory.writeFile("ballast", new Uint8Array(100_000));
     close(member);
     expect(await cluster.write(member, "accepted")).toBe("accepted");
@@ -233,7 +233,7 @@ describe("a disk at its limit", () => {
     await fill(cluster, member);
     await cluster.run(350);
     const left = await cluster.crash(1, () => true);
-    // The state is small again, and so its snapshot makes room.
+    // The state is small again, and so its snapshot frees space.
     const again = await cluster.start(1, left, { stateMachine: new LastCommand() });
     await cluster.until(() => again.replica.status().state === "running");
     expect(left.bytes).toBeLessThanOrEqual(left.capacityBytes);

@@ -17,7 +17,7 @@ async function trio(options: ClusterOptions = {}): Promise<Cluster> {
   return cluster;
 }
 
-/** Ends `id` as a power failure would, and returns its disk without the reserve, and without any room. */
+/** Ends `id` as a power failure would, and returns its disk without the reserve, and without any free space. */
 async function crashFull(cluster: Cluster, id: NodeId): Promise<MemoryDisk> {
   const left = await cluster.crash(id);
   for (const name of await left.list()) {

@@ -58,7 +58,7 @@ test("a leader that holds a lease answers without asking anyone", async () => {
   const { group, old } = await newLeased();
   group.links.silence(old.id);
   const reads = [group.ask(old, lease), group.ask(old, { ...lease, atLeast: 3 })];
-  // In this very turn: no message can have come or gone.
+  // In this very iteration of the event loop: no message can have come or gone.
   await Promise.resolve();
   expect(reads.map(({ value }) => value)).toEqual([
     { index: 3, answer: ["old"] },

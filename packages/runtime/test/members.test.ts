@@ -294,7 +294,7 @@ test("what cannot be is refused at once, and harms nothing", async () => {
   await group.until(() => leader.replica.status().state === "full");
   const full = change(leader, { kind: "demote", id: 2 }, { timeoutMs: 500 });
   await group.untilSettled([full]);
-  // It waited for a leader that has room.
+  // It waited for a leader that has free space.
   expect(full.code).toBe("unavailable");
   expect(full.error.cause).toMatchObject({ code: "disk_full" });
   expect(group.nodes.map(({ replica }) => show(replica.members.list()))).toEqual([

@@ -13,7 +13,7 @@ import { promiseJobsDone } from "./promise-jobs.ts";
 
 // A `MemoryGroup` takes the function that opens a node, and gives that function a clock, a network, random
 // numbers and directories. `Members`, in the tests of the store, is a short example. Only tests of the
-// core, or of one part over a bare core, deliver messages themselves.
+// core, or of one component over a bare core, deliver messages themselves.
 //
 // - Start or restart a node with `start`, or with `launch` if no time may pass.
 // - End a node with `stop` in good order, with `kill` as by SIGKILL, or with `crash` as by a power failure.
@@ -51,7 +51,10 @@ export interface MemoryGroupOptions<Node> {
   readonly stepMs?: number;
   /** After how much virtual time `until` and `done` fail. The default is five minutes. */
   readonly waitMsMax?: number;
-  /** Whether a wait may end after any turn, with frames under way. By default the group settles first. */
+  /**
+   * Whether a wait may end after any iteration of the event loop, with frames under way. By default the group settles
+   * first.
+   */
   readonly checksEveryTurn?: boolean;
 }
 

@@ -12,7 +12,7 @@ export function kinds({ events }: Member): readonly string[] {
   return events.map(({ kind }) => kind);
 }
 
-/** Writes until a proposal is refused for want of room. */
+/** Writes until a proposal is refused for lack of disk space. */
 export async function fill(cluster: Cluster, member: Member): Promise<void> {
   for (let number = 0; number < 100; number++) {
     const call = cluster.propose(member, big, 500);
@@ -22,7 +22,7 @@ export async function fill(cluster: Cluster, member: Member): Promise<void> {
   expect.unreachable("the disk is full by now");
 }
 
-/** Leaves no room beyond what is in use. */
+/** Leaves no space beyond what is in use. */
 export function close({ memory }: Member): void {
   memory.capacityBytes = memory.bytes;
 }

@@ -52,7 +52,7 @@ class ScriptedPeer {
     await this.#cluster.settle();
   }
 
-  /** Sends `text` as the piece at `offset`; with a checksum, it is the last. */
+  /** Sends `text` as the chunk at `offset`; with a checksum, it is the last. */
   async chunk(streamId: number, offset: number, text: string, checksum?: number): Promise<void> {
     const piece = { streamId, offset, data: bytesOf(text) };
     const chunk =
@@ -214,7 +214,8 @@ test("a leader that was deposed is refused, and what it sent kept for the next",
 test("a write that ends after its stream was refused is told to nobody, and counts", async () => {
   const { cluster, node, one, two } = await newScene();
   await one.offer();
-  // All in one turn: the first piece is still being written when its leader is deposed and refused.
+  // All in one iteration of the event loop: the first chunk is still being written when its leader is deposed and
+  // refused.
   const sent = [one.chunk(7, 0, content.slice(0, 5)), two.lead(2, 2)];
   sent.push(one.chunk(7, 5, content.slice(5), checksum));
   await Promise.all(sent);
@@ -298,7 +299,7 @@ test("what comes faster than the disk writes is passed over, but for one piece",
     snapshotChunkBytes: 8,
   });
   await one.offer();
-  // Three pieces in one turn: the second still fits into the window, the third does not.
+  // Three chunks in one iteration of the event loop: the second still fits into the window, the third does not.
   const sent = [one.chunk(7, 0, content.slice(0, 6)), one.chunk(7, 6, content.slice(6, 8))];
   sent.push(one.chunk(7, 8, content.slice(8), checksum));
   await Promise.all(sent);

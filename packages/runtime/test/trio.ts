@@ -25,7 +25,7 @@ export const smallSnapshots: ClusterOptions = {
   snapshotRetryMs: 100,
 };
 
-/** Proposes `command <from>` to `command <to>` in one turn. */
+/** Proposes `command <from>` to `command <to>` in one iteration of the event loop. */
 export function propose(cluster: Cluster, member: Member, from: number, to: number): void {
   for (let number = from; number <= to; number++) cluster.propose(member, `command ${number}`);
 }

@@ -57,7 +57,7 @@ export function startWitness(
   return cluster.start(id, disk, { witness: true, reserveBytes: 4096, ...options });
 }
 
-/** Returns a group whose last voter is a witness, and which node 1 leads. Only `disk` tells its room. */
+/** Returns a group whose last voter is a witness, and which node 1 leads. Only `disk` reports its free space. */
 export async function witnessed(
   size = 3,
   options: ClusterOptions = {},

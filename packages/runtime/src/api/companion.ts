@@ -14,7 +14,7 @@ export interface Companion<Query, Answer> {
    */
   readonly awaitsCommits?: boolean;
   /**
-   * Calls `then` once proposers on another thread have had a turn to follow the commands that were just
+   * Calls `then` once proposers on another thread have had a chance to follow the commands that were just
    * answered. Their next entry carries the news of the commit at no cost.
    *
    * @internal

@@ -1,6 +1,6 @@
 import type { RaftNode } from "@quorate/core";
 
-/** What any part of a replica may read of the core. None of it changes the core. */
+/** What any component of a replica may read of the core. None of it changes the core. */
 export type CoreView = Pick<
   RaftNode,
   | "id"
@@ -23,12 +23,12 @@ export type CoreView = Pick<
 >;
 
 /**
- * The inputs that each room may give to the core. Only the loop gives it ticks, takes its Readys, and reports
+ * The inputs that each module may give to the core. Only the loop gives it ticks, takes its Readys, and reports
  * what is persisted and applied.
  */
 interface Inputs {
   readonly network: "reportUnreachable";
-  /** The only message that this room passes to `step` is that of a snapshot which it has stored. */
+  /** The only message that this module passes to `step` is that of a snapshot which it has stored. */
   readonly snapshots: "compact" | "reportSnapshot" | "step";
   readonly disk: "evict";
   readonly calls: "propose" | "readIndexInTerm";

@@ -9,8 +9,8 @@ export interface ReplicaCounters {
   readonly leaderChanges: number;
   /**
    * What this replica has handed to its connections. A frame carries several messages of the core,
-   * a forwarded command, or a piece of a snapshot. A frame is dropped if there is no connection, or
-   * no room in the queue.
+   * a forwarded command, or a chunk of a snapshot. A frame is dropped if there is no connection, or if it does not
+   * fit into the queue.
    */
   readonly sent: {
     readonly frames: number;

@@ -144,7 +144,7 @@ export interface FormingStatus {
    * - `seeking`: the instance has no group yet.
    * - `joining`: it is a member, but has not caught up.
    * - `joined`: it has caught up, and hears from a leader.
-   * - `stranded`: it is a member, but hears from no leader, or its group holds back its answers.
+   * - `stranded`: it is a member, but hears from no leader, or its group withholds its answers.
    */
   readonly phase: "seeking" | "joining" | "joined" | "stranded";
   /**

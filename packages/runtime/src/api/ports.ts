@@ -97,7 +97,7 @@ export interface Introduction {
  * A replica ignores a request that 8,192 later ones of the same sender have overtaken, and that call times
  * out. A network that looks into frames must carry the types 4 to 11 of `packages/wire/FORMAT.md`, and 13
  * between hosts; only a subclass of `TcpNetwork` is given others. A `raft` frame has at least one message.
- * A frame of more than 16 KiB, such as an append, can travel in pieces inside `call` frames, so that
+ * A frame of more than 16 KiB, such as an append, can travel in fragments (*pieces*) inside `call` frames, so that
  * heartbeats can pass it.
  */
 export interface Network {

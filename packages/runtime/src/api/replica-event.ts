@@ -22,7 +22,7 @@ export type ReplicaEvent =
    * member, and once per second for all non-members together.
    */
   | { readonly kind: "message-refused"; readonly peer: NodeId; readonly error: Error }
-  /** The disk is full, or has room again. */
+  /** The disk is full, or has free space again. */
   | { readonly kind: "disk-full" }
   | { readonly kind: "disk-recovered" }
   /** The entry at `index`, now applied here, changed the configuration or what is known about members. */

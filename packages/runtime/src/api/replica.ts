@@ -17,7 +17,7 @@ export interface CallOptions {
   readonly signal?: AbortSignalLike | undefined;
   /**
    * How long the call may take, in milliseconds. More than 0, at most 2^31 - 1. The time of a proposal
-   * may begin as late as the end of this turn of the event loop.
+   * may begin as late as the end of this iteration of the event loop.
    *
    * @default `ReplicaOptions.callTimeoutMs`
    */

@@ -92,7 +92,7 @@ export interface StateMachine<Query, Answer> {
    */
   mayUseReserve?(command: Uint8Array): boolean;
   /**
-   * Whether the present state has room for `command` although the memory is full, as when the command
+   * Whether the present state can take `command` although the memory is full, as when the command
    * replaces a value with a smaller one. The answer is `"wait"` if it depends on the `pendingBytes` of
    * commands that were accepted and are not applied yet.
    *

@@ -9,7 +9,7 @@ import type { HandoverNews, SlowMember } from "./slowness.ts";
 /** What a replica reports about itself, in addition to the status of its core. */
 export interface ReplicaStatus extends Status, ReplicaFigures, Observations {
   readonly clusterId: string;
-  /** `running` accepts work; `full` refuses proposals until the disk has room; the others are final. */
+  /** `running` accepts work; `full` refuses proposals until the disk has free space; the others are final. */
   readonly state: "running" | "full" | "removed" | "failed" | "closed";
   /** Why the replica failed; undefined unless `state` is "failed". */
   readonly failure: string | undefined;
@@ -45,7 +45,7 @@ export interface ReplicaStatus extends Status, ReplicaFigures, Observations {
    * Which members have the same state as this replica; undefined as long as there is no digest of its state.
    */
   readonly digest: DigestStatus | undefined;
-  /** What the full disk has no room for; undefined unless `state` is "full". */
+  /** What does not fit on the full disk; undefined unless `state` is "full". */
   readonly diskLacks: DiskLack | undefined;
   /** How much memory the state and the log take. */
   readonly memory: MemoryUse;
@@ -107,7 +107,10 @@ export interface WitnessTrouble {
   readonly id: NodeId;
   /** Why the group does not take it. */
   readonly refusal?: string | undefined;
-  /** Present while the group cannot count on it, since it lacks `room`, or cannot take entries at their `rate`. */
+  /**
+   * Present while the group cannot rely on the witness, since it lacks disk space (`room`) or throughput (`rate`).
+   * Those words, and `roomBytes`, are in the JSON that other releases read.
+   */
   readonly behind?:
     | {
         readonly cause: "rate" | "room";
@@ -135,7 +138,7 @@ export interface WitnessTrouble {
         readonly bytesPerMs: number;
         /** How much the witness has last offered to take. */
         readonly roomBytes: number | undefined;
-        /** How long ago a command was refused for want of that room. */
+        /** How long ago a command was refused because it exceeded that offer. */
         readonly refusedAgoMs: number | undefined;
       }
     | undefined;
@@ -165,7 +168,7 @@ export type LeadershipEnd =
    */
   | "transferred";
 
-/** What a full disk has no room for. */
+/** What does not fit on a full disk. */
 export type DiskLack =
   /** Another file, whatever its size: the file system has no inodes left. */
   | "files"

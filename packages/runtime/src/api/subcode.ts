@@ -12,7 +12,7 @@ export type Subcode =
   /** With `invalid_argument`: a server does not accept the `ttlMs` of a put. */
   | "unknown_ttl";
 
-/** All copies of the library in a process use the same key. */
+/** All instances of the library that a process has loaded use the same key. */
 const key: unique symbol = Symbol.for("quorate.subcode");
 
 /** Attaches `subcode` to `error` as a hidden property, and returns the error. */

@@ -1,8 +1,8 @@
 import type { CoreView } from "../api/core.ts";
-// This is the only import of the runtime that goes against the order of its rooms.
+// This is the only import of the runtime that goes against the order of its modules.
 import type { Components } from "../loop/components.ts";
 
-/** The fields of `Components` that exist before any room is built, and that every part may use. */
+/** The fields of `Components` that exist before any module is built, and that every component may use. */
 type Resource =
   | "options"
   | "clock"
@@ -15,8 +15,8 @@ type Resource =
   | "background";
 
 /**
- * The `Components` of a replica as one part sees them: the shared resources, the rooms in `Names`, and as much of
- * the core as `Core` has. While a part is being built, it may use only the rooms that were built before it,
+ * The `Components` of a replica as one component sees them: the shared resources, the modules in `Names`, and as much
+ * of the core as `Core` has. While a component is being built, it may use only the modules that were built before it,
  * and must not call the loop.
  */
 export type ComponentsWith<Names extends Exclude<keyof Components, "node">, Core = CoreView> = Pick<
@@ -24,5 +24,5 @@ export type ComponentsWith<Names extends Exclude<keyof Components, "node">, Core
   Resource | Names
 > & { readonly node: Core };
 
-/** The methods in `Names` of the replica's loop, for a part that needs nothing else of the replica. */
+/** The methods in `Names` of the replica's loop, for a component that needs nothing else of the replica. */
 export type LoopWith<Names extends keyof Components["loop"]> = Pick<Components["loop"], Names>;

@@ -7,7 +7,7 @@ import { guarded } from "../time/guarded.ts";
 /** The minimum time between two `message-refused` events about the same peer, in milliseconds. */
 const refusalMs = 1000;
 
-/** All copies of the library in a process know this mark. */
+/** All instances of the library that a process has loaded know this mark. */
 const passiveMark = Symbol.for("quorate.passiveListener");
 
 /**

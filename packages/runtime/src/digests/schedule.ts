@@ -1,6 +1,6 @@
 import type { LogIndex } from "@quorate/core";
 
-/** Digests may take one part in this many of the time. */
+/** Digests may take at most the total time divided by this number. */
 const timePerDigestTime = 20;
 
 /**

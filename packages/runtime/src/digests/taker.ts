@@ -42,8 +42,8 @@ export class DigestTaker {
     const computing = this.#compute(index, term);
     if (computing === undefined || !runsInBackground(stateMachine.digest)) return computing;
     this.#background = computing.then(() => void (this.#background = undefined));
-    // The digest of a small state ends within this turn. Without the wait, it would still be running at
-    // the next agreed index in the same batch, which would be left out.
+    // The digest of a small state ends within this iteration of the event loop. Without the wait, it would still be
+    // running at the next agreed index in the same batch, which would be left out.
     return Promise.race([this.#background, new Promise<void>((resolve) => clock.defer(resolve))]);
   }
 

@@ -67,7 +67,8 @@ export class Backups {
   /**
    * Like `write`, for a replica with a state in memory that has withdrawn from its group and takes no more
    * snapshots. It writes what is applied here, and needs neither the other members nor the replica's own disk.
-   * A backup in progress is given up, since it may wait for those. `onProgress` is awaited after each piece.
+   * A backup in progress is given up, since it may wait for those. `onProgress` is awaited after each slice that is
+   * written.
    */
   async writeApplied(disk: Disk, onProgress: () => Promise<void>): Promise<SnapshotTaken> {
     this.#scope?.stop();

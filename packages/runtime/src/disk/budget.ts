@@ -3,11 +3,11 @@ import type { ComponentsWith } from "../base/components.ts";
 
 type UsedComponents = ComponentsWith<"snapshots">;
 
-/** What part of the room a segment may take. */
+/** The share of the available space (see `DiskBudget`) that a segment may take. */
 const segmentShare = 1 / 32;
-/** What part of the room stays free for the next segments. */
+/** The share of the available space that stays free for the next segments. */
 const marginShare = 1 / 8;
-/** How long the log must be for an early snapshot to be worth it, as a part of the state. */
+/** How long the log must be for an early snapshot to be worth it, as a share of the state's size. */
 const worthShare = 1 / 16;
 /** The reserve frees this much ahead of a snapshot's writes. If it freed all, others could take the space. */
 const aheadBytes = 8 * 1024 * 1024;
@@ -16,17 +16,17 @@ const roomyBytes = 1024 * 1024 * 1024;
 
 /**
  * Divides a small disk among the log, the reserve and the next snapshot, so that none of them is refused. The
- * *room* is the free space, plus what the reserve can free by shrinking. On a large disk, no limit is
+ * *available space* is the free space, plus what the reserve can free by shrinking. On a large disk, no limit is
  * reached.
  *
  * The free space is only a hint: if it is wrong, or others take it, `DiskGuard` finds the disk full.
  *
- * - The reserve starts at 64 KiB, and grows to the size of the newest snapshot plus the log. On a roomy disk
+ * - The reserve starts at 64 KiB, and grows to the size of the newest snapshot plus the log. With ample free space
  *   it grows gradually: see `GrowthPause`. Existing files keep their size.
- * - A disk that is getting tight gives up the entries that a snapshot covers, except those that a follower
+ * - A disk that is running short gives up the entries that a snapshot covers, except those that a follower
  *   is known to need. One that is full keeps only those that the state machine has yet to read.
  * - With a fixed `segmentBytes`, which is then also the default size of the reserve, there is no budget.
- *   Room is then made only after something has failed to fit, as under a quota that `statfs` does not show.
+ *   Space is then freed only after something has failed to fit, as under a quota that `statfs` does not show.
  */
 export class DiskBudget {
   readonly #components: UsedComponents;
@@ -59,12 +59,12 @@ export class DiskBudget {
     );
   }
 
-  /** Whether the log must be compacted now, while there is room for a snapshot and the writes beside it. */
+  /** Whether the log must be compacted now, while a snapshot and the writes beside it still fit. */
   get isTight(): boolean {
     return this.#isTight;
   }
 
-  /** Whether the snapshot that is due, or being taken, may need all the room that is left. */
+  /** Whether the snapshot that is due, or being taken, may need all the space that is left. */
   get isSpent(): boolean {
     return this.#isSpent && (this.#isTight || this.#components.snapshots.snapshotter.isBusy);
   }

@@ -23,7 +23,7 @@ const mendedMs = 60_000;
  * A replica that is about to lose its state anyway checks at once, and needs no proof: one that is being
  * closed, one that an error of the disk is about to stop, one that its instance is about to replace, and those
  * of a host on which another log was deleted. Such a host checks all its logs once a second, until a round
- * finds no further deleted log. Only then do its copies make sure that their saved files exist. So a deletion
+ * finds no further deleted log. Only then do its replicas make sure that their saved files exist. So a deletion
  * that pauses for more than a second can still take a saved file.
  *
  * A log is mended if its open segment still exists. A new snapshot takes the place of the lost files, and a

@@ -20,7 +20,7 @@ interface Snapshots {
   readonly growthBytes?: number;
 }
 
-/** The rooms of a node that is alone. */
+/** The components of a node that is alone. */
 function componentsWith(
   { wal: log, reserve, snapshots: store }: OpenedWal,
   snapshots: Snapshots,

@@ -40,12 +40,12 @@ const firstPauseShare = 1 / 8;
  * replica sees a slow or stuck disk, and a leader hands over as it does then.
  *
  * A compaction never removes the last segment. So if that is sparse when the disk fills, the log begins a
- * short one. A write that has found no room must still go into the sparse file, after a first snapshot has
+ * short one. A write that did not fit must still go into the sparse file, after a first snapshot has
  * freed older segments. The log moves on right after that write, and a second snapshot frees the sparse
  * file.
  *
  * On a copy-on-write file system (btrfs, ZFS, or XFS with reflinks), even overwriting takes space. Accepted
- * entries then go into the reserve's space, and resuming needs room for two segments.
+ * entries then go into the reserve's space, and resuming needs space for two segments.
  *
  * If the disks of all members are full, one keeps leading so that reads work. Every 30 election timeouts, it
  * offers its role to any member that has space again, unless it is sending a snapshot.
@@ -64,9 +64,9 @@ export class DiskGuard {
   /** Whether a write was refused and has not succeeded yet. */
   #isWaiting = false;
   #isOutOfFiles = false;
-  /** Whether the last snapshot found no room. */
+  /** Whether the last snapshot did not fit on the disk. */
   #isSnapshotRefused = false;
-  /** The current attempt to make room or to recover; never rejects. */
+  /** The current attempt to free space or to recover; never rejects. */
   #working: Promise<void> | undefined;
   /** The current update of the budget; never rejects. */
   #measuring: Promise<void> | undefined;
@@ -80,7 +80,7 @@ export class DiskGuard {
     const { log, reserve, leadership } = this.#components;
     leadership.own.health.disk.onEnded();
     this.#isRetrying = false;
-    // Only once after a wait: if there is no room for a segment, empty writes would follow without a pause.
+    // Only once after a wait: if no segment fits, empty writes would follow without a pause.
     if (this.#isWaiting && log.isLeavingSparse) this.#components.disk.queue.writeEmptyNext();
     const mayGrow = !this.#pause.isRunning && reserve.isOutgrown;
     const isDue = log.isShortOfRoom || mayGrow || this.#budget?.needsAttention === true;
@@ -91,7 +91,7 @@ export class DiskGuard {
 
   /**
    * A disk without its reserve counts as full. There is no `budget` if segments have a fixed length, or if
-   * the disk does not say how much room it has.
+   * the disk does not say how much free space it has.
    */
   constructor(components: UsedComponents, budget: DiskBudget | undefined) {
     this.#budget = budget;
@@ -132,7 +132,7 @@ export class DiskGuard {
     return this.#isWaiting || (this.givesWay && !this.#isLoyal());
   }
 
-  /** What there is no room for; undefined unless the disk is full. */
+  /** What does not fit; undefined unless the disk is full. */
   get lack(): DiskLack | undefined {
     if (!this.#isFull) return undefined;
     if (this.#isOutOfFiles) return "files";
@@ -153,8 +153,8 @@ export class DiskGuard {
   }
 
   /**
-   * Appends to the log. If there is no room, makes some and tries once more. Rejects as the log does, or
-   * with `disk_full` if there is still no room.
+   * Appends to the log. If the disk is full, frees space and tries once more. Rejects as the log does, or
+   * with `disk_full` if the write still does not fit.
    */
   append(append: Append): Promise<void> {
     const mustWait = this.#budget?.isSpent === true && !this.#isFull;
@@ -163,7 +163,7 @@ export class DiskGuard {
       : this.#append(append);
   }
 
-  /** Another piece of this replica's own snapshot was written. */
+  /** Another slice of this replica's own snapshot was written. */
   onSnapshotProgress(): void {
     this.#measure();
   }
@@ -263,7 +263,7 @@ export class DiskGuard {
     this.#afterAppend();
   }
 
-  /** Makes room for a write that waits. Resolves with whether the reserve was still there. */
+  /** Frees space for a write that waits. Resolves with whether the reserve was still there. */
   async #freeSpace(): Promise<boolean> {
     this.#isWaiting = true;
     this.#components.loop.resume(() => this.#enter());
@@ -279,7 +279,7 @@ export class DiskGuard {
     return hasGiven;
   }
 
-  /** Makes room for a write that was refused although its place is allocated, or waits for some. */
+  /** Frees space for a write that was refused although its place is allocated, or waits for some. */
   async #untilRoom(): Promise<void> {
     if (!(await this.#freeSpace())) await this.#scope.sleep(this.#retryMs);
     if (this.#isStopped) throw new RaftError("closed", "the replica was closed");
@@ -357,7 +357,7 @@ export class DiskGuard {
     this.#armTimer();
     // The log leaves its segment only with an append, and none may come while proposals are refused.
     if (this.#components.log.isLeavingSparse) this.#components.disk.queue.writeEmpty();
-    // A waiting write retries by itself, and makes room first.
+    // A waiting write retries by itself, and frees space first.
     if (!this.#isWaiting) this.#work(() => this.#recover());
   }
 
@@ -384,7 +384,7 @@ export class DiskGuard {
     });
   }
 
-  /** Makes room for the next segment before it is needed, so that no proposal is refused. */
+  /** Frees space for the next segment before it is needed, so that no proposal is refused. */
   async #relieve(): Promise<void> {
     const { log } = this.#components;
     const budget = this.#budget;
@@ -414,7 +414,7 @@ export class DiskGuard {
     await this.#compactInTime("all");
     // A waiting write or a running snapshot needs the free space, so the reserve is not restored yet.
     if (this.#isWaiting || this.#isStopped || this.#isStoring()) return;
-    // The reserve comes first: the next segment must not take the room that the next snapshot needs.
+    // The reserve comes first: the next segment must not take the space that the next snapshot needs.
     this.#lack = "reserve";
     if (!(await reserve.restore())) return;
     if (this.#isWaiting) return;
@@ -432,7 +432,7 @@ export class DiskGuard {
 
   /**
    * Limits how long a write waits for a snapshot that makes no progress: the state machine may be busy with
-   * its own disk. A snapshot that does make progress needs the room more than the write does.
+   * its own disk. A snapshot that does make progress needs the space more than the write does.
    */
   async #compactInTime(extent: Extent): Promise<boolean> {
     if (this.#isStopped) return false;

@@ -139,7 +139,7 @@ test("committed entries keep their order, unless a snapshot replaces them", asyn
 test("many entries are sent and applied in pieces, each of which continues the one before", async () => {
   const count = 2 * pieceCountMax + 1;
   const data = Uint8Array.of(7);
-  // Each piece has a term of its own.
+  // Each slice has a term of its own.
   const log = Array.from({ length: count }, (_, offset) =>
     newEntry({ term: 1 + Math.floor(offset / pieceCountMax), index: offset + 1 }, "command", data),
   );

@@ -24,7 +24,7 @@ type UsedComponents = ComponentsWith<
   CoreOf<"disk">
 >;
 
-/** Work for one follower or for the state machine that waits for the disk, in order. */
+/** A *lane*: the FIFO queue of work that waits for the disk, for one follower or for the state machine. */
 interface Lane<Work> {
   /** The first is being read. */
   waiting: Work[];
@@ -56,8 +56,8 @@ export const fetchCountMax = 8;
 /**
  * Keeps only the recent end of the log in memory, and reads the rest from the disk when it is needed.
  *
- * The core decides as if it had the whole log, but hands out evicted commands as hollow entries. They are
- * replaced here, on their way to a follower or to the state machine:
+ * The core decides as if it had the whole log, but hands out evicted commands as *hollow* entries, without their
+ * data. They are replaced here, on their way to a follower or to the state machine:
  *
  *     appends ────► a lane for each follower ──► sender
  *     committed ──► one lane ──────────────────► apply queue
@@ -69,9 +69,9 @@ export const fetchCountMax = 8;
  * A read that fails is repeated. If it keeps failing, as at a bad sector, each further attempt also borrows
  * the entries from another member. If no member has them, a follower is sent a snapshot in their place.
  *
- * One read runs at a time. It takes the batches from one signpost to the next, and what is left of them
- * serves the next append or apply. A start reads and checks the whole log, but evicts as it goes. During a
- * read:
+ * One read runs at a time. It takes the batches from one *signpost* (an entry of the log's sparse index) to the next,
+ * and what is left of them serves the next append or apply. A start reads and checks the whole log, but evicts as it
+ * goes. During a read:
  *
  * - If the leader changes, the appends of the old term are dropped.
  * - If the end of the log is replaced, no evicted entry is affected, and no other entry is kept from a read.

@@ -1,8 +1,8 @@
 import type { Ticks } from "@quorate/core";
 
 /**
- * Whether a node whose disk has been full for `fullTicks` stays silent, so that one with room takes over: a
- * leader starts no reads, since confirming them takes heartbeats, which would keep the followers loyal, and
+ * Whether a node whose disk has been full for `fullTicks` stays silent, so that one with free space takes over: a
+ * leader starts no reads, since confirming them takes heartbeats, which would reset the followers' election timers, and
  * nobody campaigns. This lasts for three election timeouts, in which an election almost certainly succeeds.
  * A leader that was not replaced in that time still leads because the other disks are full, too. It then
  * serves reads, and gives the others another chance every time ten times as long has passed, unless it

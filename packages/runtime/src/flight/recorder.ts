@@ -19,9 +19,9 @@ import { writeMessage } from "./message-code.ts";
 import { digestOf } from "./ready-digest.ts";
 import { FlightWriter, numberBytesMax, paddedBytes, paddedMax } from "./writer.ts";
 
-/** The largest size of an input that consists only of numbers, with room for an `accept` after it. */
+/** The largest size of an input that consists only of numbers, with space for an `accept` after it. */
 const shortBytesMax = 8 * numberBytesMax;
-/** Room that is reserved after every input, so that a Ready and its `accept` are never separated. */
+/** The space that is reserved after every input, so that a Ready and its `accept` are never separated. */
 const spareBytes = 2 * numberBytesMax;
 /** After how many inputs a state that was too large is tried again. */
 const restCountMax = 65_536;
@@ -46,7 +46,7 @@ interface Half {
  *     ┌ state ─ inputs ──────────────┐ ┌ state ─ inputs ──► ┐
  *
  * An input is recorded before the core gets it, so that the last one is there whatever happens. Recording it
- * allocates no memory. If a state takes more than half of its half, or an input needs more room than there
+ * allocates no memory. If a state takes more than half of its half, or an input needs more space than there
  * is, nothing is recorded until that has passed.
  */
 export class FlightRecorder {

@@ -36,11 +36,11 @@ import type { ReplicaLoop } from "./loop.ts";
 import type { Opened, RunningOptions } from "./opened.ts";
 
 /**
- * Everything that one replica consists of. Each part keeps a reference to this object, and calls other parts
- * through it. `ComponentsWith` limits what a part sees.
+ * Everything that one replica consists of. Each component keeps a reference to this object, and calls other components
+ * through it. `ComponentsWith` limits what a component sees.
  *
- * The rooms are built in a fixed order. If a room has several parts, its `parts.ts` puts them together. A
- * helper with several users, or one that a part builds for itself, may declare a small interface instead.
+ * The modules are built in a fixed order. If a module has several components, its `parts.ts` puts them together. A
+ * helper with several users, or one that a component builds for itself, may declare a small interface instead.
  */
 export class Components {
   readonly options: RunningOptions;
@@ -51,7 +51,7 @@ export class Components {
   readonly reserve: Reserve;
   /** The encoded records of the entries that have yet to be sent or written. */
   readonly runs: Runs;
-  /** The loop's own `components` is hidden, since it would give every part the whole core. */
+  /** The loop's own `components` is hidden, since it would give every component the whole core. */
   readonly loop: Omit<ReplicaLoop, "components">;
   readonly events: Events;
   readonly roleMonitor: RoleMonitor;
@@ -80,7 +80,7 @@ export class Components {
   readonly observer: Observer;
   readonly digests: Digests;
 
-  /** Builds the rooms in order. The constructor of a room finds only the fields that are set before it. */
+  /** Builds the modules in order. The constructor of a module finds only the fields that are set before it. */
   constructor(options: RunningOptions, opened: Opened, read: Entries, loop: ReplicaLoop) {
     const { clock, observer, onFunctionError: warn } = options;
     const { node } = opened;
@@ -141,7 +141,7 @@ export class Components {
     this.calls.proposals.monitor = this.instrumentation.monitor;
   }
 
-  /** Says which parts carry out the calls that other members make. */
+  /** Says which components carry out the calls that other members make. */
   #defineMethods(): void {
     const { calls } = this.peers;
     calls.define(methods.changeMembers, (payload, _, reply, extend) =>

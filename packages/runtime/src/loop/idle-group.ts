@@ -23,8 +23,8 @@ import { tellHeard } from "./tell.ts";
  * - The leader holds its ticks while every member has announced it or is away, and the former are a majority.
  * - A replica without a leader, and without anybody to ask for a vote, holds them until somebody connects.
  *
- * Every pump checks that this is still so, and starts the ticks if not. Only a tick changes what is
- * announced, so a call that is over by then, such as a read, costs the others nothing.
+ * Every *pump* (a pass of the loop over the core's Readys) checks that this is still so, and starts the ticks if not.
+ * Only a tick changes what is announced, so a call that is over by then, such as a read, costs the others nothing.
  */
 export class IdleGroup implements TickSchedule {
   readonly #timeoutTicks: Ticks;
@@ -79,7 +79,7 @@ export class IdleGroup implements TickSchedule {
     return this.#isHolding ? 0 : 1;
   }
 
-  /** Something has happened that the next tick must look at. */
+  /** Resumes the ticks, because something has happened that the next tick must look at. */
   stir(): void {
     if (!this.#isHolding) return;
     this.#isHolding = false;
@@ -162,7 +162,7 @@ export class IdleGroup implements TickSchedule {
     return this.#components.network.contacts.connected.length > 0;
   }
 
-  /** Whether the group must not go idle. Every room that can need ticks or pumps is asked here. */
+  /** Whether the group must not go idle. Every module that can need ticks or pumps is asked here. */
   #isBusy(): boolean {
     const { calls, disk, members, gate, leadership } = this.#components;
     return (

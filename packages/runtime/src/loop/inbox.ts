@@ -154,7 +154,7 @@ export class Inbox {
     } else this.#onControl(message);
   }
 
-  /** Takes one of the two kinds of message that every write causes. Only a few rooms need to see them. */
+  /** Takes one of the two kinds of message that every write causes. Only a few modules need to see them. */
   #onReplication(message: AppendEntries | AppendEntriesResponse): void {
     const { witnesses, leadership, instrumentation } = this.#components;
     if (witnesses.own?.ignores(message) === true) return;

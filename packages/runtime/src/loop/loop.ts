@@ -58,11 +58,10 @@ import { ReplicaTicks } from "./ticks.ts";
  *          │                     │      └───► reads
  *          └─────────────────────┴── persisted, applied, results
  *
- * Every event changes the core at once and requests a *pump*: one pass that takes the core's Readys
- * and hands their contents to the rooms. The pump runs after the events that are already waiting,
- * so what arrives together is written, sent and applied together. A frame of messages and a finished
- * write are batches already, so their pump follows at once. There is never an `await` between
- * checking a condition and acting on it.
+ * Every event changes the core at once and requests a *pump*: one pass of the Ready loop, as in etcd, which takes the
+ * core's Readys and hands their contents to the modules. The pump runs after the events that are already waiting, so
+ * what arrives together is written, sent and applied together. A frame of messages and a finished write are batches
+ * already, so their pump follows at once. There is never an `await` between checking a condition and acting on it.
  *
  * The pump passes through these states:
  *
@@ -126,7 +125,7 @@ export class ReplicaLoop {
 
   // The path of a write. `propose` has appended an entry to the core's log, and has asked for a pump.
 
-  /** Passes the core's decisions to the rooms, and then starts the sends, the write and the applies. */
+  /** Passes the core's decisions to the modules, and then starts the sends, the write and the applies. */
   #pump(): void {
     const { network, disk, state, calls } = this.components;
     if (!this.#beginPump()) return;
@@ -186,7 +185,7 @@ export class ReplicaLoop {
     this.#restored = from;
   }
 
-  /** Tells the core, and then the rooms, that the state machine has applied everything up to `index`. */
+  /** Tells the core, and then the modules, that the state machine has applied everything up to `index`. */
   onApplied(index: LogIndex): void {
     const { members, snapshots, disk, calls, leadership, gate } = this.components;
     this.#node.applied(index);
@@ -201,12 +200,12 @@ export class ReplicaLoop {
     gate?.observe();
     // A pump does this once, after all its calls of the state machine.
     if (this.#pumping === undefined) calls.admission.onApplied();
-    // If only commands were applied and the core has no work, no room needs a pump.
+    // If only commands were applied and the core has no work, no module needs a pump.
     if (restored !== undefined || !this.#wereCommands || this.#node.hasReady) this.wake();
   }
 
   /**
-   * Lets the rooms give the core the inputs that they have collected. Returns false if the replica is over.
+   * Lets the modules give the core the inputs that they have collected. Returns false if the replica is over.
    */
   #beginPump(): boolean {
     const { calls, members, leadership } = this.components;
@@ -256,7 +255,7 @@ export class ReplicaLoop {
     state.queue.install(snapshots.receiver.restorable(snapshot));
   }
 
-  /** Lets the rooms follow the core's role and configuration. Most events change neither. */
+  /** Lets the modules follow the core's role and configuration. Most events change neither. */
   #observe(): void {
     const { roleMark, confState } = this.#node;
     const isKnown = roleMark === this.#observedRole && confState === this.#observedConf;
@@ -339,7 +338,7 @@ export class ReplicaLoop {
   }
 
   /**
-   * Runs `work` as one event: if it throws, the replica stops. Parts use this for work that continues after
+   * Runs `work` as one event: if it throws, the replica stops. Components use this for work that continues after
    * I/O, and `after` for timers. Proposals and frames, which are the most frequent events, repeat this code
    * inline to avoid a closure.
    */
@@ -407,7 +406,7 @@ export class ReplicaLoop {
     this.wake();
   }
 
-  /** The disk has become full, or has room again for the reserve and for the log to continue. */
+  /** The disk has become full, or has space again for the reserve and for the log to continue. */
   onDiskState(kind: "full" | "running"): void {
     if (isOver(this.#state)) return;
     const isWithdrawn = this.#state.kind === "withdrawn";
@@ -416,7 +415,7 @@ export class ReplicaLoop {
     this.stir();
   }
 
-  /** Makes an idle group take ticks again. */
+  /** Resumes the ticks of an idle group, which holds them to save timers and heartbeats (see `IdleGroup`). */
   stir(): void {
     this.#ticks.idleGroup?.stir();
   }
@@ -453,7 +452,7 @@ export class ReplicaLoop {
     return guard.isFull && this.#node.role === "leader" && guard.givesWay;
   }
 
-  /** Whether the replica refuses commands for lack of room on its disk. */
+  /** Whether the replica refuses commands for lack of space on its disk. */
   isDiskFull(): boolean {
     return publishedKindOf(this.#state) === "full";
   }

@@ -165,7 +165,7 @@ export async function openHostedReplica<Query, Answer>(
   return open({ ...validateReplicaOptions(options), liveness, ...shared });
 }
 
-/** The rooms only pass queries and answers on, so they do not carry the types of those. */
+/** The modules only pass queries and answers on, so they do not carry the types of those. */
 function open<Query, Answer>(options: LoopOptions<Query, Answer>): Promise<Replica<Query, Answer>>;
 async function open(given: LoopOptions): Promise<Replica<unknown, unknown>> {
   const { signal } = given;

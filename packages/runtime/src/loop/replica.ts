@@ -29,7 +29,7 @@ import { isOver, refusalIn } from "./state.ts";
 
 const noOptions: ProposalOptions = {};
 
-/** The object that users hold. It passes each call to the loop, or to the room that carries it out. */
+/** The object that users hold. It passes each call to the loop, or to the module that carries it out. */
 export class RunningReplica implements Replica<unknown, unknown> {
   readonly id: NodeId;
   readonly members: ReplicaMembers;

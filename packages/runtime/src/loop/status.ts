@@ -4,7 +4,7 @@ import { figuresOf } from "../observe/figures.ts";
 import type { Components } from "./components.ts";
 import { isOver, publishedKindOf } from "./state.ts";
 
-/** Assembles the status of a replica from that of its core, which it changes, and from its rooms. */
+/** Assembles the status of a replica from that of its core, which it changes, and from its modules. */
 export function replicaStatusOf(status: Status, components: Components): ReplicaStatus {
   const { options, disk, peers, gate, observer, digests } = components;
   const { state } = components.loop;

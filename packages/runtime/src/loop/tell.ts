@@ -1,4 +1,4 @@
-// This file tells the rooms of the events that concern several of them, in the order that they need.
+// This file tells the modules of the events that concern several of them, in the order that they need.
 import { type NodeId, RaftError } from "@quorate/core";
 import type { Replica } from "../api/replica.ts";
 import { restoredMembership } from "../members/table.ts";
@@ -69,7 +69,7 @@ export function withdrawComponents(components: Components): void {
 }
 
 /**
- * Settles every call and stops all rooms. Calls that cannot have taken effect fail with
+ * Settles every call and stops all modules. Calls that cannot have taken effect fail with
  * `untouched`, and the others with `pending`. Resolves when only the files and the network are left open.
  */
 export async function stopComponents(
@@ -82,7 +82,7 @@ export async function stopComponents(
   components.calls.stop(untouched, pending);
   components.leadership.stop(pending);
   components.borrower.stop();
-  // The parts that wait for their turn at the state machine stop first, so that the apply queue
+  // The components that wait for their turn at the state machine stop first, so that the apply queue
   // can finish.
   const { bootstrap, digests, snapshots, backups, disk, state } = components;
   await Promise.all(

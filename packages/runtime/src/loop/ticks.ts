@@ -6,7 +6,7 @@ import { Ticker } from "../time/ticker.ts";
 import type { Components } from "./components.ts";
 
 /**
- * Passes ticks to the rooms and to the core, and lets an idle group take fewer of them.
+ * Passes ticks to the modules and to the core, and lets an idle group take fewer of them.
  *
  * While the disk is full (see `DiskGuard`), the core receives no ticks as long as nothing can be written, and
  * also for a while so that a replica with space can take over. Without ticks, a leader falls silent and a
@@ -37,7 +37,10 @@ export class ReplicaTicks {
     );
   }
 
-  /** Decides after a pump when the next ticks come, and whether their timer keeps the process alive. */
+  /**
+   * Decides after each pass of the loop over the core's Readys when the next ticks come, and whether their timer
+   * keeps the process alive.
+   */
   adjust(): void {
     this.#ticker?.keepAlive(!this.#components.leadership.own.isAlone);
     if (this.schedule !== undefined) this.#ticker?.setStride(this.schedule.stride(this.#isCalm()));

@@ -99,8 +99,8 @@ export class Bootstrap {
 
 /**
  * Replaces the snapshot that the log starts from, which names the founders, but not their logs. It has a
- * state if the group begins with a backup. Without room for a copy of that, the group must begin all the
- * same: this node then remembers the others only while it runs, until its log names them.
+ * state if the group begins with a backup. If a second copy of that state does not fit on the disk, the group must
+ * begin all the same: this node then remembers the others only while it runs, until its log names them.
  */
 async function replaceStart(store: SnapshotStore, members: Uint8Array): Promise<void> {
   const start = store.newest;

@@ -14,7 +14,7 @@ export interface MembersSource extends Pick<ReplicaMembers, "list"> {
   change(wish: MemberWish, options: ChangeOptions): Promise<MembersView>;
 }
 
-/** The calls of a replica with these parts. `timeoutMs` is the default timeout of a change. */
+/** The membership calls of the replica with these components. `timeoutMs` is the default timeout of a change. */
 export function membersCallsOf(members: Members, calls: Calls, timeoutMs: number): MembersCalls {
   return new MembersCalls({
     list: () => members.view(),

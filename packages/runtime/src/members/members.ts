@@ -444,7 +444,7 @@ export class Members {
     for (const operation of this.#operations) operation.advance();
   }
 
-  /** Tells the network, the other rooms and the listeners who the members are. */
+  /** Tells the network, the other modules and the listeners who the members are. */
   #tell(): void {
     const { options, node, events, network, snapshots, peers } = this.#components;
     const { confState, table } = this.#membership;

@@ -145,7 +145,7 @@ export class MemberOperation implements CallBody {
   /**
    * Another change was asked for. Ends this one if it waits for nodes that are silent: it might wait in vain,
    * and the other change may be the one that helps. Since a restore may hang, a change that waits for one
-   * also makes room for some others. Returns whether `other` may begin.
+   * also gives way to some others. Returns whether `other` may begin.
    */
   giveWay(other: MemberWish): boolean {
     const waiting = this.#waiting;

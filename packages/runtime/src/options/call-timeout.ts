@@ -1,6 +1,6 @@
 // Typed state and sessions are given only a replica, and keep one deadline across several of its calls.
 
-/** The symbol is registered, since another copy of the library may have started the replica. */
+/** The symbol is registered, since another loaded instance of the library may have started the replica. */
 const key = Symbol.for("quorate.callTimeoutMs");
 
 /** These calls are to outlast an election, even if the replica has a short timeout for single attempts. */

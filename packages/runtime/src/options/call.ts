@@ -10,7 +10,7 @@ export const onRepeat: unique symbol = Symbol("onRepeat");
 
 /** The options of a proposal, with those that only a companion uses. */
 export interface ProposalOptions extends CallOptions, TermOption {
-  /** Whether the command may pass those that its leader holds back, since it depends on none of them. */
+  /** Whether the command may pass those that its leader delays under backpressure, since it depends on none of them. */
   readonly overtakes?: boolean;
   /**
    * Whether the library itself has made the call. The options are then valid, and the bytes of the command

@@ -1,7 +1,7 @@
 // Typed state and stores are given only a replica, and refuse a command that is too large before they encode it.
 import { RaftError } from "@quorate/core";
 
-/** The symbol is registered, since another copy of the library may have started the replica. */
+/** The symbol is registered, since another loaded instance of the library may have started the replica. */
 const key = Symbol.for("quorate.commandBytesMax");
 
 /** Notes the option `raft.commandBytesMax` on a replica. */

@@ -91,7 +91,7 @@ export function validateMemoryOptions(options: MemoryOptions): CompleteMemoryOpt
   };
 }
 
-/** The part of the memory that the log may take between two snapshots, and what it keeps after one. */
+/** The share of the memory that the log may take between two snapshots, and what it keeps after one. */
 const everyShare = 1 / 8;
 const tailShare = 1 / 16;
 /** How many entries are kept for followers at most, if they are kept in memory. */

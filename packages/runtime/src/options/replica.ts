@@ -256,7 +256,7 @@ export interface ReplicaOptions<Query, Answer>
 
   /**
    * How much disk space to set aside, in bytes. When the log fills the disk, this reserve makes
-   * room for a snapshot, so that the log can be compacted. It should be at least as large as the
+   * space for a snapshot, so that the log can be compacted. It should be at least as large as the
    * state that `save` produces. The reserve is restored before proposals are accepted again. 0
    * reserves nothing. Set this option if a small command can add much to the state.
    *

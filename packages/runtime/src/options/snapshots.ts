@@ -42,7 +42,7 @@ export interface SnapshotOptions {
    * `memoryBytesMax`, keeps no more than an eighth of that limit, and a million entries.
    *
    * @default 256 MiB, plus four times the size of the snapshot that was sent while the disk has plenty
-   * of room
+   * of free space
    */
   readonly snapshotKeepBytesMax?: number;
 
@@ -63,7 +63,7 @@ export interface SnapshotOptions {
   readonly snapshotWindowBytes?: number;
 
   /**
-   * The size of the pieces in which a snapshot is read, sent and written, in bytes, 1 to 1,048,576.
+   * The size of the chunks in which a snapshot is read, sent and written, in bytes, 1 to 1,048,576.
    *
    * @default 256 KiB
    */

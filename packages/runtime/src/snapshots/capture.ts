@@ -48,8 +48,8 @@ function failed(detail: string): RaftError {
 }
 
 /**
- * Stores a snapshot with the content `chunks`, in pieces of `pieceBytes`, of which only one is held at a
- * time, and with a `pause` between two pieces. It is durable when this resolves. If anything rejects, all
+ * Stores a snapshot with the content `chunks`, in slices of `pieceBytes`, of which only one is held at a
+ * time, and with a `pause` between two slices. It is durable when this resolves. If anything rejects, all
  * that was written is removed.
  */
 export async function writeSnapshot(

@@ -4,7 +4,7 @@ import { messageOf, RaftError } from "@quorate/core";
 export type SnapshotChunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 
 /**
- * Divides the chunks of a state machine, which can have any length, into pieces of the requested length.
+ * Divides the chunks of a state machine, which can have any length, into slices of the requested length.
  * Holds at most one chunk at a time. Calls must not overlap.
  */
 export class SnapshotContent {

@@ -33,12 +33,12 @@ export class LogCompactor {
   #working: Promise<void> | undefined;
   /** The index up to which to compact the log on disk next. */
   #nextIndex: LogIndex | undefined;
-  /** Whether that is for the sake of room, so that the log keeps no file. */
+  /** Whether that is to free disk space, so that the log keeps no file. */
   #needsRoom = false;
   /** Runs while the log has kept files. */
   #keptTimer: Timer | undefined;
   /**
-   * Runs while the log is kept beyond its usual limit, and after a passing error, since no further snapshot
+   * Runs while the log is kept beyond its usual limit, and after a transient error, since no further snapshot
    * may come to shorten the log.
    */
   #againTimer: Timer | undefined;
@@ -154,7 +154,7 @@ export class LogCompactor {
   unneededIndex(index: LogIndex): LogIndex {
     const { snapshots, disk } = this.#components;
     const needed = snapshots.sender.neededIndex;
-    // The log may grow with the snapshot that was sent to a follower only if the disk has room for that.
+    // The log may grow with the snapshot that was sent to a follower only if the disk has space for that.
     const sentBytes = disk.guard.isRoomy ? snapshots.sender.sentBytes : 0;
     const extraBytes = this.#options.snapshotKeepPerStateByte * sentBytes;
     return Math.min(index, Math.max(this.#boundIndex(index, extraBytes), needed));
@@ -223,7 +223,7 @@ export class LogCompactor {
     return Promise.all(removals);
   }
 
-  /** Lets an idle log give back the room of its kept files. */
+  /** Lets an idle log give back the disk space of its kept files. */
   #watchKept(): void {
     const { log, clock } = this.#components;
     const { keptBytes } = log;
@@ -245,7 +245,7 @@ export class LogCompactor {
     );
   }
 
-  /** After a passing error, calls `retry` with the pause that is due. Any other error stops the replica. */
+  /** After a transient error, calls `retry` with the pause that is due. Any other error stops the replica. */
   #fail(error: unknown, retry: (pauseMs: number) => void): void {
     this.#components.loop.resume(() => {
       if (this.#isStopped) return;

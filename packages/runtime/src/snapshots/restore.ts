@@ -12,7 +12,7 @@ import type { Restorable } from "../state/apply-queue.ts";
 import type { Scope } from "../time/scope.ts";
 import type { StateMachine } from "../api/state-machine.ts";
 
-/** Resolves when a read that has met a passing error may be tried again. */
+/** Resolves when a read that has met a transient error may be tried again. */
 type UntilRetry = (error: RaftError) => Promise<void>;
 
 /** The state of `snapshot`, with the content of `stored`. */
@@ -34,7 +34,7 @@ export function restorableOf(
 }
 
 /**
- * Like `chunksOf`, but hides passing errors from the state machine, which cannot begin its restore again.
+ * Like `chunksOf`, but hides transient errors from the state machine, which cannot begin its restore again.
  * Each attempt reads from the start, so that the checksum of the whole content is still verified.
  */
 async function* retriedChunksOf(

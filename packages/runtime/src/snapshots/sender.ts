@@ -45,7 +45,7 @@ const restoreStallCount = 10;
 
 /**
  * Sends snapshots to followers that need entries from before the start of the log (§7): one stream to each,
- * in pieces, with a limited window per stream and a limited bandwidth for all together.
+ * in chunks, with a limited window per stream and a limited bandwidth for all together.
  *
  * Every `install-snapshot` that the core hands out is answered by one `reportSnapshot`: at once when the
  * follower has it, and after a pause when it was given up, so that a follower that cannot accept one is not

@@ -47,7 +47,7 @@ export interface SnapshotProgress {
   readonly writtenBytes: number;
 }
 
-/** How early to take a snapshot where memory is needed, as a part of the usual entries. */
+/** How early to take a snapshot where memory is needed, as a share of the usual number of entries. */
 const earlyShare = 1 / 4;
 /**
  * For how many times `snapshotStallMs` a durable state machine may put off syncing before that is reported.
@@ -60,7 +60,7 @@ const unsyncedStallCount = 10;
  *     due, asked for ──► between applies: a view of the state, and what it covers
  *                              │
  *                              ▼ while applying goes on
- *                        written, piece by piece ──► durable ──► log compacted, older snapshots removed
+ *                        written, slice by slice ──► durable ──► log compacted, older snapshots removed
  *
  * If the state machine is durable by itself, the snapshot only records which entries it covers, and is
  * written only once the state machine says that all of them are durable. A snapshot that it was restored from
@@ -71,7 +71,7 @@ const unsyncedStallCount = 10;
  * entries that stay unreadable.
  *
  * Failed attempts give the finding `snapshot_failing`. The pause between them doubles from `snapshotRetryMs`
- * to eight times that, except on a full disk, where writes may be waiting for the room. If a call that hangs
+ * to eight times that, except on a full disk, where writes may be waiting for the space. If a call that hangs
  * returns after `stop`, its iterator is still ended, and a pinned state is released.
  */
 export class Snapshotter {
@@ -196,8 +196,8 @@ export class Snapshotter {
   }
 
   /**
-   * Makes room on a disk that is almost full: compacts the log behind the latest snapshot. If that frees
-   * nothing, or `all` must go, takes a new one and does so again. For `some` room, the entries that
+   * Frees space on a disk that is almost full: compacts the log behind the latest snapshot. If that frees
+   * nothing, or `all` must go, takes a new one and does so again. With the extent `some`, the entries that
    * followers need stay; an `urgent` call gives those up as well. Resolves with whether it could, and never
    * rejects.
    */
@@ -214,7 +214,7 @@ export class Snapshotter {
     const index = Math.max(newestIndex, this.#point()?.index ?? none);
     if (!frees(index)) return hasDropped;
     if (frees(newestIndex)) {
-      // This comes first: the new snapshot may need the room.
+      // This comes first: the new snapshot may need the space.
       await compactor.compactAll(keepsNeeded);
       if (extent !== "all" || !log.frees(index)) return true;
     }
@@ -432,7 +432,10 @@ export class Snapshotter {
     return !this.#scope.isRunning;
   }
 
-  /** Lets other work go first, for `ms` or at least one turn. Rejects with `closed` if stopped meanwhile. */
+  /**
+   * Lets other work go first, for `ms` or at least one iteration of the event loop. Rejects with `closed` if stopped
+   * meanwhile.
+   */
   async #pause(ms: number): Promise<void> {
     if (ms > 0) await this.#scope.sleep(ms);
     else if (!this.#isStopped()) {
@@ -496,7 +499,7 @@ export class Snapshotter {
     if (!this.#wasPossible) return snapshotRetryMs;
     if (failure.code === "disk_full") {
       this.#task.fail(failure, 0, () => this.#isBusy || this.#isDue());
-      // Writes may be waiting for the room that a snapshot frees.
+      // Writes may be waiting for the space that a snapshot frees.
       return snapshotRetryMs;
     }
     // Only a snapshot that succeeds can show that the fault is gone.

@@ -6,7 +6,7 @@ import { randomBytes } from "../base/random.ts";
 import { orFailed, SnapshotContent, type Watch } from "./content.ts";
 import type { PinnedState } from "../api/state-machine.ts";
 
-/** Room for what a file has between the bytes of a chunk. */
+/** Extra bytes in a buffer, for what a snapshot file stores between the bytes of a chunk. */
 export const spareExtraBytes = 64;
 
 /** A snapshot that can be sent. Calls of `read` must not overlap. */
@@ -89,7 +89,7 @@ export class PinnedSource implements SnapshotSource {
   #checksum = 0;
 
   /**
-   * `pause` is awaited after each piece that is skipped, so that other work can go first. If it rejects, so
+   * `pause` is awaited after each slice that is skipped, so that other work can go first. If it rejects, so
    * does the read.
    */
   constructor(

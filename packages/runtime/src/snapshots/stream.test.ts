@@ -124,7 +124,7 @@ test("what was read before the follower asked to go back is not sent in another 
   await more(0);
   await source.finish();
   expect(source.offsets).toEqual([0, 10]);
-  // The first piece was lost: after a silence, the snapshot is offered again.
+  // The first chunk was lost: after a silence, the snapshot is offered again.
   clock.advance(1000);
   expect(told).toEqual(["offer", "offer"]);
   await more(0);
@@ -192,7 +192,7 @@ test("a follower hears of a snapshot that is held up here for long, and its turn
   await more(0);
   await source.finish();
   await more(10);
-  // The first piece left a debt of ten seconds.
+  // The first chunk left a debt of ten seconds.
   await source.finish();
   expect(sent).toHaveLength(1);
   for (let second = 0; second < 9; second++) clock.advance(1000);

@@ -11,7 +11,7 @@ export interface ThrottleTicket {
 const burstSeconds = 0.1;
 
 /**
- * Limits how many bytes all senders together send per second: a bucket of tokens, one per byte. If there are
+ * Limits how many bytes all senders together send per second: a token bucket, with one token per byte. If there are
  * any left, a sender takes as many as it needs, even more than there are. Then all wait until the debt is
  * paid, and are served in the order in which they came.
  */

@@ -2,7 +2,7 @@ import type { StateMachine } from "../api/state-machine.ts";
 
 type Digest = StateMachine<never, unknown>["digest"];
 
-/** The symbol is registered, so all copies of the library use the same one. */
+/** The symbol is registered, so all loaded instances of the library use the same one. */
 const key = Symbol.for("quorate.backgroundDigest");
 
 /**

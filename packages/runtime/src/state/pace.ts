@@ -22,8 +22,8 @@ interface Block {
  * Shares the event loop between the state machine and the rest of the replica. It measures the calls of
  * `apply`, limits their size, and pauses the state machine after it has blocked the loop for a time slice.
  *
- * The pause is a timer, and not a single turn of the loop, because a heartbeat or a write takes several
- * turns.
+ * The pause is a timer, and not a single iteration of the event loop, because a heartbeat or a write takes several
+ * iterations.
  */
 export class ApplyPace {
   readonly batchSize: BatchSize;
@@ -79,9 +79,9 @@ export class ApplyPace {
   }
 
   /**
-   * Whether the next call is left to a pump, which this asks for. That is so if more than the `queued` entries
-   * can be applied, which the core has held back for `applyBytesMax`. A call with only the queued ones might
-   * take as long as one with all of them.
+   * Whether the next call is left to the replica's next pass over the core's Readys, which this asks for. That is so
+   * if more than the `queued` entries can be applied, which the core has held back for `applyBytesMax`. A call with
+   * only the queued ones might take as long as one with all of them.
    */
   waitsForMore(queued: readonly Entry[]): boolean {
     const { node, loop } = this.#components;

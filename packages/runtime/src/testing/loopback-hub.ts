@@ -24,10 +24,9 @@ interface Endpoint {
 }
 
 /**
- * Connects the replicas of one process. Frames arrive in order, one turn of the clock after they
- * were sent. To test what a network may do, links can be cut and restored, and frames dropped or
- * repeated. Addresses have no meaning: a node is found by its id. Until a node is told its peers,
- * every node counts as its peer.
+ * Connects the replicas of one process. Frames arrive in order, each in a callback that its sending defers on the
+ * clock. To test what a network may do, links can be cut and restored, and frames dropped or repeated. Addresses have
+ * no meaning: a node is found by its id. Until a node is told its peers, every node counts as its peer.
  */
 export class LoopbackHub {
   /** A larger frame ends its connection, as it does over TCP. @internal */
@@ -104,7 +103,7 @@ export class LoopbackHub {
     this.#copies = copies;
   }
 
-  /** Lets each of two nodes try to connect to the other, in a separate turn. */
+  /** Lets each of two nodes try to connect to the other, in a separate deferred callback. */
   #connect(a: NodeId, b: NodeId): void {
     this.#clock.defer(() => {
       this.#reach(a, b);

@@ -41,8 +41,8 @@ export interface CommandRegistry extends Abilities {
 }
 
 /**
- * The property that holds a command registry. The symbol is registered, so all copies of the
- * library use the same one.
+ * The property that holds a command registry. The symbol is registered, so all loaded instances of the library use
+ * the same one.
  */
 const key = Symbol.for("quorate.commandRegistry");
 
