@@ -9,42 +9,61 @@ import {
 } from "@quorate/store";
 import type { CallScope, Connection } from "./connection.ts";
 
-/** What a turn allows for delays, in milliseconds, beyond twice the time that the update has needed. */
+/**
+ * An update asks for a turn of twice the time that its function and one call to the group have taken, plus this
+ * margin for delays, in milliseconds. The value is empirical.
+ */
 const spareMs = 250;
-/** A function that takes longer than this many milliseconds gets no turn, since all others would wait. */
+/**
+ * An update whose function takes longer than this many milliseconds asks for no turn, since all other updates
+ * would have to wait for that function. The value is empirical.
+ */
 const functionMsMax = 1000;
+/** The longest backoff of an update that has no place in a queue, in milliseconds. The value is empirical. */
 const pauseMsMax = 1000;
 
 /**
- * Decides when an update tries to write, so that the stores which contend for a key take turns. The members
- * keep the queue. A turn only makes it likely that a write wins: each one still compares the key's revision.
+ * Decides when one call of `store.update` tries to write, so that no process starves on a contended key. An
+ * update reads the key, calls the user's function for a new value, and writes that by compare-and-set. The
+ * write *loses* if the key's revision has changed since the read. With retries alone, the process nearest to
+ * the leader would win nearly every time.
  *
- * 1. The update reads the key and calls its function. The answer says whether the key has a queue.
- * 2. Without a queue, it writes. If it loses, it tries again at once, with a request for a turn.
- * 3. With a queue, it writes only the request. This stops a store that would otherwise keep winning.
- * 4. It reads again, and its member delays the answer until the turn has come. It calls its function again
- *    if the key has changed, and writes, which ends the turn.
+ * So the members keep a ticket queue for each contended key (`TurnQueues`). The first update in the queue has
+ * the *turn*, for a time that it has asked for, and the others put off their writes. A turn only makes it
+ * likely that a write wins. Each write still compares the revision, so no update is lost if the queue is wrong
+ * or ignored.
  *
- * An update withdraws its request if it fails, or its store closes. Each turn costs one more entry, but that
- * is written during the turns of others, so the key is hardly ever idle. If the member keeps no queue, the
- * update pauses for a random time after every second conflict.
+ * 1. The update reads the key and calls its function. The answer to the read says whether the key has a queue.
+ * 2. Without a queue, the update writes. If it loses, it tries again at once, and this write carries a request
+ *    for a turn, which takes effect if it loses again.
+ * 3. With a queue, the update writes only the request. This stops a process that would otherwise keep winning.
+ * 4. The update reads again, and its member delays the answer until the turn has come. The update calls its
+ *    function again if the key has changed, and writes, which ends the turn.
+ *
+ * An update withdraws its request if it fails, or its store closes. Each turn costs one more log entry, but
+ * that is written during the turns of others, so the key is hardly ever idle. If the member keeps no queue, the
+ * update falls back on a randomized linear backoff after every second conflict.
  */
 export class Contender {
-  /** How long the update's function took at its last call, in milliseconds. */
+  /** How long the update's function took at its last call, in milliseconds. The caller sets this. */
   functionMs = 0;
   readonly #connection: Connection;
   readonly #key: ByteString;
   readonly #scope: CallScope;
-  /** Stands for the update in the queue. Undefined until it has met contention. */
+  /** Identifies the update in the queue. Undefined until the update has met contention. */
   #id: number | undefined;
+  /** What the latest read has said of the update's place. Undefined if the key had no queue. */
   #state: TurnState | undefined;
-  /** When the turn that the latest read found is over. */
+  /**
+   * When the update's turn ends, by this process's clock. `Infinity` unless the latest read found it in its
+   * turn.
+   */
   #turnEndsAt = Infinity;
   #unlisten: (() => void) | undefined;
   #hasJustJoined = false;
   #isClosing = false;
   #lossCount = 0;
-  /** How long the group took for the first read, or for the last write that lost, in milliseconds. */
+  /** The latency of the first read, or of the last write that lost, in milliseconds. */
   #callMs = 0;
 
   constructor(connection: Connection, key: ByteString, scope: CallScope) {
@@ -53,13 +72,16 @@ export class Contender {
     this.#scope = scope;
   }
 
-  /** Whether others are waiting, so that the update must `join` them before it writes. */
+  /** Whether other updates are queued, so that this one must `join` the queue before it writes. */
   get mustJoin(): boolean {
-    // If the request has not given it a place, another one would not either.
+    // If a request has just failed to give the update a place, another one would fail too.
     return this.#state === "outside" && !this.#hasJustJoined && this.#turnMs > 0;
   }
 
-  /** What the next write asks for in case it loses. A write out of turn gives up its place instead. */
+  /**
+   * The request that the next write carries, so that the update has a place in the queue if the write loses. An
+   * update that writes before its turn gives up its place instead.
+   */
   get request(): TurnRequest | undefined {
     const id = this.#id;
     if (id === undefined) return undefined;
@@ -67,8 +89,8 @@ export class Contender {
   }
 
   /**
-   * Reads the key. If the update has a place in the queue, this waits for its turn, or until the time that is
-   * left would only just do for one.
+   * Reads the key. If the update has a place in the queue, this waits for its turn, but only until the time
+   * left before its deadline is that of one turn. The update then writes out of turn.
    */
   async read(): Promise<KeyValue | undefined> {
     const { raw, platform } = this.#connection;
@@ -86,26 +108,29 @@ export class Contender {
     }
   }
 
-  /** Takes a place in the queue, and resolves with the key as it is at the update's turn. */
+  /** Joins the queue, waits as `read` does, and resolves with the key as it is then. */
   async join(): Promise<KeyValue | undefined> {
     const { raw } = this.#connection;
     this.#id ??= this.#newId();
     this.#hasJustJoined = true;
     const request = bareTurnRequest({ key: this.#key, id: this.#id, turnMs: this.#turnMs });
-    // This write says nothing about the update's outcome. A lasting error also fails the next call.
+    // A failure of this write says nothing about the update's outcome. An error that lasts also fails the read.
     await raw.write(request, this.#scope.next).catch(ignoreError);
     return this.read();
   }
 
-  /** Resolves with the key for the next attempt, after a write of `writeMs` has lost and `found` it so. */
+  /**
+   * Call this when a write has lost. `found` is the key as that write has read it, and `writeMs` is the write's
+   * latency. Waits as long as necessary, and resolves with the key from which to compute the next attempt.
+   */
   async afterLoss(found: KeyValue | undefined, writeMs: number): Promise<KeyValue | undefined> {
     const { random, clock } = this.#connection.platform;
     this.#id ??= this.#newId();
     this.#hasJustJoined = false;
     this.#callMs = writeMs;
     this.#lossCount += 1;
-    // The loser has the new value, while the winner must read first. So one more write ends most
-    // conflicts, also those with a writer that takes no turns.
+    // The loser already has the new value, while the winner must read before its next update. So an immediate
+    // retry ends most conflicts, even those with a writer that does not use the queue.
     const mayRetry = this.#state !== "outside" && clock.now() < this.#turnEndsAt;
     if (mayRetry && this.#lossCount % 2 === 1) return found;
     const current = await this.read();
@@ -117,11 +142,11 @@ export class Contender {
     return this.read();
   }
 
-  /** Gives up the place of an update that has failed. If this write fails too, the turn runs out. */
+  /** Gives up the place of an update that has failed. If this write fails too, the update's turn expires unused. */
   async leave(): Promise<void> {
     if (this.#id === undefined) return;
     const request = bareTurnRequest({ key: this.#key, id: this.#id, turnMs: 0 });
-    // A store that closes waits for this write, which is worth no more time than it saves the others.
+    // A store that closes waits for this write, so its timeout is about the turn that it saves the others.
     await this.#connection.raw
       .write(request, { timeoutMs: spareMs + Math.ceil(2 * this.#callMs) })
       .catch(ignoreError);
@@ -132,7 +157,10 @@ export class Contender {
     this.#unlisten?.();
   }
 
-  /** Throws `closed` if the store is closing. */
+  /**
+   * Draws the update's id, and arranges to leave the queue when the store closes. Throws `closed` if the store
+   * is closing already.
+   */
   #newId(): number {
     this.#unlisten = this.#connection.onClose(() => {
       this.#isClosing = true;
@@ -141,6 +169,7 @@ export class Contender {
     return this.#connection.platform.random.uint32();
   }
 
+  /** How long a turn the update asks for, in milliseconds, or 0 if it asks for none. */
   get #turnMs(): number {
     if (this.functionMs > functionMsMax) return 0;
     return Math.min(Math.ceil(spareMs + 2 * (this.functionMs + this.#callMs)), turnMsMax);

@@ -1,20 +1,35 @@
+// Orders the calls of `store.update` that one process makes for one key. An update reads the key, calls the
+// user's function for a new value, and writes that by compare-and-set. Of several concurrent updates only one
+// could succeed, so they wait in a FIFO queue, and only the first reads and writes.
+//
+// As in a group commit, the first update takes along those behind it: each applies its function to the value of
+// the one before, and all values go into one transaction, a `Series`. This queue is local, and only saves
+// conflicts and round trips. The compare-and-set is what keeps updates from being lost, and `Contender` deals
+// with other processes.
 import { RaftError } from "@quorate/core";
 import { type Clock, Refusals } from "@quorate/runtime";
 import type { ByteString } from "@quorate/store";
 import type { Series, SeriesTerms } from "./update-series.ts";
 
-/** The most updates of one key that a store has in progress. */
+/** The most updates of one key that a store has in progress. Further ones are refused. The value is empirical. */
 const updateCountMax = 10_000;
-/** For how long updates write alone after the group has refused a series, in milliseconds. */
+/**
+ * For how many milliseconds each update writes by itself after the group has refused a series, as one that is
+ * too old for series does. The value is empirical.
+ */
 const aloneMs = 10_000;
 
-/** What an update waits for: to be the first in its queue, or a place in the series of the first. */
+/**
+ * What wakes a queued update. With `"first"`, it has reached the head of the queue, and writes for itself.
+ * Otherwise it is invited to add its value to the `series` of the first update. It must then call `answer`,
+ * with whether the updates behind it may be invited too.
+ */
 export type Turn = "first" | { readonly series: Series; answer(mayOthersFollow: boolean): void };
 
 /** An update in the queue of its key. */
 export class QueuedUpdate {
   readonly terms: SeriesTerms;
-  /** Whether its function may be given a value that is not written yet. */
+  /** Whether the update may join a series, in which its function gets a value that is not written yet. */
   mayFollow: boolean;
   #turn: Turn | undefined;
   #wake: (() => void) | undefined;
@@ -24,7 +39,7 @@ export class QueuedUpdate {
     this.mayFollow = mayFollow;
   }
 
-  /** Resolves once `take` has something. */
+  /** Resolves once `give` has been called, so that `take` returns a turn. */
   untilTurn(): Promise<void> {
     return new Promise((resolve) => {
       if (this.#turn === undefined) this.#wake = resolve;
@@ -44,7 +59,7 @@ export class QueuedUpdate {
   }
 }
 
-/** The updates that the views of one store have in progress. */
+/** The updates in progress on one store. Its views, which `store.as` returns, share them. */
 export interface Updates {
   readonly queues: Map<ByteString, UpdateQueue>;
   /** Until this time of the monotonic clock, no update joins the write of another. */
@@ -98,12 +113,16 @@ export class UpdateQueue {
     } else if (next !== first) next.give("first");
   }
 
-  /** The group has refused a series, and would do so for any key. */
+  /** Call this when the group has refused a series. It would do so for any key, so all queues stop forming them. */
   onRefused(now: number): void {
     this.#all.aloneUntil = now + aloneMs;
   }
 
-  /** Lets those behind the first add their values to its `series`. Each does so in its own async context. */
+  /**
+   * Invites the updates behind the first, one after the other, to add their values to its `series`, and stops
+   * at the first that cannot. Each is woken to call its own function, which so runs in its caller's async
+   * context.
+   */
   async gather(series: Series, now: number): Promise<void> {
     if (now < this.#all.aloneUntil) return;
     const updates = this.#updates.values();

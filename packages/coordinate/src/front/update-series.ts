@@ -18,37 +18,55 @@ import {
 import type { CallScope, Connection } from "./connection.ts";
 import { ifUnchanged } from "./writes.ts";
 
-/** The most that the keys and values of a series have together, unless it has only one. */
+/**
+ * The most bytes that the keys and values of a series have together, unless it has only one value. The limit is
+ * empirical.
+ */
 const seriesBytesMax = 256 * 1024;
 
-/** What decides whether two updates can share a write. */
+/** The options and the deadline of an update, which decide whether it can share a write with another. */
 export interface SeriesTerms {
   readonly ttlMs: number | undefined;
   readonly timeoutMs: number | undefined;
   readonly scope: CallScope;
-  /** When it was called, by the store's clock. */
+  /** When the update was called, by the store's monotonic clock. */
   readonly calledAt: number;
 }
 
-/** A lease that was granted for the time to live of a key, and when it was asked for. */
+/**
+ * A lease that was granted for the `ttlMs` of an update, and when it was asked for. It is needed only in a
+ * group that is too old for a put to carry its own time to live.
+ */
 export interface SeriesLease {
   readonly id: LeaseId;
   readonly askedAt: number;
 }
 
-/** What became of a series: the key after each of its values; a doubt; or nothing, as it was not applied. */
+/**
+ * What became of a series. If it was applied, this is the key after each of its values. If the write has failed
+ * but may have been applied, `doubt` is its error. Undefined means that it was certainly not applied.
+ */
 export type SeriesOutcome = readonly KeyValue[] | { readonly doubt: unknown } | undefined;
 
-/** The key after the first value of a series, or as somebody else has left it. */
+/**
+ * The result of a compare-and-set: the key after the first value of the series, or, if the comparison has
+ * failed, the key as another writer has left it.
+ */
 export type Tried =
   | { readonly isWritten: true; readonly entry: KeyValue }
   | { readonly isWritten: false; readonly entry: KeyValue | undefined };
 
 /**
- * The values that consecutive updates make of a key. They are written together, or not at all.
+ * Batches the calls of `store.update` that one process makes for one key, as a group commit does. Each update
+ * computes a new value from the old one with a function of the user's, and writes it by compare-and-set. So a
+ * busy key would allow only one update for each round trip.
  *
- * A busy key would otherwise allow one update for each round trip. Up to 128 functions run in turn, so one
- * may get a value that is not written yet, and its error is reported only once the series is applied. An
+ * In a series, up to 128 functions run one after the other, and each gets the result of the one before. One
+ * transaction compares the key's revision once, and then puts all values or none. Each put gets a revision of
+ * its own, so watches see the same as if the updates had been written singly.
+ *
+ * A function may thus get a value that is not written yet, and perhaps never will be. So its result or error is
+ * reported only once the series is applied, and the function is called again if the comparison fails. An
  * `async` function gets only values that are written, and so takes a round trip of its own.
  */
 export class Series {
@@ -62,7 +80,10 @@ export class Series {
   #count = 0;
   #settle: ((outcome: SeriesOutcome) => void) | undefined;
 
-  /** `terms` are those of the first update, whose deadline the write has. */
+  /**
+   * `current` is the key as the first update has read it. `terms` are those of that update, whose deadline the
+   * write has.
+   */
   constructor(
     key: ByteString,
     current: KeyValue | undefined,
@@ -76,17 +97,21 @@ export class Series {
     this.outcome = new Promise((resolve) => (this.#settle = resolve));
   }
 
-  /** How many values it has. */
+  /** How many values the series has. */
   get length(): number {
     return this.#values.length;
   }
 
-  /** The key with the latest of them. */
+  /** The key with the latest value, which the next update's function gets. */
   get latest(): Pick<KeyValue, "key" | "value"> {
     return { key: this.#key, value: this.#values.at(-1) ?? "" };
   }
 
-  /** Whether an update with `terms` may follow. It gets all its time to live, and half its timeout. */
+  /**
+   * Whether one more update may join the series. The updates share one time to live and one deadline. So the
+   * options must be equal, a shared lease must not have been asked for before the update was called, and the
+   * deadline must leave the update at least half of its remaining time.
+   */
   admits({ ttlMs, timeoutMs, scope, calledAt }: SeriesTerms): boolean {
     const first = this.#terms;
     if (++this.#count >= operationCountMax || this.#bytes >= seriesBytesMax) return false;
@@ -95,7 +120,7 @@ export class Series {
     return timeoutMs === undefined || scope.leftMs <= 2 * first.scope.leftMs;
   }
 
-  /** Returns false if there is no room for `value`. */
+  /** Adds `value`, or returns false if it does not fit. */
   add(value: Bytes): boolean {
     const bytes = this.#bytes + this.#key.length + value.length;
     if (bytes > seriesBytesMax && this.length > 0) return false;
@@ -104,7 +129,11 @@ export class Series {
     return true;
   }
 
-  /** Puts the values if the key is unchanged, or else reads it and makes `request`. Settles `outcome`. */
+  /**
+   * Puts the values if the key is unchanged, and otherwise reads the key. Settles `outcome`, which the other
+   * updates of the series await. `request` asks for a turn among the processes that contend for the key, in
+   * case the comparison fails: see `Contender`.
+   */
   async write(
     connection: Connection,
     request: TurnRequest | undefined,

@@ -32,9 +32,15 @@ type Change = (value: unknown) => unknown;
 const updateFields: Fields = { ttlMs: "positive", ...callFields };
 
 /**
- * Changes the value of a key. Updates from one store run in order, since only one of them could win. Those
- * that wait join the write of the first, so a key takes many updates in one round trip. The first one takes
- * turns with other stores, as a `Contender`.
+ * Implements `store.update`, an optimistic read-modify-write: reads the key, calls `change` for the new value,
+ * and writes that by compare-and-set on the key's revision. If the comparison fails, the update starts over.
+ * That comparison alone keeps updates from being lost. Three classes make a contended key fast and fair:
+ *
+ * - `UpdateQueue` runs the updates of one key from this store in order, since only one of them could win.
+ * - `Series` lets the waiting updates share the write of the first, so a key takes many in one round trip.
+ * - `Contender` lets that first update take turns with those of other processes.
+ *
+ * `note` is told of the errors that `change` throws, so that hooks can tell them from the store's own.
  */
 export async function update(
   deps: UpdateDeps,
@@ -81,10 +87,17 @@ class Update {
   readonly #queue: UpdateQueue;
   readonly #queued: QueuedUpdate;
   readonly #isAsync: boolean;
-  /** False once a function that is not `async` has returned a promise: those behind it may be alike. */
+  /**
+   * Whether this update invites others into its series. False once its function has returned a promise without
+   * being `async`, since the functions behind it may do the same.
+   */
   #mayLead = true;
   #lease: SeriesLease | undefined;
-  /** What the function has made of a value that is written now, and that came too late for its series. */
+  /**
+   * A result of the function that could not join a series, because it was a promise or did not fit. It was
+   * computed from the value at `revision`, so the function is not called again if the key is still at that
+   * revision.
+   */
   #begun: { readonly revision: Revision; readonly changed: unknown } | undefined;
 
   constructor(
@@ -103,7 +116,7 @@ class Update {
     this.#scope = new CallScope(platform, options);
     this.#terms = { ttlMs, timeoutMs, scope: this.#scope, calledAt: platform.clock.now() };
     this.#queue = UpdateQueue.of(updates, key);
-    // One that awaits may act on its value, so it gets only values that were written.
+    // An `async` function may act on the value that it gets, so it gets only values that were written.
     this.#isAsync = Reflect.get(change, Symbol.toStringTag) === "AsyncFunction";
     this.#queued = new QueuedUpdate(this.#terms, !this.#isAsync);
   }
@@ -130,7 +143,10 @@ class Update {
     return this.#scope.left.signal?.aborted === true;
   }
 
-  /** Adds its value to the series of another update. Resolves with undefined if it needs another turn. */
+  /**
+   * Adds this update's value to the series of the first update, and waits for that write. Resolves with
+   * undefined if this update has not been written, and must wait in the queue again.
+   */
   async #follow(turn: Exclude<Turn, "first">): Promise<KeyValue | undefined> {
     const { series } = turn;
     const place = series.length;
@@ -139,7 +155,7 @@ class Update {
     try {
       changed = this.#change(this.#entries.decode(series.latest));
       if (isPromiseLike(changed)) {
-        // If the series fails, nobody awaits it.
+        // If the series fails, nobody awaits this promise, whose rejection must not go unhandled.
         changed = Promise.resolve(changed);
         void allEnded([changed]);
       } else if (!this.#isAborted) series.add(this.#encoded(changed));
@@ -156,7 +172,7 @@ class Update {
       return undefined;
     }
     if (isAdded) return at(outcome, place);
-    // Only now is it certain that the key has had the value which the function has refused.
+    // Only now is it certain that the key has had the value at which the function has thrown.
     if (failure !== undefined) throw failure.error;
     this.#begun = { revision: at(outcome, place - 1).modRevision, changed };
     return undefined;
@@ -168,7 +184,8 @@ class Update {
     try {
       let current = await contender.read();
       for (;;) {
-        // The function runs before the update joins a queue, so one that throws or hangs delays nobody.
+        // The function runs before the update asks for a turn, so one that throws or hangs delays no other
+        // process.
         const calledAt = clock.now();
         const value = await this.#valueAfter(current);
         contender.functionMs = clock.now() - calledAt;
@@ -214,7 +231,7 @@ class Update {
     throw invalid("the function of update must return the new value, or throw");
   }
 
-  /** Puts `value` and those of the updates that follow, if the key is still `current`. Says what it is. */
+  /** Puts `value`, and the values of the updates that join its series, if the key is still `current`. */
   async #write(
     current: KeyValue | undefined,
     value: Bytes,
@@ -227,12 +244,13 @@ class Update {
       this.#lease ??= await this.#grant();
     }
     const isImplicit = this.#lease === undefined && this.#terms.ttlMs !== undefined;
-    // Before others join the series, who would wait for it.
+    // This throws if the time is over. It comes before other updates join the series, since they would wait for
+    // it.
     const { signal } = this.#scope.nextWrite();
     const series = new Series(this.#key, current, this.#terms, this.#lease);
     series.add(value);
     if (this.#mayLead && !this.#isAborted) await this.#queue.gather(series, clock.now());
-    // The signal of this call must not end the others.
+    // The signal of this call must not abort the other updates of the series.
     const options = { ...this.#scope.next, signal: undefined };
     const isShared = series.length > 1;
     try {
@@ -257,7 +275,7 @@ class Update {
     return lease;
   }
 
-  /** Waits for a write that has its own deadline, but not the signal of this call. */
+  /** Waits for a shared write, which has its own deadline. This call's signal ends the wait, but not the write. */
   #unlessAborted<T>(step: Promise<T>, outcome: RaftError["outcome"]): Promise<T> {
     const { signal } = this.#scope.left;
     if (signal === undefined) return step;
@@ -271,7 +289,10 @@ class Update {
   }
 }
 
-/** Whether a single value might have been taken: the group or its server is older, or has lower limits. */
+/**
+ * Whether `error` may refuse only the series, so that a single value might be accepted: the group or its server
+ * is too old for series, or has lower limits.
+ */
 function isOfSeries(error: unknown): boolean {
   if (!(error instanceof RaftError) || error.outcome !== "not-applied") return false;
   return ["unsupported_version", "invalid_argument", "too_large"].includes(error.code);

@@ -2,24 +2,43 @@ import { type Clock, type Scope, WaitQueue } from "@quorate/runtime";
 import type { ByteString } from "../model/bytes.ts";
 import type { TurnRequest, TurnState } from "../model/turns.ts";
 
-/** The most requests in all queues together. Further updates compete without a turn. */
+/**
+ * The most requests in all queues together. Further updates get no place, and write without a turn. The value
+ * is empirical, and turn-queues.test.ts asserts it.
+ */
 const requestCountMax = 16_384;
-/** The longest that one read waits, in milliseconds. A client would take a silent member for dead. */
+/**
+ * The longest that a member delays one read, in milliseconds. A client would take a member that stays silent
+ * for dead. An update whose turn has not come by then reads again.
+ */
 const waitMsMax = 1000;
 
 interface Queue {
   readonly key: ByteString;
-  /** The first of these has the turn. */
+  /** The updates in the order of the log. The first has the turn. */
   readonly requests: TurnRequest[];
-  /** When that turn began, by this member's clock. */
+  /** When the current turn began, by this member's clock. */
   beganAt: number;
+  /** The reads of the key that `untilTurn` is delaying on this member. Each removal of a request wakes them. */
   readonly readers: WaitQueue;
 }
 
 /**
- * For each contended key, the updates that wait for their turn. Every member sees the same requests in
- * the log, and ends overdue turns by its own clock. The queues are advice, and no part of the state: where
- * members disagree, two updates compete for the key, or one waits for a turn that nobody uses.
+ * Makes contended updates fair, with a ticket queue for each key. An *update* is a call of `store.update`: it
+ * reads a key, computes a new value in the application, and writes that by compare-and-set on the key's
+ * revision. Without a queue, the process nearest to the leader would win nearly every time, and the others
+ * would starve.
+ *
+ * An update that meets contention adds a `TurnRequest` to a transaction, and then reads the key again. Its
+ * member delays that read until the update is first in the queue, which is its *turn*. The update then computes
+ * and writes while the others wait. The turn ends with that write, or after the `turnMs` that the update has
+ * asked for, so a dead process blocks nobody for long. `Contender` is the update's side of this protocol.
+ *
+ * Unlike a ticket lock, a queue excludes nobody, and is no part of the replicated state. Every member sees the
+ * same requests in the log, but ends overdue turns by its own clock, and forgets its queues when it restarts or
+ * restores a snapshot. So members may disagree. Then two updates write at once, or one waits for a turn that
+ * nobody uses. No wrong value can be stored, because the state machine never consults a queue: of two writes
+ * that compare the same revision, only the first succeeds, and the other update starts over.
  */
 export class TurnQueues {
   readonly #clock: Pick<Clock, "now">;
@@ -30,7 +49,11 @@ export class TurnQueues {
     this.#clock = clock;
   }
 
-  /** Call this when a transaction with `request` has been applied. */
+  /**
+   * Call this when a transaction with `request` has been applied. `hasWritten` says whether its compare-and-set
+   * has succeeded, which completes the update. An update that has not written joins the queue, or keeps its
+   * place.
+   */
   onRequest(request: TurnRequest, hasWritten: boolean): void {
     const queue = this.#current(request.key);
     const place = queue?.requests.findIndex(({ id }) => id === request.id) ?? -1;
@@ -38,12 +61,17 @@ export class TurnQueues {
       if (!hasWritten && request.turnMs > 0) this.#add(request);
     } else if (request.turnMs === 0) this.#remove(queue, place, 1);
     else if (hasWritten) {
-      // The earlier turns are over too, which a member that catches up cannot tell from its clock.
+      // The turns before this one are over too. A member that is catching up on the log cannot tell that from
+      // its clock.
       this.#remove(queue, 0, place + 1);
     }
   }
 
-  /** Returns where the update `id` stands, or undefined if `key` has no queue. */
+  /**
+   * Returns the state of the update `id` in the queue of `key`, or undefined if `key` has no queue. The answer
+   * to a read carries this state, from which the update decides whether to write, wait or join the queue. A
+   * read without an `id` is `outside`.
+   */
   stateOf(key: ByteString, id: number | undefined): TurnState | undefined {
     const queue = this.#queues.size === 0 ? undefined : this.#current(key);
     if (queue === undefined) return undefined;
@@ -52,7 +80,10 @@ export class TurnQueues {
     return place === 0 ? "own" : "waiting";
   }
 
-  /** Waits while the update `id` is behind others, but for no more than half of the time that is left. */
+  /**
+   * Delays a read while the update `id` is behind others in the queue. The wait lasts at most `waitMsMax`, and
+   * at most half of the time that is left in the read's `scope`, so the turn may not have come when it ends.
+   */
   async untilTurn(key: ByteString, id: number, scope: Scope): Promise<void> {
     const lastAt = this.#clock.now() + Math.min(waitMsMax, scope.leftMs / 2);
     while (this.stateOf(key, id) === "waiting" && scope.isRunning) {
@@ -80,7 +111,10 @@ export class TurnQueues {
     } else queue.requests.push(request);
   }
 
-  /** Looks at another queue each time, so that abandoned ones go away without a timer. */
+  /**
+   * Drops the overdue turns of one queue, and moves that queue to the end of the map. So the calls visit all
+   * queues round-robin, and abandoned queues go away without a timer.
+   */
   #sweep(): void {
     const [key] = this.#queues.keys();
     const queue = key === undefined ? undefined : this.#current(key);
@@ -89,7 +123,7 @@ export class TurnQueues {
     this.#queues.set(queue.key, queue);
   }
 
-  /** Returns the queue of `key` without the turns that are overdue, unless it is empty then. */
+  /** Drops the overdue turns from the queue of `key`, and returns the queue, or undefined if none is left. */
   #current(key: ByteString): Queue | undefined {
     const queue = this.#queues.get(key);
     if (queue === undefined) return undefined;
