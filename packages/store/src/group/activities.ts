@@ -3,7 +3,8 @@ import { type Clock, Roster, type Timer } from "@quorate/runtime";
 /**
  * The reason why a process must keep running.
  *
- * - `waiting`: the process waits for a change, a lock or a slot, or it has a lease that it renews.
+ * - `waiting`: the process waits for a change, a lock or the next run of a job, or it has a lease that it
+ *   renews.
  * - `working`: the user's code runs under a lease, and will end by itself.
  * - `stopping`: work has been told to end, or its leases are about to be revoked.
  *
@@ -11,15 +12,24 @@ import { type Clock, Roster, type Timer } from "@quorate/runtime";
  */
 export type Activity = "waiting" | "working" | "stopping";
 
+/**
+ * The delay of the timer that keeps the process alive. The timer is set again when it fires, so any long delay
+ * does.
+ */
 const dayMs = 24 * 60 * 60 * 1000;
 
 /**
- * Counts the activities that are in progress on one store. While there are any, a timer keeps the
- * process alive.
+ * Counts what the application has in progress on one store, such as watches, locks and runs of jobs. This
+ * reference count has two uses:
+ *
+ * - While it is above zero, a timer keeps the process alive. So a program may end by itself only when it is
+ *   idle.
+ * - `Departure` reports `isStopping` and `workingSince` to members that want to shut down, which then keep
+ *   voting until this process no longer needs a majority.
  */
 export class Activities {
   readonly #clock: Clock;
-  /** In the order in which they began. */
+  /** The `working` activities, in the order in which they began. */
   readonly #working = new Roster<{ readonly since: number }>();
   #stoppingCount = 0;
   #count = 0;

@@ -2,32 +2,45 @@ import { expected } from "@quorate/core";
 import { routinely, type TaskName, type Timer } from "@quorate/runtime";
 import type { Group } from "./group.ts";
 
-/** The longest delay for which a timer is set, in milliseconds. */
+/**
+ * The longest delay for which a timer is set, in milliseconds. A pass that is due later is planned again when
+ * the timer fires. The value is empirical.
+ */
 const delayMsMax = 3_600_000;
 
-/** Work that a member does in the background, in passes. */
+/**
+ * A background task of a store's member, such as expiring leases or upgrading the format. One execution of the
+ * task is a *pass*.
+ */
 interface Chore {
+  /** The name under which the replica's status lists the task if it keeps failing. */
   readonly name: TaskName;
   /** When the next pass is due, on the member's clock: `-Infinity` for now, and `Infinity` for never. */
   dueAt(): number;
   /**
-   * Proposes what is due. Resolves with false if the chore has to wait, and rejects with a `RaftError`
-   * if the pass has failed. Failures that go on become a finding.
+   * Proposes what is due. Resolves with false if the task cannot go on yet, and rejects with a `RaftError` if
+   * the pass has failed. In both cases, the next pass follows after a pause. Failures that go on become a
+   * finding, which is a diagnosis that operators see in the replica's status.
    */
   pass(): Promise<boolean | void>;
   /**
-   * How long to wait before another attempt, in milliseconds, which grows with each failure. An event
-   * in the group ends the wait early.
+   * The pause before another attempt, in milliseconds. Failures in a row lengthen it by exponential backoff. A
+   * change of the leader, the members or the connections ends the pause early.
    */
   readonly retryMs: number;
 }
 
-/** Runs the passes of a chore when they are due, one at a time, until the member ends. */
+/**
+ * Runs one background task of a store's member until the member ends, so that no task needs a timer and a retry
+ * loop of its own. It is level-triggered, like the reconcile loop of a controller: the task says when it is
+ * next due, and is asked again after each pass and at each `plan`. So a redundant call of `plan` does no harm.
+ * Passes never overlap, and never run inside the call of `plan`.
+ */
 export class ChoreRunner {
   readonly #group: Group;
   readonly #chore: Chore;
   #timer: Timer | undefined;
-  /** When the timer fires, or `Infinity` if none is set. None is set during the work. */
+  /** When the timer fires, or `Infinity` if none is set. None is set while passes are running. */
   #timerAt = Infinity;
   #isWorking = false;
 
@@ -52,7 +65,8 @@ export class ChoreRunner {
       this.#clearTimer();
       this.plan();
     });
-    // A test clock may skip this timer, because it stops by itself where a lease ends. See `SkippedRenewals`.
+    // The clock of a test may skip this timer, because that clock stops by itself where a lease ends: see
+    // `SkippedRenewals`. Nor does the timer keep the process alive.
     routinely(this.#timer).keepAlive?.(false);
   }
 

@@ -2,15 +2,28 @@ import { expected, inSection, type NodeId, RaftError } from "@quorate/core";
 import type { Activities } from "./activities.ts";
 import type { Group } from "./group.ts";
 
-/** How long a member stays at most, in milliseconds. Most supervisors kill a process after 30 s. */
+/**
+ * The longest that a closing member stays, in milliseconds. Most supervisors kill a process 30 s after its
+ * signal.
+ */
 const stayMsMax = 25_000;
-/** How far apart processes that are stopped together may hear of it, in milliseconds. */
+/**
+ * By how many milliseconds the signals may differ that stop several processes together, as in a deploy. The
+ * value is empirical.
+ */
 const skewMs = 2000;
-/** How often the others are asked, and how long each answer is awaited, in milliseconds. */
+/**
+ * The interval between two polls of the other members, and the timeout of each answer, in milliseconds. Both
+ * values are empirical.
+ */
 const pollMs = 100;
 const answerMs = 5000;
 
-/** What a member says that it does. Only one that is `leaving` cannot be counted on. */
+/**
+ * What a member reports of itself. `working` and `stopping` are explained at `Activity`. A member that is
+ * `leaving` is about to close, and is the only one whose vote cannot be counted on. An answer has the index in
+ * this list.
+ */
 const states = ["idle", "working", "stopping", "leaving"] as const;
 
 /** The application that uses a member. */
@@ -26,41 +39,44 @@ interface MemberProcess {
   readonly application: Application | undefined;
 }
 
-/** What is known of another member. It is `silent` until it first answers. */
+/** What is known of another member. It is `silent` until it first answers, and `gone` if it cannot be reached. */
 interface Peer {
   state: (typeof states)[number] | "silent" | "gone";
   /** The id of its application, or 0 if it has none. */
   application: number;
-  /** When its oldest work began. */
+  /** When its oldest work in progress began, by this member's clock. */
   workingSince: number;
-  /** Until when it may need a majority. */
+  /** Until when it may need a majority, by this member's clock. */
   needsUntil: number;
 }
 
 /**
- * Keeps a closing member in the group, and voting, while other members need it for a majority. This
- * class both asks the others what they are doing and answers their questions.
+ * The graceful shutdown of a member. If all processes of a group are stopped together, the idle ones would exit
+ * first, and take the majority from one that is still finishing a job or holds a lock. That work would be cut
+ * short. So a closing member stays in the group, and votes, while another member needs it for a majority. This
+ * class both polls the others for what they are doing, and answers their polls. It only delays the close, so a
+ * wrong answer can cost time or cut work short, but cannot affect the safety of Raft.
  *
- * A member reports that it is leaving before it asks, so two closing members never count on each
- * other. A member that is leaving needs no majority, so closing members never wait for each other.
- * The list below says which members need a majority, and for how long.
+ * A member begins to leave once it has finished its own work and revoked its leases. It reports that it is
+ * leaving before it polls, so two closing members never count on each other's vote. A member that is leaving
+ * needs no majority, so closing members never wait for each other. The member closes as soon as its vote is of
+ * no use: nobody needs a majority, the members that stay are a majority without it, or they are none even with
+ * it. It also closes after `stayMsMax`, with a warning.
  *
- * A member leaves once it has finished its own work and revoked its leases. It closes as soon as its vote is
- * of no use: nobody needs a majority, those that stay are one without it, or they are none even with it.
- *
- * A peer that dies needs nothing. If its event loop is blocked, its last answer counts while it is
- * connected. Without any answer, it is waited for 2 s, and not counted on. A peer that is not stopping at
- * all looks like a handler that awaits its lock, so its present work is waited for, but no later work.
+ * A peer that dies needs nothing. If a peer's event loop is blocked, its last answer counts while it is
+ * connected. A peer that has never answered is waited for 2 s, and its vote is not counted on. A peer that is
+ * not stopping at all cannot be told from one whose signal handler awaits its work before it closes the store.
+ * So the peer's present work is waited for, but no later work.
  *
  * How long `close()` waits depends on the other member:
  *
  * - If it is stopping a job, ending a task of `lead` or closing its store: until that is finished, and 2 s
  *   more. A member in the same process is waited for only in this case.
- * - If it has a run under way, or holds a lock: until the run or the lock ends, and 2 s more. Work that
- *   begins more than 2 s after the call of `close()` does not count.
+ * - If it is running a job, or holds a lock: until the run or the lock ends, and 2 s more. Work that begins
+ *   more than 2 s after the call of `close()` does not count.
  * - If it is idle: for 2 s, in case its own signal is late. It counts as idle if it only has a role from
- *   `lead`, a presence, a watch, a lease, or a lock from `lock` with `timeoutMs: Infinity`.
- * - If it is a server, has closed or is not connected: not at all.
+ *   `lead`, a presence from `join`, a watch, a lease, or a lock from `lock` with `timeoutMs: Infinity`.
+ * - If it is a server without an application, has closed or is not connected: not at all.
  */
 export class Departure {
   readonly #group: Group;
@@ -84,8 +100,8 @@ export class Departure {
   }
 
   /**
-   * Tells a member that is leaving what this process is doing, and for how long it has been
-   * working.
+   * Answers the poll of a member that is leaving, with three numbers: the index of this member's state in
+   * `states`, the id of its application, and for how many milliseconds its oldest work has been in progress.
    */
   answer(): number[] {
     const { id = 0, activities } = this.#process.application ?? {};
@@ -122,7 +138,7 @@ export class Departure {
     await group.replica.close();
   }
 
-  /** Keeps up with the members of the group. Returns whether there are others. */
+  /** Brings `#peers` up to date with the configuration. Returns whether the group has other members. */
   #meet(since: number): boolean {
     const { id: own, confState } = this.#group.node;
     const ids = new Set([...confState.voters, ...confState.votersOutgoing, ...confState.learners]);
@@ -140,13 +156,14 @@ export class Departure {
     return ids.size > 0;
   }
 
-  /** One that is slow to answer is taken to do what it last said: work may block its event loop. */
+  /** Polls one peer. If the peer is slow to answer, its last answer stands, since work may block its event loop. */
   async #ask(id: NodeId, peer: Peer): Promise<void> {
     const group = this.#group;
     const answer = await group.ask(id, { kind: "activity", ids: [] }, answerMs).catch(expected);
     if (answer instanceof RaftError) {
       if (answer.code === "unavailable") peer.state = "gone";
-      // An older version does not know the question.
+      // An older version does not know the question, and counts as idle. After any other error, nothing more
+      // changes.
       if (answer.code !== "malformed" && answer.code !== "unknown_message") return;
     }
     const [state = 0, application = 0, workedMs = 0] = answer instanceof RaftError ? [] : answer;
@@ -162,9 +179,10 @@ export class Departure {
     const needs = (peer: Peer): boolean => {
       const { state, application, workingSince } = peer;
       if (state === "gone" || state === "leaving") return false;
-      // Another process may have got the same signal. One program closes its members in its own order.
+      // Another process may have got the same signal, and be about to stop too. That does not hold for a member
+      // in this process, since a program closes its members in its own order.
       const mayFollow = state === "silent" || (application !== 0 && application !== own);
-      // Whoever goes on beginning work is not about to stop.
+      // A peer that still begins new work after `skewMs` is not about to stop.
       const finishes = mayFollow && state === "working" && workingSince < since + skewMs;
       if (finishes || state === "stopping") peer.needsUntil = now + skewMs;
       return now < peer.needsUntil || (mayFollow && now < since + skewMs);
@@ -177,7 +195,7 @@ export class Departure {
     return confState.voters.includes(id) || confState.votersOutgoing.includes(id);
   }
 
-  /** Whether there is a majority with this member, but none that is sure to stay without it. */
+  /** Whether this member's vote matters: there is a majority with it, but none that is sure to stay without it. */
   get #isDecisive(): boolean {
     const { node } = this.#group;
     const hasMajority = (counts: (id: NodeId) => boolean): boolean =>

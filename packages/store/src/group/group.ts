@@ -28,20 +28,31 @@ type StoreGroupDeps = CompanionHost<KvQuery, KvAnswer>;
 /** The answers that the voters have given so far, by node id. */
 export type Answers = ReadonlyMap<NodeId, readonly number[]>;
 
+/** A query whose answer is ignored. `catchUp` reads only for the wait that comes before a read. */
 const noKey: KvQuery = { key: new Uint8Array(0) };
-/** How long a poll waits for the others once a majority has answered, in milliseconds. */
+/**
+ * How long a poll waits for the other voters once a majority has answered, in milliseconds. The value is
+ * empirical.
+ */
 const stragglerMs = 100;
 
 /**
- * The group as the parts of one store member see it: the state of its node, and ways to propose, to
- * ask other members, and to wait.
+ * A facade over the replica, for the code of a store's member that runs outside the state machine, such as the
+ * expiry of leases and the upgrade of the format. Through it, that code reads the state of the local Raft node,
+ * proposes commands, sleeps until the group changes, and sends *questions*: requests that go directly to
+ * another member, bypass the log, and are answered with a list of numbers.
+ *
+ * The node's state is only what this member believes. A deposed leader still has a `ledTerm`, so a caller that
+ * relies on leadership must confirm it with `catchUp`, or propose steps that count only in an entry of that
+ * term.
  */
 export class Group {
   readonly clock: Clock;
   readonly replica: StoreGroupDeps["replica"];
   readonly node: StoreGroupDeps["node"];
   /**
-   * The state of the instance behind `replica`. Undefined for a fixed member.
+   * In a group that forms itself, the state of this process's instance, which outlasts the replicas that it
+   * runs. Undefined in a group with a fixed list of members.
    *
    * @internal
    */
@@ -51,8 +62,8 @@ export class Group {
   /** The error with which the member refuses calls once it has ended. Undefined until then. */
   end: RaftError | undefined;
   /**
-   * Whether the replica is being replaced. The state machine may then be anywhere between its
-   * beginning and the current state.
+   * Whether the replica is being replaced, because this process joins its group again. The state machine may
+   * then be anywhere between its beginning and the current state.
    */
   isRejoining = false;
   readonly #deps: LibraryHost<KvQuery, KvAnswer>;
@@ -85,7 +96,12 @@ export class Group {
     return !(confState.learners.includes(own) && confState.learners.includes(id));
   }
 
-  /** Whether this member may acknowledge nothing, since its group may be replaced. @internal */
+  /**
+   * Whether this member must acknowledge nothing for now, since another group may take the place of its own.
+   * That happens only in a group that forms itself.
+   *
+   * @internal
+   */
   get isHeldBack(): boolean {
     return this.life?.isHeldBack === true;
   }
@@ -107,8 +123,10 @@ export class Group {
   }
 
   /**
-   * How many bytes of history this member has room for. The history is part of every snapshot, and
-   * a full disk recovers only if a snapshot fits into the disk's reserve.
+   * How many bytes of old revisions this member can afford to keep. That is a sixteenth of its memory, and at
+   * most a quarter of the disk's reserve, which is space set aside for recovering from a full disk. The history
+   * is part of every snapshot, and a full disk recovers only if a snapshot fits into that reserve. The
+   * fractions, and the 256 KiB that even a small reserve allows, are empirical.
    */
   get historyRoom(): number {
     const { reserveBytes } = this.#deps;
@@ -135,14 +153,15 @@ export class Group {
     return this.#deps.leave?.();
   }
 
-  /** Resolves once this member's state is fresh enough for a read with `options`. */
+  /** Resolves once this member's state is fresh enough for a read with `options`, by default a linearizable one. */
   async catchUp(options?: ReadOptions): Promise<void> {
     await this.replica.read(noKey, options);
   }
 
   /**
-   * Proposes steps that do no harm if they are repeated. They overtake writes that wait for memory,
-   * because a renewal that queued behind those writes would come too late.
+   * Proposes `steps`, which are operations of the store, as one log entry. No session detects duplicates, so
+   * they must be idempotent. They overtake writes that wait for memory, because a renewal that queued behind
+   * those writes would come too late.
    */
   async propose(steps: readonly Step[]): Promise<void> {
     const options: ProposalOptions = { overtakes: true };
