@@ -180,7 +180,7 @@ export function tryDefaultStore(): Promise<Store> {
 function forget(): void {
   shared.opening = undefined;
   shared.standsBy = false;
-  // One that has not begun would open the store again.
+  // A job that is still waiting for the store would open it again.
   for (const job of shared.jobs.values()) void job.stop();
 }
 

@@ -5,7 +5,10 @@ import type { Subject } from "@quorate/server/internal";
 /** What metrics need of the member under a store. */
 type MeasuredMember = NonNullable<Subject["member"]>;
 
-/** A store is known by its hooks, which its views share. Another copy of the library may have opened it. */
+/**
+ * A store is known by its hooks, which its views share. Another loaded instance of the library may have opened
+ * it.
+ */
 function members(): WeakMap<Hooks, MeasuredMember> {
   return processWide("measuredMembers", () => new WeakMap());
 }

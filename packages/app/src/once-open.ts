@@ -84,7 +84,8 @@ function fail(waiter: Waiter, error: unknown, isPrinted: boolean): void {
 }
 
 function standBy({ reason }: RaftError): void {
-  // A plain flag, and not `Alerts`: copies of the library share it, and may be of different versions.
+  // A plain flag, and not `Alerts`: all loaded instances of the library share it, and may be of different
+  // versions.
   if (shared.standsBy === true) return;
   shared.standsBy = true;
   onError(

@@ -61,12 +61,12 @@ export function schedule(cron: string, name: string, work: JobWork, options: Job
   return { name, stop, [Symbol.asyncDispose]: stop };
 }
 
-/** The names whose repetition was told. */
+/** The names of the jobs whose repetition has caused a warning. */
 const repeated = new Set<string>();
 
 /**
  * The same text at a later time comes from a module that was loaded again, or from a slow loop that means
- * several jobs: so it is allowed, but told. Throws `invalid_argument`.
+ * several jobs: so it is allowed, but causes a warning. Throws `invalid_argument`.
  */
 function checkRepetition(name: string, isSame: boolean): void {
   if (!isSame) {

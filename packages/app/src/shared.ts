@@ -6,7 +6,7 @@ import type { FormingHooks } from "./environment.ts";
 
 /** A job of `schedule` that has not been stopped. */
 export interface ScheduledJob {
-  /** Stands for the copy of the library that has scheduled it. */
+  /** Identifies the loaded instance of the library that has scheduled the job. */
   readonly copy: object;
   /**
    * The job's expression and the source text of its work. It is undefined until the code that
@@ -16,7 +16,7 @@ export interface ScheduledJob {
   stop(): Promise<void>;
 }
 
-/** What all copies of the library in this process have in common. */
+/** What all loaded instances of the library in this process have in common. They may be of different versions. */
 export const shared: {
   /** The default store, from when it begins to open until it closes. */
   opening?: Promise<Store> | undefined;

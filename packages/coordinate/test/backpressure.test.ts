@@ -101,7 +101,7 @@ describe("large answers for a blocked application", () => {
   test("do not delay its exit, and are not sent then", async () => {
     const { group, member, pair, connection } = await congested();
     void member.range({ key: "k1", end: "l" });
-    // Only a program that survives its exit event would see the next turn.
+    // Only a program that survives its exit event would see the next iteration of the event loop.
     connection.fail = () => {};
     connection.beginExit("leases");
     await group.run(100);

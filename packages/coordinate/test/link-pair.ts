@@ -2,7 +2,10 @@ import type { Clock } from "@quorate/runtime";
 import { Link } from "../src/link/link.ts";
 import type { Batch } from "../src/link/packing.ts";
 
-/** One direction of a pair. Its batches arrive in a later turn, and not while it is stalled. */
+/**
+ * One direction of a pair. Its batches arrive in a later iteration of the event loop, and not while it is
+ * stalled.
+ */
 class Way {
   readonly batches: Batch[] = [];
   sentCount = 0;

@@ -33,7 +33,7 @@ export class Group extends MemoryGroup<LinkedStore> {
   /** Does what the `exit` event does. From then on, nothing reaches the application. */
   async exit({ pair, connection }: LinkedStore, stage: ExitStage): Promise<void> {
     pair.toApplication.stall();
-    // Only a program that survives its exit event would see the next turn.
+    // Only a program that survives its exit event would see the next iteration of the event loop.
     connection.fail = () => {};
     connection.beginExit(stage);
     await this.until(() => connection.hasExited());

@@ -1,6 +1,8 @@
-// A client without jobs or a port may be a worker that succeeds its instance, or a script that outlives
-// it. Nothing tells the two apart, so it takes the directory, and gives that back if the instance's program
-// returns. Whoever wants the directory sends its label to the stand-in's socket, and gets that instance's.
+// A *stand-in* is a process that has taken over the data directory of an instance that has ended, until the
+// instance is back. It was a client of that instance, and has no jobs and no port. Such a client may be a
+// worker that succeeds its instance, or a script that outlives it. Nothing tells the two apart, so it takes the
+// directory, and gives that back if the instance's program returns. Whoever wants the directory sends its label
+// to the stand-in's socket, and gets that instance's.
 //
 // A stand-in still ends when its work is done. For that it needs the store's thread, and starts one even
 // with `QUORATE_THREAD=0`. A suspended one cannot give the directory back, and 0.4.0 does not ask for it.

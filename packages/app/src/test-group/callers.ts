@@ -10,11 +10,14 @@ type Method = (...given: unknown[]) => unknown;
 interface Flow extends Work {
   /** Whether it is part of a job or a lead, which no test awaits. Then its calls move no time. */
   readonly isBackground: boolean;
-  /** The one whose call waits for it, and so for all that it waits for. */
+  /** The function whose call waits for this one, and so for all that this one waits for. */
   readonly caller: Flow | undefined;
 }
 
-/** A call, while it may go back and forth between the group and a function of the user's. */
+/**
+ * Tracks when a call waits for the group. A call such as `update` alternates between that and running a
+ * function of the user's.
+ */
 interface Turns {
   /** Notes that the call now waits for the group, unless the call has settled. */
   begin(): void;

@@ -9,7 +9,10 @@ import type { TestProcess } from "./process.ts";
 /** How far one call may move the time by itself. */
 const callMsMax = 3_600_000;
 
-/** More turns than the group takes for a fault, and than it ever takes at one moment. */
+/**
+ * Numbers of iterations of the event loop: more than the group needs to deal with a fault, and more than it
+ * ever needs while its time stands still.
+ */
 const faultTurnCountMax = 500;
 const busyTurnCountMax = 10_000;
 
@@ -18,7 +21,7 @@ export interface Work {
   /** For people: `job "report"`. */
   readonly subject: string;
   readonly process: TestProcess;
-  /** For how many calls and sleeps it waits. Then it is the clock's turn. */
+  /** How many calls and sleeps the work waits for. While there are any, the clock may move. */
   waitCount: number;
 }
 
@@ -45,8 +48,8 @@ interface Since {
 }
 
 /**
- * Runs a group. What is due happens at once, with a turn of the event loop after each step. Time moves only
- * when nothing is: towards the end of an `advance`, or else for a call that cannot end without it.
+ * Runs a group. What is due happens at once, with an iteration of the event loop after each step. Time moves
+ * only when nothing is: towards the end of an `advance`, or else for a call that cannot end without it.
  */
 export class Driver {
   readonly #timeline: Timeline;
@@ -60,7 +63,10 @@ export class Driver {
   readonly #slowWork = new Alerts();
   /** Called whenever the time has moved. */
   onMoved: () => void = () => {};
-  /** Since when, and for how many turns, there has always been something to do while time was to pass. */
+  /**
+   * Since when, and for how many iterations of the event loop, there has always been something to do while time
+   * was to pass.
+   */
   #busy: { readonly realAt: number; turnCount: number } | undefined;
   /** The real time at which a call or work last began or ended, as when a lock has changed hands. */
   #stirredAt = 0;

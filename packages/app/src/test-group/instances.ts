@@ -84,7 +84,7 @@ export class Instances {
       disk: place.disk,
       network: this.#hub.network(instance + 1),
       warn: (error, job) => {
-        // Attempts that thin out would make a lasting trouble look new each time.
+        // Retries that become rarer would make a lasting trouble look new each time.
         const key = JSON.stringify([instance, job, String(error)]);
         if (process.clock.askingLateMs > 0 && !this.#lastingWarnings.note(key)) return;
         this.#warn(instance)(error, job);
@@ -138,7 +138,7 @@ export class Instances {
     const quietMs = timeline.now - this.#disturbedAt;
     this.#isCalm ||= quietMs >= unrestMs && agree(majority);
     for (const process of running) {
-      // Each attempt would fail as the last did. They thin out, but still come, with their warnings.
+      // Each attempt would fail as the last did. They become rarer, but still come, with their warnings.
       const isInVain = this.#isCalm && !majority.includes(process);
       process.clock.askingLateMs = isInVain ? Math.floor(quietMs / 4) : 0;
     }

@@ -26,7 +26,7 @@ type FunctionsIn<Value> = Value extends (...args: never) => unknown
       ? FunctionsIn<Item>
       : { [Name in keyof Value]-?: FunctionsIn<Value[Name]> }[keyof Value];
 
-/** The names of those `Options` that a copy may not do justice to. */
+/** The names of those `Options` that may lose something when they are cloned for another thread. */
 type NotData<Options> = {
   [Name in keyof Options]-?: [FunctionsIn<Options[Name]>] extends [never] ? never : Name;
 }[keyof Options];

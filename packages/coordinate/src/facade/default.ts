@@ -1,9 +1,9 @@
 import { processWide, RaftError } from "@quorate/core";
 import type { Store } from "./store.ts";
 
-/** What all copies of the library in this process know of the default store. */
+/** What all loaded instances of the library in this process know of the default store. */
 interface Defaults {
-  /** The function `defaultStore` of each copy that has asked for that store. */
+  /** The function `defaultStore` of each of them that has asked for that store. */
   readonly openers: WeakSet<object>;
   /** The default store, while one is open. */
   store: Store | undefined;
@@ -23,7 +23,7 @@ export function noteDefaultOpener(opener: object): void {
   defaults().openers.add(opener);
 }
 
-/** Gives `store` to all followers, until the returned function is called when that store closes. */
+/** Gives `store` to every `DefaultFollower`, until the returned function is called when that store closes. */
 export function announceDefault(store: Store): () => void {
   const known = defaults();
   known.store = store;

@@ -150,7 +150,7 @@ export class Connection {
     });
   }
 
-  /** Sends a write in its turn, and then waits until the mirrors that it may affect show it. */
+  /** Sends a write in the order of the calls, and then waits until the mirrors that it may affect show it. */
   #submit<Written extends { readonly revision: Revision }>(
     effect: Operation,
     options: RawWriteOptions,

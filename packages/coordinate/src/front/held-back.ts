@@ -2,8 +2,9 @@ import { RaftError, recognizeCopies } from "@quorate/core";
 import type { StorePlatform } from "./platform.ts";
 
 /**
- * Why an instance that may acknowledge nothing holds no lease. Unlike a lease that was not renewed, one that
- * ends for this reason may have nearly all of its time to live left in the group.
+ * The error with which leases end while an instance is *held back*: it must acknowledge nothing, because
+ * another group may take the place of its own. Unlike a lease that was not renewed, one that ends for this
+ * reason may have nearly all of its time to live left in the group.
  */
 export class HeldBackError extends RaftError {
   static {

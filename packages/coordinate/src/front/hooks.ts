@@ -70,7 +70,7 @@ export type Hook = <T>(observed: Observed, work: () => Promise<T>) => Promise<T>
 
 type Purpose = "spans" | "metrics";
 
-/** The property of a store that holds its `Hooks`. All copies of the library use the same symbol. */
+/** The property of a store that holds its `Hooks`. All loaded instances of the library use the same symbol. */
 export const hooksKey: unique symbol = Symbol.for("quorate.hooks");
 
 /** The hooks of one store, which all its views share. Without any, work is simply called. */

@@ -197,8 +197,8 @@ class HeldLease {
   }
 
   /**
-   * Ends the lease if its time is over, or its instance is held back. It is not revoked then: what is left
-   * of it lets the holder stop.
+   * Ends the lease if its time is over, or its instance is held back because its group may be replaced. It is
+   * not revoked then: what is left of it lets the holder stop.
    */
   #isHeld(): boolean {
     if (!this.#isOver && this.#connection.platform.instance?.isHeldBack === true) {

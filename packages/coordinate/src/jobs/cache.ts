@@ -73,7 +73,7 @@ export class JobCache {
     if (prefix === undefined) return;
     const { platform } = this.#connection;
     const { signal } = (this.#following = platform.newAbortController());
-    // The load is deferred, so that jobs which are scheduled in the same turn share it.
+    // The load is deferred, so that jobs which are scheduled in the same iteration of the event loop share it.
     platform.clock.defer(() => void this.#follow(prefix, signal));
   }
 

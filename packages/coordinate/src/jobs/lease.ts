@@ -42,8 +42,9 @@ export class JobLease {
   }
 
   /**
-   * The signal for a write that is planned now. It aborts when `end` is called, or the instance is held back.
-   * A write that outlasted the pause could follow a restore, and hide that from `skipToGroupStart`.
+   * The signal for a write that is planned now. It aborts when `end` is called, or the instance pauses because
+   * its group may be replaced. A write that outlasted the pause could follow a restore, and hide that from
+   * `skipToGroupStart`.
    */
   get signal(): PlatformSignal {
     return this.#writing.signal;

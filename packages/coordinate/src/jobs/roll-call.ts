@@ -135,8 +135,8 @@ export class RollCall {
     }
     if (poll?.stage === "open" && (awaited.length === 0 || now >= poll.at)) {
       if (awaited.length > 0 && poll.previous === undefined) {
-        // The answers may be missing because the group could not take writes. Once it has taken a
-        // second question, that excuse no longer holds.
+        // The answers may be missing because the group could not take writes. Once it has taken a second
+        // question, that can no longer be the reason.
         this.asks = revision;
         this.#poll = { revision, stage: "asking", at: now, callMs: 0, previous: poll.revision };
       } else {

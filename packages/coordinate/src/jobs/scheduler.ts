@@ -18,7 +18,7 @@ import { slotsOf } from "./status.ts";
 import { offerRecords } from "./success.ts";
 import { extentOf, type JobWrite, operationOf, transaction } from "./writes.ts";
 
-/** How many jobs, or bytes, share one turn of the event loop and one transaction. */
+/** How many jobs, or bytes, share one iteration of the event loop and one transaction. */
 const batchCountMax = 64;
 const batchBytesMax = 256 * 1024;
 /** How many transactions may be in flight. */
@@ -73,10 +73,7 @@ export class Scheduler implements ParticipantDeps {
   readonly #byKey = new Map<ByteString, readonly JobParticipant[]>();
   readonly #cohortOf = new Map<JobParticipant, Cohort>();
   readonly #woken = new Set<JobParticipant>();
-  /**
-   * Whether the process behind each lease has ended. The answers are kept for one turn of the event
-   * loop.
-   */
+  /** Whether the process behind each lease has ended. The answers are kept for one iteration of the event loop. */
   readonly #gone = new Map<LeaseId, boolean>();
   /**
    * The leases of ended processes that have been revoked from here. The cache may show them for a

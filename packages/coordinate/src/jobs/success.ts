@@ -15,7 +15,10 @@ export interface JobSuccess {
 /** Returns the record of a job and its schedule, if this process knows them without asking the group. */
 type RecordReader = (name: string) => readonly [JobState, SlotAfter] | undefined;
 
-/** A store is known by its hooks, which its views share. Another copy of the library may have opened it. */
+/**
+ * A store is known by its hooks, which its views share. Another loaded instance of the library may have opened
+ * it.
+ */
 function readers(): WeakMap<Hooks, RecordReader> {
   return processWide("jobRecordReaders", () => new WeakMap());
 }
@@ -38,7 +41,8 @@ export function successOf(state: JobState, slotAfter: SlotAfter): JobSuccess | u
   const recent = historyWith(state).map(attemptOfPast);
   const place = recent.findIndex(({ outcome }) => outcome === "succeeded");
   // The schedule alone does not tell the first slot that counts, since the job may have been paused or had
-  // another schedule. It must do once the history has no room for all attempts since the success.
+  // another schedule. But only the schedule is left once the attempts since the success no longer fit into the
+  // history.
   const later = [...recent.slice(0, Math.max(0, place)), ...state.open];
   const slots = [
     ...later.filter(({ isManual }) => isManual !== true).map(({ slot }) => slot),

@@ -17,10 +17,11 @@ import type { WaitCause, Waits } from "./waits.ts";
 const localReadMs = 250;
 
 /**
- * Decides the calls of rate limits in the caller's process, while it has shares. A call is allowed
- * here only if the known count has room for it, and the calls that the group has not counted fit into the
- * share. Room in the share comes back only together with a newer count. So once a window is full, each
- * process adds at most its share. docs/internals/store.md has the whole argument.
+ * Decides the calls of rate limits in the caller's process, while it has shares. A *share* is this process's
+ * part of a limit's tolerance: how many calls of a key it may allow before the group has counted them. A call
+ * is allowed here only if it fits under the limit by the known count, and the calls that the group has not
+ * counted fit into the share. The share becomes free again only together with a newer count. So once a window
+ * is full, each process adds at most its share. docs/internals/store.md has the whole argument.
  *
  * Without a table of counters, an unknown key costs a local read, which for a client is a request. If
  * another process has begun that window, the group decides the call, and so says when the window ends. A
@@ -192,7 +193,7 @@ export class LocalLimiter {
     const isCurrent = tally.isCurrent(share.grownAt, now.nowMs);
     if (isCurrent && (tally.value ?? limit) + cost > limit) return undefined;
     if (cost <= share.of(call)) return isCurrent ? undefined : { kind: "read" };
-    // A new process has less than an even share until the others have made room, whatever the tolerance.
+    // A new process has less than an even share until the others have reduced theirs, whatever the tolerance.
     const { division } = share;
     const needed = division && excessFor(cost, division.livingCount, division.deadFraction);
     return (needed ?? 0) > call.excess ? { kind: "share", limit, cost, division } : undefined;

@@ -30,7 +30,7 @@ export class Tallies {
     return this.#byKey.get(key);
   }
 
-  /** Returns a new tally, or undefined if there is no room. */
+  /** Returns a new tally, or undefined if there are too many. */
   add(key: ByteString, nowMs: number): Tally | undefined {
     if (this.#byKey.size >= tallyCountMax && nowMs >= this.#crowdedUntilMs) {
       this.#forgetOldest(nowMs);

@@ -19,9 +19,9 @@ const partingMs = 2000;
 export const countersKey: unique symbol = Symbol.for("quorate.counters");
 
 /**
- * What the adapters of rate limiters need beyond a store's public calls. After the first call with a
- * tolerance, `store.raw` has it under `countersKey`. An adapter finds it there even if the store is wrapped,
- * or is from another copy of the library.
+ * What the adapters of rate limiters need beyond a store's public calls. After the first call with a tolerance,
+ * `store.raw` has it under `countersKey`. An adapter finds it there even if the store is wrapped, or is from
+ * another loaded instance of the library.
  */
 export interface AdapterCounters {
   /** How many calls with a tolerance the store has had, and how many have not waited. 0.5.0 lacks this. */

@@ -124,9 +124,9 @@ interface PendingCall {
 }
 
 /**
- * One side of the connection between an application and its member of the store. Each side calls methods
- * of the other, and all messages of one turn of the event loop travel as one batch. Messages are handled
- * in the order in which they were made, except that a large answer waits while the `ThreadWindow` is full.
+ * One side of the connection between an application and its member of the store. Each side calls methods of the
+ * other, and all messages of one iteration of the event loop travel as one batch. Messages are handled in the
+ * order in which they were made, except that a large answer waits while the `ThreadWindow` is full.
  *
  * The member never blocks. While its window is full, large answers wait unpacked, and so still share their
  * values with the state, and reads of ranges build no more pages. The application blocks in a large call
@@ -224,7 +224,7 @@ export class Link {
     this.#beforeSend.push(hook);
   }
 
-  /** Calls `then` once the answers that wait have left, and there is room for more. */
+  /** Calls `then` once the answers that wait have left, and the flow-control window is no longer full. */
   whenRoom(then: () => void): void {
     this.#window.whenOpen(then);
   }
@@ -243,7 +243,7 @@ export class Link {
     for (const items = new Unpacker(batch); items.hasNext && !this.#hasEnded;) this.#handle(items);
   }
 
-  /** Sends the messages of this turn now. */
+  /** Sends the current batch now, without waiting for the end of this iteration of the event loop. */
   flush(): void {
     if (this.#packer === undefined || this.#isSending || this.#isPacking) return;
     this.#isSending = true;

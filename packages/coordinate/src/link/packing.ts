@@ -274,7 +274,7 @@ export class Unpacker {
   }
 
   #list<Item>(): Item[] {
-    // oxlint-disable-next-line unicorn/no-new-array -- the first `push` would make room for 17 items
+    // oxlint-disable-next-line unicorn/no-new-array -- the first `push` would allocate 17 items
     const items = new Array<Item>(this.next<number>());
     for (let at = 0; at < items.length; at++) items[at] = this.next();
     return items;

@@ -1,11 +1,11 @@
 import type { Clock, Timer } from "@quorate/runtime";
 
-/** How often the watchdog looks, in milliseconds. */
+/** The interval between two checks of the watchdog, in milliseconds. */
 const lookMs = 1000;
 
 /**
- * After this many looks in a row without a sign of life, the other side counts as silent. Time is counted
- * in looks, so it stands still while this side is blocked.
+ * After this many checks in a row without a sign of life, the other side counts as silent. Time is counted in
+ * checks, so it stands still while this side is blocked.
  */
 export const silentSeconds = 10;
 

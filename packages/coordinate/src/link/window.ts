@@ -12,7 +12,10 @@ const unreadBytesMax = 64 * mebi;
 /** After how many bytes the other side is asked how far it has read. It must be less than the window. */
 const pingEveryBytes = mebi;
 
-/** Counts the bytes that one side of a link has sent and the other has yet to read. */
+/**
+ * Flow control between two threads: counts the bytes that one side of a link has sent and the other has yet to
+ * read. The answer to a ping serves as the acknowledgement.
+ */
 export class ThreadWindow {
   #sentBytes = 0;
   #pingedBytes = 0;

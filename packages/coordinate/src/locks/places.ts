@@ -38,7 +38,7 @@ export class OwnNote {
     this.value = jsonOf(this.#fields);
   }
 
-  /** Returns the value for a holder that got its turn at the time of day `since`. */
+  /** Returns the value for a holder that got the lock at the time of day `since`. */
   valueSince(since: number): ByteString {
     return jsonOf({ ...this.#fields, since });
   }

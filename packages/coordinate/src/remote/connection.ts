@@ -310,7 +310,7 @@ export class MemberConnection<Request> {
 
   /** Ends the connection, if it has not ended yet. New calls then fail with `refusal`. */
   #end(refusal: RaftError, canPart: boolean): Promise<void> {
-    // The directory is released in a later turn, and so after the leases have ended.
+    // The directory is released in a later iteration of the event loop, and so after the leases have ended.
     this.#ending ??= this.#release(refusal, canPart);
     this.#stop();
     return this.#ending;

@@ -7,13 +7,14 @@ import type { Facts, FactsProtocol } from "./protocol.ts";
  * The facts about a member on another thread, for methods that cannot wait, such as `status`. The member
  * is asked when a fact is needed, so an application that needs none spends no time on them.
  *
- * A question takes as long as the member's current piece of work. After 3 s, the last known fact stands in.
+ * Asking blocks this thread until the member has finished its current slice of work. After 3 s, the last known
+ * value is used instead.
  */
 export class RemoteFacts {
   readonly #link: Link;
   readonly #remote: Remote<FactsProtocol>;
   readonly #clock: Clock;
-  /** For each fact that was asked in this turn of the event loop, how many batches had arrived by then. */
+  /** For each fact that was asked in this iteration of the event loop, how many batches had arrived by then. */
   readonly #askedAt = new Map<keyof Facts, number>();
   #known: Facts;
 
@@ -36,8 +37,8 @@ export class RemoteFacts {
   }
 
   /**
-   * Returns a fact as `current` does, but asks only once until the turn ends or the member sends
-   * something. A server reads some facts for every request.
+   * Returns a fact as `current` does, but asks only once until this iteration of the event loop ends or the
+   * member sends something. A server reads some facts for every request.
    */
   recent<Name extends keyof Facts>(name: Name): Facts[Name] {
     const { receivedCount } = this.#link;

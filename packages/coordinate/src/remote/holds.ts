@@ -38,7 +38,7 @@ export class RemoteHolds {
   add(activity: Activity): () => void {
     const hold = this.#holdFor(activity);
     hold.userCount += 1;
-    // The work may block this thread before the turn ends.
+    // The work may block this thread before this iteration of the event loop ends, so the batch leaves now.
     if (++this.#count === 1) this.#link.flush();
     let isHeld = true;
     return () => {

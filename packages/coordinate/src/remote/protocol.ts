@@ -227,7 +227,7 @@ export interface LifeProtocol<Request = unknown> {
   /** Calls a method of the instance, even before that has joined. Does nothing for a fixed member. */
   depart(how: "evict" | "leave" | "finish" | "close"): void;
   close(what: "member" | "replica"): void;
-  /** The application's last call, after `onEnded`. */
+  /** The application's last call, with which it takes leave after `onEnded`. */
   part(): Facts;
   /** The application's process is exiting, has made the last calls of `stage`, and answers no more. */
   exit(stage: ExitStage): void;
@@ -245,7 +245,10 @@ export interface ApplicationProtocol {
   onStopped(): void;
   /** The member has released all that it held. Calls to the store fail with `error`. */
   onEnded(error: RaftError): void;
-  /** Does nothing. Its answer travels with the calls that the application makes in the same turn. */
+  /**
+   * Does nothing. Its answer travels with the calls that the application makes in the same iteration of its
+   * event loop.
+   */
   takeTurn(): void;
   /** The two steps of `InstanceLife` before an instance finishes. */
   stopWork(): void;

@@ -26,11 +26,17 @@ export interface MemberStart {
   readonly warn: (warning: unknown) => void;
   /** Call this as soon as there is an instance, so that it can leave while it is still joining. */
   readonly onInstance: (instance: Departing) => void;
-  /** For the member's companion. It waits for a turn of the application, if that is about to get answers. */
+  /**
+   * For the member's companion. If the application is about to get answers, this calls `then` only after an
+   * iteration of the application's event loop, in which it can make its next writes.
+   */
   readonly afterProposers: (then: () => void) => void;
 }
 
-/** How long the announcement of a commit waits for a turn of the application, in milliseconds. */
+/**
+ * How long the announcement of a commit waits for an iteration of the application's event loop, in
+ * milliseconds.
+ */
 const turnMsMax = 5;
 
 /** How long an exiting process waits for its last calls and for a handover, in milliseconds. */
@@ -152,7 +158,7 @@ export class MemberServer<Request> {
     const turn = this.#remote
       .waitFor("takeTurn", [])
       .then(() => (this.#isAwaitingTurn = false), ignoreError);
-    // The writes that come with the answer reach the replica within this turn.
+    // The writes that come with the answer reach the replica within this iteration of the event loop.
     void new Scope(this.#clock).within(turnMsMax, turn).then(() => this.#clock.defer(then));
   }
 

@@ -25,10 +25,10 @@ export interface OutgoingWrite<Result> {
 }
 
 /**
- * Keeps writes on the application's thread while the member has enough of them. So reads and renewals
- * find the link free, and a refusal costs the member nothing.
+ * Applies backpressure: keeps writes on the application's thread while the member has enough of them. So reads
+ * and renewals find the link free, and a refusal costs the member nothing.
  *
- * Writes still cross for a moment after the window has filled, and at least until the end of that turn of
+ * Writes still cross for a moment after the window has filled, and at least until the end of that iteration of
  * the event loop. So the member works on a burst while the application is making it, or blocks.
  *
  * The member gets about half a second of work at a time.
@@ -55,7 +55,7 @@ export class WriteQueue {
     });
   }
 
-  /** Sends `write` in its turn. Throws if its operand is invalid. */
+  /** Sends `write` after the writes that wait. Throws if its operand is invalid. */
   add<Result>(write: OutgoingWrite<Result>): Promise<Result> {
     const timeoutMs = write.sent?.timeoutMs ?? this.#callTimeoutMs;
     if (!this.#maySend(write.bytes, timeoutMs)) return this.#hold(write, timeoutMs);

@@ -39,14 +39,14 @@ export interface ViewContents extends StoreContents {
 }
 
 const all = { from: "", to: endOfKeys };
-/** How much work is done before other events get their turn, in about microseconds. */
+/** How much work is done before yielding to the event loop, in about microseconds. */
 const sliceEffort = 2000;
 /** The size at which a chunk is handed out, in bytes. */
 const chunkBytes = 64 * 1024;
 
 /**
- * The contents of `view`, which are the same on all members. Making them and walking them lets other events
- * have their turn. Of older keys that share a revision, the lowest is first.
+ * The contents of `view`, which are the same on all members. Making them and walking them yields to the event
+ * loop now and then. Of older keys that share a revision, the lowest is first.
  */
 export async function contentsOf(view: View, clock: Pick<Clock, "defer">): Promise<ViewContents> {
   const { revision, compactedRevision, history } = view;

@@ -116,7 +116,7 @@ interface Rights<Step> {
   checkKeys?(view: View, caller: Caller, step: Step, slicer: TimeSlicer): Work;
 }
 
-/** What a step asks of the memory. */
+/** How a step affects the memory of the state, which decides whether a full store accepts it. */
 interface Demand<Step> {
   /** Whether the step makes some state larger. An alarm for space refuses such a step. */
   mayGrow(step: Step): boolean;

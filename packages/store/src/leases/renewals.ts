@@ -19,8 +19,8 @@ const pendingCountMax = 65_536;
 type Kind = "renew" | "look";
 
 /**
- * The leases about which this member asks the leader in one turn of the event loop. `answer` has a
- * verdict for each id, or is empty if the leader did not answer.
+ * The leases about which this member asks the leader in one iteration of the event loop. `answer` has a verdict
+ * for each id, or is empty if the leader did not answer.
  */
 interface Batch {
   readonly ids: LeaseId[];

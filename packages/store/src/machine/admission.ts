@@ -1,7 +1,7 @@
-// The reserve of locks and jobs comes on top of the limit, so it takes no room from users' keys. New windows
-// of rate limits are accepted because the leader drops those beyond their budget, which is what other keys
-// have left plus one reserve, and at most a quarter of the limit. None of this applies to the alarm
-// `NOSPACE`: as in etcd, its quota includes the history, which every put enlarges.
+// The reserve of locks and jobs comes on top of the limit, so it takes no memory from users' keys. New windows
+// of rate limits are accepted because the leader drops those beyond their budget, which is what other keys have
+// left plus one reserve, and at most a quarter of the limit. None of this applies to the alarm `NOSPACE`: as in
+// etcd, its quota includes the history, which every put enlarges.
 import { decodeStoreCommand, isReserved, mayGrow, type Step } from "../format/command.ts";
 import { definitionOf } from "../format/steps.ts";
 import { byteStringOf } from "../model/bytes.ts";
@@ -32,7 +32,7 @@ export const noBudget: MemoryBudget = {
 /** By how many reserves a state may exceed its limit before commands are admitted one at a time. */
 const overdraftReserves = 3;
 
-/** Whether a command adds only keys and leases of locks, leaders and jobs, and their reserve has room. */
+/** Whether a command adds only keys and leases of locks, leaders and jobs, and these fit into their reserve. */
 export function fitsReserve(state: State, budget: MemoryBudget, bytes: Uint8Array): boolean {
   if (state.reservedBytes + bytes.length > budget.reserveBytes()) return false;
   const command = decodeStoreCommand(bytes, "views");

@@ -152,7 +152,8 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
   /** The part of `memoryBytes` that is on the JavaScript heap, which has a limit of its own. */
   get objectBytes(): number {
     const { heapBytes, historyBytes, limits } = this.#applier.state;
-    // A history of ordinary size does not count: a delete moves a value there, and has to make room.
+    // A history of ordinary size does not count: a delete moves a value there, and must still count as freeing
+    // memory.
     return (
       heapBytes + Math.max(0, Math.min(historyBytes, limits.bytesMax) - historyDefault.bytesMax)
     );

@@ -25,7 +25,12 @@ export interface MachineObserver {
   onExpired(versions: readonly Version[]): void;
   /** Called when all changes up to `revision` have been reported. */
   onRevision(revision: Revision): void;
-  /** Called after a transaction that asks for a turn, with whether it has put its key. @internal */
+  /**
+   * Called after a transaction that carries a request for a turn at a contended key. `hasWritten` says whether
+   * the transaction has put that key. See `TurnQueues`.
+   *
+   * @internal
+   */
   onTurnRequest(request: TurnRequest, hasWritten: boolean, index: number): void;
   onGranted(lease: ReplicatedLease): void;
   /**

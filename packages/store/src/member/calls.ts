@@ -106,7 +106,7 @@ export class StoreCalls implements GuardedStore {
     if (options?.turnId !== undefined && request.end === undefined) {
       return this.#rangeInTurn(request, options.turnId, options);
     }
-    // One key takes no walk.
+    // A single key needs no walk through the tree, and so no deadline.
     const scope = request.end === undefined ? undefined : views.deadlineOf(options);
     const view = views.atHand(options) ?? (await views.fresh(options));
     this.#guardRead(view, request);
@@ -118,7 +118,10 @@ export class StoreCalls implements GuardedStore {
     return scope === undefined ? withTurn(page, turns.stateOf(request.key, undefined)) : page;
   }
 
-  /** Reads one key once the update `id` has its turn, or has waited for a while. */
+  /**
+   * Reads one key once the update `id` is first in the key's queue, or has waited for a while. See
+   * `TurnQueues`.
+   */
   async #rangeInTurn(
     request: RangeRequest,
     id: number,
@@ -129,7 +132,8 @@ export class StoreCalls implements GuardedStore {
     const first = await running.views.fresh(options);
     this.#guardRead(first, request);
     await turns.untilTurn(request.key, id, scope);
-    // In this order, the view has the write that ended the turn before.
+    // The turn is looked up before the view is taken, so that the view has the write that ended the previous
+    // turn.
     const turn = turns.stateOf(request.key, id);
     const view = await running.views.reach(first.revision, scope);
     this.#guardRead(view, request);

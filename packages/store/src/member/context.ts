@@ -37,7 +37,7 @@ export class MemberContext {
   readonly adminListeners: Set<(admin: Admin) => void> = new Set();
   /** The parts that need a replica. Undefined until the replica has started. */
   parts: MemberParts | undefined;
-  /** Where the log ended when the replica started. The turns that were asked for up to there are over. */
+  /** Where the log ended when the replica started. Requests for turns up to there are stale, and are ignored. */
   #replayedIndex = 0;
   /** The value of `admin` about which the listeners were last notified. */
   #admin = blankAdmin;

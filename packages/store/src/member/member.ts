@@ -136,7 +136,7 @@ export function untilBumped(store: object, options: CallOptions): Promise<void> 
 }
 
 /**
- * Prepares `member` for callers on another thread, who do not take turns with it. Long reads go on only
+ * Prepares `member` for callers on another thread, which do not share its event loop. Long reads go on only
  * when `whenRoom` calls back, and a watch keeps a backlog while the member is faster than its reader.
  */
 export function serveOtherThread(member: StoreMember, whenRoom: (then: () => void) => void): void {

@@ -10,7 +10,7 @@ import { checkWhole } from "../model/rules.ts";
  * reaches every code path.
  */
 export interface StoreTuning {
-  /** How much work is done before other events get their turn, roughly in microseconds. */
+  /** How much work is done before yielding to the event loop, roughly in microseconds. */
   readonly sliceEffort: number;
   /** How many changes may be queued for the reader of a watch. */
   readonly watchQueueCountMax: number;

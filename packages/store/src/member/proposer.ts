@@ -30,7 +30,10 @@ const flyingCountMax = 512;
 export class MemberSession extends ReplicaSession {
   readonly #group: Group;
   readonly #views: Views;
-  /** Whether the instance has been held back since its last read, so that its log may count as restored. */
+  /**
+   * Whether the instance has paused since its last read because its group might be replaced. If so, its log may
+   * count as restored.
+   */
   #mayBeRestored: boolean;
 
   constructor(group: Group, views: Views) {

@@ -2,12 +2,12 @@ import type { Clock, Timer } from "@quorate/runtime";
 import type { StoreMachine } from "../machine/machine.ts";
 import type { Revision } from "../model/keys.ts";
 
-/** The effort of one piece of the work on an idle member, and on the busiest. */
+/** The effort of one slice of the work, in about microseconds: on an idle member, and on the busiest. */
 const pieceEffortMin = 250;
 const pieceEffortMax = 1000;
-/** The effort that each new revision adds to a piece, so that keys leave faster than new ones come. */
+/** The effort that each new revision adds to a slice, so that keys leave faster than new ones come. */
 const effortPerRevision = 2;
-/** The most revisions that add to one piece. The others add to the following pieces. */
+/** The most revisions that add to one slice. The others add to the following slices. */
 const revisionCountMax = (pieceEffortMax - pieceEffortMin) / effortPerRevision;
 const pauseMs = 4;
 

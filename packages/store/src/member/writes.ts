@@ -53,8 +53,8 @@ interface Waiter {
 }
 
 /**
- * What steps ask of the memory. A leader that is short of it refuses an entry as a whole, so only steps
- * of one kind share an entry. Those of locks and jobs do so whether they put or delete. A step is
+ * How steps affect the memory of the state. A leader that is short of memory refuses an entry as a whole, so
+ * only steps of one kind share an entry. Those of locks and jobs do so whether they put or delete. A step is
  * `neutral` if it puts or counts, and a full store accepts it nevertheless.
  */
 type Demand = "none" | "neutral" | "ordinary" | "reserved";
@@ -119,7 +119,7 @@ export class Writes {
   readonly #line: Line;
   #writer = new Writer();
   #batch: Batch | undefined;
-  /** Whether the last ordinary batch was refused. The leader may have less room than this member sees. */
+  /** Whether the last ordinary batch was refused. The leader may have less free memory than this member sees. */
   #wasRefused = false;
 
   constructor(
@@ -218,7 +218,7 @@ export class Writes {
   #demandOf(step: Step): Demand {
     if (isReserved(step)) return "reserved";
     if (!mayGrow(step)) return "none";
-    // While there is room, telling these kinds apart would only cost lookups and entries.
+    // While enough memory is free, telling these kinds apart would only cost lookups and entries.
     const { budget } = this.#machine;
     const isTight = this.#wasRefused || budget.roomBytes() < budget.reserveBytes();
     return isTight && !this.#machine.needsRoom(step) ? "neutral" : "ordinary";
@@ -240,7 +240,7 @@ export class Writes {
     this.#send(envelope, batch).catch((error: unknown) => {
       const { callers } = batch;
       if (batch.demand === "ordinary") this.#wasRefused = isMemoryRefusal(error);
-      // The release of a lock must not fail because the reserve has no room for another lock.
+      // The release of a lock must not fail because another lock in its entry does not fit into the reserve.
       const isForOthers = isMemoryRefusal(error) && callers.some((caller) => caller.mayGrow);
       callers.forEach((caller, place) => {
         if (isForOthers && !caller.mayGrow) this.#dispatchAlone(envelope, batch, place);
@@ -308,7 +308,10 @@ export class Writes {
     return !mayRevive || !this.#parts.overdueKeys.mayExist;
   }
 
-  /** Waits until `batch` can go to the session. Only the batch whose `turn` it is asks the leader. */
+  /**
+   * Waits until `batch` can go to the session. `turn` resolves when it is first in line, and only then does it
+   * ask the leader.
+   */
   async #prepare(batch: Batch, turn: () => Promise<void>): Promise<void> {
     const { scope, format, mayRevive } = batch;
     if (!this.#views.isOpen) await this.#views.untilWritable(scope);

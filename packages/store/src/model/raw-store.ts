@@ -15,7 +15,8 @@ export interface StoreReadOptions extends Omit<ReadOptions, "atLeast"> {
    */
   readonly atLeast?: Revision | undefined;
   /**
-   * Lets a `range` of one key wait for the turn of the update with this id, for up to a second.
+   * Lets a `range` of one key wait for up to a second, until the call of `update` with this id is first among
+   * those that contend for the key. The name is also a field of the HTTP interface.
    *
    * @internal
    */
@@ -81,7 +82,8 @@ export interface RawPage extends RangeResult {
   /** The revision of the store when it was read, even if the keys are from an older one. */
   readonly revision: Revision;
   /**
-   * Is present after a `range` of one key for which updates are taking turns.
+   * The state of the update `turnId` in the queue of the updates that contend for the key. It is present only
+   * after a `range` of one key that has such a queue. The name is also a field of the HTTP interface.
    *
    * @internal
    */

@@ -371,7 +371,7 @@ function joined<Item extends Keyed>(owner: object, parts: readonly Chunk<Item>[]
   return copyOf(owner, { owner, fields, items, endsAtMin, count: items.length });
 }
 
-/** Returns a copy of `chunk` for `owner`. Unlike arrays that have grown, its arrays have no room to spare. */
+/** Returns a copy of `chunk` for `owner`. Unlike arrays that have grown, its arrays have no spare capacity. */
 function copyOf<Item extends Keyed>(owner: object, chunk: Chunk<Item>): Chunk<Item> {
   const { fields, items, endsAtMin, count } = chunk;
   return { owner, fields: fields.slice(), items: items.slice(), endsAtMin, count };

@@ -61,8 +61,8 @@ export function heapBytesOf(length: number): number {
 }
 
 /**
- * Returns the memory that a value of `length` takes outside the heap, including its share of the
- * unused room in pages.
+ * Returns the memory that a value of `length` takes outside the heap, including its share of the unused space
+ * in pages.
  */
 export function arrayBytesOf(length: number): number {
   if (length <= stringBytesMax) return 0;
@@ -72,9 +72,9 @@ export function arrayBytesOf(length: number): number {
 }
 
 /**
- * The memory of the values of one state. Most share pages: a string of its own would have to be built and
- * moved by the garbage collector, and an array would take 500 bytes more. When too much room is unused, the
- * values of sparse pages move on to the newest.
+ * The memory of the values of one state. Most share pages: a string of its own would have to be built and moved
+ * by the garbage collector, and an array would take 500 bytes more. When too much space is unused, the values
+ * of sparse pages move on to the newest.
  *
  * A value of up to 32 bytes is a string, which is hardly larger than a reference. A long one has an array,
  * which readers can share. Readers of a page get copies, so that they keep no page in memory. `memoryBytes`

@@ -4,9 +4,12 @@ import { insertItem, type Keyed, type Leaf, placeFor, removeItems, setItems } fr
 
 /** What a tree knows about each subtree, so that a walk can skip the subtree. */
 export interface Summary {
-  /** The sum of the weights of the items. */
+  /**
+   * The sum of the weights of the items. Each weight is 1 or 0, so this counts items, such as keys without
+   * tombstones.
+   */
   readonly weight: number;
-  /** An upper bound on the stamps of the items. */
+  /** An upper bound on the stamps of the items. In the tree of keys, an item's stamp is its revision. */
   readonly stamp: number;
 }
 
@@ -204,7 +207,7 @@ export class Tree<Item extends Keyed> {
     children.splice(place + 1, 0, right);
   }
 
-  /** Takes the second half out of `node`. The first gets new arrays too, which have no room to spare. */
+  /** Takes the second half out of `node`. The first gets new arrays too, which have no spare capacity. */
   #split(node: Node<Item>): Node<Item> {
     const { keys, items, children } = node;
     const half = widthOf(node) >> 1;

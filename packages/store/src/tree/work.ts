@@ -32,10 +32,7 @@ export class TimeSlicer {
     return this.#effort >= this.#sliceEffort;
   }
 
-  /**
-   * Resolves with a new slice, after other events have had their turn. All callers that are resting
-   * share that slice.
-   */
+  /** Resolves with a new slice, after yielding to the event loop. All callers that are waiting share that slice. */
   rest(): Promise<void> {
     return new Promise((resolve) => {
       if (this.#resting.push(resolve) === 1) this.#plan();
@@ -90,7 +87,7 @@ export class TimeSlicer {
   }
 }
 
-/** Does `work` without a rest. */
+/** Does `work` without yielding. */
 export function atOnce<Result>(work: Work<Result>): Result {
   for (;;) {
     const step = work.next();
@@ -98,7 +95,7 @@ export function atOnce<Result>(work: Work<Result>): Result {
   }
 }
 
-/** `items` in order; equal ones keep theirs. Up to `runMax` are sorted without a rest. */
+/** `items` in order; equal ones keep theirs. Up to `runMax` are sorted without yielding. */
 export function* sorted<Item extends object>(
   items: readonly Item[],
   compare: (one: Item, other: Item) => number,

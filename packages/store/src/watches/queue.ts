@@ -72,8 +72,8 @@ export class WatchQueue {
   }
 
   /**
-   * Adds the next change, which may evict any unread queue, even this one. If the budget has no room for so
-   * large a revision, it returns the error with which the watch must end.
+   * Adds the next change, which may evict any unread queue, even this one. If so large a revision does not fit
+   * into the budget, it returns the error with which the watch must end.
    */
   add(change: RawChange): CompactedError | undefined {
     if (this.#isClosed) return undefined;

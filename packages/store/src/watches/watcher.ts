@@ -170,7 +170,7 @@ export class Watcher implements RawWatch, Ranged {
 
   /** Called when a key in the watch's range has changed. */
   offer(change: SharedChange): void {
-    // To make room for this very change, another watch may have evicted this one.
+    // To free memory for this very change, another watch may have evicted this one.
     if (this.#heardUntil < Infinity) return;
     if (change.after.modRevision <= this.#told || !this.#wants(change)) return;
     if (this.#queue.first === Infinity) this.#told = this.revision;
@@ -239,7 +239,10 @@ export class Watcher implements RawWatch, Ranged {
     }
   }
 
-  /** The complete revisions in the queue; undefined if it is not their turn, or there is nothing to say. */
+  /**
+   * Takes the complete revisions from the queue. Returns undefined if earlier changes must first be read from
+   * the history, or there is nothing to report.
+   */
   #take(): WatchBatch | undefined {
     if (this.#told < this.#heardAfter) return undefined;
     const revision = this.#heard;

@@ -113,7 +113,7 @@ export class ArrayDraft extends Draft<unknown[]> implements ProxyHandler<object>
   #resize(length: number): void {
     checkLength(length);
     this.#keptCount = Math.min(this.#keptCount, length);
-    // The first `push` to an empty array would make room for 17 items.
+    // The first `push` to an empty array would allocate capacity for 17 items.
     const tail = (this.#tail ??= [undefined]);
     while (this.#length() < length) tail.push(undefined);
     tail.length = length - this.#keptCount;

@@ -1,6 +1,6 @@
 import { Overlay } from "./overlay.ts";
 
-/** A method of maps or sets, which is given the overlay, its face, and then its arguments. */
+/** A method of maps or sets, which is given the overlay, its proxy, and then its arguments. */
 type Method = (overlay: Overlay, face: object, first: unknown, second: unknown) => unknown;
 
 function* entries(overlay: Overlay): Generator<[unknown, unknown]> {

@@ -1,6 +1,6 @@
 /**
- * Keys and their values, in the order in which the keys were added. A few stand in turns in an array without
- * spare room, which takes a third of the memory of a map.
+ * Keys and their values, in the order in which the keys were added. If they are few, keys and values alternate
+ * in an array without spare capacity, which takes a third of the memory of a map.
  */
 export type Pairs = unknown[] | Map<unknown, unknown> | undefined;
 

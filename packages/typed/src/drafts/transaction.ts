@@ -23,7 +23,10 @@ export class Transaction implements DraftOwner {
   writtenBytes = 0;
   /** For each object of the state that was looked at, its draft. */
   #drafts: Map<object, Draft> | undefined;
-  /** For the faces that are no proxies, their objects. */
+  /**
+   * For the faces that are no proxies, their objects. A *face* is what a command gets instead of an object of
+   * the state.
+   */
   #leafBases: Map<object, object> | undefined;
   /** The function's own objects that it has put into the state, with the copies that `prepare` makes. */
   #added: Map<object, object | undefined> | undefined;
@@ -85,7 +88,7 @@ export class Transaction implements DraftOwner {
       const path: unknown[] = [];
       for (let at = draft; at.parent !== undefined; at = at.parent) path.unshift(at.key);
       const keys = draft.changedKeys();
-      // Unlike a spread, these methods leave no spare room in each path.
+      // Unlike a spread, these methods leave no spare capacity in each path.
       return keys === "all"
         ? [path.slice()]
         : keys.map((key) => path.toSpliced(path.length, 0, key));
@@ -94,7 +97,7 @@ export class Transaction implements DraftOwner {
 
   /** Makes the changes that were prepared, and tells `before` of each object that is about to change. */
   commit(before?: (object: object) => void): void {
-    // Each draft that is let go makes room for what `before` keeps.
+    // Each draft that is released frees memory for what `before` keeps.
     for (let draft; (draft = this.#changed.pop()) !== undefined;) {
       before?.(draft.base);
       draft.commit();

@@ -56,13 +56,13 @@ async function listenOn(
     await begin();
     return end;
   } catch (error) {
-    // A read that was given up may still have its turn.
+    // A read that was given up may still be carried out, and register the listener.
     end();
     throw error;
   }
 }
 
-/** Follows each copy that this host has in turn. */
+/** Follows the copy of the group on this host, and each later one that takes its place. */
 async function listenOnCopies(
   local: LocalCopy,
   timeoutMs: number,

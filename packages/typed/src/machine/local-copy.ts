@@ -13,7 +13,7 @@ export interface LocalCopy {
 }
 
 /**
- * The property that holds a `LocalCopy`. The symbol is registered, so all copies of the library use
+ * The property that holds a `LocalCopy`. The symbol is registered, so all loaded instances of the library use
  * the same one.
  */
 const key = Symbol.for("quorate.localCopy");

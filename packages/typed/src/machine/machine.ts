@@ -137,7 +137,7 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
     this.#state.measure();
     if (this.commandFlaw(command) !== undefined) return false;
     const { name } = this.#formats.decodeCommand(command);
-    // No command is proposed before the initial fields, not even one that makes room.
+    // No command is proposed before the initial fields, not even one that frees memory.
     return name === undefined || this.#definition.frees.has(name);
   }
 

@@ -6,7 +6,7 @@ import { Transaction } from "../drafts/transaction.ts";
 import { firstFormat, type Formats, type StateEncoder, type TypedFormat } from "./format.ts";
 import { type Image, readSaved, snapshotChunks } from "./snapshot.ts";
 
-/** How much is encoded before the event loop has its turn. */
+/** How many bytes are encoded before yielding to the event loop. */
 const blockBytes = 32 * 1024;
 
 /** The most that a digest encodes at a time, however much the commands write meanwhile. */

@@ -46,7 +46,7 @@ export class DataEncoder {
       return;
     }
     if (this.#hasBegun(object) || this.#earlierContents?.has(object) === true) return;
-    // A command may change every object at once, and the copy of a list has no spare room.
+    // A command may change every object at once, and the copy of a list has no spare capacity.
     (this.#earlierContents ??= new WeakMap()).set(object, contentsOf(object, kind).slice());
   }
 

@@ -73,7 +73,7 @@ export function checkLength(length: number): void {
   throw new RangeError(`an array has 0 to ${lengthMax} items, not ${length}`);
 }
 
-/** What `value` holds, in order: its items, or its keys and values in turns. Dates and bytes hold nothing. */
+/** What `value` holds, in order: its items, or its keys and values alternately. Dates and bytes hold nothing. */
 export function contentsOf(value: object, kind: Kind): unknown[] {
   const contents: unknown[] = [];
   if (kind === "object" || kind === "dictionary") {
