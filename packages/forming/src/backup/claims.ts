@@ -1,3 +1,13 @@
+// Reads and writes *claims*: the numbered files in a backup *target* (a directory or bucket) that say which
+// group holds the lease on it. A group is known by its *origin*, a unique id. It writes a claim to renew its
+// lease, to begin a backup, to take over from another group, and to *release* the target when it shuts down.
+//
+// The target's only conditional write is to create a file unless its name exists, like `If-None-Match: *` in
+// S3. The numbers make a compare-and-set register of that: whoever has read claim N may create claim N + 1, and
+// only one writer can succeed. Old claims are removed, which frees their names, so a writer lists the target
+// again afterwards, and has lost if it finds a higher number.
+//
+// The callers decide whether a group may write a claim. packages/forming/FORMAT.md specifies the files.
 import { expected, hasCode, type LogIndex, none, RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import type { TakeoverRights } from "../rules/lease.ts";
@@ -34,19 +44,23 @@ export interface ClaimsDeps {
   warn(error: RaftError): void;
 }
 
-/** What a claim is written for. */
+/** What a caller wants the next claim to say. The other fields follow from the claim before it. */
 export interface Wish {
   readonly origin: string;
   /** The index of the backup that is about to be saved. */
   readonly index?: LogIndex;
+  /** Who may take the claim over once its lease has expired. */
   readonly lease: Omit<TakeoverRights, "isTested">;
   /** Whether the group has ended, so that the next one need not wait. */
   readonly isReleased?: boolean;
-  /** Whether the group goes on from an earlier state than the target has of it. */
+  /**
+   * Whether the group goes on from an earlier state than the target has of it, because its data directories
+   * were rolled back. Its backups so far are then exempted from pruning.
+   */
   readonly isRestore?: boolean;
   /** The committed state from which a new group begins. */
   readonly source?: SavedState | undefined;
-  /** Whether that state is a backup. A log may be from the past, however high its index is. */
+  /** Whether that state is a backup. A log may have been rolled back, however high its index is. */
   readonly isFromBackup?: boolean;
   /** The claims that the group has taken over before, perhaps in another target. */
   readonly taken?: readonly ClaimId[];
@@ -56,17 +70,23 @@ export interface Wish {
 
 /** A claim that has been written. */
 export interface Written {
-  /** The standing that the claim gives its group. */
+  /** The group's claim history, with this claim as its latest. */
   readonly standing: Standing & { readonly confirmed: ClaimPlace };
   /** Whether the target is known to have conditional writes. The test may have followed this claim. */
   readonly isTested: boolean;
 }
 
-/** How many claims stay. With only one, a listing that is not atomic could miss it and its successor. */
+/**
+ * How many of the newest claims stay in the target. With only one, a listing that is not atomic could miss both
+ * it and its successor. Beyond that, the value is empirical.
+ */
 const keptCount = 3;
-/** The longest that any claim holds, whatever it says. */
+/**
+ * The longest lease that any options give. No claim holds longer, and a damaged one is assumed to hold this
+ * long.
+ */
 const holdMsMax = renewalCount * times.renewalMax;
-/** How many backups a claim keeps from being pruned. */
+/** How many backups of replaced or rolled-back groups a claim exempts from pruning. The value is empirical. */
 const keptBackupCountMax = 32;
 
 /** Returns how long the newest claim holds, in milliseconds. */
@@ -74,10 +94,7 @@ export function holdMsOf({ claim, isDamaged }: Pick<Survey, "claim" | "isDamaged
   return isDamaged ? holdMsMax : Math.min(claim?.holdMs ?? 0, holdMsMax);
 }
 
-/**
- * The numbered claims of a target, as a register with a compare-and-set: whoever has read claim N may create
- * claim N + 1, which only one can.
- */
+/** The claims of one target, as a register with a compare-and-set. */
 export class Claims {
   readonly #deps: ClaimsDeps;
   readonly #pruner: Pruner;
@@ -87,7 +104,8 @@ export class Claims {
   #seen: { readonly number: number; readonly at: number } | undefined;
   #hasWarnedOfUnrestored = false;
   /**
-   * The group whose claim this instance has last seen, and whether it has seen a backup since it last warned.
+   * The group whose claim this instance has last seen, and whether the instance has seen a backup since it last
+   * warned. This shows when the target has been emptied.
    */
   #before: { readonly origin: string; readonly hadBackups: boolean } | undefined;
 
@@ -96,7 +114,10 @@ export class Claims {
     this.#pruner = new Pruner("claims", deps);
   }
 
-  /** Reads the target. Rejects as a guarded target does, and with `unsupported_version`. */
+  /**
+   * Lists the target, and reads its newest claim. Rejects with `unavailable` if the target fails, with `closed`
+   * once the instance has stopped, and with `unsupported_version`.
+   */
   async survey(): Promise<Survey> {
     const files = filesIn(await this.#deps.target.list());
     for (const [place, file] of files.claims.slice(0, keptCount).entries()) {
@@ -117,7 +138,7 @@ export class Claims {
 
   /**
    * Writes the claim that follows `survey`, and returns the target as it is then. Rejects with `busy` if
-   * another instance has written one since, and otherwise as a guarded target does.
+   * another instance has written one since, and otherwise with `unavailable` or `closed`.
    */
   async write(survey: Survey, wish: Wish): Promise<Survey> {
     const { target } = this.#deps;
@@ -135,6 +156,7 @@ export class Claims {
     if (lastNumberIn(files) > number) throw overtaken();
     if (lastNumberIn(files) < number) throw unlisted();
     const isTested = claim.lease?.isTested === true;
+    // Tests the target's conditional write: creating the same file again must be refused.
     if (this.#isConditional === undefined && (!isTested || survey.claim?.origin !== claim.origin)) {
       const isCreated = await create().catch(expected);
       if (typeof isCreated === "boolean") this.#isConditional = !isCreated;
@@ -175,7 +197,10 @@ export class Claims {
     };
   }
 
-  /** A person has put the snapshots into a target without claims, probably in order to go back to one. */
+  /**
+   * Warns if a group with data finds snapshots but no claims. An operator has put them there, probably in order
+   * to go back to one.
+   */
   #warnOfUnrestored({ claims, backups, seeds }: Survey, { isFromBackup }: Wish): void {
     const file = backups[0] ?? seeds[0];
     if (file === undefined || claims.length > 0 || isFromBackup === true) return;
@@ -185,7 +210,7 @@ export class Claims {
 
   #warnOfEmptied({ claims, backups }: Survey, { origin, isFromBackup }: Wish): void {
     const before = this.#before;
-    // A restore's survey may be older than the claim of its own earlier attempt, whose answer was lost.
+    // A restore's scan may be older than the claim of its own earlier attempt, whose answer was lost.
     if (before?.origin !== origin || backups.length > 0 || isFromBackup === true) return;
     if (claims.length > 0 && !before.hadBackups) return;
     this.#before = undefined;
@@ -239,14 +264,14 @@ export class Claims {
   }
 }
 
-/** How a person gets at the data in a file that was put aside. */
+/** How an operator gets at the data in a file that was put aside. */
 export const toRead: string =
   "To read that file, copy it into an empty directory under a name that ends in .snap, and start a " +
   "script with QUORATE_DISCOVER=local, a new QUORATE_DATA_DIR, and that directory as QUORATE_BACKUP";
 
 /**
- * Returns the numbers that a claim adds to `kept`. The last one also covers a backup that is still on its
- * way.
+ * Returns the numbers that a claim adds to `kept`, which exempts from pruning the backups whose data the group
+ * may lack. The last number also covers a backup that is still being uploaded.
  */
 function givenUpBy({ origin, isFromBackup, isRestore }: Wish, survey: Survey): number[] {
   const { claim, backups } = survey;
@@ -259,7 +284,7 @@ function givenUpBy({ origin, isFromBackup, isRestore }: Wish, survey: Survey): n
   return claim.holdMs === 0 && isFromBackup === true ? [] : [last];
 }
 
-/** Returns the standing of a group that has written `claim` under `number`. */
+/** Returns the claim history of a group that has written `claim` under `number`. */
 export function standingOf(claim: Claim | undefined, number: number): Written["standing"] {
   return {
     confirmed: { round: claim?.lease?.round ?? none, number },
@@ -268,7 +293,7 @@ export function standingOf(claim: Claim | undefined, number: number): Written["s
   };
 }
 
-/** Returns the claims that the group of `wish` has taken over once its claim follows `survey`. */
+/** Returns the claims that the requesting group will have taken over once its claim follows `survey`. */
 function takenBy({ origin, taken = [] }: Wish, survey: Survey): ClaimId[] {
   const here = chainOf(survey);
   const elsewhere = taken.filter((one) => here.every((other) => other.origin !== one.origin));

@@ -1,4 +1,12 @@
-// Who may use a target, and which of its backups are kept, as pure functions.
+// Whether a running group may write to a backup *target* (a directory or bucket), and which backups are
+// retained, as pure functions. The first keeps a group from displacing the backups of another, since each
+// writer prunes old backups. Retention is a grandfather-father-son scheme: the newest backups, and the first of
+// recent hours and days.
+//
+// The target belongs to the group that has written the newest *claim*, a numbered file that gives it a lease. A
+// group is known by its *origin*, a unique id, and *takes over* a claim of another group by writing the next
+// one. rules/claim.ts says when a new group may do that. packages/forming/FORMAT.md specifies the rules of this
+// file.
 import { RaftError, shown } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
 import { isContinuationOf } from "../rules/origin.ts";
@@ -6,17 +14,20 @@ import { isOneService } from "../rules/service.ts";
 import { type ClaimId, type ClaimPlace, type Group, isLater } from "../rules/standing.ts";
 import { type BackupFile, type Claim, lastNumberIn, type TargetFiles } from "./layout.ts";
 
-/** What a target held at one moment. */
+/** The result of one scan of a target: the listing of its files, and the content of its newest claim. */
 export interface Survey extends TargetFiles {
   /** The newest claim that can be read. */
   readonly claim: Claim | undefined;
   /** Whether the newest claim cannot be read, so that `claim` is an earlier one. */
   readonly isDamaged: boolean;
-  /** How long ago this instance first saw the newest claim, in milliseconds. */
+  /**
+   * How long ago this instance first saw the newest claim, by its monotonic clock, in milliseconds. The claim
+   * is at least that old, whatever the writer's clock said.
+   */
   readonly seenMs: number;
   /**
-   * For how many more milliseconds a running group leaves the target to another. This goes by the time of day
-   * too, so it never decides whether a new group may begin.
+   * For how many more milliseconds the newest claim keeps another running group from writing. This also trusts
+   * the claim's timestamp, so it never decides whether a new group may begin.
    */
   readonly heldMs: number;
 }
@@ -26,14 +37,18 @@ export type Service = Pick<Claim, "clusterId" | "names">;
 
 /**
  * How many of the newest backups are kept, and how many of the newest distinct ones, besides the first of the
- * last two hours and days.
+ * last two hours and days. With several, little is lost if the newest is damaged. The value is empirical.
  */
 const newestCount = 3;
-/** How far apart distinct backups are at least, in milliseconds. Leaving instances save for up to 25 s. */
+/**
+ * How far apart *distinct* backups are at least, in milliseconds. Instances that shut down save repeatedly for
+ * up to 25 s, and such a series must not displace all earlier backups.
+ */
 const distinctMs = 30_000;
+/** An hour and a day. */
 const periodsMs = [3_600_000, 86_400_000];
 
-/** Returns the error for a target that another cluster or service has, or undefined if it is none. */
+/** Returns the error for a target that belongs to another cluster or service, or undefined if it does not. */
 export function foreignIn(own: Service, other: Service | undefined): RaftError | undefined {
   if (other === undefined) return undefined;
   const [kind, theirs, ours] =
@@ -62,7 +77,7 @@ export function takenBefore(claim: Claim | undefined): ClaimId[] {
   );
 }
 
-/** Returns those claims for the newest one, followed by that one. */
+/** Returns the claims that were taken over before the newest one, followed by the newest one. */
 export function chainOf(survey: Survey): ClaimId[] {
   const newest = claimIdOf(survey);
   return newest === undefined ? [] : [...takenBefore(survey.claim), newest];
@@ -85,12 +100,18 @@ export function hasClaim(survey: Survey, origin: string, place: ClaimPlace | und
 }
 
 /**
- * When a running group may take a target that is not its own. With `by-lineage`, the target is no arbiter,
- * or no group holds it as one, so only its backups need protection.
+ * When a running group may write to a target that another group holds:
+ *
+ * - `now` or `later`: an operator has ordered the group to continue without a claim, and it may take over the
+ *   claim of the former group. Its attempt, called a *bid*, has met its conditions, or has yet to.
+ * - `never`: the holder is not related to the group in that way.
+ * - `by-lineage`: the target does not decide which group may serve, as in a local group or under a claim of
+ *   0.4.0, so only its backups need protection. The group may write once the claim has expired, unless the
+ *   newest backup is of a group that it has not continued.
  */
 export type Access = "now" | "later" | "never" | "by-lineage";
 
-/** The refusal of a target that the group may take later. */
+/** The error for the access `later`, while the group's bid is under way. */
 export class BidPending extends RaftError {}
 
 /** Returns why the running group `origin` may not write to the target, or undefined if it may. */
@@ -146,14 +167,17 @@ function stillHeld(claim: Claim | undefined): RaftError {
   );
 }
 
-/** Returns the backups that the field `kept` of a claim means. `backups` has the newest first. */
+/**
+ * Returns the backups that a claim's field `kept` exempts from pruning: the newest one up to each of `numbers`.
+ * `backups` has the newest first.
+ */
 export function keptIn(backups: readonly BackupFile[], numbers: readonly number[]): BackupFile[] {
   return [
     ...new Set(numbers.flatMap((upTo) => backups.find(({ number }) => number <= upTo) ?? [])),
   ];
 }
 
-/** Returns the backups that can go. `backups` has the newest first, and `numbers` is the claim's `kept`. */
+/** Returns the backups that can be pruned. `backups` has the newest first, and `numbers` is the claim's `kept`. */
 export function surplusOf(
   backups: readonly BackupFile[],
   numbers: readonly number[] = [],

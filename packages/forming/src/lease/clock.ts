@@ -1,13 +1,19 @@
 import type { Clock } from "@quorate/runtime";
 
-/** By how much the two clocks may part without that counting as a jump, in milliseconds. */
+/**
+ * By how much the monotonic clock and the time of day may diverge without that counting as a jump, in
+ * milliseconds. The value is empirical.
+ */
 const jitterMs = 50;
 
 /**
- * The time by which leases, confirmations and permits end. It advances as far as either the monotonic clock
- * or the time of day does, since the monotonic clock of a suspended machine stands still. A time of day
- * that jumps forward therefore ends a lease early, which is safe. Never use this clock to wait for
- * another's lease.
+ * The clock by which a group's own lease expires, along with the confirmations and permits that let its members
+ * acknowledge calls. The monotonic clock of a suspended machine may stand still, and a lease would then seem to
+ * hold after it has expired. So this clock advances as far as either the monotonic clock or the time of day
+ * does, which approximates Linux's `CLOCK_BOOTTIME`.
+ *
+ * A time of day that jumps forward ends a lease early, which is safe for its holder. Never use this clock to
+ * wait for the lease of another group, since that wait would end early too.
  */
 export class LeaseClock {
   readonly #clock: Clock;

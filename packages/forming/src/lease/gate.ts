@@ -4,7 +4,16 @@ import { times } from "../rules/limits.ts";
 import { mayAcknowledge, type Permit } from "../rules/permit.ts";
 import { LeaseClock } from "./clock.ts";
 
-/** Holds the permit of an instance's current member. Every answer to a caller depends on `isOpen`. */
+/**
+ * Fences a member whose group may have been replaced by another, so that two groups never both acknowledge
+ * calls. The gate holds the member's *permit*: the leader's word that no other group can take over before a
+ * deadline (see rules/permit.ts). Proposals, and reads that are not local, check `isOpen` before they begin,
+ * and again before they are answered.
+ *
+ * An instance is a process, and has one gate for all members that it runs, one after another. When the permit
+ * runs out, the gate also tells the instance to abort the signals of its locks and leaderships, and to start no
+ * job (`InstanceLife.setHeldBack`).
+ */
 export class Gate {
   /** The calls that wait for the gate to open. */
   readonly waiting: WaitQueue = new WaitQueue();
@@ -14,10 +23,10 @@ export class Gate {
   readonly #life: InstanceLife;
   #permit: Permit = { kind: "free" };
   #node: { readonly term: Term } = { term: none };
-  /** When the instance must give up its locks and leads, and the timer that then makes it. */
+  /** When the instance must give up its locks and leaderships unless it gets a new permit. `#timer` fires then. */
   #abortsAt = Infinity;
   #timer: Timer | undefined;
-  /** Whether the instance is on its way to another group, in which its locks and leads mean nothing. */
+  /** Whether the instance is on its way to another group, in which its locks and leaderships mean nothing. */
   #isMoving = false;
   /** Whether the current member has ended. If its group was replaced, its permit goes on saying that. */
   #hasEnded = false;
@@ -37,11 +46,12 @@ export class Gate {
     return this.#permit.kind === "free" || this.staysOpenFor(0);
   }
 
-  /** Whether the group's claim is known to hold. */
+  /** Whether the group's lease in the backup target is known to hold. The gate can be open without that. */
   get hasLease(): boolean {
     return this.#permit.kind === "timed" && this.clock.now() < this.#permit.leaseUntil;
   }
 
+  /** Whether another group is known to have taken the place of the member's. */
   get isReplaced(): boolean {
     return this.#permit.kind === "denied" && this.#permit.cause === "replaced";
   }
@@ -58,7 +68,7 @@ export class Gate {
     this.#take(permit);
   }
 
-  /** Replaces the permit, unless the one that the member has is final. */
+  /** Replaces the permit, unless the member has ended or its group was replaced. */
   set(permit: Permit): void {
     if (this.#hasEnded) return;
     this.#hasEnded = permit.kind === "ended";
@@ -88,11 +98,13 @@ export class Gate {
   }
 
   #take(permit: Permit): void {
-    // A write that was made before a restore must not come ahead of the entry that raises the fences.
+    // The data directories were rolled back. A waiting write must not get ahead of the entry that raises the
+    // fencing tokens after the restore.
     if (isOutdated(permit) && !isOutdated(this.#permit)) this.waiting.fail(restoring());
     this.#permit = permit;
     const now = this.clock.now();
-    // A new leader gives no permit for a moment. Locks outlast that, within the time of the earlier permit.
+    // An election leaves members without a permit for a moment. Locks survive that gap, but never outlast the
+    // earlier permit.
     const isBrief = !this.isReplaced && !isOutdated(permit);
     const graceUntil = isBrief ? Math.min(this.#abortsAt, now + times.confirmation) : now;
     const until = permit.kind === "timed" ? permit.until : now;
@@ -107,6 +119,7 @@ export class Gate {
   }
 }
 
+/** Whether the permit is denied because the backup target has a later state of the group than its log. */
 function isOutdated(permit: Permit): boolean {
   return permit.kind === "denied" && permit.cause === "outdated";
 }

@@ -1,3 +1,31 @@
+// The leader's side of the lease that prevents a split brain between two Raft groups. When a group loses its
+// majority, the survivors may start a new group in its place. The old majority may only be cut off, so it must
+// have stopped acknowledging calls by then. This is not Raft's leader lease for reads: a whole group holds it,
+// in storage outside the group, much as a Kubernetes controller holds a Lease object.
+//
+// - The *target* is that storage: the directory or bucket with the group's backups. It is the *arbiter*
+//   (tie-breaker) between groups. A member's *setting* is the path or URL under which it reaches the target.
+// - A *claim* is a numbered file in the target, written by compare-and-set. Each claim renews the *lease*,
+//   which is the time during which no other group may take over. A claim *names* the voters that have the
+//   *right* to take over once it has expired. A group is *replaced* when another has taken over its latest
+//   claim.
+// - The *lease record* is the state, replicated in the Raft log, from which claims are made. Its *round* is its
+//   version: the index of the entry that set it. It lists the `named` voters, and the `needed` members, which
+//   are all that some claim, even an older one, may still entitle to take over.
+// - A *permit* lets one member acknowledge calls until a deadline. The leader gives permits to itself and to
+//   the followers, and each member's `Gate` checks its permit before every answer.
+//
+// Unlike an ordinary lease, this one can expire without stopping the group, so that an outage of the target is
+// no outage of the service. The leader then asks every needed member for a *confirmation*, by which that member
+// vouches that it will not take over for `times.confirmation`. It also asks for *waivers*, by which a member
+// durably gives up its right to take over any claim up to a round. Once nobody is needed, the group is plain
+// Raft.
+//
+// Safety rests on three rules. A voter is in the committed record as `needed` before any claim names it. A
+// permit lasts only while the lease holds or all needed members have confirmed. And both times count from the
+// sending of the request, so they end here before they end for anybody who waits for them. See
+// docs/internals/forming.md, which also lists the exceptions: above all an operator's `quorate continue`, and a
+// takeover by new instances while no named voter can be reached.
 import { expected, type NodeId, none, RaftError } from "@quorate/core";
 import { type Clock, type InnerHost, type Random, Scope } from "@quorate/runtime";
 import type { Wish, Written } from "../backup/claims.ts";
@@ -31,69 +59,102 @@ export interface HolderDeps {
   readonly policy: Policy;
   readonly gate: Gate;
   readonly link: Pick<InnerHost<never, unknown>, "node" | "ask" | "proposeLease" | "restoredIndex">;
+  /** The group's origin, which is its unique id, and what the member knows of its past claims. */
   readonly succession: Succession;
-  /** The instance's backup target, if it has one, with the checksum of the setting for it. */
+  /** The instance's backup target, if it has one. `setting` is the checksum of its path or URL. */
   readonly target: { readonly setting: number; survey(): Promise<Survey> } | undefined;
-  /**
-   * Whether the member's setting for the target is the one with which it has last found or written a claim.
-   */
+  /** Whether the member's setting for the target is unchanged since it last found or wrote a claim there. */
   readonly hasKeptTarget: boolean;
   /** Called when this leader has written a claim. */
   onWritten(): void;
+  /** Returns the lease record, as far as the log is applied. */
   record(): LeaseRecord;
   members(): readonly SeenMember[];
   addressOf(id: NodeId): string | undefined;
-  /** Whether the instance has been ready, and is leaving. */
+  /** Whether the instance is *draining*: it has been ready for calls, and is shutting down gracefully. */
   isDraining(): boolean;
-  /** Called when this leader has appended a record without the closing `id`. */
+  /**
+   * Called when this leader has appended a record that calls off the closing `id`. A *closing* is the shutdown
+   * of the whole group, in which the last voters release the claim. This member must then not help to release
+   * it.
+   */
   onReopening(id: number): void;
-  /** Called when the target lacks a claim of the current round. */
+  /** Called while `owesClaim` holds, so that the claim is written before the next regular renewal. */
   onClaimDue(): void;
 }
 
-/** What a leader has found in the target. */
+/**
+ * How the newest claim in the target compares with the leader's log. The log *knows* a claim of its own group
+ * if the claim's *mark*, which is the position of its writer in the log, lies in this log's history.
+ *
+ * A claim that the log does not know means that this leader was deposed, or that all data directories were
+ * rolled back, as to a snapshot of the disks. The leader stops giving permits, and waits for that claim's lease
+ * to expire. If it can then still commit, it was not deposed, and marks the log as *restored*, which makes the
+ * store raise its revisions and fencing tokens. The group goes on with the data of its directories. The newer
+ * writes are lost to it, but the backups that have them are exempted from pruning.
+ */
 type Finding =
+  // The leader has yet to read the target, or has no reason to think that the target is ahead of its log.
   | { readonly kind: "unread" | "known" }
-  /** The log does not know the claim `number`. If that `hasRunOut`, the log is to be marked as restored. */
+  /** The log does not know the claim `number`. Once its lease `hasRunOut`, the log is to be marked as restored. */
   | { readonly kind: "unknown"; readonly number: number; readonly hasRunOut: boolean }
-  /** The record of `round` marks the log so. Its commit also shows that this leader was not just deposed. */
+  /** The record of `round` marks the log as restored. Its commit also shows that this leader was not deposed. */
   | { readonly kind: "restored"; readonly number: number; readonly round: number };
 
-/** How often the holder polls, in milliseconds: usually, and at first while it waits for the log. */
+/**
+ * The pause between two polls, in milliseconds. While the holder waits for an entry to be applied, the pause
+ * begins at `eagerMs` and backs off. Both values are empirical.
+ */
 const pollMs = 1000;
 const eagerMs = 2;
-/** How long the record may hold up the change that demotes leavers, in milliseconds. */
+/**
+ * How long the demotion of members that are shutting down waits for the lease record to drop them, in
+ * milliseconds. The value is empirical.
+ */
 const leaversMs = 500;
 
 /**
- * Keeps the lease of a group for one term of its leader. It commits the records that `nextRecord` asks for,
- * says what each claim contains, collects confirmations and waivers, and gives out permits.
+ * Keeps the lease of a group for one term of its leader. It commits the lease records that `nextRecord` asks
+ * for, collects confirmations and waivers, and gives out permits. It decides what each claim contains, and
+ * `BackupWriter` writes the claims.
  */
 export class LeaseHolder {
-  /** Why nobody is named, as of the last poll. */
+  /** Why claims name no voter, so that none could take over by itself, as of the last poll. The status shows it. */
   noArbiter: string | undefined;
-  /** Which instances have another target, as of the last poll. */
+  /** The text for a warning about instances that have another target than the leader, as of the last poll. */
   difference: string | undefined;
   readonly #deps: HolderDeps;
   readonly #sharing: SharingCheck;
   readonly #scope: Scope;
   readonly #term: RecordedTerm;
   readonly #startedAt: number;
+  /** For each needed member, when the leader sent the last request that the member has confirmed. */
   readonly #confirmedAt = new Map<NodeId, number>();
+  /** For each needed member, the round up to which it has waived its right to take over. */
   readonly #waived = new Map<NodeId, number>();
   /** For each member, the last request that it was sent. */
   readonly #asked = new Map<NodeId, { readonly at: number; readonly waives: number | undefined }>();
-  /** False if the group has just started with the target that it had, as directories from the past do. */
+  /**
+   * Whether the group may have changed targets, which can explain an old claim that its log does not know. It
+   * is false if the group has just started with an unchanged setting, as it would on rolled-back directories.
+   */
   readonly #mayHaveMoved: boolean;
   #finding: Finding;
-  /** This time, like those of confirmations, is by the gate's clock. */
+  /** When the lease expires. This time, like those of confirmations, is by the gate's clock. */
   #leaseUntil: number;
-  /** The last claim that this leader has written, unless its target has lost that since. */
+  /**
+   * The last claim that this leader has written, unless its target has lost that claim since. `isTested` says
+   * whether the target has been shown to have conditional writes, without which it cannot be an arbiter.
+   */
   #written: (ClaimPlace & { readonly isTested: boolean }) | undefined;
-  /** Whether the target, when it was last read, was another than that of the group's latest claims. */
+  /**
+   * Whether the target, when it was last read, lacked the group's latest claims, or was reached by a new
+   * setting.
+   */
   #isElsewhere = false;
-  /** From when on this leader owes the next claim. */
+  /** When the next claim is due. */
   #dueAt: number;
+  /** Until when an operator's order to serve without the target is in force. */
   #orderedUntil = -Infinity;
 
   constructor(deps: HolderDeps) {
@@ -118,12 +179,15 @@ export class LeaseHolder {
     this.#leaseUntil = permit.kind === "timed" ? permit.leaseUntil : -Infinity;
   }
 
-  /** Whether this leader has committed a round of its own, and so may write claims. */
+  /** Whether this leader has committed a lease record of its own term, and so may write claims. */
   get mayClaim(): boolean {
     return this.#deps.record().terms.at(-1)?.id === this.#term.id;
   }
 
-  /** Whether the target lacks a claim of the current round, or a voter needs a new one to look for. */
+  /**
+   * Whether a claim is due at once: the target lacks one of the current round, or `SharingCheck` needs a fresh
+   * one.
+   */
   get owesClaim(): boolean {
     return (
       this.mayClaim &&
@@ -131,14 +195,18 @@ export class LeaseHolder {
     );
   }
 
-  /** The committed round that has marked the log as restored, for as long as no claim shows that. */
+  /**
+   * The round of the committed record that has marked the log as restored, until a claim records the restore.
+   * That claim is due at once, since each new leader would otherwise pause the group and restore it again.
+   */
   get restoredRound(): number | undefined {
     return this.#finding.kind === "restored" && !this.#isOutdated ? this.#finding.round : undefined;
   }
 
   /**
-   * Whether the names in the record are about to change. Until voters are named, the group would not survive
-   * the loss of its majority. Until those that cannot stay named have waived, one crash could pause it.
+   * Whether the voters that the record names are about to change. Meanwhile a joining instance must not report
+   * ready, since a rollout would then stop another. Until voters are named, the group would not survive the
+   * loss of its majority. Until those that cannot stay named have waived, one crash could pause it.
    */
   get isNaming(): boolean {
     if (this.#deps.policy.kind !== "target") return false;
@@ -171,13 +239,19 @@ export class LeaseHolder {
     this.#sharing.onConnected(id);
   }
 
-  /** Records that a person has ordered a member to serve without the target. */
+  /**
+   * Records that an operator has ordered the group to serve without the target, with `quorate continue`. The
+   * next record then needs nobody, at the risk of a split brain.
+   */
   onOrder(): void {
     this.#orderedUntil = this.#deps.clock.now() + pollMs;
     this.wake();
   }
 
-  /** Resolves once no leaver is needed, and the last voters may release the claim, or after a moment. */
+  /**
+   * Call this before demoting members that are shutting down. Resolves once the record needs none of them and,
+   * if the whole group is shutting down, allows the release of the claim. Waits for at most `leaversMs`.
+   */
   async prepareLeaving(): Promise<void> {
     const { clock } = this.#deps;
     const waiting = new Scope(clock, undefined, leaversMs);
@@ -190,7 +264,10 @@ export class LeaseHolder {
     }
   }
 
-  /** Returns what the receipt of a member says about the lease. Undefined if the group is plain Raft. */
+  /**
+   * Returns a member's permit and the news of the lease, for the *receipt*, which is the leader's answer to the
+   * member's periodic report. `isDraining` is about that member. Returns undefined if no permit is required.
+   */
   grant(isDraining: boolean): Grant | undefined {
     const {
       gate,
@@ -211,13 +288,15 @@ export class LeaseHolder {
     );
   }
 
-  /** Compares what the target has with the group's log. Call this only if `mayClaim`. */
+  /** Compares the newest claim in a scan of the target with the group's log. Call this only if `mayClaim`. */
   onSurvey(survey: Survey): void {
     const { origin, standing } = this.#deps.succession;
+    // A local group only keeps backups in its target. File locks are its arbiter.
     if (this.#deps.policy.obeysTarget) this.#recognize(survey);
     const [record, { claim, seenMs }, number] = [this.#deps.record(), survey, lastNumberIn(survey)];
     const { round = none, mark } = claim?.lease ?? {};
-    // A target that the group has left long ago has a claim of a term that the record no longer lists.
+    // A target that the group left long ago has a claim of a term that the record no longer lists. Such a claim
+    // is older than the group's latest, and so is no sign of a rollback.
     const isForgotten =
       this.#mayHaveMoved &&
       round < (record.terms[0]?.from ?? none) &&
@@ -227,9 +306,12 @@ export class LeaseHolder {
       (Math.max(claim.index, round) > this.#deps.link.node.appliedIndex ||
         (mark !== undefined && !isForgotten && !knows(record, mark)));
     const before = this.#finding;
-    // The log may outgrow a claim that has no mark, but does not come to know it by that.
+    // A claim stays unknown once it was. Without a mark, it would pass as soon as the log grew beyond its
+    // index.
     const isSame = "number" in before && before.number === number;
     if (isSame && before.kind === "restored") return;
+    // This instance has seen the claim for `seenMs`, so its writer's lease of `holdMs` began at least that long
+    // ago.
     const hasRunOut = seenMs >= (claim?.holdMs ?? 0);
     this.#finding =
       isUnknown || isSame ? { kind: "unknown", number, hasRunOut } : { kind: "known" };
@@ -238,7 +320,8 @@ export class LeaseHolder {
   }
 
   /**
-   * Returns the claim that is to follow the one last given to `onSurvey`. Throws `unavailable` if none may.
+   * Returns the request for the claim that is to follow the one last given to `onSurvey`. Throws `unavailable`
+   * if the leader may not write a claim yet.
    */
   wish({ claim }: Survey): Pick<Wish, "lease" | "isRestore" | "onWritten"> {
     const deps = this.#deps;
@@ -250,7 +333,10 @@ export class LeaseHolder {
       round: record.round,
       voters: record.named.map((id) => ({ id, address: deps.addressOf(id) ?? "" })),
       voterCount: node.confState.voters.length,
+      // If this is set, only an operator's order lets another group take the claim over.
       waits: deps.policy.waits || this.#sharing.withVerdict("differs").length > 0,
+      // A member of 0.4.0 or earlier drops the record from its snapshots, and with it the terms that marks
+      // refer to.
       mark: record.isMixed ? undefined : markOf(record, node),
       closing: closing && (before?.id === closing.id ? before : { id: closing.id, ended: [] }),
     };
@@ -262,7 +348,7 @@ export class LeaseHolder {
     return { lease, isRestore: this.#finding.kind === "restored", onWritten };
   }
 
-  /** Records that a claim which `wish` has described is the newest in the target. */
+  /** Records that a claim which `wish` has requested is the newest in the target, and extends the lease. */
   #onWritten({ standing, isTested }: Written, sentAt: number): void {
     const { clock, policy, succession } = this.#deps;
     this.#written = { isTested, ...standing.confirmed };
@@ -275,12 +361,18 @@ export class LeaseHolder {
     this.wake();
   }
 
-  /** Whether the needed members must waive their right to one target before this leader writes to another. */
+  /**
+   * Whether the leader must collect waivers before it writes to this target. The needed members may watch the
+   * former target, where a lease in this one would not keep them from taking over.
+   */
   get #awaitsWaivers(): boolean {
     return this.#isElsewhere && this.#deps.record().needed.length > 0;
   }
 
-  /** Notes whether `survey` is of the target that has the group's latest claims, and not of a copy. */
+  /**
+   * Notes whether `survey` shows the target in which the needed members were named (the record's `home`), with
+   * the group's latest claims. It may instead show another target, an emptied one, or an outdated clone.
+   */
   #recognize(survey: Survey): void {
     const { succession, target } = this.#deps;
     const { origin, standing } = succession;
@@ -296,7 +388,10 @@ export class LeaseHolder {
     this.wake();
   }
 
-  /** Whether the target has lost claims, and would give out the numbers of this round a second time. */
+  /**
+   * Whether a new round must begin, because the target has lost claims and would reuse their numbers in this
+   * round.
+   */
   get #needsRound(): boolean {
     return (
       this.#isElsewhere &&
@@ -304,16 +399,19 @@ export class LeaseHolder {
     );
   }
 
+  /** Whether the leader has applied all entries of earlier terms, so that its lease record is the latest. */
   get #isCurrent(): boolean {
     return this.#deps.link.node.appliedIndex >= this.#term.from;
   }
 
+  /** Whether there is no target, and nothing is left in the record from a time when the group had one. */
   get #isNeedless(): boolean {
     const { needed, closing } = this.#deps.record();
     const isClear = needed.length === 0 && closing === undefined;
     return !this.#deps.policy.hasTarget && this.#isCurrent && isClear;
   }
 
+  /** Whether the target has a claim that the log does not know, and the restore has yet to be committed. */
   get #isOutdated(): boolean {
     const finding = this.#finding;
     if (finding.kind !== "restored") return finding.kind === "unknown";
@@ -354,6 +452,7 @@ export class LeaseHolder {
     return true;
   }
 
+  /** Gathers the input of `nextRecord`. It also sends the questions of `SharingCheck` that are due. */
   #facts(): LeaderFacts {
     const deps = this.#deps;
     const members = deps.members();
@@ -362,7 +461,7 @@ export class LeaseHolder {
     const now = deps.clock.now();
     const tried = this.#written?.isTested === true ? "working" : "unconditional";
     const usual = this.#written === undefined ? "untried" : tried;
-    // A target that is only slow keeps the lease from getting short.
+    // The target counts as failing only if the lease is also getting short, which a slow target prevents.
     const leaseMs = this.#leaseUntil - deps.gate.clock.now();
     const isFailing = now - this.#dueAt >= times.target && leaseMs < deps.policy.holdMs / 2;
     return {
@@ -401,6 +500,7 @@ export class LeaseHolder {
     }
   }
 
+  /** Asks the member `id` for a confirmation, and for a waiver up to the round `waives` if that is given. */
   async #ask(id: NodeId, waives: number | undefined, sentAt: number): Promise<void> {
     const answer = await this.#deps.link
       .ask(id, encodeLeaseMessage({ kind: "confirm", waives }), times.confirmation)
@@ -436,6 +536,7 @@ export class LeaseHolder {
     });
   }
 
+  /** Returns why no permit may be given. A group that starts without its target serves after `times.target`. */
   #denial(now: number): Grounds["denial"] {
     if (this.#deps.gate.isReplaced) return "replaced";
     if (this.#isOutdated) return "outdated";

@@ -1,3 +1,20 @@
+// Every member's side of the lease that keeps two Raft groups from both serving, when one is started in the
+// place of another that has lost its majority. holder.ts has the leader's side, and the argument for safety.
+//
+// The lease is held through *claims*: numbered files in the *target*, which is the directory or bucket with the
+// group's backups. A claim *names* the voters that may take over once it has expired. Claims are made from the
+// *lease record* in the Raft log, and their *round* is the version of that record. An *origin* is the unique id
+// of a group, and a *setting* is the path or URL under which a member reaches the target.
+//
+// A member does three things here. It receives its *permit* to acknowledge calls in the leader's *receipt* for
+// each of its periodic reports, and hands the permit to its `Gate`. It answers the leader's requests about its
+// right to take over. And it decides what its own claims say, since a follower also writes claims when it saves
+// a last backup, and in a *closing*. That is the graceful shutdown of the whole group: each voter adds its id
+// to the claim, and the last one *releases* the claim, so that the next group need not wait for the lease to
+// expire.
+//
+// Only a leader chooses a claim's round and names. A follower repeats those of the claim before, so it never
+// gives anybody a right of which the leader does not know.
 import { type NodeId, none, RaftError } from "@quorate/core";
 import type { InstanceView } from "@quorate/runtime";
 import type { Wish } from "../backup/claims.ts";
@@ -19,11 +36,11 @@ import { type StoredSuccession, Succession } from "./succession.ts";
 
 /** What a member keeps in its state file about its group's lease. */
 export interface StoredLease extends StoredRight, StoredSuccession {
-  /** The checksum of the setting for the target with which the member may have been named. */
+  /** The checksum of the setting for the target under which a claim may have named this member. */
   readonly targetSetting?: number | undefined;
 }
 
-/** What a member's part in the lease needs. */
+/** What `MemberLease` needs from the member's replica and instance. */
 export interface MemberLeaseDeps extends Omit<
   HolderDeps,
   "record" | "members" | "onReopening" | "succession" | "onWritten" | "hasKeptTarget"
@@ -44,13 +61,16 @@ export class MemberLease implements Claimant {
   #decoded: { readonly bytes?: Uint8Array | undefined; readonly record: LeaseRecord } = {
     record: emptyRecord,
   };
-  /** The id of the last closing that this member has tried to take back. */
+  /** The id of the last closing that this member, as the leader, has tried to call off. */
   #reopenedId: number | undefined;
-  /** Whether a leader of 0.4.0, which commits no closing, has let this member go while nobody stays. */
+  /**
+   * Whether a leader of 0.4.0, which commits no closing, has allowed this member to shut down while all others
+   * do too.
+   */
   #endsWithEarlierLeader = false;
   /**
-   * Whether the member has the target with which it may have been named, or its new one has had a fresh
-   * claim.
+   * Whether the member's setting for the target is unchanged, or the member has found or written a fresh claim
+   * under its new setting. Otherwise the target may be a clone whose outdated claim names this member.
    */
   #hasKeptTarget: boolean;
 
@@ -90,11 +110,15 @@ export class MemberLease implements Claimant {
     return isLast && this.#deps.isDraining();
   }
 
-  /** Whether the member may make a promise for a claim of `round` that names it. */
+  /**
+   * Whether the member may begin to take over a claim of `round` that names it. It begins with a *promise* to
+   * confirm no leader of its group any more.
+   */
   mayPromise(round: number): boolean {
     if (!this.#hasKeptTarget) return false;
-    // Directories from the past use rounds again. So a claim may be of a round that this log has yet to
-    // reach, and a waiver may be later than a claim of a higher round.
+    // A group whose data directories were rolled back uses rounds again. So a claim may be of a round that this
+    // log has yet to reach, and a waiver of the right to take over may be more recent than a claim of a higher
+    // round.
     if (round > this.#deps.link.node.lastIndex) return false;
     return (
       this.right.covers(round) && (!this.right.hasWaived || this.record.named.includes(this.#id))
@@ -123,7 +147,7 @@ export class MemberLease implements Claimant {
     this.holder = undefined;
   }
 
-  /** Takes over what a leader has answered to a report that was sent at `askedAt`. */
+  /** Applies the permit and the news in the leader's receipt for a report that was sent at `askedAt`. */
   onGrant(grant: Grant | undefined, askedAt: number): void {
     const { gate, link, policy } = this.#deps;
     // A leader without a target speaks only for its own term, since the next one may name voters.
@@ -143,7 +167,10 @@ export class MemberLease implements Claimant {
     if (link.node.appliedIndex >= (grant?.restoredIndex ?? none)) gate.set(permit);
   }
 
-  /** Takes note of the instances in a receipt, and of whether a leader of 0.4.0 lets this member go. */
+  /**
+   * Takes note of the instances that a receipt lists, and of whether a leader of 0.4.0 lets this member shut
+   * down.
+   */
   onRoster(instances: readonly InstanceView[], isLetGoByEarlier: boolean): void {
     const nobodyStays = instances.every(
       ({ health, isLeaving }) => isLeaving || health === "silent",
@@ -162,8 +189,8 @@ export class MemberLease implements Claimant {
   }
 
   /**
-   * Takes over the standing that a fellow announces, unless that may be of a history which the group has
-   * given up.
+   * Merges the claim history that another member of the group announces. A history with a round beyond this log
+   * is ignored, since it may date from before a rollback, unless this member considers its group replaced.
    */
   onFellow(standing: Standing | undefined): void {
     const { gate, link } = this.#deps;
@@ -172,7 +199,10 @@ export class MemberLease implements Claimant {
     }
   }
 
-  /** Answers a leader's request. Rejects if the member has a promise, or cannot read its target. */
+  /**
+   * Answers a leader that asks for a confirmation, or asks whether this member's target has a given claim.
+   * Rejects if the member has a promise, or cannot read its target.
+   */
   async answer(request: ConfirmRequest): Promise<Confirmation> {
     if (request.reads === undefined) return this.right.confirm(request);
     const survey = await this.#deps.target?.survey();
@@ -187,6 +217,10 @@ export class MemberLease implements Claimant {
     this.resign();
   }
 
+  /**
+   * Learns from a scan of the target, and returns when the group may write there if another group holds it.
+   * Throws `wrong_identity` if another group has replaced this one.
+   */
   onSurvey(survey: Survey): Access {
     const { holder, succession } = this;
     const { gate, link } = this.#deps;
@@ -198,18 +232,23 @@ export class MemberLease implements Claimant {
     return succession.accessTo(survey, holder && link.node.confState);
   }
 
+  /** Returns the request for the claim that is to follow `survey`. Throws `unavailable` if none may be written. */
   wish(survey: Survey): Wish {
     const { holder, origin, succession } = this;
     const content = holder?.mayClaim === true ? holder.wish(survey) : this.#copyOf(survey);
     return { origin, taken: succession.standing.taken, ...content };
   }
 
+  /**
+   * Returns the request for the claim that adds this voter to those that have ended in a closing. It releases
+   * the claim if this voter is the last. Returns undefined if there is nothing to write.
+   */
   ending(survey: Survey): Wish | undefined {
     if (survey.claim?.origin !== this.origin) return undefined;
     const { closing, round } = this.record;
     const { lease, isReleased = false } = this.#copyOf(survey);
     const isSame = closing !== undefined && lease.closing?.id === closing.id;
-    // A claim of a later round may be the one by which a leader takes the closing back.
+    // A claim of a later round may be the one by which a leader calls the closing off.
     if (!this.isClosing || (lease.round > round && !isSame)) return undefined;
     // A member of 0.4.0 adds no id, drops those of the others, and releases the claim without waiting for
     // anybody. So the list could never be completed, and would protect nothing.
@@ -218,7 +257,7 @@ export class MemberLease implements Claimant {
       return isReleased ? undefined : { origin: this.origin, lease, isReleased: true };
     }
     const before = (isSame && lease.closing?.ended) || [];
-    // A claim that was overtaken at once has arrived all the same.
+    // An earlier attempt may have been written, although it failed because another claim followed it at once.
     if (before.includes(this.#id)) return undefined;
     const ended = [...before, this.#id];
     return {
@@ -232,13 +271,18 @@ export class MemberLease implements Claimant {
     return this.#deps.link.node.id;
   }
 
+  /** Stores the present setting as one under which the member has the group's target. */
   async #keepTarget(): Promise<void> {
     if (this.#hasKeptTarget) return;
     this.#hasKeptTarget = true;
     await this.#deps.store({ targetSetting: this.#deps.target?.setting });
   }
 
-  /** Returns what the newest claim says, for a member that is not the leader. Only the mark may advance. */
+  /**
+   * Returns the content of the newest claim, for a member that is not the leader to repeat. Only the *mark*,
+   * which is the writer's position in the log, may advance. Throws `unavailable` if the mark is not in this
+   * log's history.
+   */
   #copyOf(survey: Survey): Pick<Wish, "lease" | "isReleased"> {
     const { record } = this;
     const { policy, link } = this.#deps;

@@ -1,4 +1,11 @@
-// What members exchange and replicate about their lease, as JSON. See packages/wire/FORMAT.md.
+// What members exchange and replicate about the lease that keeps two groups from both serving. All of it is
+// JSON, so the names of the fields are part of the protocol. See packages/wire/FORMAT.md, and holder.ts for the
+// lease.
+//
+// A *claim* is the group's lease file in its backup target, and its *round* is the version of the list of
+// voters that may take it over. A *permit* lets a member acknowledge calls. Permits travel as durations, and
+// the receiver counts them from the sending of its own request. So clocks need not be synchronized, and a delay
+// only shortens a permit.
 import { type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core";
 import {
   decodeJson,
@@ -19,7 +26,7 @@ import type { LeaseRecord } from "../rules/lease.ts";
 import { denials, type Permit } from "../rules/permit.ts";
 import type { ClaimId, ClaimPlace, Standing } from "../rules/standing.ts";
 
-/** A permit as a leader sends it, with durations in the place of times. A free permit is not sent. */
+/** A permit as a leader sends it, with durations in the place of times. A `free` permit is sent as no permit. */
 export type SentPermit =
   | (Permit & { readonly kind: "denied" })
   | {
@@ -27,37 +34,46 @@ export type SentPermit =
       readonly term: Term;
       /** How long the permit lasts. Undefined if it lasts for the whole term. */
       readonly forMs?: number | undefined;
+      /** How long the group's lease still holds. */
       readonly leaseMs: number;
       readonly unconfirmed: readonly NodeId[];
     };
 
-/** The part of a receipt that concerns the lease. */
+/** The part of a receipt, which is the leader's answer to a member's periodic report, that concerns the lease. */
 export interface Grant {
   readonly permit: SentPermit;
-  /** The round of the last claim that the leader has written. It ends the promises for earlier rounds. */
+  /**
+   * The round of the last claim that the leader has written. A member that has promised to take over a claim of
+   * an earlier round drops that promise.
+   */
   readonly writtenRound: number;
   /** The member must apply its log up to the last restore before it uses the permit. */
   readonly restoredIndex: LogIndex;
-  /** Version 0.5.0 sends neither this field nor the next. */
+  /** The group's claim history. Version 0.5.0 sends neither this field nor the next. */
   readonly standing?: Standing | undefined;
   /** The claim that another group has taken, if the permit says that this one was replaced. */
   readonly lostClaim?: ClaimId | undefined;
 }
 
-/** A leader's request that a member confirm it, and perhaps waive its right to all claims up to a round. */
+/** A leader's request for a *confirmation*, by which a member vouches that it will not take over for a while. */
 export interface ConfirmRequest {
   readonly kind: "confirm";
+  /** If present, the member is also to give up its right to take over the claims up to this round, for good. */
   readonly waives?: number | undefined;
   /** If present, the member only looks for this claim in its target. Version 0.5.0 ignores the field. */
   readonly reads?: ClaimPlace | undefined;
 }
 
-/** The answer of a member that confirms its leader. One that has a promise answers with an error. */
+/**
+ * The answer of a member that confirms its leader. A member that has promised to take over answers with an
+ * error.
+ */
 export interface Confirmation {
+  /** Whether the member has stored the waiver that was asked for. */
   readonly hasWaived: boolean;
   /** Whether the member has found the claim that it was to read. Undefined if it has not looked. */
   readonly hasFound?: boolean | undefined;
-  /** The checksum of its setting for the target. */
+  /** The checksum of the path or URL under which the member reaches the target. */
   readonly setting?: number | undefined;
 }
 

@@ -18,27 +18,44 @@ export interface SharingDeps extends Pick<InnerHost<never, unknown>, "ask"> {
 /** What a leader knows of one member's target. */
 interface Check {
   /**
-   * Only a claim that the leader has begun after this many proves anything. A copy may have an earlier one.
+   * How many claims the leader had begun when the member connected, or at the last `reset`. Only a later claim
+   * proves anything, since a clone of the target may have the earlier ones.
    */
   staleCount: number;
+  /** Whether the member has found the claim, has not found it, or has failed to answer. Undefined until then. */
   verdict: "shared" | "differs" | "unreadable" | undefined;
+  /** The checksum of the member's setting, from its last answer. */
   setting?: number | undefined;
   /** The latest question. */
   asked: { readonly claim: ClaimPlace; readonly at: number; hasFailed: boolean } | undefined;
 }
 
-/** The pause before a member that could not read its target is asked again, in milliseconds. */
+/** The pause before a member that could not read its target is asked again, in milliseconds. It is empirical. */
 const retryMs = 2000;
 
-/** Finds out, for one term of a leader, whether the voters have the same backup target as the leader. */
+/**
+ * Finds out, for one term of a leader, whether the voters have the same backup target as the leader. The leader
+ * renews its lease by writing *claims*, which are numbered files, to the target. A voter that watched other
+ * storage would see no renewals, and would start a second group while the first still serves. Equal *settings*
+ * (paths or URLs) do not rule that out, as when a mount is missing.
+ *
+ * So this is a challenge and response, with a claim as the nonce: each member must find, in its own target, a
+ * claim that the leader began after that member connected. The leader gives no further voter the right to take
+ * over until `isShared`. It withdraws that right from all if a member's target `differs` or is `unreadable`.
+ */
 export class SharingCheck {
   readonly #deps: SharingDeps;
   readonly #checks = new Map<NodeId, Check>();
+  /** How many claims the leader has begun to write. */
   #begunCount = 0;
   /** The `staleCount` of a member that has not connected since. */
   #staleCount = 0;
+  /** The last claim that was written, and the `#begunCount` at which it began. */
   #latest: { readonly claim: ClaimPlace; readonly count: number } | undefined;
-  /** The other voters, the needed members and the learners with another setting, as of the last poll. */
+  /**
+   * The members to check, as of the last poll: the other voters, the members that may still have a right to
+   * take over (`needed`), and the learners with another setting.
+   */
   #concerned: readonly SeenMember[] = [];
 
   constructor(deps: SharingDeps) {
@@ -117,8 +134,8 @@ export class SharingCheck {
   }
 
   /**
-   * Whether a learner has another setting for the target. It may lead soon, and the voters must have waived
-   * their right by then, since they may be gone.
+   * Whether a learner has another setting for the target. It may lead soon, and the voters must have given up
+   * their right to take over in the old target by then, since they may be gone.
    */
   #beginsMove({ targetSetting, isLeaving, hasEnded, silentMs }: SeenMember): boolean {
     const isOther = targetSetting !== undefined && targetSetting !== this.#deps.setting;

@@ -1,3 +1,15 @@
+// Tracks whether another group has *replaced* a member's group, and stops the member from serving if so. A
+// group holds a lease through *claims*, which are numbered files in its backup target. A new group replaces it
+// by *taking* its latest claim, that is, by writing the next one. A member learns of that from the target or
+// from other instances. It compares the taken claim with its group's *claim history* (see rules/standing.ts):
+// if the group has written a later claim, the takeover happened in a clone of the target, and does not count.
+//
+// The file also has the *bid*. A group that an operator has forced to continue without the target is a *child*
+// of the former group, and has no claim. When the target answers again, the child bids for its parent's claim.
+// The danger is that the child takes the claim while its members are leaving to join the parent, so that each
+// group gives way to the other. So the leader takes the claim only after the parent's lease has expired, and a
+// majority of the child's voters has since reported that it has stored `isBidding`. Such a voter joins only a
+// group whose lease holds. See "After an order" in docs/internals/forming.md.
 import { type ConfState, isJoint, type NodeId, quorum } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { holdMsOf } from "../backup/claims.ts";
@@ -17,8 +29,9 @@ import {
 } from "../rules/standing.ts";
 import type { Gate } from "./gate.ts";
 
-/** What a member keeps in its state file about its group's place among others. */
+/** What a member keeps in its state file about its group's predecessors and successor. */
 export interface StoredSuccession {
+  /** The group's claim history. */
   readonly standing?: Standing | undefined;
   /** Whether the member knows that another group has taken the place of its own. */
   readonly isReplaced?: boolean | undefined;
@@ -36,19 +49,20 @@ export interface SuccessionDeps {
   origin(): string;
 }
 
-/** Keeps the standing of a member's group, and decides from it whether the group was replaced. */
+/** Keeps the claim history of a member's group, and decides from it whether the group was replaced. */
 export class Succession implements Group {
+  /** The group's claim history, under the name that it has in messages and in the state file. */
   standing: Standing;
-  /** The claim by whose takeover the group was replaced; undefined if it was not. */
+  /** The claim of this group that its successor has taken. Undefined if the group was not replaced. */
   lostClaim: ClaimId | undefined;
   /** The members whose latest report backs the bid. */
   readonly bidders: Set<NodeId> = new Set();
   readonly #deps: SuccessionDeps;
-  /** The standing that is known to be on the disk. */
+  /** The claim history that is known to be on the disk. */
   #stored: Standing;
   /** The claim for which this leader bids, when it last read that, and for how long it has watched it. */
   #watched = { number: 0, at: 0, forMs: 0 };
-  /** The locks of a pool's folders decide there, and the target does not. */
+  /** False after `stop`, and in a local group, where file locks and not the target decide which group may serve. */
   #isActive: boolean;
 
   constructor(deps: SuccessionDeps) {
@@ -63,7 +77,7 @@ export class Succession implements Group {
     return this.#deps.origin();
   }
 
-  /** What the member adds to its reports. One that has begun to give way backs no bid. */
+  /** What the member adds to its reports. A member that has begun to leave for another group backs no bid. */
   get report(): {
     readonly lostClaim: ClaimId | undefined;
     readonly isBidding: boolean | undefined;
@@ -73,7 +87,8 @@ export class Succession implements Group {
   }
 
   /**
-   * Takes over what a member of the same group knows. That may show that only a copy of a claim was taken.
+   * Merges the claim history that another member of the group has. A later claim in it shows that the takeover
+   * of `lostClaim` happened in a clone of the target, and the member may then serve again.
    */
   learn(told: Standing | undefined): void {
     const standing = merged(this.standing, told ?? this.standing);
@@ -113,13 +128,13 @@ export class Succession implements Group {
     this.onTaken([lostClaim]);
   }
 
-  /** The target has been read. */
+  /** Learns from a scan of the target which claims its present holder has taken. */
   onSurvey(survey: Survey): void {
     this.onTaken(holderOf(survey)?.standing?.taken ?? []);
   }
 
   /**
-   * Returns whether the group may take a target that another group has. `led` is its configuration if this
+   * Returns when the group may write to a target that another group holds. `led` is its configuration if this
    * member leads it. A leader that finds the claim of a parent begins to bid for it.
    */
   accessTo(survey: Survey, led: ConfState | undefined): Access {

@@ -1,4 +1,17 @@
-// Who may take the newest claim of a backup target. See "Taking over" in docs/internals/forming.md.
+// When an instance without a leader may start a new group in the place of one that seems lost, as pure
+// functions. See "Taking over" in docs/internals/forming.md.
+//
+// The former group holds a lease through its *claim*, the newest of the numbered files in its backup *target*.
+// To *take* the claim is to write the next one. As in Kubernetes' leader election, an instance trusts no
+// timestamp, and times with its own clock for how long the claim stays unchanged. The claim has *lapsed* once
+// that exceeds both `lossWaitMs` and the lease with a margin for clock drift. A group that shuts down
+// gracefully *releases* its claim, which can then be taken at once.
+//
+// Unlike with an ordinary lease, a lapse does not prove that the former group has stopped. It may serve without
+// its target for as long as all voters that the claim *names* keep confirming its leader. So a takeover is
+// *proven* safe only if one of them has stored a *promise* to confirm no leader, and its last confirmation has
+// expired. If no named voter is *in sight* (answers probes), enough instances may take over without that proof.
+// An operator's *order* (`quorate continue`) waits only for the lease.
 import type { EntryId, RaftError } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
 import type { TakeoverRights } from "./lease.ts";
@@ -22,11 +35,17 @@ export interface WatchedClaim extends Watch {
   readonly chain: readonly ClaimId[];
   /** How long the claim holds, in milliseconds. It is 0 if the claim was released. */
   readonly holdMs: number;
-  /** Undefined if 0.4.0 has written the claim. A damaged one has the lease before it, without the names. */
+  /**
+   * Who may take the claim over. Undefined if 0.4.0 has written the claim. For a damaged claim, this comes from
+   * the claim before it, without the named voters.
+   */
   readonly lease: TakeoverRights | undefined;
 }
 
-/** The newest backup that is not known to be damaged. A person's snapshot has no origin and no age. */
+/**
+ * The newest backup that is not known to be damaged. A snapshot that an operator has put into the target has no
+ * age, and no `origin`, which is the id of the group that saved a backup.
+ */
 export interface NewestBackup {
   readonly name: string;
   readonly origin: string | undefined;
@@ -48,13 +67,16 @@ export type TargetView =
       readonly newestDamage?: string | undefined;
     };
 
-/** The right to take a claim. If `isProven`, the former group cannot be acknowledging anything. */
+/**
+ * The right to take a claim. If `isProven`, the former group cannot be acknowledging anything. Otherwise the
+ * warning about the takeover says that it may still be running.
+ */
 export interface Right {
   readonly kind: "right";
   readonly isProven: boolean;
 }
 
-/** An instance that wants a claim, and whether a person has ordered it to take that. */
+/** An instance that wants a claim, and whether an operator has ordered it to take that claim. */
 export interface Contender {
   readonly own: Announcement;
   readonly policy: Policy;
@@ -70,16 +92,16 @@ export function lapsesInMs(
 }
 
 /**
- * Returns how much of its watch an instance may carry over a restart, in milliseconds. The target may have
- * failed in the gap, so the group gets time for one more renewal. For a released claim, an instance waits
- * only in order to find the others, which each process must do anew.
+ * Returns how much of the time for which an instance has watched a claim still counts after its restart, in
+ * milliseconds. The target may have failed in the gap, so the group gets time for one more renewal. For a
+ * released claim, an instance waits only in order to find the others, which each process must do anew.
  */
 export function carriedMsMax(holdMs: number, policy: Policy): number {
   if (holdMs === 0) return 0;
   return lapsesInMs({ holdMs, forMs: 0 }, policy) - (driftFactor * holdMs) / renewalCount;
 }
 
-/** Whether `claim` names the instance that announces itself so. */
+/** Whether a claim names the announced instance as a voter that may take it over. */
 export function names({ origin, lease }: WatchedClaim, { address, member }: Announcement): boolean {
   const isIt = (voter: TakeoverRights["voters"][number]): boolean =>
     voter.id === member?.id && voter.address === address;
@@ -110,7 +132,10 @@ export function hasStandingOrder(own: Announcement, view: View): boolean {
   return [own, ...announcementsIn(view)].some(({ continues }) => continues);
 }
 
-/** The wait for a claim that only an order can take. The claim records that, so `auto` would come too late. */
+/**
+ * Returns the wait for a claim that only an operator's order can take. The claim itself records that condition,
+ * so a change to `onLoss: "auto"` would come too late.
+ */
 function reservedForOperator({ origin, holdMs, forMs }: WatchedClaim): Wait {
   const group = `the group ${shortOrigin(origin)}`;
   if (forMs < holdMs) {
@@ -149,6 +174,7 @@ function doubtAbout(claim: WatchedClaim, { own, policy }: Contender, view: View)
   return refusalIn(view) ?? unseenIn(view, "the group is not replaced");
 }
 
+/** Returns the wait for a claim whose group may still be serving for `leftMs`. */
 function held({ origin }: WatchedClaim, leftMs: number): Wait {
   const seconds = Math.ceil(leftMs / 1000);
   return claimWait(
@@ -160,10 +186,14 @@ function held({ origin }: WatchedClaim, leftMs: number): Wait {
 }
 
 function claimWait(reason: string, cause = "claim"): Wait {
+  // The user is warned once the wait has lasted this many milliseconds. The value is empirical.
   return waitFor(cause, 5000, reason);
 }
 
-/** A lost race, or a file that has just turned out to be damaged, is usual. All else is warned of at once. */
+/**
+ * Returns the wait that an error of the target causes. `busy` means a lost race, or a file that has just turned
+ * out to be damaged, and usually passes. Any other error is warned of at once.
+ */
 export function waitForTarget({ code, reason }: RaftError, effect = "no group is founded"): Wait {
   return {
     kind: "wait",

@@ -1,11 +1,28 @@
-// The replicated record from which a group makes its claims, and how a leader changes it. See
-// docs/internals/forming.md.
+// The *lease record*: the state in a group's Raft log from which its leader makes claims, and the pure rules by
+// which the leader changes it. See docs/internals/forming.md.
+//
+// A *claim* is a numbered file in the *target*, the directory or bucket with the group's backups. It gives the
+// group a lease, during which no other group may start in its place, so the target is the *arbiter*
+// (tie-breaker) between groups. A claim *names* the voters that may take over once the lease has expired.
+// Without a lease, a leader may serve only while each such voter *confirms* it, or has *waived* (durably given
+// up) that right.
+//
+// So every leader must know whom any claim may name, even if it cannot read the target, and even if a claim of
+// an earlier leader arrives there late. The record works like a write-ahead log for that: a voter is committed
+// as `needed` before a claim names it, and stays until a later claim has superseded those claims, or it has
+// waived. The *round* is the version of the record. Claims carry it, and it never goes back in the target, like
+// a fencing token.
+//
+// The record and `TakeoverRights` are stored as JSON, so the names of their fields are part of the format.
 import { ascending, type LogIndex, type NodeId, none, quorum, type Term } from "@quorate/core";
 import { times } from "./limits.ts";
 import type { Policy } from "./policy.ts";
 import type { SeenMember } from "./voters.ts";
 
-/** One leader's term. Unlike its number, its random id is not used again by directories from the past. */
+/**
+ * One leader's term. A group whose data directories were rolled back, as to a snapshot of the disks, uses the
+ * numbers of terms again, but not their random ids.
+ */
 export interface RecordedTerm {
   readonly id: string;
   readonly term: Term;
@@ -13,7 +30,11 @@ export interface RecordedTerm {
   readonly from: LogIndex;
 }
 
-/** A place in the history of a group: the id of a term, and an index that was committed in it. */
+/**
+ * A position in a group's log: the id of a term, and an index that was committed in it. A claim carries the
+ * mark of its writer, by which a leader can tell whether its own log is behind the target, or has diverged from
+ * it.
+ */
 export interface Mark {
   readonly id: string;
   readonly index: LogIndex;
@@ -34,15 +55,18 @@ export interface LeaseRecord {
   readonly needed: readonly NodeId[];
   /** The target that the needed members watch. It is absent if nobody is needed, and in records of 0.5.0. */
   readonly home?: Home | undefined;
-  /** Present if the group may have released its claim. */
+  /** Present if the group is shutting down as a whole, and so may have released its claim to the next group. */
   readonly closing?: Closing | undefined;
-  /** Whether a member may be of an earlier version, which leaves the record out of its snapshots. */
+  /** Whether a member may be of version 0.4.0 or earlier, which leaves the record out of its snapshots. */
   readonly isMixed: boolean;
   /** The terms of which the target may have a claim, the latest last. */
   readonly terms: readonly RecordedTerm[];
 }
 
-/** The claim is released once all `voters` have ended. `id` is the round that has set them. */
+/**
+ * The graceful shutdown of a whole group. Once all `voters` have ended, the claim is *released*, which lets the
+ * next group start without waiting for the lease. `id` is the round that has set the voters.
+ */
 export interface Closing {
   readonly id: number;
   readonly voters: readonly NodeId[];
@@ -54,11 +78,14 @@ export interface Closing {
 export interface Home {
   /** The target has had a claim of this round. */
   readonly round: number;
-  /** The checksums of the settings with which members have reached that target. */
+  /** The checksums of the *settings* (paths or URLs) under which members have reached that target. */
   readonly settings: readonly number[];
 }
 
-/** A voter that may take a claim over, provided that it still has this address. A copy of it would not. */
+/**
+ * A voter that may take a claim over, provided that it still has this address. An instance that runs elsewhere
+ * on a clone of the voter's data directory would not have it.
+ */
 export interface NamedVoter {
   readonly id: NodeId;
   readonly address: string;
@@ -71,9 +98,9 @@ export interface TakeoverRights {
   readonly voters: readonly NamedVoter[];
   /** How many voters the group has, named or not. */
   readonly voterCount: number;
-  /** Whether only a person may replace the group. */
+  /** Whether a takeover must wait for an operator's order, even after the lease has expired. */
   readonly waits: boolean;
-  /** Whether the target has refused to create a file twice, and so can be an arbiter. */
+  /** Whether the target has passed the test of conditional writes, by refusing to create a file twice. */
   readonly isTested: boolean;
   /** How far the writer had applied its log. It is left out beside members of earlier versions. */
   readonly mark?: Mark | undefined;
@@ -88,7 +115,10 @@ export interface LeaderFacts {
   /** The round that a new record would have. */
   readonly round: number;
   readonly members: readonly SeenMember[];
-  /** What this leader has found out about its target. An `unconditional` one creates a file twice. */
+  /**
+   * What this leader has found out about its target. It is `untried` until the leader has written a claim. An
+   * `unconditional` target has not passed the test of conditional writes, and so cannot be an arbiter.
+   */
   readonly target: "untried" | "working" | "unconditional" | "failing";
   /** Whether a `failing` target may only be slow: the leader is new, and has yet to write a claim. */
   readonly awaitsFirstClaim?: boolean;
@@ -106,9 +136,9 @@ export interface LeaderFacts {
   readonly unableToRead: readonly SeenMember[];
   /** For each member that has waived its right, up to which round. */
   readonly waived: ReadonlyMap<NodeId, number>;
-  /** Whether the leader has been ready, is leaving, and has yet to end. */
+  /** Whether the leader has been ready for calls, is shutting down gracefully, and has yet to end. */
   readonly isDraining: boolean;
-  /** Whether a person has ordered the group to serve without its target. */
+  /** Whether an operator has ordered the group to serve without its target. */
   readonly isOrdered: boolean;
 }
 
@@ -122,12 +152,12 @@ export const emptyRecord: LeaseRecord = {
 };
 
 /**
- * How many terms a record keeps while the target works, so that it also knows a copy of the target that is
- * somewhat older, and how many more while the target fails.
+ * How many terms a record keeps at most while the target works, so that it also recognizes the claims in a
+ * somewhat older clone of the target, and how many more while the target fails. Both values are empirical.
  */
 const usualTermCount = 16;
 const moreTermCount = 16;
-/** How many settings for one target a record keeps. */
+/** How many settings for one target a record keeps. The value is empirical. */
 const settingCountMax = 32;
 
 /** Returns the record that the leader should commit next, or undefined if `record` can stay. */
@@ -142,7 +172,7 @@ export function nextRecord(record: LeaseRecord, facts: LeaderFacts): LeaseRecord
   ]);
   const [closing, terms] = [closingAfter(record, facts), termsAfter(record, facts)];
   const home = needed.length === 0 ? undefined : homeAfter(record, facts);
-  // The entry that ends this gives the record to the members that have dropped it before their upgrade.
+  // The entry that clears `isMixed` also gives the record to the members that dropped it before their upgrade.
   const isMixed = facts.members.some(({ hasReported, policy }) =>
     hasReported ? policy === undefined : record.isMixed,
   );
@@ -167,7 +197,8 @@ export function noArbiterIn(facts: LeaderFacts): string | undefined {
       : "its backup target fails";
   }
   if (target === "unconditional") return "its backup target has no conditional writes";
-  // The question to a voter also fails if that has died, and the other voters then need their right.
+  // The question to a voter also fails if that has died, and the other voters then need their right to take
+  // over.
   const unable = facts.unableToRead.filter((one) => !one.isVoter || isPresent(one));
   if (unable.length > 0) return `${namesOf(unable)} cannot read the backup target`;
   const other = members.find((one) => isPresent(one) && one.policy !== "target");
@@ -187,13 +218,16 @@ function namesOf(members: readonly SeenMember[]): string {
   return members.map(({ id, name, address }) => name ?? address ?? `node ${id}`).join(" and ");
 }
 
-/** Whether `mark` is a place in the history of the log that has `record`. */
+/** Whether `mark` is a position in the history of the log that has `record`. */
 export function knows({ terms }: LeaseRecord, mark: Mark): boolean {
   const place = terms.findIndex(({ id }) => id === mark.id);
   return place >= 0 && mark.index < (terms[place + 1]?.from ?? Infinity);
 }
 
-/** Returns the latest place that a member can vouch for. Entries of a term that is not recorded have none. */
+/**
+ * Returns the mark for a member's applied index. If the member's term is not in the record, the mark is the
+ * beginning of the last term that is.
+ */
 export function markOf(
   { terms }: LeaseRecord,
   node: { readonly term: Term; readonly appliedIndex: LogIndex },
@@ -202,6 +236,10 @@ export function markOf(
   return last && { id: last.id, index: node.term === last.term ? node.appliedIndex : last.from };
 }
 
+/**
+ * Returns the voters that the next record names. A name is added only once the target is known to work and to
+ * be shared, but stays through a silence shorter than `times.unnamed`.
+ */
 function namedAfter({ named }: LeaseRecord, facts: LeaderFacts): readonly NodeId[] {
   const { policy, target, members, isOrdered } = facts;
   if (policy.kind !== "target" || isOrdered || noArbiterIn(facts) !== undefined) return [];
@@ -227,6 +265,12 @@ function homeAfter(
   return { round: home?.round ?? writtenRound, settings: all.slice(-settingCountMax) };
 }
 
+/**
+ * Returns the `closing` of the next record. A closing begins when all members that answer are leaving. A listed
+ * leader that is still draining can simply remove it when a member stays, unless it `isMixed`. In any other
+ * case the leader must assume that the claim was released: it empties the list, and removes the closing only
+ * after it has written a new claim.
+ */
 function closingAfter(record: LeaseRecord, facts: LeaderFacts): LeaseRecord["closing"] {
   const { closing } = record;
   const { policy, members, round, isDraining } = facts;

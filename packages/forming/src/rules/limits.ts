@@ -74,5 +74,5 @@ export const times = {
 /** For how many periods of renewal a claim holds. */
 export const renewalCount = 3;
 
-/** How many times as long an instance waits for a time that another clock measures. */
+/** The margin for clock drift: an instance waits this many times as long for a time that another clock measures. */
 export const driftFactor = 1.5;

@@ -1,4 +1,12 @@
-// Whether a member may acknowledge. docs/internals/forming.md says why two groups then never both do.
+// Whether a member may acknowledge calls, as pure functions. Raft alone cannot say so, because a new group may
+// be started in the place of one that seems to have lost its majority, and the two must never both serve.
+//
+// A group holds a lease through its *claim*, a file in the backup *target*. A *permit* is a sub-lease that the
+// leader gives to each member. It is valid only in the leader's term, and only while the group's lease holds,
+// or the leader has a recent *confirmation* from every `needed` member. Those are the members that a claim may
+// entitle to take over, and by a confirmation each vouches that it will not do so for `times.confirmation`. In
+// either case no voter can take over, so a member with a permit is not serving beside a successor.
+// docs/internals/forming.md has the whole argument, and its exceptions.
 import { type NodeId, none, type Term } from "@quorate/core";
 import { nodes } from "@quorate/runtime";
 import type { LeaseRecord } from "./lease.ts";
@@ -9,13 +17,13 @@ import { type Wait, waitFor } from "./view.ts";
 
 /** Why a group acknowledges nothing, whatever its lease and its voters say. */
 export const denials = [
-  /** It has started from its directories, and has yet to read the target. */
+  /** The group has started from its data directories, and has yet to read the target. */
   "unread",
-  /** It may have released its claim. */
+  /** The group has begun to shut down as a whole, and may have released its claim to the next group. */
   "released",
-  /** The target has a claim of its origin that its log does not know. */
+  /** The target has a claim of this group that its log does not know, as after a rollback of the directories. */
   "outdated",
-  /** Another group has taken its place. */
+  /** Another group has taken over this group's claim. */
   "replaced",
 ] as const;
 
@@ -29,13 +37,13 @@ export type Permit =
       readonly term: Term;
       /** Until when nobody can take the group's place. */
       readonly until: number;
-      /** When the group's claim stops holding. The member goes on from that if it becomes the leader. */
+      /** When the group's lease expires. The member inherits that lease if it becomes the leader. */
       readonly leaseUntil: number;
-      /** The needed members whose confirmations are overdue. */
+      /** The needed members whose confirmations are overdue. The warning about a pause lists them. */
       readonly unconfirmed: readonly NodeId[];
     }
   | { readonly kind: "denied"; readonly cause: (typeof denials)[number] }
-  /** The member saves or gives up its state, which must have all that it has acknowledged. This is final. */
+  /** The member is about to save or give up its state, which must have all that it acknowledged. This is final. */
   | { readonly kind: "ended" };
 
 /** Whether a member that has `permit`, and is in `term`, may acknowledge at `time`. */
@@ -57,7 +65,10 @@ export interface Grounds {
   readonly confirmedAt: ReadonlyMap<NodeId, number>;
   /** What the leader has found in the target, if that forbids it to acknowledge. */
   readonly denial: (typeof denials)[number] | undefined;
-  /** Whether the receiver is leaving, and the claim cannot be released before this leader has ended. */
+  /**
+   * Whether the receiver may finish its calls while the whole group shuts down (`closing`): it is leaving, and
+   * the claim cannot be released before this leader has ended.
+   */
   readonly mayDrain: boolean;
 }
 
@@ -71,7 +82,7 @@ export function permitOf(grounds: Grounds): Permit {
   if (denial !== undefined) return { kind: "denied", cause: denial };
   if (closing !== undefined && !grounds.mayDrain) return { kind: "denied", cause: "released" };
   const endOf = (id: NodeId): number => (confirmedAt.get(id) ?? -Infinity) + times.confirmation;
-  // If this leader may name more voters, the permit must end before a claim that names them can lapse.
+  // If this leader may name more voters, the permit must end before a claim that names them can be taken over.
   const latest = policy.kind === "target" ? now + policy.holdMs : Infinity;
   const confirmedUntil = Math.min(latest, ...needed.map(endOf));
   if (!grounds.isCurrent) {
@@ -87,13 +98,13 @@ export function permitOf(grounds: Grounds): Permit {
   };
 }
 
-/** Whether a person's order can end the pause of a member that has `permit`. */
+/** Whether an operator's `quorate continue` can end the pause of a member that has `permit`. */
 export function canResume(permit: Permit): boolean {
   if (permit.kind === "timed") return permit.unconfirmed.length > 0;
   return permit.kind === "denied" && permit.cause === "released";
 }
 
-/** Returns what a member waits for that has a leader, but may not acknowledge. */
+/** Explains, for the status and for warnings, why a member that has a leader may not acknowledge. */
 export function pauseOf(permit: Permit): Wait {
   const usualMs = permit.kind === "timed" ? 2000 : 2 * times.target;
   const wait = waitFor(

@@ -23,7 +23,10 @@ export interface Policy extends Omit<PolicyOptions, "hasPool" | "onLoss"> {
   readonly kind: "folders" | "target" | "order" | "nothing";
   /** Completes the sentence "the group has no arbiter, because …", if the options rule one out. */
   readonly noArbiter: string | undefined;
-  /** Whether the target can keep the instance from acknowledging. */
+  /**
+   * Whether the lease in the backup target decides if the instance may acknowledge. In a local group it does
+   * not.
+   */
   readonly obeysTarget: boolean;
   /** Whether only a person may replace a group that has not released its claim. */
   readonly waits: boolean;

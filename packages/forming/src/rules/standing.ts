@@ -1,7 +1,25 @@
-// Who succeeds whom, and which of two groups gives way. See docs/internals/forming.md.
+// Decides which of two Raft groups of one service *gives way* when they meet: its members set their logs aside,
+// and join the other. Terms and indexes of different groups cannot be compared, so each group keeps a *claim
+// history* instead, a little like the timeline history of PostgreSQL. Members store and announce it, so the
+// rules here need no access to the backup target. See "Successors and strangers" in docs/internals/forming.md.
+//
+// - An *origin* is the unique id of a group.
+// - A *claim* is a numbered file in the backup target, by which a group holds a lease. A new group *replaces*
+//   another by *taking* its latest claim, that is, by writing the next one.
+// - A *child* is a group that an operator has ordered to continue from the log of its *parent*, without a
+//   claim. It later *bids* for the parent's claim.
+// - *Strangers* are groups that have both used a target and are not related in these ways, such as production
+//   and a staging system that was started from its backup. Neither gives way.
+//
+// A real takeover keeps the old group from writing another claim in that target. So a group that has written a
+// later claim than the taken one was not replaced: the takeover happened in a clone of the target.
 import { isClaimed, isContinuationOf, prevails } from "./origin.ts";
 
-/** The place of a claim among all claims of its group, in whichever target. */
+/**
+ * The position of a claim among all claims of its group, in whichever target. The `round`, which is the version
+ * of the group's lease record, is compared first, since the `number` of the file starts again in an empty
+ * target.
+ */
 export interface ClaimPlace {
   readonly round: number;
   readonly number: number;
@@ -17,33 +35,35 @@ export interface ClaimId {
   readonly number?: number | undefined;
 }
 
-/** What a member knows of its group's claims. It may be out of date, but is never wrong. */
+/**
+ * What a member knows of its group's claims. It may be out of date, but is never wrong. In messages and in the
+ * state file its key is `standing`, so the fields and variables that hold it have that name too.
+ */
 export interface Standing {
   /** The latest claim that a leader of the group is known to have written. */
   readonly confirmed?: ClaimPlace | undefined;
   /** The claims that the group and its predecessors have taken over, the latest last. */
   readonly taken: readonly ClaimId[];
-  /**
-   * The groups that it has continued by an order, with their confirmed claims, until it has a claim itself.
-   */
+  /** The group's parents, each with its confirmed claim. The list is emptied once the group has a claim itself. */
   readonly parents: readonly ClaimId[];
-  /** Whether a leader of such a group has read a claim that it may take. */
+  /** Whether the group is a child whose leader has found a claim that it may take, and has begun to bid for it. */
   readonly isBidding?: boolean | undefined;
 }
 
 /** A group, as one of its members describes it. Versions up to 0.5.0 give only the origin. */
 export interface Group {
   readonly origin: string;
+  /** The group's claim history. */
   readonly standing?: Standing | undefined;
   /** Whether the member may acknowledge now, and whether the group's claim holds. */
   readonly isServing?: boolean | undefined;
   readonly hasLease?: boolean | undefined;
 }
 
-/** The standing of a group that has never used a target. */
+/** The claim history of a group that has never used a target. */
 export const noStanding: Standing = { taken: [], parents: [] };
 
-/** How many predecessors a group remembers. It takes any earlier one for a stranger. */
+/** How many predecessors a group remembers. It takes any earlier one for a stranger. The value is empirical. */
 export const predecessorCountMax = 64;
 
 /** Whether `one` is known to be a later claim of its group than `other`. */
@@ -58,7 +78,7 @@ export function isLater(
   return one.round > other.round;
 }
 
-/** Finds the claim of `group` among `claims`, unless the group has had a later one confirmed. */
+/** Finds the claim of `group` among the taken `claims`, unless the group is known to have written a later one. */
 export function lastClaimIn(
   claims: readonly ClaimId[],
   { origin, standing }: Group,
@@ -71,7 +91,7 @@ export function hasReplaced(later: Group, earlier: Group): boolean {
   return lastClaimIn(later.standing?.taken ?? [], earlier) !== undefined;
 }
 
-/** Whether `child` has no claim yet, and has continued `other`, or a group that `other` follows too. */
+/** Whether `child` has no claim yet, and the other group is its parent, or a child or successor of that parent. */
 export function isKinOf(child: Group, { origin, standing = noStanding }: Group): boolean {
   return (child.standing?.parents ?? []).some(
     (parent) =>
@@ -88,7 +108,7 @@ export function areStrangers(one: Group, other: Group): boolean {
 }
 
 /**
- * Whether a member of `own` keeps its log from `other` even if its own group cannot go on. A group that 0.5.0
+ * Whether a member of `own` refuses to join `other` even if its own group cannot go on. A group that 0.5.0
  * leads has no confirmed claim, and may be a successor that cannot show it.
  */
 export function staysApart(own: Group, other: Group): boolean {
@@ -120,7 +140,8 @@ export function mayGiveUpFor(own: Group, { isServing = true, hasLease = true }: 
 }
 
 /**
- * Returns what a member knows once a fellow has `told` it something. That is `own` itself if nothing is new.
+ * Merges the claim history that another member of the group has `told` into a member's `own`. Returns `own`
+ * itself if nothing is new.
  */
 export function merged(own: Standing, told: Standing): Standing {
   if (own.confirmed !== undefined) return isLater(told.confirmed, own.confirmed) ? told : own;
@@ -131,7 +152,7 @@ export function merged(own: Standing, told: Standing): Standing {
   return isNews ? told : own;
 }
 
-/** Returns the standing of a group that continues `parent` without a claim. */
+/** Returns the claim history of a group that continues `parent` without a claim. */
 export function standingAfterOrder({ origin, standing = noStanding }: Group): Standing {
   const { confirmed, taken, parents } = standing;
   return { taken, parents: [...parents, { origin, ...confirmed }].slice(-predecessorCountMax) };
