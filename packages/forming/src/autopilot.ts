@@ -56,7 +56,7 @@ const snapshotMs = 1000;
  *
  * A leaving member passes through these states:
  *
- * - **held:** its report waits in `#held` for the end of the next turn. If that turn does not release the
+ * - **held:** its report waits in `#held` for the end of the next pass. If that pass does not release the
  *   member, the receipt says so, and the member reports again.
  * - **released:** a configuration that allows it to end is committed. Its next receipt has `mayGo`.
  * - **notified:** that receipt has been sent. A later report without `mayGo` asks for a new decision, and
@@ -75,7 +75,7 @@ export class Autopilot {
   readonly #startedAt: number;
   /** The leaving members that may end. */
   readonly #released = new Map<NodeId, { isNotified: boolean }>();
-  /** For each leaving member whose report waits for the end of a turn, the function that ends the wait. */
+  /** For each leaving member whose report waits for the end of a pass, the function that ends the wait. */
   readonly #held = new Map<NodeId, () => void>();
   /** The members that the change in progress removes from the group. */
   #removing: readonly NodeId[] = [];
@@ -104,7 +104,7 @@ export class Autopilot {
     return this.#isCalm;
   }
 
-  /** Takes turns and keeps the lease until `stop` is called, and then resolves. */
+  /** Runs passes over the members, and keeps the lease, until `stop` is called. It then resolves. */
   async run(): Promise<void> {
     await Promise.all([this.#takeTurns(), this.#holder.run()]);
   }
@@ -114,7 +114,7 @@ export class Autopilot {
     const task = this.#deps.replica.background?.task("change-members");
     while (this.#scope.isRunning) {
       const isUnderWay = await this.#turn().catch(expected);
-      // The turns do not back off, since they also watch the health of the members.
+      // The passes do not back off, since they also watch the health of the members.
       if (isUnderWay instanceof RaftError) task?.fail(isUnderWay);
       else task?.clear();
       this.#removing = [];
@@ -129,7 +129,7 @@ export class Autopilot {
     }
   }
 
-  /** Takes the next turn at once. */
+  /** Begins the next pass at once. */
   wake(): void {
     this.#holder.wake();
     this.#scope.wake();
@@ -220,7 +220,10 @@ export class Autopilot {
     return this.#health.observe(this.#deps.replica.status(), this.#deps.clock.now());
   }
 
-  /** Makes at most one configuration change. Returns whether there will be more to do in a moment. */
+  /**
+   * Runs one pass, which makes at most one configuration change. Returns whether there will be more to do in a
+   * moment.
+   */
   async #turn(): Promise<boolean> {
     const { replica, clock } = this.#deps;
     if (this.#held.size > 0) await this.#holder.prepareLeaving();
@@ -256,7 +259,7 @@ export class Autopilot {
       timeoutMs,
       isTimeoutFixed: true,
     });
-    // A record that names a leaver may have been on its way.
+    // A lease record that names a leaving member may have been on its way.
     for (const { id } of leavers) {
       if (!this.#deps.lease.record.needed.includes(id)) {
         this.#released.set(id, { isNotified: false });

@@ -49,7 +49,7 @@ export class Backups<Query, Answer> {
   readonly watchFile: WatchFile;
   /** The checksum of the instance's setting for the target. */
   readonly setting: number;
-  /** Reads the target. */
+  /** Lists the target, and reads its newest claim. */
   readonly survey: () => Promise<Survey>;
   readonly #options: InstanceOptions<Query, Answer>;
   readonly #deps: BackupsDeps<Query, Answer>;
@@ -276,7 +276,10 @@ function stayersOf<Query, Answer>({ roster, replica }: Member<Query, Answer>): u
   );
 }
 
-/** Whether a leader has let `member` go, and others stay. Without its word, the roster may be out of date. */
+/**
+ * Whether a leader has let `member` go, and others stay. Without that permission, the roster may be out of
+ * date.
+ */
 function isRelieved<Query, Answer>(member: Member<Query, Answer>): boolean {
   return member.reporter.mayGo && stayersOf(member).length > 0;
 }

@@ -328,7 +328,7 @@ export class Instance<Query, Answer> {
   async #observe(working: Working<Query, Answer>, onJoined: () => void): Promise<void> {
     const member = this.#newlyJoined;
     if (member === undefined) return;
-    // The log of a removed member only takes room, and goes with the next one at the latest.
+    // The log of a removed member only takes up disk space, and is deleted with the next one at the latest.
     await working.parts.folder.dropRemoved().catch(ignorePassingDiskError);
     if (this.#state.kind === "stopped") return;
     this.#state = { kind: "ready", member, ...working };

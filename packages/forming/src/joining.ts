@@ -70,7 +70,8 @@ export async function join<Query, Reply>(
       if (!mayGiveUpFor(member, leader)) return pausedGroup(step);
     }
     const hasTwin = twinsIn(prober.view(), { ...announcement, member }).length > 0;
-    // A log without an origin may be that of another group, and one with a twin may be the original.
+    // A log without an origin may be that of another group, and one whose id another instance also uses may be
+    // the original.
     const isRemoved = old.origin === leader.origin && !hasTwin;
     await giveUp(parts, member, leader.origin, isRemoved ? "removed" : "yielded");
   }
@@ -106,8 +107,8 @@ export async function admit<Query, Reply>(
 
 /**
  * Whether an asker that has yet to open the log of the member `id` is to join anew instead. A log that may be
- * an old copy would break that member's promises, so it is used only if the group has no majority without it.
- * And any log is a copy if the member goes on answering.
+ * from an old clone of the data directory would break that member's promises, so it is used only if the group
+ * has no majority without it. And the directory is certainly a clone if the member goes on answering.
  */
 async function isDispensable<Query, Reply>(
   leader: Member<Query, Reply>,

@@ -40,7 +40,7 @@ import type { Announcement, Founding, InstanceMembership, Watch } from "./rules/
  */
 export type Question = { readonly card: Announcement } & (
   | { readonly kind: "look" }
-  /** An asker that `mayBeCopy` has a log that it would rather not use. */
+  /** With `mayBeCopy`, the asker's data directory may be an old clone, so it would rather not use its log. */
   | { readonly kind: "join"; readonly origin: string; readonly mayBeCopy?: boolean | undefined }
   /** Asks whether the unopened log of the asker is outdated. Versions before 0.5.0 do not know this. */
   | { readonly kind: "check"; readonly lastIndex: number }
@@ -130,6 +130,7 @@ export interface Surroundings {
 /** The group that continues a log. It has an `origin` already if it has won a claim. */
 export interface NextGroup {
   readonly origin?: string | undefined;
+  /** The claim history with which the group begins. */
   readonly standing?: Standing | undefined;
 }
 

@@ -22,7 +22,7 @@ export interface ProberDeps {
   readonly service: ServiceNames;
   /** The token and the current announcement of this instance. */
   readonly own: { readonly token: string; readonly announcement: Announcement };
-  /** Whether discovery is a platform's word on its instances. The folders of a pool are not. */
+  /** Whether discovery is a platform's own list of its instances. The folders of a pool are not. */
   readonly trustsDiscovery: boolean;
   /** Aborts all open questions when the instance ends. */
   readonly signal: AbortSignalLike;

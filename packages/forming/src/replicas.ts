@@ -134,7 +134,7 @@ export class Replicas<Query, Answer> {
     const former = this.#formerOrigin;
     const [served, origin] = [this.#servedOrigin, this.member?.network.origin];
     const isSameGroup = former === undefined || former === origin;
-    // A process that has only just started cannot know whether the folders are old copies.
+    // A process that has only just started cannot know whether the folders are old clones.
     this.#facade.life.hasLostNothing =
       this.#options.pool !== undefined &&
       served !== undefined &&

@@ -26,7 +26,7 @@ export class RosterDraft {
     this.checksum = crc32c(encodeMessage(this.roster));
   }
 
-  /** Takes over the state of `members`. If the leader `isNew`, it has not observed their health yet. */
+  /** Records the state of `members`. If the leader `isNew`, it has not observed their health yet. */
   update(members: readonly SeenMember[], isNew: boolean, noArbiter: string | undefined): void {
     const instances = members.map((member) => this.#viewOf(member, isNew));
     const roster: Roster = {

@@ -23,8 +23,8 @@ interface TargetUse {
 const uncompared = { doubt: "it has not compared its log with those in the other folders" };
 
 /**
- * Begins the new group, or returns a wait if the target or `mayFound` refuses. Call this in the turn in which
- * `step` was decided, since it takes the claim that the rules have seen.
+ * Begins the new group, or returns a wait if the target or `mayFound` refuses. Call this in the iteration of
+ * the event loop in which `step` was decided, since it takes the claim that the rules have seen.
  */
 export async function takeOver<Query, Reply>(
   parts: InstanceParts<Query, Reply>,

@@ -3,7 +3,7 @@ export const backupTimes = {
   /** How long the target may take to answer, and how much longer for each mebibyte that it stores. */
   call: 10_000,
   mebibyte: 500,
-  /** How long an instance seeks its group before it reads the target. */
+  /** How long an instance seeks its group before its first scan of the target. */
   survey: 2000,
   /** How long a backup that was found to be damaged is not read again. */
   damaged: 60_000,

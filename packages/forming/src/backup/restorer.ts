@@ -96,7 +96,7 @@ export class Restorer {
 
   /**
    * Lets `copy` read the state in `source`. If the file is of no use, rejects with `busy`, and the next plan
-   * knows why. Otherwise rejects as a guarded target or `copy` does.
+   * knows why. Otherwise rejects as `GuardedTarget` or `copy` does.
    */
   async read<Result>(
     source: ListedFile,
@@ -119,8 +119,8 @@ export class Restorer {
   }
 
   /**
-   * Takes the target for the group `origin`, which begins from `log`, or else as the plan says. Rejects
-   * with `busy` if the target has changed since the plan was made, and otherwise as a guarded target does.
+   * Takes the target for the group `origin`, which begins from `log`, or else as the plan says. Rejects with
+   * `busy` if the target has changed since the plan was made, and otherwise as `GuardedTarget` does.
    */
   async claim(beginning: Beginning, origin: string, log?: SavedState): Promise<Standing> {
     const { survey, damages, source } = beginning;

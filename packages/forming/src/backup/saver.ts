@@ -88,7 +88,10 @@ export class Saver {
     this.#deps = deps;
   }
 
-  /** Returns what the leader knows. A new one repeats its predecessor's word until it has read the target. */
+  /**
+   * Returns what the leader knows. A new one repeats what its predecessor reported until it has read the
+   * target.
+   */
   report(before: BackupReport = {}): BackupReport {
     const { savedAt, index } = this.#isInformed
       ? (this.#deps.writer.newestOf(this.origin) ?? {})
@@ -131,7 +134,7 @@ export class Saver {
    */
   async saveLast(member: SavingMember): Promise<boolean> {
     const { clock, scope, intervalMs } = this.#deps;
-    // A target that has failed a moment ago must not use up the platform's grace a second time.
+    // A target that has failed a moment ago must not use up the platform's grace period a second time.
     const wholeMs = this.#alerts.has("last") ? backupTimes.lastAttempts : backupTimes.lastBackup;
     const whole = new Scope(clock, undefined, wholeMs);
     this.#isEnding = true;

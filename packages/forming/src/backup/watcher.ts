@@ -3,7 +3,7 @@
 // after an outage in which the target could only be read.
 //
 // Instances tell one another for how long they have watched a claim of the same origin, round and
-// number, and of any promise. So the wait ends even if they crash in turns, and the instance with the
+// number, and of any promise. So the wait ends even if they crash one by one, and the instance with the
 // best log need not be the one that has promised.
 //
 // The time between two processes adds nothing to a watch. The target may have failed in that gap, so
@@ -118,7 +118,7 @@ export class Watcher {
     });
   }
 
-  /** Takes over what another instance knows, or this one has promised, if it is about the same claim. */
+  /** Merges what another instance knows, or this one has promised, if it is about the same claim. */
   learn({ number, origin, round, forMs, promisedMs, isUnused = false }: Watch): void {
     const [watched, now] = [this.#watched, this.#deps.clock.now()];
     if (watched?.number !== number || watched.origin !== origin) return;
@@ -136,7 +136,7 @@ export class Watcher {
     this.#deps.file.clear();
   }
 
-  /** Takes over `result`. Rejects if the target turns out not to accept writes. */
+  /** Records `result`. Rejects if the target turns out not to accept writes. */
   async #count(result: Beginning): Promise<undefined> {
     const { clock, file } = this.#deps;
     const { survey } = result;

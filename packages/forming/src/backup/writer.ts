@@ -42,9 +42,12 @@ export interface Claimant {
   readonly origin: string;
   /** Called whenever the target has been read. Returns when the group may take it, if another has it. */
   onSurvey(survey: Survey): Access;
-  /** Returns the claim that is to follow `survey`. Throws a `RaftError` if none may. */
+  /** Returns the request for the claim that is to follow `survey`. Throws a `RaftError` if none may. */
   wish(survey: Survey): Wish;
-  /** Returns the claim by which the member says that it has ended, if it may write one. Throws likewise. */
+  /**
+   * Returns the request for the claim by which the member says that it has ended, if it may write one. Throws
+   * likewise.
+   */
   ending(survey: Survey): Wish | undefined;
 }
 
@@ -75,7 +78,7 @@ export class BackupWriter {
     this.#pruner = new Pruner("backups", deps);
   }
 
-  /** Returns the newest backup as of the last survey, if the group `origin` has saved it. */
+  /** Returns the newest backup as of the last scan, if the group `origin` has saved it. */
   newestOf(origin: string): BackupFile | undefined {
     const [newest] = this.survey?.backups ?? [];
     // A backup that is kept is of a history that the group has given up.
@@ -166,7 +169,7 @@ export class BackupWriter {
   #claim(claimant: Claimant, decide: (survey: Survey) => Wish | undefined): Promise<Survey> {
     return this.#turns.take(async () => {
       const survey = await this.#deps.claims.survey();
-      // The claimant must not change between seeing the survey and deciding, so nothing is awaited here.
+      // The claimant must not change between seeing the scan and deciding, so nothing is awaited here.
       const wish = decide(this.#checked(claimant, survey));
       return wish === undefined
         ? survey

@@ -13,7 +13,7 @@
 // matters, and a new leader learns of all leavers from their next reports, which it awaits before it decides.
 import type { Policy } from "./policy.ts";
 
-/** A member that has asked its leader to let it go. */
+/** A *leaver*: a member that is shutting down, and has asked its leader for permission to end. */
 export interface Leaver {
   readonly policy: Pick<Policy, "kind" | "leaveWaitMs" | "desertedMs" | "dataDirLasts">;
   readonly waitedMs: number;

@@ -19,7 +19,7 @@
 // the old one plus one. A member that has served in the old group sees that, and notes in the log that
 // the store's bump is skipped, so revisions, watches and jobs go on. Any other member proposes the bump
 // unless it finds the note, since a process that has just started cannot tell the folders from old
-// copies.
+// clones.
 import { times } from "./limits.ts";
 import {
   failureAt,

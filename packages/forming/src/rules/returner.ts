@@ -1,5 +1,5 @@
 // A directory is evidence of a membership, and no proof: the group may have gone on without it, and it may be
-// a copy. So an instance that starts with a log asks the others before it opens that.
+// a clone of another. So an instance that starts with a log (a *returner*) asks the others before it opens it.
 //
 // `instance.state` records the names and the address under which the log was last used. By what it
 // finds, the instance does this:
@@ -18,7 +18,7 @@
 //   until discovery names it.
 // - Otherwise it opens the log, after at most a second.
 //
-// Nothing in a log shows that there was a later one. So an old copy of a dead member's directory goes
+// Nothing in a log shows that there was a later one. So an old clone of a dead member's directory goes
 // unnoticed with `dataDirLasts`, or if the group has no leader without it. At the member's own address,
 // it also does if the leader was elected after the member died, or is not found within a second.
 import { shortOrigin } from "@quorate/runtime";
@@ -44,7 +44,7 @@ import {
 export interface Returner {
   readonly own: MemberAnnouncement;
   readonly waitedMs: number;
-  /** Whether the directory was last used at another address, as a copy would have been. */
+  /** Whether the directory was last used at another address, as a clone would have been. */
   readonly hasMoved: boolean;
   /** Whether no leader need be asked any more about the id in the log. */
   readonly isConfirmed: boolean;
@@ -83,7 +83,7 @@ export function stepOfReturner(returner: Returner, view: View): ReturnerStep {
       (givesWay(own.member, join) && mayGiveUpFor(own.member, join)),
   );
   if (successor !== undefined) return whenServing(own, successor);
-  // Beside a running group, a directory that has moved is no witness, since it may be a copy too.
+  // Beside a running group, a directory that has moved proves nothing, since it may be a clone too.
   const vouches = ({
     member,
     hasMoved: hasMovedToo = member.confState === undefined,
@@ -104,8 +104,8 @@ export function stepOfReturner(returner: Returner, view: View): ReturnerStep {
 }
 
 /**
- * An old copy may start at the very address of its original, and only the leader knows how far that had got.
- * A leader that does not answer is not waited for, since the next election may need this log.
+ * An old clone of a directory may start at the very address of its original, and only the leader knows how far
+ * that had got. A leader that does not answer is not waited for, since the next election may need this log.
  */
 function stepOfUnmoved({ waitedMs }: Returner, join: Join, { probes }: View): ReturnerStep {
   const probe = probes.find(({ address }) => address === join.address);

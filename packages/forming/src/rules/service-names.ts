@@ -67,7 +67,7 @@ export class ServiceNames {
     this.#wasFound ||= found.includes(own);
   }
 
-  /** Takes over the names that another instance of this service has learned. */
+  /** Adopts the names that another instance of this service has learned. */
   onHeard({ clusterId, names = [], hasLearned }: Announcement): void {
     const isShared = names.some((name) => this.#names.includes(name));
     if (hasLearned === true && isShared && clusterId === this.clusterId) {

@@ -266,7 +266,7 @@ test.each<[string, MemberAnnouncement, Loss, View]>([
   ["join x", survivor, lapsed(promised), viewOf([led("x", younger)])],
   // A voter that has waived its right shows that the others may be serving without the target.
   ["wait: claim", survivor, { ...lapsed(), mayPromise: false }, viewOf([a, b])],
-  // A copy of the voter's directory runs at another address.
+  // A clone of the voter's directory runs at another address.
   ["wait: claim", member("copy"), lapsed(), viewOf([a])],
   ["wait: claim", ahead, lapsed(), missing([a, b])],
   ["continue", ahead, lapsed(), viewOf([a, b])],

@@ -56,7 +56,7 @@ export interface Announcement {
   readonly member?: InstanceMembership | undefined;
 }
 
-/** What is known of one claim. These facts stay true, so instances take them over from one another. */
+/** What is known of one claim. These facts stay true, so instances adopt them from one another. */
 export interface Watch {
   readonly number: number;
   readonly origin: string;
@@ -137,7 +137,7 @@ export interface Wait {
 export interface Join extends Group {
   readonly kind: "join";
   readonly address: string;
-  /** Whether the instance has a log that may be an old copy, and so prefers a new id. */
+  /** Whether the instance has a data directory that may be an old clone, and so prefers a new id. */
   readonly mayBeCopy?: boolean;
   /** Whether the instance only asks if its log is outdated, and opens that unless the leader says so. */
   readonly isCheck?: boolean;
@@ -165,7 +165,7 @@ export function otherIn(view: View, origin: string): MemberAnnouncement | undefi
   return membersIn(view).find(({ member }) => !isOneGroup(member.origin, origin));
 }
 
-/** Returns the instances in sight that have the same id as `own`, because a directory was copied. */
+/** Returns the instances in sight that have the same id as `own`, because a data directory was cloned. */
 export function twinsIn(view: View, own: MemberAnnouncement): MemberAnnouncement[] {
   const { origin, id } = own.member;
   return membersIn(view).filter(
@@ -174,8 +174,8 @@ export function twinsIn(view: View, own: MemberAnnouncement): MemberAnnouncement
 }
 
 /**
- * Whether of two twins, `one` is more likely to have the original: its directory has not moved, or else it
- * has started first. Both agree on this, whatever their clocks say.
+ * Whether of two instances with the same id (*twins*), `one` is more likely to have the original: its directory
+ * has not moved, or else it has started first. Both agree on this, whatever their clocks say.
  */
 export function outranks(one: Announcement, other: Announcement): boolean {
   if ((one.hasMoved === true) !== (other.hasMoved === true)) return one.hasMoved !== true;

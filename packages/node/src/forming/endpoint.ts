@@ -151,7 +151,8 @@ export class TcpEndpoint implements Endpoint {
     const listener: Listener = {
       listen: async (_, onCaller) => {
         this.#onPeer = own = onCaller;
-        // Held connections are handed over in the next turn, when the network has finished opening.
+        // Held connections are handed over in the next iteration of the event loop, when the network has
+        // finished opening.
         setImmediate(() => {
           for (const handOver of this.#held) handOver();
         });

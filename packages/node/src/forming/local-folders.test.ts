@@ -62,7 +62,7 @@ async function doubtAbout(
 test("only the logs of a majority of the voters prove that nothing is lost", async () => {
   expect(await doubtAbout([{ id: 1 }, { id: 3, last: 5 }])).toBeUndefined();
   expect(await doubtAbout([{ id: 1 }])).toMatch(/only 1 of the 3 voters/);
-  // Neither a learner nor a second copy is another voter.
+  // Neither a learner nor a clone of a folder is another voter.
   expect(await doubtAbout([{ id: 1 }, { id: 1 }, { id: 4 }])).toMatch(/only 1 of the 3 voters/);
   expect(await doubtAbout([{ id: 4 }], [])).toMatch(/does not say who the voters were/);
 });
