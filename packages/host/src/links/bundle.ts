@@ -1,4 +1,7 @@
-// The payload of a `groups` frame. See `FORMAT.md`.
+// Encodes and decodes bundles. A *bundle* is the payload of one `groups` frame from one host to another, and
+// multiplexes the frames of many Raft groups. It has a head with sequence and acknowledgement numbers, any
+// number of *parcels*, each of which holds one frame or a fragment of one, and at most one batch of *cards*,
+// the handshakes of the groups' replicas. `FORMAT.md` has the bytes.
 import { at } from "@quorate/core";
 import type { OutgoingFrame } from "@quorate/runtime";
 import {
@@ -19,35 +22,44 @@ import {
 } from "@quorate/wire";
 import type { GroupId } from "../api/ids.ts";
 
-/** What every bundle says. */
+/** The head of a bundle: its session, its sequence number, and its acknowledgements. */
 export interface BundleHead {
-  /** The numbers that the sender and the receiver have drawn for their session. `to` is 0 in a greeting. */
+  /**
+   * The random numbers that the sender and the receiver have drawn to identify their session. `to` is 0 in a
+   * greeting, which is a bundle that asks for a session.
+   */
   readonly from: number;
   readonly to: number;
-  /** Counts the bundles of the session, from 1. */
+  /** The sequence number, which counts the bundles of the session from 1. */
   readonly number: number;
-  /** The highest `number` that the sender has received. */
+  /** The acknowledgement: the highest `number` that the sender has received. Lower ones may have been lost. */
   readonly echo: number;
   /** The number of the last batch of cards that the sender has received. */
   readonly cardsEcho: number;
 }
 
-/** Whom a frame is from and for: a group, and the two ends of a connection. All 0 between the hosts. */
+/**
+ * The address of a frame within a session: a group, and the numbers of the two ends of a connection, which
+ * serve like the ports of TCP. The group is 0 for a request between the hosts themselves.
+ */
 export interface Route {
   readonly group: GroupId;
   readonly from: number;
   readonly to: number;
 }
 
-/** Which part of a frame a parcel holds. */
+/** Says which fragment of a frame a parcel holds: the one at `index`, from 0, of `count` fragments. */
 export interface Piece {
-  /** Counts the frames of the session that were split, from 1. */
+  /** Identifies the frame. It counts the frames of the session that were fragmented, from 1. */
   readonly whole: number;
   readonly index: number;
   readonly count: number;
 }
 
-/** The payload of a frame, or a piece of it, to be sent in a bundle. Only a frame's header may be skipped. */
+/**
+ * The payload of a frame, or a fragment of it, to be sent in a bundle. `skippedBytes` is 0, or else the size
+ * of the frame's header, from which the checksum of the payload is then taken.
+ */
 export interface Parcel extends OutgoingFrame {
   readonly route: Route;
   readonly type: FrameType;
@@ -61,7 +73,7 @@ export interface ReceivedParcel extends Route {
   readonly payload: Uint8Array;
 }
 
-/** Encoded cards, which are sent together until they are confirmed. */
+/** Encoded cards, which are retransmitted together until they are acknowledged. */
 export interface CardBatch {
   readonly number: number;
   readonly bytes: Uint8Array;
@@ -73,10 +85,13 @@ export interface Bundle extends BundleHead {
   readonly cards: CardBatch | undefined;
 }
 
-/** From this size on, in bytes, a payload is neither copied nor summed again. */
+/**
+ * A payload of at least this many bytes is referenced instead of copied, and its checksum is reused if it has
+ * one. The value is empirical.
+ */
 const referenceBytesMin = 8192;
 
-/** The size of a parcel without its payload, at most, in bytes. */
+/** An upper bound on the encoded size of a parcel without its payload, in bytes. */
 export const parcelHeadBytesMax = 64;
 
 /** The `groups` frame of a bundle. Large payloads are referenced, and must not change. */
@@ -109,11 +124,13 @@ function parcelBytes({ route, piece, bytes }: Parcel): number {
   return size + 3 + varintBytes(whole) + varintBytes(index) + varintBytes(count) + bytes;
 }
 
-/** Copies small fields into one buffer, puts large payloads in between, and sums them all. */
+/**
+ * Copies small fields into one buffer, references large payloads in between, and computes the CRC of it all.
+ */
 class BundleWriter {
   readonly #buffer: Uint8Array;
   readonly #chunks: Uint8Array[] = [];
-  /** What lies between `#start` and `#offset` is in no chunk yet. */
+  /** The bytes between `#start` and `#offset` are in no chunk yet. */
   #start = 0;
   #offset = frameHeaderBytes;
   #checksum = 0;
@@ -156,6 +173,7 @@ class BundleWriter {
       }
     }
     if (isCopied || skippedBytes === 0) return;
+    // The frame's header has the CRC of the payload, so the two CRCs are combined without reading it again.
     const checksum = payloadChecksumOf(at(chunks, 0));
     this.#checksum = (crc32cDifferenceAfter(this.#checksum, bytes) ^ checksum) >>> 0;
   }

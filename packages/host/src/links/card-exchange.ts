@@ -4,16 +4,23 @@ import type { GroupId } from "../api/ids.ts";
 import type { CardBatch } from "./bundle.ts";
 import { type Card, decodeCards, encodeCard, sharingWith } from "./card.ts";
 
-/** A batch takes no more cards once it has this many bytes. */
+/** A batch takes no more cards once it has this many bytes. The value is empirical. */
 const batchBytesMax = 32 * 1024;
 
-/** The most groups for which another host may have sent cards. */
+/**
+ * The most groups for which another host may have sent cards. It bounds the memory that a faulty host can
+ * take.
+ */
 const cardCountMax = 1 << 20;
 
 /**
- * Delivers the cards of two hosts to each other, in order, whatever the network loses or repeats: one batch
- * is on its way at a time, and is sent until it is confirmed. Only the latest card of a group waits, so this
- * needs no more room than there are groups, and cards that stay as they are cost nothing.
+ * Delivers the cards of two hosts to each other, reliably and in order, over a session that may lose or
+ * reorder bundles. A *card* is the handshake and idle state of one group's replica, and replaces the previous
+ * card of that group.
+ *
+ * The protocol is stop-and-wait: one numbered batch is in flight, and is retransmitted until it is
+ * acknowledged. The receiver accepts only the next number. Only the latest card of a group waits to be sent,
+ * so the queue never has more items than there are groups, and cards that do not change cause no traffic.
  */
 export class CardExchange {
   readonly #theirs = new Map<GroupId, Card>();
@@ -23,7 +30,7 @@ export class CardExchange {
   #sentCount = 0;
   #receivedCount = 0;
 
-  /** The number of the last batch that was received. */
+  /** The acknowledgement to send: the number of the last batch that was received. */
   get echo(): number {
     return this.#receivedCount;
   }
@@ -51,12 +58,12 @@ export class CardExchange {
     return this.#unconfirmed;
   }
 
-  /** The batch that is on its way may have been lost. */
+  /** Has the batch in flight retransmitted, since it may have been lost. */
   repeat(): void {
     this.#isDueAgain = this.#unconfirmed !== undefined;
   }
 
-  /** The other host has received the batches up to `echo`. */
+  /** Takes the other host's acknowledgement of the batches up to `echo`. */
   onEcho(echo: number): void {
     if (echo === this.#unconfirmed?.number) this.#unconfirmed = undefined;
   }

@@ -1,4 +1,7 @@
-// What a copy tells the copy on another host about itself. See `FORMAT.md`.
+// Encodes and decodes cards. A *copy* is the replica of one group on one host. Copies share the connection of
+// their hosts, and so have no handshake of their own. Instead, a copy sends a *card* to each host on which it
+// has a peer. The card identifies the copy, accepts or refuses the other copy, and says whether the group is
+// idle. The receiving host keeps the card until it is replaced or withdrawn. `FORMAT.md` has the bytes.
 import { type NodeId, none, sameBytes } from "@quorate/core";
 import type { IdlePoint } from "@quorate/runtime";
 import {
@@ -24,31 +27,39 @@ import type { GroupId } from "../api/ids.ts";
 /** A copy's handshake with the copy on one other host. Each card replaces the one before it. */
 export interface Card {
   readonly node: NodeId;
-  /** Differs each time that the copy is opened, for as long as its host's process runs. */
-  readonly run: number;
   /**
-   * Identifies the copy's end of the connection. The copy takes a new number after it has given up
-   * an end.
+   * Differs each time that the copy is opened, for as long as its host's process runs. So the receiver can
+   * tell a copy that was closed from one that has only ended the connection.
    */
+  readonly run: number;
+  /** Identifies the copy's end of the connection, like a port of TCP. Each new end has a new number. */
   readonly end: number;
+  /** The random id of the copy's log, by which peers notice that a log was lost. */
   readonly incarnation: Uint8Array;
+  /** Identifies the founding of the group, so that groups which began apart refuse each other. */
   readonly origin: Origin | undefined;
-  /** The copy's peers on the host that receives the card. */
+  /** The ids of the copy's peers on the host that receives the card. */
   readonly wanted: readonly NodeId[];
   /** The receiver's `end` that this card answers, or 0. That end is accepted unless there is a `refusal`. */
   readonly seen: number;
   readonly refusal: { readonly code: string; readonly message: string } | undefined;
-  /** The leader, term and index of the group while it is idle. Followers do not send it to one another. */
+  /**
+   * The leader, term and last index of the group while it is idle. Copies that announce the same point need
+   * no heartbeats. Followers do not send it to one another.
+   */
   readonly point: IdlePoint | undefined;
 }
 
 /** The card of a group; undefined if it is withdrawn. */
 export type CardChange = readonly [group: GroupId, card: Card | undefined];
 
-/** How many peers on one host a card names at most: all but one are earlier copies. */
+/**
+ * How many peers on one host a card names at most. A host runs one copy of a group at a time, so all but one
+ * of them are earlier copies. The limit is part of the format.
+ */
 export const wantedCountMax = 16;
 
-/** One change, as a field of a batch. */
+/** Encodes one change as a field of a batch. */
 export function encodeCard([group, card]: CardChange): Uint8Array {
   const { refusal, origin, point } = card ?? {};
   const chunks = encodeRecord([
@@ -83,9 +94,9 @@ export function decodeCards(batch: Uint8Array): CardChange[] {
 }
 
 /**
- * `card`, with the objects of the `earlier` one for the parts that are equal. A card changes whenever its
- * group wakes or comes to rest. Without this, a host would keep each part twice, and leave the parts of every
- * card behind as garbage that has lived too long to be collected soon.
+ * Returns `card`, but reuses the objects of the `earlier` card for the fields that are equal. A card changes
+ * whenever its group becomes idle or active. Without the reuse, a host would keep each of those objects
+ * twice, and every card would leave garbage that has lived too long to be collected soon.
  */
 export function sharingWith(earlier: Card | undefined, card: Card): Card {
   if (earlier === undefined) return card;

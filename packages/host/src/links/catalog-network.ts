@@ -1,10 +1,10 @@
 import type { NodeId } from "@quorate/core";
 import { type Network, type Receiver, WrappedNetwork } from "@quorate/runtime";
 
-/** What the links hear of the host's network. */
+/** The events of the host's network that the links between hosts need. Most are those of a `Receiver`. */
 export interface Tap {
   onOpen(): void;
-  /** The payload of a `groups` frame. */
+  /** Takes the payload of a `groups` frame, which multiplexes the frames of all other groups. */
   onBundle(from: NodeId, payload: Uint8Array): void;
   onConnected(host: NodeId): void;
   onDisconnected(host: NodeId, reason: string): void;
@@ -13,7 +13,12 @@ export interface Tap {
   onClose(): void;
 }
 
-/** The host's network, as the catalog's group uses it: the `groups` frames go to the links instead. */
+/**
+ * Lets the catalog share the host's one network with all other groups. The *catalog* is the Raft group whose
+ * members are the hosts, and which records where the other groups run. Its replica opens this network, and
+ * sets its peers. Frames of the type `groups` go to the `Tap`, and all others to that replica. Both are told
+ * when a connection begins, ends or fails.
+ */
 export class CatalogNetwork extends WrappedNetwork {
   readonly #network: Network;
   readonly #tap: Tap;

@@ -19,28 +19,43 @@ import type { Session } from "./session.ts";
 /** What the network of a copy works with. */
 export interface CopyDeps {
   readonly clock: Clock;
-  /** How long what was sent may take to leave, once its connection is to end, in milliseconds. */
+  /**
+   * How long queued frames may take to leave once their connection is to end, in milliseconds, as with
+   * `SO_LINGER`.
+   */
   readonly lingerMs: number;
-  /** A number that this run of the host has not used. */
+  /** Returns a number that this run of the host has not used. */
   newNumber(): number;
   /** All current sessions. */
   sessions(): Iterable<Session>;
   /** Why there is no session with `host`; undefined if there is one, or nothing is known. */
   problemOf(host: NodeId): string | undefined;
+  /** Probes whether the machine of `host` still answers, even if its process is busy. See `Network.answers`. */
   answers(host: NodeId, timeoutMs: number): Promise<boolean>;
+  /** Whether only small packets seem to reach `host`. See `Network.isNarrow`. */
   isNarrow(host: NodeId): boolean;
+  /** Whether `host` has acknowledged traffic within the last election timeout. */
   isAlive(host: NodeId): boolean;
-  /** Frames and cards of its group are for `network` from now on. Throws if they are for another. */
+  /** Routes the frames and cards of its group to `network`. Throws if the group has another network. */
   attach(network: CopyNetwork): void;
   detach(network: CopyNetwork): void;
 }
 
 /**
- * The network of one copy of a group, over the sessions of its host.
+ * The `Network` of one *copy*, which is the replica of one group on this host. It multiplexes virtual
+ * connections over the *sessions* that this host has with the others, so that a group needs no sockets.
  *
- * Copies open no connections, and retry nothing. A copy sends a card to each host where it has a peer, or
- * whose copy names it as a peer. The card identifies the copy, and accepts or refuses the other copy's card.
- * Two copies are connected while each accepts the other. `review` runs whenever a card or the members change.
+ * Copies do not dial, and retry nothing. In place of a handshake, a copy sends a *card* to each host where it
+ * has a peer, or whose copy names it as a peer. The card identifies the copy, and accepts or refuses the
+ * other copy's card, by the rules that `PeerBook` has for any replica. Two copies are connected while each
+ * accepts the other. `review` reconciles a connection with the cards and the members whenever either changes.
+ *
+ * Each frame names the numbers of both ends of its connection, and an end that is given up never returns. So
+ * a copy gets no frame that was meant for an earlier copy or an earlier run.
+ *
+ * As a `Liveness`, this class lets an idle group do without heartbeats. It carries the group's *idle point*
+ * (leader, term and last index) in the cards, and reports a peer as *away* if that is not connected, or its
+ * host does not answer.
  */
 export class CopyNetwork implements Network, Liveness {
   readonly group: GroupId;
@@ -48,9 +63,10 @@ export class CopyNetwork implements Network, Liveness {
   readonly #deps: CopyDeps;
   readonly #run: number;
   readonly #book: PeerBook;
+  /** This copy's end of each connection, by the id of the other host. */
   readonly #ends = new Map<NodeId, End>();
   #incarnation: Uint8Array | undefined;
-  /** Set while it is open. */
+  /** Set while this network is open. */
   #receiver: Receiver | undefined;
   #point: IdlePoint | undefined;
   #onChange = (): void => {};
@@ -62,7 +78,8 @@ export class CopyNetwork implements Network, Liveness {
     this.#id = id;
     this.#deps = deps;
     this.#run = deps.newNumber();
-    // A host has one copy at a time, which limits the guests.
+    // Guests are peers that are not known as members yet. A host has one copy of a group at a time, so the
+    // number of hosts limits them.
     this.#book = new PeerBook(id, hostIdMax);
     this.#book.setPeers([]);
   }
@@ -145,12 +162,12 @@ export class CopyNetwork implements Network, Liveness {
     this.#onChange = listener;
   }
 
-  /** Whether `host` is alive has changed. */
+  /** Called when `host` has become alive, or has ceased to be. */
   onLiveness(host: NodeId): void {
     if (this.#ends.has(host)) this.#onChange();
   }
 
-  /** Delivers a frame, unless it is of another connection. */
+  /** Delivers a frame, unless it belongs to another connection than the current one. */
   onFrame(session: Session, { from, to }: Route, frame: Frame): void {
     const end = this.#ends.get(session.peer);
     if (end?.number !== to || end.admitted?.end !== from) return;
@@ -162,13 +179,13 @@ export class CopyNetwork implements Network, Liveness {
     }
   }
 
-  /** `session` has ended. */
+  /** Drops the connection that used `session`, which has ended. */
   onEnded(session: Session, reason: string): void {
     const end = this.#ends.get(session.peer);
     if (end?.session === session) this.#drop(end, reason);
   }
 
-  /** No connection to `host` could be made. If `isGone`, its process has ended. */
+  /** Tells the receiver that `host` cannot be reached. If `isGone`, its process is known to have ended. */
   onUnreachable(host: NodeId, reason: string | undefined, isGone: boolean): void {
     for (const peer of this.#peersOn(host)) {
       if (reason !== undefined) this.#tell((to) => to.onConnectFailed?.(peer, reason));
@@ -176,7 +193,7 @@ export class CopyNetwork implements Network, Liveness {
     }
   }
 
-  /** Brings the connection with the other host of `session` in line with its card, and with the members. */
+  /** Reconciles the connection over `session` with the other copy's card, and with the members. */
   review(session: Session): void {
     if (this.#receiver === undefined) return;
     this.#onChange();
@@ -214,7 +231,10 @@ export class CopyNetwork implements Network, Liveness {
     });
   }
 
-  /** Ends the connection with the copy that was let in, now or after a while, if it is not to last. */
+  /**
+   * Ends the connection with the accepted copy if that has withdrawn its end or must be refused. If it is
+   * only no longer a member, the connection lingers first.
+   */
   #reviewAdmitted(session: Session, card: Card | undefined): void {
     const end = this.#ends.get(session.peer);
     const admitted = end?.admitted;
@@ -237,7 +257,7 @@ export class CopyNetwork implements Network, Liveness {
     }
   }
 
-  /** Lets the other copy in, unless there is a `refusal`, and connects if that copy has let this one in. */
+  /** Accepts the other copy, unless there is a `refusal`, and connects if that copy has accepted this one. */
   #decide(end: End, card: Card, refusal: RaftError | undefined): void {
     const { node } = card;
     const introduction = introductionOf(card);
@@ -291,7 +311,7 @@ export class CopyNetwork implements Network, Liveness {
     return true;
   }
 
-  /** Disconnects `end`, so that the copy on the other host is no longer let in. */
+  /** Disconnects `end`, so that the copy on the other host is no longer accepted. */
   #release(end: End, reason: string): void {
     const { peer, admitted } = end;
     end.disconnect();
@@ -302,7 +322,10 @@ export class CopyNetwork implements Network, Liveness {
     if (peer !== undefined) this.#tell((to) => to.onDisconnected(peer, reason));
   }
 
-  /** Gives up `end`. The next end has a new number, so the other copy notices even if it sees only that. */
+  /**
+   * Gives up `end`, and withdraws its card. The next end has a new number, so the other copy notices the
+   * disconnection even if a later card overwrites the withdrawal.
+   */
   #drop(end: End, reason: string): void {
     this.#ends.delete(end.session.peer);
     end.session.show(this.group, undefined);
@@ -313,7 +336,7 @@ export class CopyNetwork implements Network, Liveness {
     return this.#book.peers.filter((id) => hostOf(id) === host).slice(-wantedCountMax);
   }
 
-  /** A receiver that throws is cut off, and the other groups go on. */
+  /** Calls the receiver. If that throws, only this network closes, and the other groups go on. */
   #tell(event: (receiver: Receiver) => void): void {
     try {
       if (this.#receiver !== undefined) event(this.#receiver);

@@ -7,23 +7,31 @@ import type { Card } from "./card.ts";
 import { Flow } from "./fair-queue.ts";
 import type { Session } from "./session.ts";
 
-/** One copy's end of its connection with the copy on another host. It lasts no longer than the session. */
+/**
+ * One endpoint of a virtual connection between two *copies*, which are the replicas of one group on two
+ * hosts. It is like a socket on top of the hosts' session, and lasts no longer than that. It holds the
+ * *cards* (handshakes) that were sent and accepted, and sorts outgoing frames into three queues, so that
+ * heartbeats do not wait behind entries, nor entries behind a snapshot.
+ */
 export class End {
   readonly session: Session;
   /** Unique within this run of the host. Frames name both ends, and reach no other. */
   readonly number: number;
-  /** The card of the other copy, while that is let in. */
+  /** The card of the other copy, while this copy accepts it. */
   admitted: Card | undefined;
-  /** Runs while the connection with a departing peer lingers. */
+  /** Runs while the connection lingers, after the peer has ceased to be a member. */
   leaving: Timer | undefined;
-  /** Why there is no connection, as the receiver was last told. */
+  /** Why there is no connection, as last reported to the replica. */
   problem: string | undefined;
   readonly #group: GroupId;
   #shown: Card | undefined;
-  /** Set while each copy has let the other in. */
+  /** Set while each copy accepts the other. */
   #route: Route | undefined;
   readonly #overtaking = new Overtaking();
-  /** Heartbeats and the like, entries and commands, and snapshots each have a flow of their own. */
+  /**
+   * The queues in the session's fair queue. `#ordered` has appends and forwarded commands, `#urgent` the
+   * frames that may overtake those, such as heartbeats and votes, and `#bulk` the chunks of snapshots.
+   */
   readonly #urgent = new Flow();
   readonly #ordered = new Flow();
   readonly #bulk = new Flow();
@@ -34,22 +42,22 @@ export class End {
     this.number = number;
   }
 
-  /** The node that it is connected with, if any. */
+  /** The node at the other end, while the two are connected. */
   get peer(): NodeId | undefined {
     return this.#route && this.admitted?.node;
   }
 
-  /** Bytes that wait for their turn. */
+  /** The bytes that wait in the three queues. */
   get queuedBytes(): number {
     return this.#urgent.bytes + this.#ordered.bytes + this.#bulk.bytes;
   }
 
-  /** The card that was last shown to the other host. */
+  /** The card that was last given to the session for the other host. */
   get shown(): Card | undefined {
     return this.#shown;
   }
 
-  /** Shows `card`, unless it says the same as the last one. */
+  /** Sends `card` to the other host, unless it says the same as the last one. */
   show(card: Card): void {
     const shown = this.#shown;
     const isSame =
@@ -63,12 +71,12 @@ export class End {
     this.session.show(this.#group, card);
   }
 
-  /** Frames may be sent from now on, to the end `to`. */
+  /** Allows frames to be sent, to the end with the number `to`. */
   connect(to: number): void {
     this.#route = { group: this.#group, from: this.number, to };
   }
 
-  /** Drops what waits, and takes no more. */
+  /** Drops the queued frames, and refuses further ones. */
   disconnect(): void {
     this.#route = undefined;
     this.session.clear(this.#urgent);

@@ -3,21 +3,31 @@ import { bytesOf } from "@quorate/wire";
 import { type Parcel, parcelHeadBytesMax } from "./bundle.ts";
 import { payloadBytesMax, pieceBytes } from "./pieces.ts";
 
-/** How many bytes may wait in one flow, and in all. A larger frame is taken if nothing else waits there. */
+/**
+ * How many bytes may wait in one flow, and in all flows together. An empty flow also takes a larger frame.
+ * These limits bound the memory of a link, and `fair-queue.test.ts` asserts both values.
+ */
 const flowBytesMax = 16 * 1024 * 1024;
 const totalBytesMax = 64 * 1024 * 1024;
 
-/** How much a flow may send in its turn, and how much beyond a full window between two confirmations. */
+/** The quantum of deficit round robin: how many bytes a flow may send in each turn. The value is empirical. */
 const turnBytes = 32 * 1024;
+/**
+ * How many bytes a flow may send past a full window between two acknowledgements. The value is empirical, and
+ * `fair-queue.test.ts` asserts it.
+ */
 const lightBytes = 8 * 1024;
 
-/** Frames that keep their order: those of one connection, or its snapshots, or requests of one kind. */
+/**
+ * A FIFO queue of frames, and the unit of fairness. Each connection between two replicas of a group has three
+ * flows, and requests between the hosts have further ones.
+ */
 export class Flow extends PieceQueue<Parcel> {
-  /** Its part of the bytes that wait in all flows. */
+  /** How many of its bytes `FairQueue` has counted in the total of all flows. */
   countedBytes = 0;
-  /** How much it may still send in its turn; negative after a large frame. */
+  /** The deficit counter: how many bytes it may still send in its turn. It is negative after a large frame. */
   creditBytes = 0;
-  /** How much it has sent past the window since the confirmation numbered `echoCount`. */
+  /** How many bytes it has sent past the window since the acknowledgement numbered `echoCount`. */
   passedBytes = 0;
   echoCount = 0;
   /** Called once when nothing waits any more. */
@@ -25,12 +35,18 @@ export class Flow extends PieceQueue<Parcel> {
 }
 
 /**
- * Shares a link among flows. While the window has room, frames leave as they come. Beyond that they wait
- * here, and the flows take turns with equal bytes (deficit round robin). A flow that sends little, such as
- * heartbeats, votes and small writes, does not wait at all: it may fill the window a second time.
+ * Shares the link between two hosts among the flows of all groups, so that a busy group cannot delay the
+ * others. The send window limits the bytes that the other host has not acknowledged. While frames fit into
+ * it, they leave as they come. Otherwise they wait here, and are scheduled by deficit round robin, which
+ * gives each flow the same number of bytes. As in fq_codel, the deficit may become negative, and is paid off
+ * in later turns. There are two additions:
  *
- * What exceeds the limits of the queue is dropped, as by any network. Results of commands, which nobody
- * sends again, are held only to the limit of the whole link.
+ * - A *light* flow, which has nothing queued and sends little, bypasses both the queue and a full window. So
+ *   heartbeats, votes and small writes do not wait.
+ * - A large frame is sent in fragments, between which the other flows get their turns.
+ *
+ * A frame that exceeds the limits of the queue is dropped (tail drop), as by any network. Nobody retransmits
+ * the results of forwarded commands, so only the limit of the whole link applies to those.
  */
 export class FairQueue {
   readonly #clock: Clock;
@@ -38,11 +54,12 @@ export class FairQueue {
   /** The flows in which something waits, in the order of their turns. */
   readonly #turns = new Set<Flow>();
   #waitingBytes = 0;
-  /** What is to leave with the next bundles. */
+  /** The parcels that are scheduled for the next bundles. A parcel is a frame, or a fragment of one. */
   #leaving: Parcel[] = [];
   #leavingBytes = 0;
+  /** Counts the acknowledgements. Each one renews the allowance of the light flows. */
   #echoCount = 0;
-  /** The one flow that is in the middle of a frame, so that the receiver need not keep pieces of many. */
+  /** The one flow whose frame is being fragmented, so that the receiver need not reassemble many at once. */
   #splitting: Flow | undefined;
   #splitCount = 0;
   #pieceBytes = pieceBytes;
@@ -70,7 +87,10 @@ export class FairQueue {
     return true;
   }
 
-  /** Counts what waits in `flow` now, and gives it a turn or retires it. Call this after any change of it. */
+  /**
+   * Recounts the bytes of `flow`, and adds it to the round robin or removes it. Call this after any change of
+   * it.
+   */
   update(flow: Flow): void {
     this.#waitingBytes += flow.bytes - flow.countedBytes;
     flow.countedBytes = flow.bytes;
@@ -78,12 +98,12 @@ export class FairQueue {
     else this.#retire(flow);
   }
 
-  /** Notes that the other host has confirmed more of what was sent. */
+  /** Notes that the other host has acknowledged more of what was sent. */
   onEcho(): void {
     this.#echoCount++;
   }
 
-  /** What is to leave now, in order. */
+  /** Removes and returns the parcels that may be sent now, in order. */
   take(): Parcel[] {
     // A flow that is added again comes up again in this loop.
     for (const flow of this.#turns) {
@@ -102,11 +122,15 @@ export class FairQueue {
     return this.#window.roomBytes - this.#leavingBytes;
   }
 
-  /** A larger frame is split. Otherwise it would be confirmed at once, and a narrow link would seem wide. */
+  /**
+   * The largest frame that is sent whole. A larger one would be acknowledged all at once, and the window
+   * would take a slow link for a fast one.
+   */
   get #wholeBytesMax(): number {
     return Math.max(2 * pieceBytes, this.#window.bytes / 4);
   }
 
+  /** Whether a frame may bypass the queue: it fits and no flow waits, or its flow is light. */
   #mayPass(flow: Flow, bytes: number): boolean {
     if (this.#turns.size === 0 && bytes <= Math.min(this.#roomBytes, this.#wholeBytesMax)) {
       return true;
@@ -115,23 +139,27 @@ export class FairQueue {
       flow.echoCount = this.#echoCount;
       flow.passedBytes = 0;
     }
-    // The last frame that found room may exceed the window by a whole window. Light flows get one more window
-    // beyond that.
+    // The last frame that was scheduled may exceed the window by a whole window. Light flows get one more
+    // window beyond that.
     const isCrowded = this.#roomBytes < -2 * this.#window.bytes;
     if (isCrowded || flow.passedBytes + bytes > lightBytes) return false;
     flow.passedBytes += bytes;
     return true;
   }
 
-  /** A flow with little waiting always has room, so one that floods the link cannot shut out the others. */
+  /**
+   * Whether the queue takes a frame. A flow may always queue one quantum, so a flow that floods the link
+   * cannot shut out the others.
+   */
   #hasRoom(flow: Flow, bytes: number, { type }: Parcel): boolean {
     if (flow.bytes + bytes <= turnBytes) return true;
     if (this.#waitingBytes >= totalBytesMax) return false;
-    // A dropped result is never sent again, so results may use the room of the other flows too.
+    // A dropped result is never sent again, so results may use the capacity of the other flows too.
     if (flow.bytes === 0 || type === "forward-result") return bytes <= payloadBytesMax;
     return flow.bytes + bytes <= flowBytesMax;
   }
 
+  /** Gives `flow` one turn. */
   #serve(flow: Flow): void {
     flow.creditBytes = Math.min(turnBytes, flow.creditBytes + turnBytes);
     while (flow.creditBytes > 0) {
@@ -144,14 +172,15 @@ export class FairQueue {
       flow.creditBytes -= sizeOf(leaving);
       flow.onSent(parcel, leaving.bytes);
       if (isSplit) this.#splitting = flow.offset > 0 ? flow : undefined;
-      // The turn ends with the last piece, so that another flow may be split next.
+      // The turn ends with the last fragment, so that another flow may fragment its frame next.
       if (isSplit && flow.offset === 0) return;
     }
   }
 
   #nextPiece(flow: Flow, parcel: Parcel): Parcel {
     if (flow.offset === 0) {
-      // A small window gets smaller pieces, since the last one overdraws it, and heartbeats wait behind that.
+      // A small window gets smaller fragments, since the last one exceeds it, and heartbeats wait behind
+      // that.
       const isHalved = this.#window.bytes < 4 * pieceBytes && parcel.bytes <= payloadBytesMax / 2;
       this.#pieceBytes = isHalved ? pieceBytes / 2 : pieceBytes;
       this.#splitCount++;
@@ -178,7 +207,7 @@ export class FairQueue {
   }
 }
 
-/** What a parcel takes of the window, in bytes. */
+/** How many bytes a parcel counts for in the send window. */
 export function sizeOf(parcel: Parcel): number {
   return parcelHeadBytesMax + parcel.bytes;
 }

@@ -9,29 +9,39 @@ export interface LinkDeps extends SessionDeps {
   readonly electionTimeoutTicks: Ticks;
   onBegun(session: Session): void;
   onEnded(session: Session, reason: string): void;
-  /** `isAlive` has changed. */
+  /** Called when `isAlive` of `link` has changed. */
   onLiveness(link: Link): void;
 }
 
-/** After how many election timeouts without an answer a session ends. */
+/**
+ * After how many election timeouts without an acknowledgement a session ends. `FORMAT.md` specifies the
+ * value, which is empirical.
+ */
 const sessionTimeouts = 5;
 
 /**
- * The link to one other host: its sessions, one after another, and whether it is alive.
+ * The link to one other host. It sets up *sessions*, one after another, in which the two hosts exchange
+ * *bundles*: numbered frames that carry the traffic of all groups. It is also the failure detector for that
+ * host.
  *
- * A session begins when a bundle repeats the number that this host has drawn for the next one. This number
- * was drawn after the last session began, so no delayed bundle of an earlier run can begin one.
+ * Sessions begin with a handshake of random nonces, like that of TCP with its initial sequence numbers. A
+ * session begins when a bundle repeats the nonce that this host has drawn for the next one. This nonce was
+ * drawn after the last session began, so no delayed bundle of an earlier run can begin one.
  *
- * The other host is alive while it confirms bundles, so a link that works in one direction is dead for both.
- * Silence is counted in ticks, not timed: a process that was paused reads what has arrived before it judges.
+ * The other host is *alive* while it acknowledges new bundles, so a link that works in only one direction is
+ * dead for both sides. Keepalives, called *pulses*, go out four times in an election timeout. Idle groups
+ * rely on them in place of their own heartbeats. Silence is counted in ticks, and not by the clock, so that a
+ * process that was paused reads what has arrived before it declares a host dead.
  */
 export class Link {
   readonly peer: NodeId;
   readonly #deps: LinkDeps;
   #session: Session | undefined;
+  /** This host's nonce for the next session. */
   #next: number;
   #isAlive = false;
   #silentTicks: Ticks = 0;
+  /** The ticks since the last keepalive. */
   #unpulsedTicks: Ticks = 0;
 
   constructor(peer: NodeId, deps: LinkDeps) {
@@ -61,8 +71,8 @@ export class Link {
     this.#unpulsedTicks += count;
     if (this.#silentTicks > sessionTimeouts * timeout) this.end("its host does not answer");
     else if (this.#silentTicks > timeout) this.#setAlive(false);
-    // An overdue answer may have been lost, and the host soon counts as dead. So it is then asked at each
-    // tick.
+    // An overdue acknowledgement may have been lost, and the host would soon count as dead. So a keepalive is
+    // then sent at each tick.
     const pulseTicks = Math.floor(timeout / 4);
     if (this.#unpulsedTicks < pulseTicks && this.#silentTicks <= pulseTicks + 1) return;
     this.#unpulsedTicks = 0;
@@ -119,6 +129,7 @@ export class Link {
     this.#deps.onEnded(session, reason);
   }
 
+  /** Sends this host's next nonce, in answer to the other host's nonce `to`, or with 0 to ask for a session. */
   #offer(to: number): void {
     const head = { from: this.#next, to, number: 0, echo: 0, cardsEcho: 0 };
     this.#deps.network.send(this.peer, frameBundle(head, [], undefined, this.#deps.memory));
@@ -131,7 +142,7 @@ export class Link {
   }
 }
 
-/** A uniform integer in `[1, 2^52]`. */
+/** Draws a nonce: a uniform integer in `[1, 2^52]`. */
 function newNumber(random: Random): number {
   return 1 + random.uint32() * 2 ** 20 + (random.uint32() >>> 12);
 }

@@ -4,7 +4,14 @@ import { CatalogNetwork } from "./catalog-network.ts";
 import { CopyNetwork } from "./copy-network.ts";
 import { type LinksOptions, Switchboard } from "./switchboard.ts";
 
-/** The links of a host. Nothing is sent, and no timer runs, until their `catalogNetwork` is opened. */
+/**
+ * Creates the links of a host, which multiplex the traffic of all its groups over one connection to each
+ * other host. The replicas that are opened through them also share the host's health measurements, one budget
+ * for checksums of their states, and one queue for elections.
+ *
+ * Nothing is sent, and no timer runs, until `catalogNetwork` is opened. That is the network of the catalog,
+ * the group whose members are the hosts.
+ */
 export function openLinks(options: LinksOptions): Links {
   const { clock, tickMs } = options;
   const board = new Switchboard(options);

@@ -1,21 +1,22 @@
-// A frame that would hold up the others of its link travels in pieces.
+// A large frame would block all other groups on its link, so it travels in fragments. This file has their
+// limits, and reassembles them. As in IP, fragments are not retransmitted.
 import { joinChunks } from "@quorate/core";
 import type { Piece } from "./bundle.ts";
 
-/** The size of the largest piece, in bytes. */
+/** The size of the largest fragment, in bytes. It is part of the format. */
 export const pieceBytes: number = 64 * 1024;
 
 /** The largest payload that a link carries, in bytes: no network takes a larger frame. */
 export const payloadBytesMax: number = 1024 * 1024 * 1024;
 
-/** Pieces of this many frames are kept. Frames are split one at a time, but the network may reorder. */
+/** How many incomplete frames are kept. A sender fragments one frame at a time, but the network may reorder. */
 const partialCountMax = 2;
 
-/** Puts pieces together again. If one piece is lost, its whole frame is lost. */
+/** Reassembles frames from their fragments. If one fragment is lost, its whole frame is lost. */
 export class Assembly {
   readonly #partial = new Map<number, Map<number, Uint8Array>>();
 
-  /** Takes one piece. Returns the payload of its frame, if that is complete now. */
+  /** Takes one fragment. Returns the payload of its frame, if that is complete now. */
   add({ whole, index, count }: Piece, bytes: Uint8Array): Uint8Array | undefined {
     if (bytes.length > pieceBytes || count > payloadBytesMax / pieceBytes) return undefined;
     const pieces = this.#partial.get(whole) ?? new Map<number, Uint8Array>();

@@ -16,19 +16,34 @@ import type { Session } from "./session.ts";
 /** The kinds of requests. Their numbers in `FORMAT.md` are positions in this list plus one. */
 const kinds: readonly RequestKind[] = ["route", "overview", "backup"];
 
-/** How many requests to one host may be pending, and how many from it may be handled, at a time. */
+/**
+ * How many requests to one host may be pending, and how many from it may be handled, at a time. The limit
+ * bounds memory, and its value is empirical.
+ */
 const requestCountMax = 65_536;
 
-/** From this size on, in bytes, a request or an answer has a flow apart from the small ones. */
+/**
+ * A request or an answer of at least this many bytes has a queue apart from the small ones, which therefore
+ * do not wait behind it. The value is empirical.
+ */
 const largeBytesMin = 8192;
 
-/** What is under way with one other host, besides the requests that it was sent. */
+/** The state of one session, apart from the requests that await its answers. */
 interface Pending {
+  /** The send queues, by the number of the method. The number is negated for large frames. */
   readonly flows: Map<number, Flow>;
+  /** How many requests of the other host are being handled. */
   handledCount: number;
 }
 
-/** Requests between hosts. A session delivers no frame twice, and a request is sent once. */
+/**
+ * Remote procedure calls between hosts, outside any Raft group. They carry routed calls, status reports and
+ * backups, over the *session* that two hosts share for all their traffic.
+ *
+ * A request is handled at most once, since it is sent once, and a session delivers no frame twice. It fails
+ * at its deadline, or when its session ends. A failure says whether the request is known to have had no
+ * effect, so that the caller can tell whether a retry is safe.
+ */
 export class HostRequests {
   readonly #id: NodeId;
   readonly #deadlines: Deadlines;
@@ -83,7 +98,7 @@ export class HostRequests {
     this.#asked.settle(session, result.requestId, answer);
   }
 
-  /** No answer can come in `session` any more. */
+  /** Fails the pending requests of `session`, which has ended. */
   onEnded(session: Session, reason: string): void {
     const message = `the link to host ${session.peer} ended before it answered: ${reason}`;
     this.#asked.fail(session, new RaftError("leadership_lost", message));
@@ -98,7 +113,7 @@ export class HostRequests {
     this.#deadlines.clear();
   }
 
-  /** Throws `unavailable`. */
+  /** Sends `call`. Throws `unavailable` if there is no session, or too much waits for it. */
   #send(to: NodeId, call: Call): { readonly session: Session; withdraw(): void } {
     const session = this.#sessionOf(to);
     if (session === undefined) throw new RaftError("unavailable", `host ${to} cannot be reached`);
@@ -138,7 +153,10 @@ export class HostRequests {
     }
   }
 
-  /** Returns a function that drops the frame if it has not left, or undefined if it was dropped at once. */
+  /**
+   * Queues a request or an answer. Returns a function that drops the frame if it has not left, or undefined
+   * if it was dropped at once.
+   */
   #post(
     session: Session,
     type: FrameType,

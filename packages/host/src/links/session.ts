@@ -30,22 +30,40 @@ export interface SessionDeps {
   onCard(session: Session, group: GroupId): void;
 }
 
-/** A bundle takes no more parcels once it has this many bytes. */
+/**
+ * The size at which parcels are split among bundles, in bytes. A larger parcel has its own. It is empirical.
+ */
 const bundleBytesMax = 60 * 1024;
 
-/** A receiver confirms at once when this many bytes have arrived. Far less than the smallest window. */
+/**
+ * A receiver acknowledges at once when this many bytes have arrived, and otherwise with its next bundle. This
+ * is far less than the smallest window, so a sender does not stall on a delayed acknowledgement.
+ */
 const confirmBytes = 32 * 1024;
 
-/** A bundle that this many later ones have overtaken counts as lost. */
+/**
+ * The size of the window in which duplicates are detected. A bundle that this many later ones have overtaken
+ * is dropped. `FORMAT.md` specifies the value.
+ */
 const reorderCountMax = 256;
 
 /**
- * What two runs of two hosts send each other while they are connected. What all groups send in one turn
- * leaves in one bundle. Frames may be lost or reordered, but never arrive twice; cards always arrive.
+ * The transport between two hosts, from one handshake until the link fails or either host restarts. It
+ * multiplexes the frames of all Raft groups. A frame or a fragment of one is a *parcel*, and the parcels of
+ * one iteration of the event loop are batched into numbered *bundles*.
+ *
+ * Each bundle acknowledges the highest number that its sender has received, its *echo*. Unlike in TCP,
+ * nothing is retransmitted for that: acknowledgements serve only for flow control and as a sign of life.
+ * `SendWindow` limits the unacknowledged bytes, so that the backlog waits in `FairQueue`, where heartbeats
+ * can overtake it, and not in the socket.
+ *
+ * Frames may be lost or reordered, which Raft tolerates. They never arrive twice, since duplicates are
+ * dropped as by the anti-replay window of IPsec. Only *cards*, the handshakes of the groups' replicas, are
+ * delivered reliably.
  */
 export class Session {
   readonly peer: NodeId;
-  /** The numbers that this host and the other have drawn for it. */
+  /** The nonces that this host and the other have drawn to identify the session. */
   readonly own: number;
   readonly other: number;
   readonly #deps: SessionDeps;
@@ -54,11 +72,12 @@ export class Session {
   readonly #cards = new CardExchange();
   readonly #assembly = new Assembly();
   #sentCount = 0;
-  /** The highest number of a bundle that has arrived, and the latest numbers, in a ring. */
+  /** The highest number of a bundle that has arrived, and a ring buffer of the latest numbers. */
   #echo = 0;
   readonly #arrived = new Float64Array(reorderCountMax);
+  /** The bytes that have arrived since this host last sent an acknowledgement. */
   #unconfirmedBytes = 0;
-  /** Whether a bundle must leave even if it is empty. */
+  /** Whether a bundle must leave even if it is empty, as an acknowledgement or a keepalive. */
   #isOwing = false;
   #isOver = false;
   #isAnswered = false;
@@ -71,14 +90,15 @@ export class Session {
     this.#window = new SendWindow({
       bytesMin: 128 * 1024,
       bytesMax: 8 * 1024 * 1024,
-      // The writes of all groups wait behind this window, so its span is short.
+      // A frame queues in the network for about two spans. The writes of all groups wait behind this window,
+      // so its span is short. These four values are empirical.
       spanMs: deps.tickMs / 4,
       opposedMs: 3 * deps.tickMs,
     });
     this.#queue = new FairQueue(this.#window, deps.clock);
   }
 
-  /** Whether the other host has confirmed another bundle since this was last asked. */
+  /** Whether the other host has acknowledged another bundle since the last call, and so is alive. */
   takeAnswered(): boolean {
     const isAnswered = this.#isAnswered;
     this.#isAnswered = false;
@@ -115,7 +135,7 @@ export class Session {
     this.#queue.update(flow);
   }
 
-  /** Sends a bundle even if there is nothing to say, and with it the cards that may have been lost. */
+  /** Sends a keepalive: a bundle even if nothing waits. It retransmits the cards that may have been lost. */
   pulse(): void {
     this.#cards.repeat();
     this.#isOwing = true;
@@ -147,12 +167,12 @@ export class Session {
       if (!this.#isOver) this.#deps.onCard(this, group);
     }
     // The groups have just scheduled their work. A flush right behind it sends their answers in the same
-    // turn.
+    // iteration of the event loop.
     if (parcels.length > 0) this.#deps.flushSoon(this);
     else this.#flushSoon();
   }
 
-  /** Sends what is due now, rather than at the end of the turn. */
+  /** Sends what is due now, rather than at the end of this iteration of the event loop. */
   flush(): void {
     if (!this.#isDue) return;
     const parcels = this.#queue.take();

@@ -22,7 +22,10 @@ export interface LinksOptions {
   readonly electionTimeoutTicks: Ticks;
 }
 
-/** How many ticks a host that was paused makes up for. */
+/**
+ * How many missed ticks a host makes up for after a pause. `Switchboard` says why they are few, and the value
+ * is empirical.
+ */
 const catchUpTicksMax = 2;
 
 /** Why a host cannot be reached, as the copies were told. */
@@ -32,22 +35,25 @@ interface Outage {
 }
 
 /**
- * Holds the links and the networks of the copies, and passes to each what concerns it.
+ * The demultiplexer of a host. It has one `Link` for each other host, and one `CopyNetwork` for each *copy*,
+ * which is the replica of a group on this host. It routes each incoming frame to the copy of its group, and
+ * reports each change of a link to all copies. Once in an iteration of the event loop, it flushes the links'
+ * sessions, which batch the frames of all groups into *bundles*.
  *
  * The copies take their ticks in step, so their heartbeats share bundles. A busy host does not make up for
  * most ticks that it has missed, so the timeouts of hundreds of elections stretch with the delay that they
- * cause. Nor does a copy give up its leadership because the event loop lags: hundreds of transfers would
- * add to the lag.
+ * cause. Nor does a copy give up its leadership because the event loop lags: hundreds of transfers would add
+ * to the lag.
  */
 export class Switchboard implements Tap, CopyDeps {
   readonly clock: Clock;
   readonly lingerMs: number;
   readonly requests: HostRequests;
-  /** Who wants to hear whenever `isAlive` changes for a host. */
+  /** Called whenever `isAlive` changes for a host. */
   readonly listeners: Set<(host: NodeId) => void> = new Set();
-  /** Who wants to hear whenever the session with a host ends. */
+  /** Called whenever the session with a host ends. */
   readonly endListeners: ((host: NodeId) => void)[] = [];
-  /** How the disk, the event loop and the links of this host fare. */
+  /** The health of this host's disk, event loop and links, which all its copies share. */
   readonly health: ProcessHealth;
   readonly #options: LinksOptions;
   readonly #linkHost: LinkDeps;
@@ -55,10 +61,10 @@ export class Switchboard implements Tap, CopyDeps {
   readonly #links = new Map<NodeId, Link>();
   readonly #outages = new Map<NodeId, Outage>();
   readonly #copies = new Map<GroupId, CopyNetwork>();
-  /** The hosts from which no bundle has come since the inquiry about them began. */
+  /** The hosts that are being probed, and from which no bundle has come since the probe began. */
   readonly #unheard = new Set<NodeId>();
   readonly #inquiries = new Map<NodeId, Promise<boolean>>();
-  /** The sessions that may have something to send at the end of this turn. */
+  /** The sessions that may have something to send at the end of this iteration of the event loop. */
   #unflushed: Session[] = [];
   #ticker: Ticker | undefined;
   #lastNumber = 0;
@@ -106,7 +112,7 @@ export class Switchboard implements Tap, CopyDeps {
     return host === this.#options.id || this.#links.get(host)?.isAlive === true;
   }
 
-  // What the host's network says.
+  // The events of the host's network.
 
   onOpen(): void {
     this.#ticker = new Ticker(
@@ -165,7 +171,7 @@ export class Switchboard implements Tap, CopyDeps {
     this.requests.close();
   }
 
-  // What the networks of the copies ask.
+  // The services for the networks of the copies.
 
   newNumber(): number {
     return ++this.#lastNumber;
@@ -179,13 +185,16 @@ export class Switchboard implements Tap, CopyDeps {
     return this.#outages.get(host)?.reason;
   }
 
-  /** All groups that a silent host led ask at about the same time, and share one inquiry. */
+  /**
+   * Probes whether the machine of `host` still answers. All groups that a silent host led ask at about the
+   * same time, so they share one probe.
+   */
   answers(host: NodeId, timeoutMs: number): Promise<boolean> {
     const pending = this.#inquiries.get(host);
     if (pending !== undefined) return pending;
     const inquiry = this.#options.network.answers?.(host, timeoutMs).then((hasAnswered) => {
       this.#inquiries.delete(host);
-      // A full link can delay or lose the check, so bundles that arrive meanwhile count as an answer.
+      // A congested link can delay or lose the probe, so bundles that arrive meanwhile count as an answer.
       return !this.#unheard.delete(host) || hasAnswered;
     });
     if (inquiry === undefined) return Promise.resolve(true);
