@@ -16,28 +16,38 @@ import type { Turns } from "./turns.ts";
 export interface LeaderReturnDeps {
   readonly clock: Clock;
   readonly electionMs: number;
-  /** Shared by all groups of the host. */
+  /** Limits how many leadership transfers run at a time, among all groups of the host. */
   readonly transfers: Turns;
   isAlive(host: NodeId): boolean;
-  /** For how long `host` must go on being well, because it has lately lost leaderships. */
+  /** For how much longer `host` must stay healthy before it may lead, since it has lately lost leaderships. */
   returnWaitMs(host: NodeId): number;
 }
 
-/** How many leaderships a host hands on at a time. */
+/** How many leaderships a host transfers at a time. The value is empirical. */
 export const transferCountMax = 4;
 
-/** Who has transferred the leadership to a copy because a program asked for that, and when. */
+/** A transfer to this copy that a program has requested: the former leader, and the time. */
 interface Gift {
   readonly from: NodeId;
   readonly atMs: number;
 }
 
 /**
- * Offers the leadership of one group to the host that should have it. It has no timer while that one does.
+ * Moves the leadership of one group back to its *preferred host*, like the preferred leader election of
+ * Kafka. The catalog, which records the placement of all groups, names that host so that leaders are spread
+ * evenly. Each *copy* (the group's replica on one host) has one of these objects. It acts only while its copy
+ * leads in place of the preferred one, and has no timer otherwise. The copy on the preferred host also
+ * campaigns as soon as it is connected, so a new or restarted group waits for no election timeout.
  *
- * The copy that should lead also campaigns as soon as it is connected, so a new or restarted group waits
- * for no election timeout. The wait after `transferLeadership` ends early if the giver or the host that
- * should lead restarts, or if the catalog names another host.
+ * An *offer* is an ordinary leadership transfer, which is skipped if the target is unhealthy. So a wrong
+ * offer cannot harm safety, but it delays commands. To keep the leadership from flapping, an offer waits:
+ *
+ * - until the preferred host has been reachable and healthy for a while;
+ * - with exponential backoff, after offers that had no lasting effect;
+ * - for a long time after a program has chosen this copy with `transferLeadership`. This wait ends early if
+ *   the former leader or the preferred host restarts, or if the catalog prefers another host.
+ *
+ * `leadershipWaits` has the durations.
  */
 export class LeaderReturn {
   readonly #replica: Replica<unknown, unknown>;
@@ -45,10 +55,13 @@ export class LeaderReturn {
   #group: GroupRecord | undefined;
   #role: RoleKind = "follower";
   #gift: Gift | undefined;
-  /** When this host ceased to be the one that should lead. Another may not have known that yet. */
+  /**
+   * When this host ceased to be the preferred one. A transfer soon after that may come from a leader whose
+   * catalog was behind, and does not count as a program's choice.
+   */
   #passedOverMs = Number.NEGATIVE_INFINITY;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
-  /** How many offers in a row have not put the leadership in its place for good. */
+  /** How many offers in a row had no lasting effect. The backoff grows with it. */
   #offerCount = 0;
   #timer: Timer | undefined;
   #isTrying = false;
@@ -58,7 +71,7 @@ export class LeaderReturn {
     this.#deps = deps;
   }
 
-  /** What the catalog says from now on; undefined once the copy has ended. */
+  /** Takes the catalog's latest record of the group, or undefined once the copy has ended. */
   follow(group: GroupRecord | undefined): void {
     const before = this.#group?.leader;
     if (group?.leader !== before) {
@@ -82,7 +95,7 @@ export class LeaderReturn {
     }
   }
 
-  /** `host`, or its copy, can be reached again. */
+  /** Called when `host`, or its copy, can be reached again. */
   onBack(host: NodeId): void {
     if (host !== this.#group?.leader) return;
     const { clock, electionMs } = this.#deps;
@@ -92,7 +105,7 @@ export class LeaderReturn {
     this.#schedule();
   }
 
-  /** The gift, if the leader of the term before has told this copy to campaign for `term`. */
+  /** Returns the requested transfer, if the previous leader has told this copy to campaign for `term`. */
   #giftOf(term: Term): Gift | undefined {
     const { handOver, lastHandover } = this.#replica.status();
     if (handOver?.term !== term - 1) return undefined;
@@ -101,7 +114,7 @@ export class LeaderReturn {
     return { from: handOver.from, atMs: this.#deps.clock.now() };
   }
 
-  /** The copy that should lead instead of this one, if this one does. */
+  /** The copy on the preferred host, if this copy leads in its place and no copy of the group is moving. */
   get #target(): NodeId | undefined {
     const group = this.#group;
     if (this.#role !== "leader" || group === undefined || group.move !== undefined) {
@@ -115,7 +128,7 @@ export class LeaderReturn {
     const { clock, electionMs } = this.#deps;
     const { from, atMs = -Infinity } = this.#gift ?? {};
     const { afterReturnTimeouts, afterTransferTimeouts } = leadershipWaits;
-    // A copy that leaves transfers its leadership too.
+    // A copy that leaves the group transfers its leadership too, which is not a program's choice.
     const isKept =
       this.#group?.copies.some(({ node }) => node === from) === true &&
       atMs - this.#passedOverMs > afterReturnTimeouts * electionMs;
@@ -150,7 +163,7 @@ export class LeaderReturn {
       if (isReady) await this.#replica.offerLeadership?.(to);
     }
     this.#isTrying = false;
-    // Otherwise `onBack` goes on.
+    // If the target cannot be reached, `onBack` schedules the next attempt.
     if (isThere) this.#schedule();
   }
 }

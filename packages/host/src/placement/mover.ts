@@ -18,7 +18,13 @@ export interface MoverDeps {
   readonly electionMs: number;
 }
 
-/** Carries out the moves of a group while the copy here leads it, and tells the catalog. */
+/**
+ * Carries out the moves of one group while this host leads it. A *move* adds, removes or replaces one *copy*,
+ * which is the group's replica on one host. The catalog, the Raft group that records all placements, only
+ * says that a move is wanted. This class makes the change of members in the group itself, retries until that
+ * succeeds, and then reports the outcome to the catalog. `carryOut` says why a retry or an outdated catalog
+ * does no harm.
+ */
 export class Mover {
   readonly #members: ReplicaMembers;
   readonly #task: BackgroundTask | undefined;
@@ -31,7 +37,10 @@ export class Mover {
     this.#deps = deps;
   }
 
-  /** Works on the move of `group` from now on; on none without a group. */
+  /**
+   * Starts on the move of `group`, once the joining copy has its log, and stops the work on any other move.
+   * Pass undefined when this host no longer leads.
+   */
   follow(group: GroupRecord | undefined): void {
     const move = group?.move;
     const joiner = group?.copies.find(({ node }) => node === move?.to);
@@ -65,8 +74,8 @@ export class Mover {
 }
 
 /**
- * Changes the members of a group as `move` says. Resolves with what became of it, once a majority of the
- * group knows that. It may be repeated, and by a host whose catalog is behind: the copy that goes is removed
+ * Changes the members of a group as `move` says. Resolves with the outcome, once a majority of the group
+ * knows it. The call is idempotent, and safe on a host whose catalog is behind: the copy that goes is removed
  * for good, so a move that was done cannot be undone, and one that was undone cannot be done.
  */
 async function carryOut(
@@ -77,7 +86,8 @@ async function carryOut(
   const joiner = { id: to, address: "" };
   let view = members.list();
   if (isCancelled && !view.confState.voters.includes(to)) {
-    // Only a member can be removed. Without `ifIndex`, it might have replaced `from` meanwhile.
+    // The removal bars the id for good, but only a member can be removed, so `to` is first added as a
+    // learner. `ifIndex` fails if the members have changed, since `to` might have replaced `from` meanwhile.
     if (!isMember(view.confState, to) && !view.removed.includes(to)) {
       view = await members.add({ ...joiner, as: "learner" }, { ...options, ifIndex: view.index });
     }

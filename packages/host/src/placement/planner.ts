@@ -10,24 +10,37 @@ export interface PlannerDeps {
   readonly catalog: Catalog;
   readonly clock: Clock;
   isAlive(host: NodeId): boolean;
+  /** Whether the move of a copy of `group` takes so long that other moves should not wait for it. */
   isOverdue(group: GroupId): boolean;
 }
 
-/** For how many election timeouts the first groups wait for hosts that have yet to start, at most. */
+/**
+ * For how many election timeouts the first groups wait for hosts that have yet to start, at most. The value
+ * is empirical.
+ */
 const startLooks = 3;
 
-/** Applies the rules of placement, on the host that leads the catalog's group. It works only when told to. */
+/**
+ * The control loop of placement, like a controller of Kubernetes. The *catalog* is the Raft group whose
+ * members are the hosts, and which records where the replicas (*copies*) of all other groups are to be. On
+ * the host that leads the catalog, this class runs the rules of `plan`, and proposes their changes to the
+ * catalog. It also keeps the right number of hosts voting there.
+ *
+ * It has no timer, and works only after `wake` or `onLook`. One plan runs at a time, and a new leader catches
+ * up before its first. A late or repeated change does no harm, since the catalog ignores one that no longer
+ * fits.
+ */
 export class Planner {
   readonly #deps: PlannerDeps;
   #isLeader: boolean;
   #isDue = false;
   /** How often this host has begun or ceased to lead. A plan belongs to one leadership. */
   #turn = 0;
-  /** The last one in which it has caught up. */
+  /** The value of `#turn` for the last leadership in which this host has caught up with the catalog. */
   #currentTurn = -1;
   #isBusy = false;
   #isChangingVoters = false;
-  /** For how many election timeouts it has led. */
+  /** For how many election timeouts this host has led. */
   #lookCount = 0;
 
   constructor(deps: PlannerDeps) {
@@ -41,7 +54,7 @@ export class Planner {
     });
   }
 
-  /** Something has changed that the rules depend on. */
+  /** Schedules a plan. Call this when something has changed that the rules depend on. */
   wake(): void {
     this.#isDue = true;
     if (!this.#isLeader || this.#isBusy) return;
@@ -50,7 +63,7 @@ export class Planner {
     this.#deps.clock.defer(() => void this.#plan(turn));
   }
 
-  /** Tries again what may have failed. */
+  /** Called once in each election timeout, to retry what may have failed. */
   onLook(): void {
     if (!this.#isLeader) return;
     this.#lookCount += 1;
@@ -85,7 +98,7 @@ export class Planner {
         isAlive,
         isOverdue: (group) => this.#deps.isOverdue(group),
       });
-      // The next plan must count these.
+      // The next plan must see these changes, so it waits until they are applied.
       await Promise.all(changes.map((change) => catalog.submit(change, isWanted)));
     }
     if (!isWanted()) return;
@@ -93,7 +106,10 @@ export class Planner {
     if (this.#isDue) this.wake();
   }
 
-  /** Hosts do not start at the same moment. If the first of them got all copies, many would have to move. */
+  /**
+   * Whether the first placement waits for more hosts. Hosts do not start at the same moment, and if the first
+   * of them got all copies, many would have to move.
+   */
   #awaitsHosts(): boolean {
     const { state, replica } = this.#deps.catalog;
     const first = state.groups.get(1);

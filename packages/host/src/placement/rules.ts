@@ -1,3 +1,15 @@
+// The rules that decide on which hosts each group has its replicas, and which host should lead it. They are a
+// greedy balancer by counts, which does not measure load, and a pure function of the catalog and of which
+// hosts are alive. The *catalog* is the replicated record of all placements. It checks each change again when
+// it applies it, so a plan from outdated facts does no harm.
+//
+// - A *copy* is the replica of a group on one host. It is *lost* if its host no longer has its log.
+// - The *founders* are a group's first voters. The group *has begun* once a majority of them have their logs.
+// - A *move* adds, removes or replaces one copy. A group has one move at a time.
+// - A *drained* host is to give up its copies. If it is *leaving*, it is being removed from the cluster.
+// - A host *declines* a group that it cannot run, for example for lack of a state machine.
+// - *Shards* are groups that were created together under one name. `named` has what the program asked for
+//   under that name: the number of copies, and the hosts if it chose any.
 import { type NodeId, none, quorum } from "@quorate/core";
 import { type GroupId, hostOf } from "../api/ids.ts";
 import type { GroupChange } from "../catalog/changes.ts";
@@ -21,20 +33,26 @@ export interface Circumstances {
   isOverdue(group: GroupId): boolean;
 }
 
-/** How many moves go on at once in a cluster, without and with those that are overdue. */
+/**
+ * How many moves run at once in a cluster. The first limit leaves out the moves that are overdue or whose
+ * groups lack a majority, so that those do not block the others. The second counts all. Both are empirical.
+ */
 export const moveCountMax = 4;
 const overdueCountMax = 16;
 
 /**
- * What should change in the catalog now. Nothing, once the copies and the leaders of any two hosts differ by
- * at most one, or no group can make that better. Each move for evenness lessens the sum of the squares of the
- * counts, so there is no oscillation.
+ * Returns the changes that the catalog should get now. There are none once any two hosts differ by at most
+ * one in their numbers of copies and of leaders, or no group can improve that. Each move for balance lowers
+ * the sum of the squares of the counts, so there is no oscillation.
  *
- * In this order: a new group goes to the hosts with the fewest of the same shards, and then the fewest
- * copies. A lost copy is replaced on its own host, and one whose host is drained or declines on another;
- * without a host to spare, a group shrinks only for `remove`. A group with too few copies grows. A copy
- * moves for evenness, if all copies of its group run and its hosts were not chosen. Leaders are evened out
- * once nothing moves.
+ * The rules apply in this order:
+ *
+ * - A new group goes to the hosts with the fewest of its sibling shards, and then the fewest copies.
+ * - A lost copy is replaced on its own host. A copy whose host is drained or declines is replaced on another.
+ *   Without a spare host, a group shrinks only if the host is leaving.
+ * - A group with too few copies grows.
+ * - A copy moves for balance, if all copies of its group run and the program did not choose its hosts.
+ * - Leaders are balanced once nothing moves.
  */
 export function plan(state: CatalogState, circumstances: Circumstances): GroupChange[] {
   return new Plan(state, circumstances).make();
@@ -49,7 +67,7 @@ class Plan {
   /** What the hosts will have once all moves are done. */
   readonly #copies = new Load();
   readonly #leaders = new Load();
-  /** At most one for each group. */
+  /** The result, with at most one change for each group. */
   readonly #changes = new Map<GroupId, GroupChange>();
   #freeMoves = moveCountMax;
 
@@ -83,20 +101,21 @@ class Plan {
     while (this.#freeMoves > 0 && this.#evenOutCopies(free));
 
     for (const group of settled) this.#replaceUnfitLeader(group);
-    // A copy that moves takes its leadership along.
+    // A copy that moves takes its leadership along, so leaders are balanced only while none moves. The first
+    // pass takes only changes that also spread sibling shards better.
     if (going.length === 0 && this.#freeMoves === freeMoves) {
       for (const margin of [2, -Infinity]) for (const g of settled) this.#evenOutLeader(g, margin);
     }
     return [...this.#changes.values()];
   }
 
-  /** Chooses the founders, and others if some of them will not do. */
+  /** Chooses the founders of a group that has not begun, or new ones if some must go or better hosts run. */
   #place(group: GroupRecord): void {
     const { named, copies } = group;
     const before = hostsOf(group);
     const runningFirst = (hosts: readonly NodeId[]): NodeId[] =>
       hosts.toSorted((a, b) => Number(this.#canRun(group, b)) - Number(this.#canRun(group, a)));
-    // Rather a copy that has to wait for its host than one too few.
+    // Hosts that are down come last, but count: a copy that waits for its host is better than one too few.
     const others = runningFirst([...before, ...this.#copies.sorted(group, this.#hosts)]);
     const hosts = [...new Set([...named.hosts, ...others])]
       .filter((host) => this.#hosts.includes(host))
@@ -145,7 +164,8 @@ class Plan {
   }
 
   /**
-   * Moves one copy of `groups` off the fullest host that can give one away. Returns whether there was any.
+   * Moves one copy of `groups` off the fullest host that can give one away, and returns whether it did. It
+   * prefers a group whose move spreads sibling shards, and then one whose move helps to balance the leaders.
    */
   #evenOutCopies(groups: readonly GroupRecord[]): boolean {
     const load = this.#copies;
@@ -170,7 +190,10 @@ class Plan {
     return false;
   }
 
-  /** A host that is only down keeps its share, and takes it back when it returns. */
+  /**
+   * Chooses another host to lead if the preferred one has no copy that can stay. A host that is only down
+   * stays the preferred one, and takes the leadership back when it returns.
+   */
   #replaceUnfitLeader(group: GroupRecord): void {
     const copy = copyOn(group, group.leader);
     if (copy !== undefined && !this.#mustGo(copy) && !group.declined.includes(group.leader)) return;
@@ -178,7 +201,7 @@ class Plan {
     if (host !== undefined) this.#lead(group, host);
   }
 
-  /** Chooses a host that leads at least two groups fewer, and `shardsMargin` fewer of the same shards. */
+  /** Prefers another host if it leads at least two groups fewer, and `shardsMargin` fewer sibling shards. */
   #evenOutLeader(group: GroupRecord, shardsMargin: number): void {
     const load = this.#leaders;
     const { leader } = group;
@@ -242,19 +265,20 @@ class Plan {
     return state === "lost" || this.#state.drains.has(hostOf(node));
   }
 
+  /** Whether `group` has as many copies as were asked for, and all of them run. */
   #isWhole(group: GroupRecord): boolean {
     const { copies, named } = group;
     return copies.length >= named.copies && copies.every((copy) => this.#runs(group, copy));
   }
 
-  /** Whether most of the voters run, not counting `leaving`. */
+  /** Whether a majority of the voters run, in the group without the copy `leaving`. */
   #hasMajority(group: GroupRecord, leaving?: CopyRecord): boolean {
     const voters = group.copies.filter((copy) => copy !== leaving && copy.node !== group.move?.to);
     return voters.filter((copy) => this.#runs(group, copy)).length >= quorum(voters.length);
   }
 }
 
-/** How many of something each host has: in all, and of each set of shards. */
+/** Counts copies or leaders for each host: in all, and for each set of shards. */
 class Load {
   readonly #all = new Map<NodeId, number>();
   readonly #shards = new Map<NameRecord, Map<NodeId, number>>();
@@ -281,7 +305,10 @@ class Load {
     return this.#shards.get(named)?.get(host) ?? 0;
   }
 
-  /** `hosts`, beginning with the one that should get another of `group`. Shards are busy together. */
+  /**
+   * Sorts `hosts` so that the first should get the next copy or leader of `group`. Sibling shards tend to be
+   * busy at the same time, so spreading them comes first.
+   */
   sorted(group: GroupRecord, hosts: readonly NodeId[]): NodeId[] {
     return hosts.toSorted(
       (a, b) =>

@@ -1,4 +1,4 @@
-/** Lets a few tasks run at a time, in the order in which they come. */
+/** A counting semaphore: at most `count` tasks run at a time, and the others wait in FIFO order. */
 export class Turns {
   #freeCount: number;
   readonly #waiting = new Set<() => void>();

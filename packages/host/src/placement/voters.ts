@@ -1,11 +1,14 @@
+// Decides which hosts vote in the *catalog*, the Raft group that records where all other groups run. Every
+// host is a member of it, but only a few vote, and the others are learners.
 import { type ConfState, membersOf, type NodeId } from "@quorate/core";
 import type { MemberWish } from "@quorate/runtime";
 
-/** How many hosts vote in the catalog's group at most. More would only make its commits wait. */
+/** How many hosts vote in the catalog's group at most. More would only slow its commits. */
 export const voterCountMax = 5;
 
 /**
- * The next change that gives the catalog's group its voters, as its leader sees it; undefined if it has them.
+ * Returns the next change of members towards `voterCountMax` voters, or undefined if none is needed or
+ * possible. Only a host that `isFit` is promoted. Of too many voters, the leader and the fit ones stay.
  */
 export function voterChange(
   { voters, learners }: ConfState,
@@ -22,7 +25,10 @@ export function voterChange(
   return { kind: "set", voters: hosts.slice(0, voterCountMax), learners: others };
 }
 
-/** The hosts that may get copies: all but those that were added in vain, and so are still without a vote. */
+/**
+ * Returns the hosts on which groups may be placed. While the catalog lacks voters, a learner that is not
+ * alive is left out: it was added but has not come up, or it would have been promoted.
+ */
 export function hostsToUse(confState: ConfState, isAlive: (host: NodeId) => boolean): NodeId[] {
   const { voters, learners } = confState;
   const lacksVoters = voters.length < voterCountMax;
