@@ -19,7 +19,7 @@ import {
   workload,
 } from "./harness.ts";
 
-/** Several segments, the first of them compacted away, the last with room; every kind of batch. */
+/** Several segments, the first of them compacted away, the last with space; every kind of batch. */
 const history: readonly Step[] = [
   { term: 1, vote: 3 },
   { append: [500, 300] },

@@ -21,7 +21,7 @@ async function segments(disk: MemoryDisk): Promise<string[]> {
   return (await disk.list()).filter((name) => name.endsWith(".wal"));
 }
 
-/** A log of `count` segments that are full, on a disk that has no more room. */
+/** A log of `count` segments that are full, on a disk that has no more space. */
 async function fullLog(disk: MemoryDisk, count: number, reserveBytes = 0): Promise<OpenedWal> {
   const opened = await open(disk, reserveBytes);
   for (let number = 0; number < count; number++) {
@@ -196,7 +196,7 @@ describe("the reserve of a log", () => {
   });
 });
 
-/** Appends until there is no room for the smallest batch; how many fitted. */
+/** Appends until there is no space for the smallest batch; how many fitted. */
 async function fill(opened: OpenedWal): Promise<number> {
   for (let count = 0; ; count++) {
     try {

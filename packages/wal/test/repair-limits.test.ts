@@ -35,7 +35,7 @@ async function batchesOn(disk: MemoryDisk): Promise<ReadonlyMap<number, Placed>>
   return found;
 }
 
-/** Turns a bit over in the head of batch `number`. */
+/** Flips a bit in the head of batch `number`. */
 async function turnHead(disk: MemoryDisk, number: number): Promise<void> {
   const { name, offset } = (await batchesOn(disk)).get(number) ?? { name: "", offset: 0 };
   disk.writeFile(name, flipped(disk.readFile(name), 8 * (offset + 20)));

@@ -40,7 +40,7 @@ async function storeLong(snapshots: SnapshotStore): Promise<StoredSnapshot> {
   return await writer.commit();
 }
 
-/** After a refused snapshot: nothing happened, appends go on, and it succeeds once there is room. */
+/** After a refused snapshot: nothing happened, appends go on, and it succeeds once there is space. */
 async function goesOn(log: Harness, files: readonly string[]): Promise<void> {
   expect((await log.disk.list()).toSorted()).toEqual(files);
   expect(log.snapshots.newest?.snapshot.index).toBe(3);

@@ -26,7 +26,7 @@ export interface Disk {
    */
   rename(from: string, to: string): Promise<void>;
   /**
-   * Removes a file. If it is open, its name and its room may stay taken until it is closed. Fails if there
+   * Removes a file. If it is open, its name and its space may stay taken until it is closed. Fails if there
    * is no such file.
    */
   remove(name: string): Promise<void>;
@@ -42,7 +42,7 @@ export interface Disk {
   isOutOfFiles?(): Promise<boolean>;
   /**
    * Roughly how many more bytes the file system can take, or `Infinity` if it does not say. This is
-   * only a hint, which lets files that grow with use leave room for a snapshot. A disk that cannot
+   * only a hint, which lets files that grow with use leave space for a snapshot. A disk that cannot
    * tell leaves this method out.
    */
   freeBytes?(): Promise<number>;

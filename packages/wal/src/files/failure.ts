@@ -17,8 +17,8 @@ export class FatalDiskError extends RaftError {
 }
 
 /**
- * A sync of a file that has failed for want of room, as on NFS or under some quotas. Its code is not
- * `disk_full`, since the file has lost its unsynced bytes, and more room does not bring them back.
+ * A sync of a file that has failed for want of space, as on NFS or under some quotas. Its code is not
+ * `disk_full`, since the file has lost its unsynced bytes, and more space does not bring them back.
  */
 export class NoRoomToSyncError extends RaftError {
   constructor(message: string, cause: unknown) {
@@ -26,7 +26,7 @@ export class NoRoomToSyncError extends RaftError {
   }
 }
 
-/** What `error` means for a file that is discarded after it: a sync without room is then just a full disk. */
+/** What `error` means for a file that is discarded after it: a sync without space is then just a full disk. */
 export function errorOfDiscarded(error: unknown): unknown {
   if (!(error instanceof NoRoomToSyncError)) return error;
   return new RaftError("disk_full", error.reason, { cause: error.cause });

@@ -9,7 +9,7 @@ import { closeUnneeded } from "./with-file.ts";
  * own. When this resolves, the file is open, and durable with its name. Replaces any file of that name.
  * With `existing`, the temporary name of a file that is there already, that is used instead of a new one.
  *
- * Rejects with `disk_full` if there is no room: nothing has happened then, and it may be tried
+ * Rejects with `disk_full` if there is no space: nothing has happened then, and it may be tried
  * again. After a passing error, the file may be left under its temporary name, or complete under its own. It
  * may be made again once the temporary name is free.
  */

@@ -9,8 +9,8 @@ export async function isGone(disk: Pick<Disk, "list">, name: string): Promise<bo
 }
 
 /**
- * Removes a file, unless it is gone already: somebody who needed room may have deleted it. Rejects like the
- * disk, but never with `disk_full`, since a removal is how the log makes room.
+ * Removes a file, unless it is gone already: somebody who needed space may have deleted it. Rejects like the
+ * disk, but never with `disk_full`, since a removal is how the log frees space.
  */
 export async function removeFile(disk: Disk, name: string): Promise<void> {
   try {
@@ -25,7 +25,7 @@ export async function removeFile(disk: Disk, name: string): Promise<void> {
 }
 
 /**
- * The files that failed attempts may have left behind. They take room, and some have the name that the next
+ * The files that failed attempts may have left behind. They take space, and some have the name that the next
  * attempt needs. They are no part of the log, so their removal need not be durable.
  */
 export class Leftovers {

@@ -18,7 +18,7 @@ const pieceBytes = 4 * chunkBytes;
 /** A reserve that grows is a multiple of this. */
 const stepBytes = 64 * 1024;
 
-/** How long a snapshot may be, in bytes: what a reserve that grows must have room for. */
+/** How long a snapshot may be, in bytes: what a reserve that grows must have space for. */
 export interface SnapshotEstimate {
   /** If it is taken now. */
   now(): number;
@@ -28,7 +28,7 @@ export interface SnapshotEstimate {
 
 /**
  * Disk space that is taken but not used: what a log and its snapshots fall back on when the disk is
- * full. It makes room for a snapshot, after which the log can drop the entries that it covers. So a
+ * full. It frees space for a snapshot, after which the log can drop the entries that it covers. So a
  * disk that the log has filled does not stay full.
  *
  *     whole ──giveUp──► gone ──restore──► whole
@@ -37,8 +37,8 @@ export interface SnapshotEstimate {
  */
 export class Reserve {
   /**
-   * How much room must be left beside the reserve before the reserve is restored, in bytes. On a
-   * copy-on-write file system, even overwriting takes room, so a disk that is filled to the last
+   * How much space must be left beside the reserve before the reserve is restored, in bytes. On a
+   * copy-on-write file system, even overwriting takes space, so a disk that is filled to the last
    * byte would be full again at the next write.
    */
   spareBytes = 0;
@@ -46,7 +46,7 @@ export class Reserve {
    * The size in bytes beyond which the reserve does not `grow`, and to which it can `shrink`. @internal
    */
   limitBytes: number = Infinity;
-  /** Called after the reserve was given up, whoever needed the room. Must not throw. */
+  /** Called after the reserve was given up, whoever needed the space. Must not throw. */
   onGivenUp: () => void = () => {};
   /**
    * Frees space that is cheaper to give up than the reserve, and resolves with whether there was
@@ -129,7 +129,7 @@ export class Reserve {
           this.#isWhole = true;
           throw error;
         }
-        // Some file systems free the room of a file only when its removal is durable.
+        // Some file systems free the space of a file only when its removal is durable.
         await syncNames(this.#disk).catch(ignorePassingDiskError);
         this.onGivenUp();
         return true;
@@ -156,7 +156,7 @@ export class Reserve {
 
   /**
    * Takes the reserved space back, all of it or none, and resolves with whether the reserve is
-   * whole. It is not if there is too little room, or if somebody needs the space at once. A reserve
+   * whole. It is not if there is too little space, or if somebody needs the space at once. A reserve
    * that grows begins again with the size that a snapshot needs now. Rejects with any other error
    * of the disk.
    */
@@ -175,7 +175,7 @@ export class Reserve {
       } catch (error) {
         if (isDiskFull(error)) return false;
         this.#leftovers.add(temporaryName(reserveName));
-        // The file may have its name already. It does not count as the reserve, so it must not keep the room.
+        // The file may have its name already. It does not count as the reserve, so it must not keep the space.
         this.#leftovers.add(reserveName);
         throw error;
       }
@@ -186,13 +186,13 @@ export class Reserve {
 
   /**
    * Takes more space for as long as `isOutgrown` is true. Resolves with false if there is too
-   * little room; the reserve is then whole at its present size. Rejects with any other error of the
+   * little space; the reserve is then whole at its present size. Rejects with any other error of the
    * disk.
    *
    * @internal
    */
   async grow(): Promise<boolean> {
-    // Piece by piece, so that a new limit counts at once.
+    // Step by step, so that a new limit counts at once.
     while (this.isOutgrown && !this.#isClosed) {
       if (await this.#serial.take(() => this.#growBy(pieceBytes))) continue;
       if (!(await this.freeOther())) return false;
@@ -282,12 +282,12 @@ export class Reserve {
     }
   }
 
-  /** Throws `error`, unless the file is gone: somebody who needed room may have deleted it. */
+  /** Throws `error`, unless the file is gone: somebody who needed space may have deleted it. */
   async #unlessGone(error: unknown): Promise<undefined> {
     if (!(await isGone(this.#disk, reserveName))) throw error;
   }
 
-  /** Frees what the file has beyond its length. If even that needs room, it goes with the reserve. */
+  /** Frees what the file has beyond its length. If even that needs space, it goes with the reserve. */
   async #cutBack(file: DiskFile): Promise<void> {
     try {
       await file.truncate(this.#bytes);

@@ -29,14 +29,14 @@ export interface AppendOptions {
    */
   readonly sync?: boolean;
   /**
-   * Whether to take as little room as possible, if the append needs a new segment: the rest of a disk that
+   * Whether to take as little space as possible, if the append needs a new segment: the rest of a disk that
    * is almost full is for the snapshot that lets the log shrink.
    *
    * @default false
    */
   readonly makesDo?: boolean;
   /**
-   * Called when there is no room to write into an existing segment, because the segment is sparse
+   * Called when there is no space to write into an existing segment, because the segment is sparse
    * or the file system copies on write (see `Reserve.spareBytes`). The write is repeated when the
    * promise resolves. If it rejects, the log has failed for good.
    *

@@ -67,7 +67,7 @@ export interface WalOptions {
   readonly start?: WalStart;
   /**
    * How much of the disk to set aside, in bytes, at least 0: see `Reserve`. The space is taken now,
-   * if there is room, so that it is there when needed. With 0, none is kept, and an existing
+   * if there is space, so that it is there when needed. With 0, none is kept, and an existing
    * reserve is removed.
    *
    * @default 0
@@ -129,7 +129,7 @@ export interface OpenedWal {
   readonly storage: Storage;
   readonly snapshots: SnapshotStore;
   /**
-   * The disk space that snapshots can fall back on. It is not whole if the disk has no room for it.
+   * The disk space that snapshots can fall back on. It is not whole if the disk has no space for it.
    */
   readonly reserve: Reserve;
   /** The members as of the newest snapshot; empty without one. */

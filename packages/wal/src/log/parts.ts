@@ -25,7 +25,7 @@ export interface WalParts {
   /** The file of the last segment, or undefined if there are no segments. */
   readonly file: DiskFile | undefined;
   readonly spare: OpenSegment | undefined;
-  /** The reserve, whose `spareBytes` the log sets if it finds that overwriting takes room too. */
+  /** The reserve, whose `spareBytes` the log sets if it finds that overwriting takes space too. */
   readonly reserve: Pick<Reserve, "isWhole" | "spareBytes">;
   /**
    * The stored snapshots. The newest must cover all entries that were compacted away, or are about

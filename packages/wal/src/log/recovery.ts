@@ -26,7 +26,7 @@ import { withFile } from "../files/with-file.ts";
 
 /** A repaired log: it ends with its last complete batch, which is durable. */
 export interface RepairedLog {
-  /** The segments that hold batches, in order. Only the last may have room left. */
+  /** The segments that hold batches, in order. Only the last may have space left. */
   readonly segments: Segment[];
   /** The segment after those, if it exists: empty, and ready to be written. */
   readonly spare: Segment | undefined;
@@ -50,7 +50,7 @@ export interface FoundLog {
   readonly doubted: EntryId | undefined;
   /**
    * On the disk that was read, removes unfinished files, segments without batches and those before a hole,
-   * and syncs the rest. If there is no room even for that, `reserve` lends some.
+   * and syncs the rest. If there is no space even for that, `reserve` lends some.
    */
   repair(disk: Disk, reserve: Pick<Reserve, "lend">): Promise<RepairedLog>;
 }

@@ -80,7 +80,7 @@ export class Wal {
   #nextNumber: number;
   #buffer = new Uint8Array(0);
   readonly #lifecycle = new Lifecycle("the log");
-  /** Reads take turns with removals: on Windows, a file that is open outlasts the removal of later ones. */
+  /** Reads and removals are serialized: on Windows, a file that is open outlasts the removal of later ones. */
   readonly #turns = new SerialQueue();
   #isAppending = false;
   #isCompacting = false;
@@ -139,7 +139,7 @@ export class Wal {
   }
 
   /**
-   * Whether there was no room for the next segment. `prepare` tries to create it again, and so does
+   * Whether there was no space for the next segment. `prepare` tries to create it again, and so does
    * an append that needs it.
    */
   get isShortOfRoom(): boolean {
@@ -148,10 +148,10 @@ export class Wal {
 
   /**
    * Whether the next append begins a short segment if it can, even an append without content. That is so if
-   * the disk is full and the last segment is sparse. Each batch in that file would take more of the room that
+   * the disk is full and the last segment is sparse. Each batch in that file would take more of the space that
    * the reserve has left, and no compaction could free any of it.
    *
-   * A log that is never compacted stays: it would free nothing, and the unused ends of short files waste room.
+   * A log that is never compacted stays: it would free nothing, and the unused ends of short files waste space.
    * @internal
    */
   get isLeavingSparse(): boolean {
@@ -219,7 +219,7 @@ export class Wal {
    * append that contradicts the log (a hole, a term that decreases, a committed entry replaced), or
    * is longer than 1 GiB, is a defect in the caller and fails an assertion.
    *
-   * Rejects with `disk_full` if there is no room for another segment: nothing has happened, the log
+   * Rejects with `disk_full` if there is no space for another segment: nothing has happened, the log
    * stays usable, and the same append may be tried again. Rejects with `storage_failed` if the disk
    * failed, which is for good only if the log is dead, and with `closed` after `close`.
    */
@@ -295,8 +295,9 @@ export class Wal {
   }
 
   /**
-   * Like `compact`, but keeps the files for later segments if the disk has plenty of room. The log then takes
-   * no more room than before, and no less until `dropKept`, which the caller must call once it is idle.
+   * Like `compact`, but keeps the files for later segments if the disk has plenty of free space. The log then
+   * takes no more space than before, and no less until `dropKept`, which the caller must call once it is
+   * idle.
    * @internal
    */
   recycle(index: LogIndex): Promise<EntryId> {
@@ -313,8 +314,8 @@ export class Wal {
   }
 
   /**
-   * Creates the next segment ahead of time, if the last attempt found no room for it, or waits for the
-   * append that is creating it now. Resolves with whether there is room now, as far as the log needs any.
+   * Creates the next segment ahead of time, if the last attempt found no space for it, or waits for the
+   * append that is creating it now. Resolves with whether there is space now, as far as the log needs any.
    * Rejects like `append`, but never with `disk_full`.
    */
   async prepare(): Promise<boolean> {
@@ -322,8 +323,8 @@ export class Wal {
   }
 
   /**
-   * If the log `isLeavingSparse`, starts creating the segment for an empty batch. That takes next to no room,
-   * so it may run beside a snapshot that needs the reserve, and while an append waits for room.
+   * If the log `isLeavingSparse`, starts creating the segment for an empty batch. That takes next to no space,
+   * so it may run beside a snapshot that needs the reserve, and while an append waits for space.
    * @internal
    */
   prepareToLeave(): void {
@@ -513,8 +514,8 @@ export class Wal {
   }
 
   /**
-   * Deals with the `failure` of a write into a segment. Sparse files and copy-on-write file systems need room
-   * even for that. Some of it may be there already, so the same bytes are written again once there is room.
+   * Deals with the `failure` of a write into a segment. Sparse files and copy-on-write file systems need space
+   * even for that. Some of it may be there already, so the same bytes are written again once there is space.
    */
   async #writeAgain(
     failure: unknown,

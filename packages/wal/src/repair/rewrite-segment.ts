@@ -72,7 +72,7 @@ export async function replaceHeader(disk: Disk, header: SegmentHeader): Promise<
  * takes back.
  *
  * On a full disk, it uses the space of the reserve, which is taken back once the log is open and
- * there is room. Rejects with `disk_full` or `storage_failed`; either way, the old file or the new
+ * there is space. Rejects with `disk_full` or `storage_failed`; either way, the old file or the new
  * one is there, complete.
  */
 async function replaceFile(

@@ -79,7 +79,7 @@ export function batchBytes(payloadBytes: number): number {
 
 /**
  * The length of a batch of `entries` in a segment of `header`'s version, without stamps. Its payload is at
- * most 1 GiB: its field could express 4 GiB, but files cannot be read in pieces of more than 2 GiB.
+ * most 1 GiB: its field could express 4 GiB, but files cannot be read in chunks of more than 2 GiB.
  */
 export function batchBytesIn(
   header: Pick<SegmentHeader, "version">,
@@ -150,7 +150,7 @@ const head = newDraft(batchHeaderBytes);
 const trailer = newDraft(trailerBytes);
 
 /**
- * Writes `batch`, as `segment` needs it, at the start of `into`, which must have room for it. Returns its
+ * Writes `batch`, as `segment` needs it, at the start of `into`, which must have space for it. Returns its
  * length. It has no stamps yet. `records` are those of its entries, if the caller has them.
  */
 export function encodeBatch(

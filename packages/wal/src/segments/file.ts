@@ -63,7 +63,7 @@ export interface Segment {
 /** The file of a compacted segment, under its temporary name. */
 export interface KeptFile {
   readonly name: string;
-  /** Up to here, every sector has a stamp. What follows takes no room. */
+  /** Up to here, every sector has a stamp. What follows takes no space. */
   readonly size: number;
 }
 
@@ -127,7 +127,7 @@ const atOnceBytesMax = 64 * 1024;
  * only once it is complete and durable. Replaces any segment of that name, which must hold no batches.
  * A `pace` may make it shorter.
  *
- * Throws `disk_full` if there is no room: nothing has happened then, and it may be tried again. For
+ * Throws `disk_full` if there is no space: nothing has happened then, and it may be tried again. For
  * other errors, see `makeFile`.
  */
 export async function createSegment(

@@ -11,7 +11,7 @@ import { type KeptFile, reusableBytes, type Segment } from "./file.ts";
  * The files of compacted segments that later ones will use: filling a new file would write every byte of the
  * log twice. They have temporary names, so they are no part of the log, and the next start removes them.
  *
- * Calls may overlap, and take turns. A file waits for its new name outside of any turn, since an append may
+ * Calls may overlap, and are serialized. A file waits for its new name outside of that queue, since an append may
  * wait for `take`. An error that is not a passing one ends the life of the log.
  */
 export class KeptFiles {
@@ -81,7 +81,7 @@ export class KeptFiles {
   /** Removes all but the last `count`. Resolves with whether there were others. */
   drop(count = 0): Promise<boolean> {
     return this.#inTurn(async () => {
-      // Whoever needs the room of kept files needs that of the leftovers, too.
+      // Whoever needs the space of kept files needs that of the leftovers, too.
       if (!this.#leftovers.isEmpty) await this.#leftovers.sweep();
       return await this.#removeFirst(this.#files.length - count);
     });
@@ -89,13 +89,13 @@ export class KeptFiles {
 
   async #removeFirst(count: number): Promise<boolean> {
     if (count <= 0) return false;
-    // Somebody who needed room may have deleted one.
+    // Somebody who needed space may have deleted one.
     const names = await this.#disk.list();
     for (const { name } of this.#files.slice(0, count)) {
       if (names.includes(name)) await removeFile(this.#disk, name);
       this.#shift();
     }
-    // Some file systems free the room of a file only when its removal is durable.
+    // Some file systems free the space of a file only when its removal is durable.
     await syncNames(this.#disk).catch(ignorePassingDiskError);
     return true;
   }

@@ -18,7 +18,7 @@ const shortShare = 1 / 8;
 
 /**
  * The length of the segment that follows `usedBytes` of log: about as much again, so that a log under load
- * soon has long segments, and one that is hardly used takes next to no room. It is less if the disk
+ * soon has long segments, and one that is hardly used takes next to no space. It is less if the disk
  * `isShortOfRoom`: a log must not outgrow a disk on which it could go on with shorter segments.
  */
 export function nextLength(

@@ -58,7 +58,7 @@ interface Sizes {
   readonly least: number;
   /** What to try for a new file. */
   readonly sizes: readonly number[];
-  /** With less, the log is short of room. */
+  /** With less, the log is short of space. */
   readonly usual: number;
 }
 
@@ -110,7 +110,7 @@ export class NextSegment {
     return this.#spare.kind === "ready" ? this.#spare.next : undefined;
   }
 
-  /** Whether the last attempt found no room for a segment of the usual length. Then none is created ahead. */
+  /** Whether the last attempt found no space for a segment of the usual length. Then none is created ahead. */
   get isShortOfRoom(): boolean {
     return this.#isShortOfRoom;
   }
@@ -188,7 +188,7 @@ export class NextSegment {
     }
   }
 
-  /** Starts creating a segment with room for an empty batch, unless there is a next one. */
+  /** Starts creating a segment with space for an empty batch, unless there is a next one. */
   prepareLeast(): void {
     if (this.#spare.kind !== "none" || this.#isMaking) return;
     this.#isShortOfRoom = true;
@@ -200,7 +200,7 @@ export class NextSegment {
     this.#spare = { kind: "none" };
   }
 
-  /** Whether the next batch goes to the next segment, even if `current` has room for it. */
+  /** Whether the next batch goes to the next segment, even if `current` has space for it. */
   replaces(current: Segment): boolean {
     return this.#isLeaving(current) && this.#spare.kind === "ready";
   }
@@ -212,7 +212,7 @@ export class NextSegment {
     if (isHalfUsed || this.#isLeaving(current)) this.#makeSpare();
   }
 
-  /** Tries again if there was no room. Resolves with whether there is now, as far as any is needed. */
+  /** Tries again if there was no space. Resolves with whether there is now, as far as any is needed. */
   async prepare(): Promise<boolean> {
     this.#deps.lifecycle.check();
     const isDue = this.#isShortOfRoom && !this.#isMaking;
@@ -240,7 +240,7 @@ export class NextSegment {
     return header.isSparse && lowest !== undefined && this.#batchBytes < calmBatchBytes;
   }
 
-  /** Only on a disk that is known to have plenty of room, and never if the length of segments is given. */
+  /** Only on a disk that is known to have plenty of free space, and never if the length of segments is given. */
   get #staysSparse(): boolean {
     const { least, most } = this.#deps.lengths;
     const isRoomy = most <= this.limitBytes && this.limitBytes < Infinity && !this.#isShortOfRoom;
@@ -252,7 +252,7 @@ export class NextSegment {
     const least = segmentHeaderBytes + length;
     const usual = this.#usualBytes(length);
     const whole = Math.max(usual, least);
-    // Not the least first, so that a trickle of appends does not create a file for each.
+    // Not the least first, so that a slow stream of appends does not create a file for each.
     const part = Math.max(segmentHeaderBytes + (whole >> 4), least);
     return { least, sizes: makesDo ? [part, least] : [whole], usual };
   }
@@ -284,7 +284,7 @@ export class NextSegment {
     return await isGone(this.#deps.disk, segment.name).catch(orElse(false));
   }
 
-  /** Goes on with the spare `segment`: only a longer one had no room. */
+  /** Goes on with the spare `segment`: only a longer one had no space. */
   async #reopen(segment: Segment): Promise<void> {
     const file = await this.#orFail(this.#deps.disk.open(segment.name), "opening");
     this.#spare = { kind: "ready", next: { segment, file } };
@@ -318,7 +318,7 @@ export class NextSegment {
     this.#spare = { kind: "preparing", done };
   }
 
-  /** Creates the next segment in a kept file, or else in the first of `sizes` that there is room for. */
+  /** Creates the next segment in a kept file, or else in the first of `sizes` that there is space for. */
   async #createOneOf(header: SegmentHeader, { least, sizes, usual }: Sizes): Promise<OpenSegment> {
     const { disk, kept, leftovers, lengths } = this.#deps;
     if (!leftovers.isEmpty) await this.#orFail(leftovers.sweep(), "creating");

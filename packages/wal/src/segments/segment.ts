@@ -33,7 +33,7 @@ export const segmentVersion = 4;
 export const sectorBytes = 512;
 /** The first page of a segment is filled at once. The rest is filled later, or is a hole. */
 export const pageBytes = 4096;
-/** Batches start at multiples of this, so that its part in any sector has room for a whole fill. */
+/** Batches start at multiples of this, so that its part in any sector has space for a whole fill. */
 export const alignmentBytes = 16;
 /** The length of a segment's header, and so the offset of its first batch. */
 export const segmentHeaderBytes: number = fileHeaderBytes;

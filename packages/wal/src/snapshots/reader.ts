@@ -15,7 +15,7 @@ import type { SnapshotReader, StoredSnapshot } from "./store.ts";
 import { SerialQueue } from "../files/serial-queue.ts";
 import { closeUnneeded } from "../files/with-file.ts";
 
-/** How many blocks are read from the file at once, and how much content is handed out as one piece. */
+/** How many blocks are read from the file at once, and how much content is handed out as one chunk. */
 const groupBlockCount = 16;
 
 /** The content of some blocks, and the checksum of all content up to their end. */
@@ -95,7 +95,7 @@ export class FileSnapshotReader implements SnapshotReader {
       const piece = await (ahead ?? this.#readPiece(first, found));
       this.#openFile();
       found = piece.checksum;
-      // The next piece is read while this one is used. If that fails, it is told when its turn has come.
+      // The next chunk is read while this one is used. If that fails, it is told when its turn has come.
       const next = first + groupBlockCount;
       ahead = next < count ? this.#readPiece(next, found) : undefined;
       ahead?.catch(ignoreError);
@@ -114,7 +114,7 @@ export class FileSnapshotReader implements SnapshotReader {
       try {
         await closeUnneeded(file);
       } finally {
-        // Not before: a file that is removed while it is open keeps its room.
+        // Not before: a file that is removed while it is open keeps its space.
         this.#deps.onClosed();
       }
     });

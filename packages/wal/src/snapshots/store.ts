@@ -40,7 +40,7 @@ export interface SnapshotWriter {
    * Adds to the content. `chunk` may have any length. The caller owns it again when this resolves.
    * Of a long snapshot, up to 4 MiB wait for the disk, so a failure may be that of an earlier chunk.
    *
-   * Rejects with `disk_full` if there is no room: all the space that the attempt took is then free again,
+   * Rejects with `disk_full` if there is no space: all the space that the attempt took is then free again,
    * and it may start over. Rejects with `storage_failed` if the disk failed, after which it may start over
    * as well, and with `closed` after `abort`, after `commit`, or when the store is closed.
    */
@@ -68,8 +68,8 @@ export interface SnapshotReader {
    */
   read(offset: number, lengthMax: number, spare?: Uint8Array): Promise<Uint8Array>;
   /**
-   * The whole content in pieces of at most 1 MiB, for restoring a state machine. Reads one piece ahead.
-   * Verifies each piece, and the whole at the end. Rejects like `read`. Does not close the reader.
+   * The whole content in chunks of at most 1 MiB, for restoring a state machine. Reads one chunk ahead.
+   * Verifies each chunk, and the whole at the end. Rejects like `read`. Does not close the reader.
    */
   chunks(): AsyncIterable<Uint8Array>;
   /** Releases the file. Closing again does nothing. */

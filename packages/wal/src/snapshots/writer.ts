@@ -23,7 +23,7 @@ import { SerialQueue } from "../files/serial-queue.ts";
 /** What a writer needs from its store. */
 export interface WriterDeps {
   readonly disk: Disk;
-  /** Does `work`, making room for it if there is none. */
+  /** Does `work`, freeing space for it if there is none. */
   lend<T>(work: () => Promise<T>): Promise<T>;
   /** Throws if the store accepts no more work. */
   checkOpen(): void;
@@ -111,7 +111,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
   async begin(): Promise<void> {
     await this.#attempt(async () => {
       const { disk, leftovers } = this.#deps;
-      // The next snapshot may need their room.
+      // The next snapshot may need their space.
       if (!leftovers.isEmpty) await leftovers.sweep();
       await this.#named(this.#temporary, async () => {
         this.#file = await this.#deps.lend(() => disk.create(this.#temporary));
@@ -220,7 +220,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
       (error: unknown) => {
         this.#step = undefined;
         this.#stepFailure = { error };
-        // Frees the room now, even if no call follows. If one does, it rejects with the same error.
+        // Frees the space now, even if no call follows. If one does, it rejects with the same error.
         this.#attempt(async () => this.#checkSteps()).catch(ignoreError);
       },
     );
@@ -255,7 +255,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
     this.#syncedEnd = this.#end;
   }
 
-  /** A failed sync is never repeated. If it has lacked room, `lend` frees some for the next snapshot. */
+  /** A failed sync is never repeated. If it has lacked space, `lend` frees some for the next snapshot. */
   async #sync(): Promise<void> {
     const syncing = this.#file?.sync().catch((error: unknown) => {
       throw errorOfDiscarded(error);

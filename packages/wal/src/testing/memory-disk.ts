@@ -40,14 +40,14 @@ export interface MemoryDiskOptions {
    */
   readonly capacityBytes?: number;
   /**
-   * Whether overwriting takes as much room as writing, since the old bytes are freed only afterwards: as on
+   * Whether overwriting takes as much space as writing, since the old bytes are freed only afterwards: as on
    * btrfs, ZFS, or XFS for a copied file.
    *
    * @default false
    */
   readonly copiesOnWrite?: boolean;
   /**
-   * Whether a file that is removed while it is open keeps its name and its room until it is closed, and
+   * Whether a file that is removed while it is open keeps its name and its space until it is closed, and
    * cannot be opened, renamed or removed again: as on Windows with Node.js 20, or with FAT.
    *
    * @default false
