@@ -24,7 +24,7 @@ export class SmallDisk {
     this.#holder = holder;
   }
 
-  /** Mounts one with room for `bytes`, for the test that runs. Throws if this system lets nobody do that. */
+  /** Mounts one with space for `bytes`, for the test that runs. Throws if this system lets nobody do that. */
   static async mount(bytes: number): Promise<SmallDisk> {
     needs("user namespaces");
     const processes = testProcesses();
@@ -50,7 +50,7 @@ export class SmallDisk {
     return ["nsenter", `--target=${pid}`, "--user", "--mount", "--preserve-credentials"];
   }
 
-  /** Takes all the room that is left but for `leftBytes`, as somebody else's files do. */
+  /** Takes all the space that is left but for `leftBytes`, as somebody else's files do. */
   async fill(leftBytes = 0): Promise<void> {
     const { bavail, bsize } = await statfs(this.#outside("."));
     await writeFile(
@@ -70,7 +70,7 @@ export class SmallDisk {
     await exec(command, [...words, "mount", "-o", `remount,size=${bytes}`, this.path]);
   }
 
-  /** Leaves no room, like `fill`, but without the memory that the files of others would take. */
+  /** Leaves no space, like `fill`, but without the memory that the files of others would take. */
   async shrinkToFit(): Promise<void> {
     // The system refuses a size that files have outgrown meanwhile.
     await until("the disk has shrunk", async () => {

@@ -13,7 +13,7 @@ export class Balancer {
   connectionCountPeak = 0;
   /** The bytes in the bodies of all requests for watches. */
   watchBytes = 0;
-  /** How late every piece of an answer is, in milliseconds. */
+  /** How late every chunk of an answer is, in milliseconds. */
   delayMs = 0;
   /** Whether the nodes seem to be of 0.2.0. */
   isOld = false;

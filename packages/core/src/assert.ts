@@ -43,7 +43,7 @@ export function sliceOf<T>(array: readonly T[], start = 0, end: number = array.l
   return start + 1 === end ? [at(array, start)] : array.slice(start, end);
 }
 
-/** Removes the first `count` elements. The array keeps its room, which `slice` and `length` would give up. */
+/** Removes the first `count` elements. The array keeps its capacity, which `slice` and `length` would give up. */
 export function dropFirst(array: unknown[], count: number): void {
   if (count === 0) return;
   assert(count >= 0 && count <= array.length, "what is dropped is inside the array");

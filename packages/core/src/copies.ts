@@ -1,5 +1,6 @@
-// A process may have several copies of this library, of different versions: it was bundled twice, or a
-// development server has loaded it again. They find each other under names that are for ever.
+// A process may have loaded this library several times, in different versions: it was bundled twice, or a
+// development server has loaded it again. Here, a *copy* is one such loaded instance. Copies find each other
+// under names that never change.
 
 /**
  * The one value of `name` in this process, which is what `make` gave the first copy to ask. Its shape may

@@ -83,7 +83,7 @@ export type ErrorCode =
   | "wrong_identity"
   /** Bytes that were once durable no longer match their checksum. */
   | "corrupt"
-  /** The disk is full. Proposals are refused until there is room again. */
+  /** The disk is full. Proposals are refused until there is free space again. */
   | "disk_full"
   /**
    * A file operation failed. A replica stops if a write to its log or a sync of its directory fails, or

@@ -25,7 +25,7 @@ import {
  */
 
 /**
- * The largest context of a change, in bytes: room for the details of thousands of members, and less
+ * The largest context of a change, in bytes: enough for the details of thousands of members, and less
  * than a message may carry.
  */
 const contextBytesMax = 2 ** 20;

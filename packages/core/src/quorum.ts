@@ -41,7 +41,7 @@ export function committedIndex(voters: Voters, matchIndex: (id: NodeId) => LogIn
 
 function majorityIndex(voters: Majority, matchIndex: (id: NodeId) => LogIndex): LogIndex {
   if (voters.size === 0) return Number.POSITIVE_INFINITY;
-  // oxlint-disable-next-line unicorn/no-new-array -- an array that grows takes room for 17 at once
+  // oxlint-disable-next-line unicorn/no-new-array -- an array that grows allocates 17 slots at once
   const descending = new Array<LogIndex>(voters.size);
   let count = 0;
   for (const id of voters) insertDescending(descending, count++, matchIndex(id));

@@ -172,7 +172,7 @@ test("what was handed out before a snapshot is reported after it, and counts for
   node.persisted(restoring.number);
   node.applied(10);
   node.check();
-  // All the room for applying is free again.
+  // All the capacity for applying is free again.
   node.step(append(10, [command(1, 11), command(1, 12)], 12));
   node.advance(node.ready());
   expect(node.ready().committed.map(({ index }) => index)).toEqual([11, 12]);

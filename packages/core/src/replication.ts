@@ -77,7 +77,7 @@ export type Replication = AppendEntries | InstallSnapshot;
 
 /**
  * What should be sent to each follower now. It follows from their progress alone, so nothing is
- * lost if it is never sent, and everything proposed in one turn goes out in one message.
+ * lost if it is never sent, and everything proposed in one iteration of the event loop goes out in one message.
  */
 export function dueAppends(state: RaftState): Replication[] {
   if (state.role.kind !== "leader") return [];

@@ -232,7 +232,7 @@ export class Cluster {
     }
   }
 
-  /** Several commands are proposed in one turn, before a Ready is performed. `x3` repeats the last. */
+  /** Several commands are proposed in a row, before a Ready is performed. `x3` repeats the last. */
   #propose(host: Host, data: readonly string[]): void {
     const times = Number(/^x(\d+)$/.exec(data.at(-1) ?? "")?.[1] ?? 1);
     const commands = (times === 1 ? data : data.slice(0, -1)).map(parseData);

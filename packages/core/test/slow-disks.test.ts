@@ -131,7 +131,7 @@ describe.each([true, false])("with preVote %s", (preVote) => {
       for (const slow of sized([10], [1.5, 3, 10]).map((times) => times * timeout)) {
         let lateCount = 0;
         for (let seed = 1; seed <= trialCount; seed++) {
-          // The spells last from one to six syncs.
+          // The periods last from one to six syncs.
           const recoversAt = Math.round(slow * (1 + (5 * seed) / trialCount));
           const conditions = { recoversAt, hasEqualLogs: seed % 2 === 0 };
           const ticksMax = recoversAt + 5 * timeout;

@@ -96,7 +96,7 @@ export class Connection {
         const chunk = stream.read() as Buffer | null;
         if (chunk !== null) {
           pieces.push(chunk);
-          // A long answer is joined once, not at each piece.
+          // A long answer is joined once, not at each chunk.
           const length = pieces.reduce((sum, piece) => sum + piece.length, bytes.length);
           if (end === Infinity || end <= length) {
             bytes = Buffer.concat([bytes, ...pieces.splice(0)]);

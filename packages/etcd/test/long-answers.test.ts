@@ -21,7 +21,7 @@ beforeAll(async () => {
 });
 afterAll(() => group.close());
 
-/** What `read` gives, and the most keys that one turn of the event loop has converted meanwhile. */
+/** What `read` gives, and the most keys that one iteration of the event loop has converted meanwhile. */
 async function observed<Result>(read: () => Promise<Result>): Promise<[Result, number]> {
   const convert = vi.spyOn(Buffer, "from");
   let most = 0;

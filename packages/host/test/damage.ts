@@ -1,7 +1,7 @@
 import type { NodeId } from "@quorate/core";
 import { type Cluster, found, words } from "./cluster.ts";
 
-/** Ends the host `id`, and turns a bit in the snapshot of its copy of `name`, which no repair can mend. */
+/** Ends the host `id`, and flips a bit in the snapshot of its copy of `name`, which no repair can mend. */
 export async function damageSnapshot(cluster: Cluster, id: NodeId, name: string): Promise<void> {
   const host = cluster.node(id);
   const replica = await cluster.done(host.replica(name, words));

@@ -31,7 +31,7 @@ test.for(["idle", "busy"])(
       await cluster.run(12_000);
       ledCounts.push(cluster.leaderCounts[2] ?? 0);
     }
-    // The wait doubles until it is longer than the good spells, and then begins anew at each failure.
+    // The wait doubles until it is longer than the good periods, and then begins anew at each failure.
     expect(ledCounts[0]).toBe(2);
     expect(ledCounts.slice(4)).toEqual([0, 0, 0, 0, 0, 0]);
     await cluster.within(10_000, () => cluster.leaderCounts.every((count) => count === 2));

@@ -33,7 +33,7 @@ async function threeHosts() {
     await replica.read(undefined, patient);
     await replica.snapshot(patient);
   }
-  /** Turns a bit in each snapshot in a folder of the host `id`, which no other member can repair. */
+  /** Flips a bit in each snapshot in a folder of the host `id`, which no other member can repair. */
   const damage = async (id: number, name: string): Promise<void> => {
     const folder = join(root, String(id), "host-logs", name);
     for (const file of (await readdir(folder)).filter((one) => one.endsWith(".snap"))) {

@@ -24,7 +24,7 @@ class WeakObserver implements StateMachine<undefined, undefined> {
   /** How many of the first `count` commands are still in memory, once garbage is collected. */
   async aliveAmong(count: number): Promise<number> {
     expect(this.#seen.length).toBeGreaterThanOrEqual(count);
-    // A reference is strong for the rest of the turn in which it was made.
+    // A reference is strong for the rest of the event loop's iteration in which it was made.
     await nextTurn();
     setFlagsFromString("--expose-gc");
     runInNewContext("gc()");

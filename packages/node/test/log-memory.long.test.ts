@@ -33,7 +33,7 @@ class Sum implements StateMachine<undefined, number> {
 
   /** The size of the buffers that are still in memory, once garbage is collected. */
   async heldBytes(): Promise<number> {
-    // A reference is strong for the rest of the turn in which it was made.
+    // A reference is strong for the rest of the event loop's iteration in which it was made.
     await nextTurn();
     setFlagsFromString("--expose-gc");
     runInNewContext("gc()");

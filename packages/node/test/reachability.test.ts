@@ -6,7 +6,7 @@ import { freeAddresses } from "./tcp-nodes.ts";
 
 const host = "127.0.0.1";
 
-/** A process that listens, and has room for few connections that it did not accept yet. */
+/** A process that listens, and has a backlog of few connections that it did not accept yet. */
 const listener = `
   const server = require("node:net").createServer();
   server.listen({ host: "${host}", port: 0, backlog: 1 }, () => console.log(server.address().port));

@@ -102,7 +102,7 @@ test("a lane that is full takes nothing, and the other still does", async () => 
   expect(queue.bytes).toBe(15);
   await turn();
   await socket.take();
-  // What has left makes room in its own lane.
+  // What has left frees capacity in its own lane.
   expect(queue.push([Buffer.alloc(1, "f")], "bulk")).toBe(false);
   expect(queue.push([Buffer.alloc(10, "g")], "urgent")).toBe(true);
   while (queue.bytes > 0) await socket.take();

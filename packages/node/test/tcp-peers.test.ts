@@ -273,7 +273,7 @@ test("chunks of snapshots wait for all else, within a limit of their own", async
   introduce(one, two);
   await connected(one, two);
   const chunk = encodeFrame("snapshot-chunk", [Buffer.alloc(100 * 1024)]);
-  // All in one turn, in which nothing leaves.
+  // All in one iteration of the event loop, in which nothing leaves.
   let chunkCount = 0;
   while (one.network.send(2, chunk)) chunkCount++;
   expect(chunkCount).toBe(10);
@@ -283,7 +283,7 @@ test("chunks of snapshots wait for all else, within a limit of their own", async
     "raft",
     ...Array.from({ length: chunkCount }, () => "snapshot-chunk"),
   ]);
-  // There is room again for as many.
+  // As many fit again.
   await until("nothing waits", () => one.network.queuedBytes(2) === 0);
   for (let count = 0; count < chunkCount; count++) expect(one.network.send(2, chunk)).toBe(true);
   expect(one.network.send(2, chunk)).toBe(false);

@@ -78,7 +78,7 @@ test("so many copies of snapshots are sent at once, and no more", async () => {
   await http.restart({ snapshotCountMax: 0 });
   const busy = await http.send("GET", "/v1/snapshot");
   expect(await errorOf(busy)).toMatchObject({ status: 429, code: "busy" });
-  // One that ends badly makes room for the next.
+  // One that ends badly frees its place for the next.
   const openSnapshot = (): Promise<undefined> => Promise.reject(new RaftError("corrupt", "rotten"));
   await http.restart({ snapshotCountMax: 1, openSnapshot });
   for (let count = 0; count < 3; count++) {

@@ -7,7 +7,7 @@ import type { PieceForm } from "./piece.ts";
 import { varintBytes, viewOf, writeRaw, writeVarint } from "./protobuf.ts";
 import type { Runs } from "./runs.ts";
 
-/** From this size on, in bytes, a piece costs less as a chunk of its own than as a copy. */
+/** From this size on, in bytes, a part costs less as a chunk of its own than as a copy. */
 const pieceBytesMin = 16_384;
 
 /** Up to this size, in bytes, it costs less to sum a frame again than to correct its checksum. */

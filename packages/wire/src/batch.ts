@@ -61,7 +61,7 @@ export function encodeBatch(messages: readonly Message[]): Uint8Array[] {
 }
 
 /**
- * Like `encodeBatch`, but the first chunk begins with `freeBytes` zeros, and pieces are copied unless they
+ * Like `encodeBatch`, but the first chunk begins with `freeBytes` zeros, and parts are copied unless they
  * have `pieceBytesMin` bytes. They are copied to `memory`, if there is any. What `runs` has is not encoded.
  */
 export function writeBatch(

@@ -35,7 +35,7 @@ export class FrameMemory {
 }
 
 /**
- * Collects bytes in chunks: small pieces are copied into one buffer, large ones become chunks of
+ * Collects bytes in chunks: small parts are copied into one buffer, large ones become chunks of
  * their own, uncopied. The caller must know the size of the buffer in advance.
  */
 export class ChunkWriter {
@@ -47,7 +47,7 @@ export class ChunkWriter {
   #offset = 0;
 
   /**
-   * Exactly `copiedBytes` must be copied; pieces of `pieceBytesMin` bytes and more are not. Without `memory`,
+   * Exactly `copiedBytes` must be copied; parts of `pieceBytesMin` bytes and more are not. Without `memory`,
    * the buffer is a new one.
    */
   constructor(copiedBytes: number, pieceBytesMin: number, memory?: FrameMemory) {

@@ -18,7 +18,10 @@ const laneBytes = 16;
 const restBytes = Math.ceil(Math.max(...distances) / laneBytes) * laneBytes;
 /** How much is taken at once: it stays in the processor's first cache. */
 const pieceBytes = 16 * 1024;
-/** The memory holds the last bytes that were dropped, then a piece, then the rest, and then the tables. */
+/**
+ * The memory holds the last bytes that were dropped, then a slice of the input, then the rest, and then the
+ * tables.
+ */
 const pieceStart = restBytes;
 const restStart = pieceStart + pieceBytes;
 const tablesStart = 2 * pieceBytes;

@@ -95,7 +95,7 @@ export function writeEntry(bytes: Uint8Array, start: number, entry: Entry): numb
   return offset;
 }
 
-/** The piece of an entry that is not copied into a message if it is large. */
+/** The part of an entry that is not copied into a message if it is large. */
 export function largestPiece({ encoded, data }: Entry): Uint8Array {
   return encoded ?? data;
 }

@@ -21,7 +21,7 @@ export interface FrameReaderOptions {
   readonly frameBytesMax: number;
 }
 
-/** Up to this many bytes of a frame get room as soon as they are announced. */
+/** Up to this many bytes of a frame are allocated as soon as they are announced. */
 const promptRoomBytes = 1024 * 1024;
 
 /** The beginning of a frame whose end has not arrived. */

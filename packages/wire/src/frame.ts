@@ -12,7 +12,7 @@ import { malformed, viewOf } from "./protobuf.ts";
  * - `call` and `call-result` carry anything else that one replica asks of another.
  * - `probe` only tests its connection.
  * - `groups` carries what the groups of one host send to those of another.
- * - `piece` carries a part of a large frame, and `piece-receipt` confirms it.
+ * - `piece` carries a fragment of a large frame, and `piece-receipt` confirms it.
  */
 export type FrameType = (typeof frameTypes)[number];
 
@@ -192,7 +192,7 @@ export function verifyFrame(header: FrameHeader, payload: Uint8Array): Frame {
 
 /**
  * The only frame in `frame`, for networks that carry frames whole. The payload aliases the bytes;
- * chunks, as from `encodeFrame`, are first copied into one piece.
+ * chunks, as from `encodeFrame`, are first copied into one buffer.
  *
  * Throws `malformed`, also if there are fewer or more bytes than the frame has, and
  * `unsupported_version`.

@@ -43,11 +43,11 @@ export interface MessagePlan {
   readonly records: readonly Uint8Array[] | undefined;
   /** How many bytes the message takes. */
   readonly bytes: number;
-  /** How many of these come in pieces large enough to be referenced. */
+  /** How many of these come in parts large enough to be referenced. */
   readonly referencedBytes: number;
 }
 
-/** Counts the bytes of `message`, and those of its pieces of `referenceBytesMin` bytes and more. */
+/** Counts the bytes of `message`, and those of its parts of `referenceBytesMin` bytes and more. */
 export function planMessage(message: Message, referenceBytesMin: number, runs?: Runs): MessagePlan {
   const raw = toRaftpb(message);
   let bytes = scalarBytes(raw);
@@ -131,7 +131,7 @@ export function writeMessage(writer: ChunkWriter, { raw, records }: MessagePlan)
 }
 
 /**
- * The bytes of `message` as `raftpb.Message`, in one piece that the caller owns. For sending,
+ * The bytes of `message` as `raftpb.Message`, in one buffer that the caller owns. For sending,
  * prefer `encodeBatch`.
  */
 export function encodeMessage(message: Message): Uint8Array {

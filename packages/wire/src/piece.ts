@@ -1,4 +1,4 @@
-// The frames in which large frames travel. See section 14 of `FORMAT.md`.
+// A *piece* is a fragment of a large frame, and a *receipt* acknowledges it. See section 14 of `FORMAT.md`.
 import { decodeCall } from "./call.ts";
 import { bytesOf, encodeFrame, type Frame } from "./frame.ts";
 import { malformed, varintBytes, writeField } from "./protobuf.ts";

@@ -110,7 +110,7 @@ export function viewOf(bytes: Uint8Array, start: number, end: number): Uint8Arra
 }
 
 /**
- * `list` with `item` at its end. Most lists here get one item, and the first `push` makes room for seventeen.
+ * `list` with `item` at its end. Most lists here get one item, and the first `push` allocates seventeen slots.
  */
 export function withItem<T>(list: T[] | undefined, item: T): T[] {
   if (list === undefined) return [item];

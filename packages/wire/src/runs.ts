@@ -85,7 +85,7 @@ export class Runs {
     if (this.#runs.length >= runCountMax || this.#heldBytes >= heldBytesMax) return;
     const last = lastOf(this.#runs);
     if (last?.buffer !== run.buffer) this.#heldBytes += run.buffer.byteLength;
-    // Mostly there is only one run, and the first `push` to an empty array makes room for seventeen.
+    // Mostly there is only one run, and the first `push` to an empty array allocates seventeen slots.
     if (last === undefined) this.#runs = [run];
     else this.#runs.push(run);
   }
@@ -134,7 +134,7 @@ function countAlike(
   return count;
 }
 
-/** Room for the longest head of a record. */
+/** Space for the longest head of a record. */
 const head = new Uint8Array(48);
 
 /**

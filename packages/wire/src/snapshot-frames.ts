@@ -44,25 +44,25 @@ export interface SnapshotOffer {
   readonly bytes: number;
 }
 
-/** A piece of the content of a snapshot. */
+/** A chunk of the content of a snapshot. */
 export type SnapshotChunk = SnapshotMiddle | SnapshotEnd;
 
-/** A piece of a snapshot's content that is not the last. */
+/** A chunk of a snapshot's content that is not the last. */
 export interface SnapshotMiddle {
   readonly streamId: number;
-  /** Where the piece begins in the content, in bytes. */
+  /** Where the chunk begins in the content, in bytes. */
   readonly offset: number;
-  /** The bytes of the piece, at least one. */
+  /** The bytes of the chunk, at least one. */
   readonly data: Uint8Array;
   readonly last: false;
 }
 
-/** The piece that completes the content. */
+/** The chunk that completes the content. */
 export interface SnapshotEnd {
   readonly streamId: number;
-  /** Where the piece begins in the content, in bytes. */
+  /** Where the chunk begins in the content, in bytes. */
   readonly offset: number;
-  /** The bytes of the piece, which may be empty. */
+  /** The bytes of the chunk, which may be empty. */
   readonly data: Uint8Array;
   readonly last: true;
   /** The CRC-32C of the whole content, from its first byte: see `crc32c`. */

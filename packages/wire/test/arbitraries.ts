@@ -390,7 +390,7 @@ export function withoutEncoded(message: Message): Message {
   return { ...message, entries: message.entries.map((e) => newEntry(e, e.kind, e.data)) };
 }
 
-/** Chunks in one piece. */
+/** Chunks in one buffer. */
 export function joined(chunks: readonly Uint8Array[]): Uint8Array {
   return new Uint8Array(Buffer.concat(chunks));
 }

@@ -127,7 +127,7 @@ test("the buffer of a split frame grows with what has arrived, not with what is 
   reader.push(announce(2 ** 32 - 17));
   const chunk = new Uint8Array(2 ** 16);
   for (let count = 0; count < 8; count++) reader.push(chunk);
-  // A MiB has room at once.
+  // A MiB is allocated at once.
   expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(2 ** 21);
   for (let count = 0; count < 56; count++) reader.push(chunk);
   // After 4 MiB: twice that, and what it grew from if that was not collected yet.

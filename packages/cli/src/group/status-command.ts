@@ -191,7 +191,7 @@ function isDirectory(endpoint: string): boolean {
   return directoryOf(parseEndpoint(endpoint)) !== undefined;
 }
 
-/** What a full disk has no room for. */
+/** What a full disk has no space for. */
 const lacked: Record<NonNullable<NodeStatus["diskLacks"]>, string> = {
   files: "another file (inodes)",
   snapshot: "a snapshot",

@@ -4,7 +4,7 @@ import { CommandError } from "./exit-status.ts";
 const pieceLength = 64 * 1024;
 
 /**
- * Standard output for long texts: lines are written as fast as they are read, and at most one piece of them
+ * Standard output for long texts: lines are written as fast as they are read, and at most one chunk of them
  * is held. Once the reader has gone, `isOpen` is false, and lines are discarded.
  */
 export class Output {

@@ -70,7 +70,7 @@ class Node {
     return status ?? expect.unreachable();
   }
 
-  /** Puts `value` under keys that begin with `prefix` until that is refused for want of room. */
+  /** Puts `value` under keys that begin with `prefix` until that is refused for want of space. */
   async putUntilFull(prefix: string): Promise<void> {
     for (let number = 0; ; number++) {
       const error = await this.put(`${prefix}${number % 20}`);

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { until } from "../../../node/test/until.ts";
 import { Cluster, type ClusterNode } from "../cluster.ts";
 
-/** Turns one bit over `shift` bytes after the place where `text` stands last in the log of `node`. */
+/** Flips one bit `shift` bytes after the place where `text` stands last in the log of `node`. */
 async function rot(node: ClusterNode, text: string, shift: number): Promise<void> {
   const names = (await readdir(node.dataDir)).filter((name) => name.endsWith(".wal")).toSorted();
   for (const name of names.toReversed()) {

@@ -74,7 +74,7 @@ longTest("a node that is stopped ends although nobody reads its log", async () =
 });
 
 test("a signal that arrives while a node is being loaded ends it with status 0, too", async () => {
-  // As soon as anything listens. A real signal takes a turn of the loop, by which all may be loaded.
+  // As soon as anything listens. A real signal takes an iteration of the event loop, by which all may be loaded.
   const send = "queueMicrotask(() => this.emit(name))";
   const early = `process.on("newListener", function (name) { if (name === "SIGTERM") ${send} })`;
   const env = { NODE_OPTIONS: `--import data:text/javascript,${encodeURIComponent(early)}` };

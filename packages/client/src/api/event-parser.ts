@@ -8,7 +8,7 @@ export interface ServerEvent {
   readonly data: string;
 }
 
-/** Finds the server-sent events in the pieces of one response, wherever these are cut. */
+/** Finds the server-sent events in the chunks of one response, wherever these are cut. */
 export class EventParser {
   readonly #eventBytesMax: number;
   /** The line and the event that are not complete yet. */
@@ -21,7 +21,7 @@ export class EventParser {
   }
 
   /**
-   * Takes the next piece of the response, with one character per byte, and returns the events that
+   * Takes the next chunk of the response, with one character per byte, and returns the events that
    * it completes. Throws `invalid_argument` if an event is too long.
    */
   push(piece: string): readonly ServerEvent[] {

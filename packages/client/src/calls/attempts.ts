@@ -247,5 +247,5 @@ function mayRepeat(error: ApiError, request: ClientRequest): boolean {
   return mayPass.has(error.status) && error.code !== "compacted" && error.code !== "quota_exceeded";
 }
 
-/** Another node may have room on its disk, or still be a member where this one was removed. */
+/** Another node may have free space on its disk, or still be a member where this one was removed. */
 const mayPass: ReadonlySet<number> = new Set([410, 429, 503, 507]);

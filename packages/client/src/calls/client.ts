@@ -236,7 +236,7 @@ export class Client {
   }
 
   /**
-   * Takes a snapshot now on the node at `endpoint`, and copies it piece by piece, as `copySnapshot`
+   * Takes a snapshot now on the node at `endpoint`, and copies it chunk by chunk, as `copySnapshot`
    * does. Both happen in one request, so this works even if several nodes answer at that address.
    * Resolves with the length of the file.
    */
@@ -263,7 +263,7 @@ export class Client {
   }
 
   /**
-   * Copies the latest snapshot of the node at `endpoint`, piece by piece. Gives up when nothing arrives for
+   * Copies the latest snapshot of the node at `endpoint`, chunk by chunk. Gives up when nothing arrives for
    * the timeout of a call. Resolves with the length of the file.
    */
   async copySnapshot(
@@ -290,7 +290,7 @@ export class Client {
   }
 
   /**
-   * Copies the recent inputs of the core of the node at `endpoint`, piece by piece, as `copySnapshot` does.
+   * Copies the recent inputs of the core of the node at `endpoint`, chunk by chunk, as `copySnapshot` does.
    * Rejects with `not_found` if the node does not record them.
    */
   async copyFlightRecord(

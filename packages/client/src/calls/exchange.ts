@@ -64,7 +64,7 @@ export class ExchangeError extends Error {
 export class SilenceError extends ExchangeError {}
 
 /**
- * The longest response that is kept in memory, in bytes: enough for a value or a status, with room to spare.
+ * The longest response that is kept in memory, in bytes: enough for a value or a status, with headroom.
  */
 const replyBytesMax = 4 * 1024 * 1024;
 
@@ -156,7 +156,7 @@ function timeoutOf({ socket }: ClientRequest, ms: number, sent: boolean): Error 
   return socket?.connecting === false ? new SilenceError(reason, sent) : new Error(reason);
 }
 
-/** The result of a download: a response that was passed on in pieces, or none of it. */
+/** The result of a download: a response that was passed on in chunks, or none of it. */
 export type Download =
   | { readonly kind: "whole"; readonly bytes: number }
   | { readonly kind: "refused"; reply: Reply }
@@ -171,7 +171,7 @@ export interface DownloadOptions {
    * @default a `GET` request
    */
   readonly request?: Pick<Exchange, "method" | "headers" | "body"> | undefined;
-  /** How long to wait for the next piece, in milliseconds. */
+  /** How long to wait for the next chunk, in milliseconds. */
   readonly stallMs: number;
   readonly signal?: CallOptions["signal"];
   /**
@@ -183,7 +183,7 @@ export interface DownloadOptions {
 }
 
 /**
- * Reads the response for `path` piece by piece; each piece waits until `take` has handled the previous one.
+ * Reads the response for `path` chunk by chunk; each chunk waits until `take` has handled the previous one.
  * Rejects with an `ExchangeError` if nothing arrives for `stallMs`, or the response is cut short, and with
  * any error of `take`.
  */

@@ -48,7 +48,7 @@ export class NodeRequests extends ClientRequests {
   }
 
   /**
-   * Reads the resource `path` of the node at `endpoint`, piece by piece. Gives up when nothing arrives for
+   * Reads the resource `path` of the node at `endpoint`, chunk by chunk. Gives up when nothing arrives for
    * the timeout of a call. Resolves with the length, or with undefined if the answer is not wanted.
    */
   async download(

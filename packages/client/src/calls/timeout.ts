@@ -1,5 +1,5 @@
 /**
- * Calls `onExpiry` once `ms` have passed, but only after the sockets have had their turn. When this process
+ * Calls `onExpiry` once `ms` have passed, but only after the event loop has polled the sockets. When this process
  * was blocked, its timers come first, though what they wait for has long arrived. So the client's scopes
  * use this as their timer.
  */

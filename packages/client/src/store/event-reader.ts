@@ -27,12 +27,12 @@ export interface WatchEvent {
 /** Enough for a value and its previous one, if every byte takes six in JSON. */
 const eventBytesMax = 20 * 1024 * 1024;
 
-/** Parses the events of watches from the pieces of one response, wherever the pieces are cut. */
+/** Parses the events of watches from the chunks of one response, wherever the chunks are cut. */
 export class EventReader {
   readonly #parser = new EventParser(eventBytesMax);
 
   /**
-   * Takes the next piece of the response, with one character per byte, and returns the events that
+   * Takes the next chunk of the response, with one character per byte, and returns the events that
    * it completes. Throws `invalid_argument` if an event is malformed.
    */
   push(piece: string): readonly WatchEvent[] {

@@ -116,7 +116,7 @@ export class ClientWatches implements WatchDeps, StreamDeps {
     this.onChange();
   }
 
-  /** All that changes in one turn of the event loop shares a stream. */
+  /** All that changes in one iteration of the event loop shares a stream. */
   onChange(): void {
     if (this.#isPlanning) return;
     this.#isPlanning = true;

@@ -6,7 +6,7 @@ import type { Scene, TermRun } from "../scene/scene.ts";
 export interface LogWindow {
   readonly first: LogIndex;
   readonly last: LogIndex;
-  /** Whether there is room to draw each entry by itself. */
+  /** Whether there is space to draw each entry by itself. */
   readonly hasCells: boolean;
 }
 

@@ -15,7 +15,7 @@ const laneWidth = 8;
 
 /** Where the nodes are: on a circle, clockwise from the top. */
 export class Ring {
-  /** All of the map, with room for the nodes' labels. */
+  /** All of the map, with space for the nodes' labels. */
   readonly viewBox: string;
   readonly #points = new Map<NodeId, Point>();
 

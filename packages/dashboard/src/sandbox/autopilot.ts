@@ -33,7 +33,7 @@ export class Autopilot {
   readonly #stage: Stage;
   /** The messages that will arrive, in the order of their ids. */
   readonly #packets: Set<Packet>;
-  /** The time between two ticks: an election timeout leaves room for a few round trips. */
+  /** The time between two ticks: an election timeout leaves time for a few round trips. */
   readonly #tickTime: number;
 
   /** Forgets all that `recorder` has recorded after `position`, and goes on from there. */

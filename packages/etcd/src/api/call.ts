@@ -20,7 +20,7 @@ export interface Call {
 /** Takes the answers of a stream. */
 export interface Sink<Message> {
   /**
-   * Queues a message, in the order of the calls. Resolves when there is room for more, and rejects once the
+   * Queues a message, in the order of the calls. Resolves when the stream can take more, and rejects once the
    * call is over; such a rejection need not be handled.
    */
   send(message: Message): Promise<void>;

@@ -23,6 +23,6 @@ export interface EtcdNode {
   enter(call: Call): GuardedStore | Promise<GuardedStore>;
   /** The options for calls to the store. */
   options(call: Call): { readonly timeoutMs: number };
-  /** Fails if the quota has no room for `bytes` more. Comes before all that puts keys or grants leases. */
+  /** Fails if the quota does not allow `bytes` more. Comes before all that puts keys or grants leases. */
   admit(bytes: number): void | Promise<void>;
 }

@@ -50,7 +50,7 @@ export interface EtcdDoorLimits {
   readonly streamCountMax: number;
   /**
    * The maximum number of concurrent calls. Further calls are refused, and so are those of a
-   * connection that already has more calls than there is room left. Streams, `Lock` and `Campaign`
+   * connection that already has more calls than there is capacity left. Streams, `Lock` and `Campaign`
    * may not use the last quarter.
    *
    * @default 200,000

@@ -5,17 +5,17 @@ import { entryToWire } from "./bytes.ts";
 const partCountMax = 1000;
 const partBytesMax = 1024 * 1024;
 
-/** Messages that are encoded in one turn; or a single one that has `parts` itself. */
+/** Messages that are encoded in one iteration of the event loop; or a single one that has `parts` itself. */
 type Part = readonly Readonly<Record<string, unknown>>[];
 
 /**
- * The messages in the last field of an answer, if they are too much for one turn of the event loop. A handler
- * leaves that field empty, and gives this as the field `parts` instead.
+ * The messages in the last field of an answer, if they are too much for one iteration of the event loop. A
+ * handler leaves that field empty, and gives this as the field `parts` instead.
  */
 export class Parts {
   /** The name of the field in JavaScript. */
   readonly field: string;
-  /** Is read once, a part in each turn. */
+  /** Is read once, a part in each iteration. */
   readonly each: Iterable<Part>;
 
   constructor(field: string, each: Iterable<Part>) {

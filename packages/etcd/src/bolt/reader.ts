@@ -26,7 +26,7 @@ interface Meta {
   readonly transaction: bigint;
 }
 
-/** A branch has two children or more, so no file has room for a deeper tree. */
+/** A branch has two children or more, so no file is large enough for a deeper tree. */
 const depthMax = 64;
 /** The longest key that bbolt takes. */
 const keyBytesMax = 32_768;

@@ -23,7 +23,7 @@ export type Outcome = EtcdError | EncodedAnswer | Answer | undefined;
 export interface ResponseSink {
   readonly notation: Notation;
   /**
-   * Sends a message of a stream. After false, it calls `onDrain` of the exchange once there is room again.
+   * Sends a message of a stream. After false, it calls `onDrain` of the exchange once it can take more.
    */
   write(answer: Answer): boolean;
   /** Ends the call: with the status of a failure, with its only answer, or with nothing more. */

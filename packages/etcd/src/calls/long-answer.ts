@@ -5,7 +5,7 @@ import type { Answer } from "./methods.ts";
 /** Bytes that follow one another. */
 export type Pieces = readonly Buffer[];
 
-/** How answers are written, so that one can be put together from pieces. */
+/** How answers are written, so that one can be put together from chunks. */
 export interface Notation {
   /** A message, without its `parts`. */
   message(schema: DescMessage, answer: Answer): Buffer;

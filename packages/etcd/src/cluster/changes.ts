@@ -164,7 +164,7 @@ export class MemberChanges {
     }
   }
 
-  /** If the leader changes meanwhile, the next one is asked: a wish that has come true does no harm. */
+  /** If the leader changes meanwhile, the next one is asked: repeating a change that was made does no harm. */
   async #ask(wish: MemberWish, left: Left, ifIndex?: LogIndex): Promise<MembersView> {
     try {
       return await this.#node.replica.members.change(wish, {

@@ -54,7 +54,7 @@ export const protobufNotation: Notation = {
   extended: (message, _, items) => [message, ...items.flat()],
 };
 
-/** A message in pieces, with the prefix of gRPC. */
+/** A message in chunks, with the prefix of gRPC. */
 export function withPrefix(message: Pieces): Pieces {
   const prefix = Buffer.alloc(prefixBytes);
   prefix.writeUInt32BE(lengthOf(message), 1);

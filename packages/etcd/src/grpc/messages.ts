@@ -20,7 +20,7 @@ const fieldOverheadBytes = 128;
 export class MessageReader {
   readonly #bytesMax: number;
   readonly #isGzip: boolean;
-  /** The message that has arrived in part, with its prefix, and room for more of it. */
+  /** The message that has arrived in part, with its prefix, and space for more of it. */
   #part: Buffer | undefined;
   /** How much of it has arrived. */
   partBytes = 0;

@@ -6,7 +6,7 @@ export interface ChannelListener {
   onData(chunk: Buffer): void;
   /** Called when the body of the request is complete. */
   onEnd(): void;
-  /** `write` has returned false, and there is room again. */
+  /** `write` has returned false, and the stream can take more again. */
   onDrain(): void;
   /** The answer is sent, or the client is gone. */
   onClose(): void;

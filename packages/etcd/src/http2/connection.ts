@@ -28,7 +28,7 @@ export interface ConnectionOptions {
   readonly idleMs: number;
   /** How long the client has for its settings, for the answer to a ping, and to hang up. */
   readonly handshakeMs: number;
-  /** Whenever it has read for so long, it lets other events have their turn. */
+  /** Whenever it has read for so long, it yields to the event loop. */
   readonly sliceMs: number;
   readonly meter: Meter;
   onRequest(stream: Stream, headers: HeaderValues): void;
@@ -36,7 +36,7 @@ export interface ConnectionOptions {
   onError(error: unknown): void;
 }
 
-/** Requests are held back stream by stream, so the window of the connection only has to be wide enough. */
+/** Flow control works stream by stream, so the window of the connection only has to be wide enough. */
 const windowBytes = 16 * 1024 * 1024;
 /** A client that leaves so much unread is not listened to. Only frames without flow control get this far. */
 const backlogBytesMax = 1024 * 1024;
@@ -65,11 +65,11 @@ export class Connection implements StreamDeps, WriterDeps {
   #hasWidened = false;
   /** What the client has not been given back of its window. */
   #receivedBytes = 0;
-  /** A frame that has to wait, or what is left of one whose stream takes it in pieces. */
+  /** A frame that has to wait, or what is left of one whose stream takes it in slices. */
   #remainder: Frame | undefined;
   /** How long it has read since its last rest. */
   #spentMs = 0;
-  /** What it waits for before it reads on: the next turn of the event loop, or the release of a stream. */
+  /** What it waits for before it reads on: the next iteration of the event loop, or the release of a stream. */
   #awaited: "turn" | "release" | undefined;
   #wasHeard = false;
   #timer: NodeJS.Timeout | undefined;
@@ -161,7 +161,7 @@ export class Connection implements StreamDeps, WriterDeps {
         if (this.guard.hasTooManyResets) this.leave("too many streams are reset");
         this.#spentMs = performance.now() - start;
       }
-      // Only now, since a chunk has room for thousands of settings.
+      // Only now, since a chunk can hold thousands of settings.
       if (this.#hasWidened) for (const stream of this.#streams.values()) stream.onWindow(0);
       this.#hasWidened = false;
       this.#giveTurns();
@@ -184,7 +184,7 @@ export class Connection implements StreamDeps, WriterDeps {
     return type === FrameType.headers && id > this.#lastId && this.#phase === "open";
   }
 
-  /** Stops reading until the next turn of the event loop. */
+  /** Stops reading until the next iteration of the event loop. */
   #rest(): void {
     this.#awaited = "turn";
     this.#socket.pause();

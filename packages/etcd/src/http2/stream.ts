@@ -7,7 +7,7 @@ import type { FrameWriter } from "./writer.ts";
 
 /** How much of a request a client may send ahead. */
 export const streamWindowBytes: number = 256 * 1024;
-/** With so much of an answer waiting, there is no room for more. */
+/** With so much of an answer waiting, the stream applies backpressure. */
 const queueBytesMax = 64 * 1024;
 /** What a part that waits counts besides its bytes. It may be all that keeps its stream in memory. */
 const partOverheadBytes = 512;

@@ -25,8 +25,9 @@ export interface WriterDeps {
 }
 
 /**
- * Gathers the frames of a turn, and writes them with one call to the system. gRPC's clients ping after each
- * answer, to size their windows, so a lone acknowledgement waits a moment to leave with the next answer.
+ * Gathers the frames of one iteration of the event loop, and writes them with one call to the system. gRPC's
+ * clients ping after each answer, to size their windows, so a lone acknowledgement waits a moment to leave
+ * with the next answer.
  */
 export class FrameWriter {
   readonly #socket: Writable;

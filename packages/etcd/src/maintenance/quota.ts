@@ -39,7 +39,7 @@ export class Quota {
     this.#timer = this.#lookLater(store.sizeBytes);
   }
 
-  /** Rejects if there is no room for `bytes` more, once the alarm is raised. */
+  /** Rejects if `bytes` more do not fit, once the alarm is raised. */
   admit(bytes: number): void | Promise<void> {
     if (this.#store.sizeBytes + bytes < this.bytesMax) return undefined;
     return this.#raise().then(() => Promise.reject(etcdError("noSpace")));

@@ -46,8 +46,8 @@ export class Feed {
   }
 
   /**
-   * All its events up to this revision are with the sender, or sent. That holds at the start of a turn of the
-   * event loop: later, a batch may be on its way from the store to `run`.
+   * All its events up to this revision are with the sender, or sent. That holds at the start of an iteration
+   * of the event loop: later, a batch may be on its way from the store to `run`.
    */
   get revision(): Revision {
     return this.#watch.revision;
@@ -112,7 +112,7 @@ interface Piece {
   readonly changes: readonly RawChange[];
   /** For its header. A client that has all of it can resume after this revision. */
   readonly revision: Revision;
-  /** Whether the next piece has more of its revision. */
+  /** Whether the next slice has more of its revision. */
   readonly isFragment: boolean;
 }
 
@@ -120,7 +120,7 @@ interface Piece {
 const eventBytesMax = 128;
 
 /**
- * Cuts `batch` into pieces of at most `bytesMax`. A larger change has a piece to itself, and so has a larger
+ * Cuts `batch` into slices of at most `bytesMax`. A larger change has a slice to itself, and so has a larger
  * revision unless it `mayFragment`.
  */
 function* piecesOf(

@@ -2,7 +2,7 @@ import type { Sink } from "../api/call.ts";
 
 /**
  * Sends what the watches of a stream have to say, in the order in which they hand it in. A message is made
- * only when there is room for it, and is not kept while the next waits. So a slow reader holds no copies of
+ * only when its stream can take it, and is not kept while the next waits. So a slow reader holds no copies of
  * values, however many watches it has.
  */
 export class WatchSender<Message> {

@@ -45,7 +45,7 @@ export function checkName(name: string): void {
   if (problem !== undefined) throw new RaftError("invalid_argument", `a name ${problem}`);
 }
 
-/** Throws `invalid_options` if the name of `wish` is in use for something else. */
+/** Throws `invalid_options` if `wish` asks for another number of shards than its name has. */
 export function checkFits(wish: GroupWish, existing: GroupWish): void {
   if (wish.count === existing.count) return;
   const what = ({ count }: GroupWish): string => (count === 0 ? "one group" : `${count} shards`);

@@ -26,15 +26,16 @@ export type CopiesDeps = Omit<
 > & { readonly tickMs: number };
 
 /**
- * How many directories are created, opened or removed at a time. The more, the more calls share a turn of the
- * event loop and frames a bundle; but the writes of a running group wait behind one call of each.
+ * How many directories are created, opened or removed at a time. With more, more calls share an iteration of
+ * the event loop, and more frames share a bundle. But the writes of a running group wait behind one call of
+ * each.
  */
 const diskWorkCountMax = 64;
 
 // In election timeouts:
 /** How long a copy waits for the program, or for anything else, before its host acts and says so. */
 export const waitTimeouts = 10;
-/** How long a copy that has no log yet waits for the program before it makes room for one elsewhere. */
+/** How long a copy that has no log yet waits for the program before its host lets another host take it. */
 const newWaitTimeouts = 2;
 
 /**

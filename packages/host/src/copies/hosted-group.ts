@@ -62,7 +62,7 @@ export interface GroupDeps extends OpenCopyDeps {
   readonly machines: Machines;
   readonly endings: Endings;
   readonly warnings: HostWarnings;
-  /** For all work on directories. */
+  /** Limits how many directories of the host are created, opened or removed at a time. */
   readonly turns: Turns;
   /** Aborted when the host closes. */
   readonly signal: StopSignal;
@@ -94,7 +94,7 @@ export class HostedGroup implements GroupPlace {
   definition: Definition | undefined;
   /** Why the copy here does not run. */
   failure: Error | undefined;
-  /** What it is among `waiting` for. */
+  /** What this group waits for, while it is in `waiting`. */
   waitsFor: "program" | "replacement" | "disk" | "machine" | "predecessor" | undefined;
   /**
    * How many times the usual pause passes before a failed copy is tried again. A passing error may well be
@@ -185,7 +185,7 @@ export class HostedGroup implements GroupPlace {
     this.#wait(undefined);
   }
 
-  /** `host` is heard again. */
+  /** Called when `host` can be reached again. */
   onBack(host: NodeId): void {
     this.#open?.onBack(host);
   }
@@ -216,7 +216,9 @@ export class HostedGroup implements GroupPlace {
     void this.review();
   }
 
-  /** Tries again what has failed for lack of room or of a definition, or with a passing error of the disk. */
+  /**
+   * Tries again what has failed for lack of disk space or of a definition, or with a passing error of the disk.
+   */
   retry(): void {
     this.failure = undefined;
     this.#isUnfit = false;

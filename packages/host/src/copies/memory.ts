@@ -3,7 +3,7 @@ import type { GroupLimits } from "../api/host.ts";
 const kibi = 1024;
 const mebi = 1024 * kibi;
 
-/** What a copy has other than a replica, unless the program says otherwise: a host has thousands. */
+/** The limits in which a copy differs from a replica by default, since a host has thousands of copies. */
 export const copyDefaults: GroupLimits = {
   flightRecorderBytes: 0,
   snapshotTailCount: 500,

@@ -74,7 +74,7 @@ export class OpenCopy {
     this.#leaderReturn.follow(group);
   }
 
-  /** `host` is heard again. */
+  /** Called when `host` can be reached again. */
   onBack(host: NodeId): void {
     this.#leaderReturn.onBack(host);
   }

@@ -3,7 +3,7 @@ import type { GroupId } from "../api/ids.ts";
 import type { HostStatus } from "../api/status.ts";
 import type { Damage } from "./damage.ts";
 
-/** What the catalog and the copies here say, at one moment. Nothing in it costs more than a look. */
+/** What the catalog and the copies here say, at one moment. All of it is cheap to read. */
 export interface HostFacts {
   readonly id: NodeId;
   readonly hosts: readonly Omit<HostStatus["hosts"][number], "copies" | "leaders" | "moves">[];

@@ -29,7 +29,7 @@ interface LocalGroup extends GroupPlace, Pick<GroupFacts, "state"> {
   readonly isOpening: boolean;
 }
 
-// In looks, of which there is one in each election timeout:
+// These count the host's periodic checks, of which there is one in each election timeout:
 /**
  * For how long a copy is awaited while it lacks a majority or its state machine. Just after a start, every
  * copy does: no other host is heard yet, and the program has not asked for its groups.
@@ -49,10 +49,10 @@ const readMsMax = 3_600_000;
 export class Startup {
   readonly #deps: StartupDeps;
   readonly #behind = new Map<GroupId, LateCopy>();
-  /** For how many looks in a row the catalog has lacked a majority before it could catch up. */
+  /** For how many checks in a row the catalog has lacked a majority before it could catch up. */
   #blockedLooks = 0;
   #stalledLooks = 0;
-  /** Differs from one look to the next if anything that is awaited has moved. */
+  /** Differs from one check to the next if anything that is awaited has made progress. */
   #progress = "";
   #isReady = false;
 
@@ -174,7 +174,7 @@ export class Startup {
  */
 class LateCopy {
   readonly group: LocalGroup;
-  /** For how many looks in a row the copy has waited for something that may never come. */
+  /** For how many checks in a row the copy has waited for something that may never come. */
   blockedLooks = 0;
   readonly #onEnd: () => void;
   readonly #unfollow: () => void;

@@ -34,9 +34,9 @@ const hostFolderName = "host-logs";
 const overdueTimeouts = 60;
 
 /**
- * The one timer of placement on a host. Once in an election timeout, it looks at what is waiting: hosts that
- * are not heard, moves, removals, and copies that do not run. Of a group that is well, it never asks
- * for the status.
+ * The periodic check of a host, and the one timer of placement. Once in an election timeout, it checks what
+ * is waiting: silent hosts, moves, removals, and copies that do not run. It never asks a healthy group for
+ * its status.
  */
 export class Watch {
   readonly startup: Startup;
@@ -47,7 +47,7 @@ export class Watch {
   readonly #planner: Planner;
   /** When this host first saw each move. */
   readonly #moves = new Map<GroupId, { readonly generation: number; readonly sinceMs: number }>();
-  /** For how many looks each host has been silent, and the catalog (`none`) has had no leader. */
+  /** For how many checks each host has been silent, and the catalog (`none`) has had no leader. */
   #silences = new Map<NodeId, number>();
   #timer: Timer | undefined;
   #wasLate = false;

@@ -8,17 +8,17 @@ export type Copy = Replica<unknown, unknown>;
 
 /** Who follows a route. */
 export interface RouteListener {
-  /** The place has changed, or whether the copy here is of use. */
+  /** Called when the place has changed, or the copy here has become usable or unusable. */
   onChange(): void;
   /** An event of the copy here, or another leader that a host has told of. */
   onEvent(event: ReplicaEvent): void;
 }
 
-/** Where the calls to one group go from this host: to the copy here if that is of use, or to the leader. */
+/** Where the calls to one group go from this host: to the copy here if that is usable, or to the leader. */
 export class Route {
   readonly place: GroupPlace;
   /**
-   * The copy here, while it is of use: it runs, and it votes. One that joins has not caught up yet, and one
+   * The copy here, while it is usable: it runs, and it votes. One that joins has not caught up yet, and one
    * that leaves could be gone before it has the answers to its calls.
    */
   copy: Copy | undefined;
@@ -60,7 +60,7 @@ export class Route {
     if (host === this.leader) this.learn(none, this.term);
   }
 
-  /** Why there is no copy of use here. */
+  /** Why there is no usable copy here. */
   absence(): RaftError {
     if (this.#failure !== undefined) {
       return new RaftError("unavailable", `its copy has failed: ${this.#failure}`);

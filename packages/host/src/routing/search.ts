@@ -154,7 +154,7 @@ export class Search<Result> {
     }
   }
 
-  /** The copy here if it is of use, the leader, and then the others that are alive. */
+  /** The copy here if it is usable, the leader, and then the others that are alive. */
   #candidates(): NodeId[] {
     const { id, route, requests, offset } = this.#deps;
     const others = route.place.hosts.filter((host) => host !== id && requests.isAlive(host));

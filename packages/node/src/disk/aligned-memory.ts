@@ -5,13 +5,13 @@ import type { FileCalls } from "./file-calls.ts";
 
 /** The unit of direct writes: a page of the cache, which a write through the cache rewrites whole as well. */
 export const blockBytes = 4096;
-/** The length of the shortest pieces. */
+/** The length of the shortest buffers. */
 export const shortBytes: number = 16 * 1024;
-/** The length of the longest pieces. Only what is used of a piece costs memory. */
+/** The length of the longest buffers. Only what is used of a buffer costs memory. */
 export const longBytes: number = 5 * 1024 * 1024;
-/** Short pieces are cut from an allocation of this length. */
+/** Short buffers are cut from an allocation of this length. */
 const slabBytes = 256 * 1024;
-/** How much of the pieces of one length may wait for their next use. Short ones all do. */
+/** How much of the buffers of one length may wait for their next use. Short ones all do. */
 const freeBytesMax = 16 * 1024 * 1024;
 /** Allocations are aligned to this. */
 const allocationBytes = 16;
@@ -23,7 +23,7 @@ interface Probe {
   readonly path: string;
 }
 
-/** The pieces of one length. */
+/** The buffers of one length. */
 interface Shelf {
   readonly bytes: number;
   readonly free: Buffer[];
@@ -31,7 +31,7 @@ interface Shelf {
   restocking: Promise<boolean> | undefined;
 }
 
-/** Pieces of memory that are aligned as direct writes need it, for any number of files. */
+/** Buffers that are aligned as direct writes need it, for any number of files. */
 export class AlignedMemory {
   readonly #shelves: readonly Shelf[] = [shortBytes, slabBytes, longBytes / 4, longBytes].map(
     (bytes) => {
@@ -50,7 +50,7 @@ export class AlignedMemory {
     if (--this.#userCount === 0) for (const { free } of this.#shelves) free.length = 0;
   }
 
-  /** A piece of at least `bytes`, with any content, if one is free. */
+  /** A buffer of at least `bytes`, with any content, if one is free. */
   take(bytes: number): Buffer | undefined {
     return this.#shelfFor(bytes)?.free.pop();
   }
@@ -67,7 +67,7 @@ export class AlignedMemory {
     return shelf.free.pop();
   }
 
-  /** Takes back a piece that nothing refers to any more. */
+  /** Takes back a buffer that nothing refers to any more. */
   giveBack(piece: Buffer): void {
     const free = this.#shelfFor(piece.length)?.free ?? [];
     if (piece.length === shortBytes || (free.length + 1) * piece.length <= freeBytesMax) {

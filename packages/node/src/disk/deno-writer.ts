@@ -52,7 +52,7 @@ export class DenoWriter {
   }
 }
 
-/** The first bytes of `chunks` in one piece. */
+/** The first bytes of `chunks` in one buffer. */
 function headOf(chunks: readonly Uint8Array[]): Uint8Array {
   const [first] = chunks;
   if (first !== undefined && (chunks.length === 1 || first.length >= joinBytesMax)) return first;

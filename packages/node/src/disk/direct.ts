@@ -42,7 +42,7 @@ const sharedMemory = new AlignedMemory();
  * processor time, and a log is seldom read. Each write is durable when it completes.
  *
  * The disk takes whole blocks, from aligned memory. So a write begins with what its first block holds
- * already, and ends with fill. A file keeps one short piece of memory, and borrows a longer one for a write
+ * already, and ends with fill. A file keeps one short buffer, and borrows a longer one for a write
  * that needs it. What the system refuses, or takes only in part, is written through the cache; a write that
  * fails is not. Calls are made one at a time.
  */
@@ -61,7 +61,7 @@ export class DirectWriter {
   #limit = 0;
   /** What `memoryFor` returned for a write at `#end`. */
   #lent: Uint8Array | undefined;
-  /** The piece that this is in, from the start of its block on, unless that is `#own`. */
+  /** The buffer that this is in, from the start of its block on, unless that is `#own`. */
   #long: Buffer | undefined;
 
   constructor(fd: number, deps: DirectDeps) {
@@ -158,7 +158,7 @@ export class DirectWriter {
     return this.#start <= offset && offset <= this.#end;
   }
 
-  /** Like `memoryFor`, in a `long` piece. */
+  /** Like `memoryFor`, in a `long` buffer. */
   #lend(offset: number, length: number, long: Buffer | undefined): Uint8Array | undefined {
     if (long === undefined) return undefined;
     const headBytes = offset % blockBytes;
@@ -177,7 +177,7 @@ export class DirectWriter {
     this.#aligned.giveBack(long);
   }
 
-  /** Like `write`, for bytes that are not in their place, or too many for one piece. */
+  /** Like `write`, for bytes that are not in their place, or too many for one buffer. */
   async #writeCopy(offset: number, given: Uint8Array, fill: Uint8Array): Promise<void> {
     const bytes = given.buffer === this.#own?.buffer ? new Uint8Array(given) : given;
     if (!this.#follows(offset)) await this.#beginAt(offset, bytes.length);
@@ -192,7 +192,7 @@ export class DirectWriter {
     }
   }
 
-  /** Like `memoryFor`, if no long piece is free. */
+  /** Like `memoryFor`, if no long buffer is free. */
   async #allocateFor(offset: number, length: number): Promise<Uint8Array | undefined> {
     if (!this.#follows(offset) || offset + length > this.#limit) return undefined;
     return this.#lend(offset, length, await this.#get((offset % blockBytes) + length));
@@ -216,7 +216,7 @@ export class DirectWriter {
     this.#end = offset;
   }
 
-  /** A piece of at least `bytes`; undefined if this file takes no direct writes. */
+  /** A buffer of at least `bytes`; undefined if this file takes no direct writes. */
   async #get(bytes: number): Promise<Buffer | undefined> {
     if (this.#isRefused) return undefined;
     const { calls, path } = this.#deps;

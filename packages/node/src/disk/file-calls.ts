@@ -121,7 +121,7 @@ export interface FileThread {
 /**
  * The threads of a member. Each kind of work has one, so that no kind waits for a slow call of another.
  *
- * On a disk with room, an append never waits for `bulk`, and a read of old entries never waits for `log` or
+ * On a disk with free space, an append never waits for `bulk`, and a read of old entries never waits for `log` or
  * `data`, with two exceptions. A segment that a start has found has its first handle on `bulk`, and the
  * append that leaves it waits until that is closed. After a failed call, reads can wait until `data` has
  * listed the directory.

@@ -28,7 +28,7 @@ export class BusyDisks {
     this.#countMax = countMax;
   }
 
-  /** Whether there is room for `disk`. It keeps its place until it rests. */
+  /** Whether `disk` is admitted within the limit. It keeps its place until it is idle. */
   admit(disk: GroupDisk): boolean {
     if (this.#disks.size >= this.#countMax) return false;
     this.#disks.add(disk);

@@ -108,7 +108,7 @@ export async function openInProcess(
   const warnings = new ReplicaWarnings((error) => warn(errorForHosts(error)));
   const network = new TcpNetwork({
     ...connections,
-    // The links cut what groups send into pieces.
+    // The links cut what groups send into fragments.
     frameBytesMax: validateFrameBytesMax(connections?.frameBytesMax, undefined),
     id,
     clusterId,

@@ -25,7 +25,7 @@ import type { Pulse } from "./pulse.ts";
 const checkCountMax = 5;
 
 /**
- * How long at least to send small pieces before trying larger packets again, in milliseconds; at most twice
+ * How long at least to send small slices before trying larger packets again, in milliseconds; at most twice
  * as long, so that a leader does not interrupt all its connections together.
  */
 const narrowMsMin = 600_000;
@@ -165,7 +165,7 @@ export class OutgoingLink {
     return this.#state.kind === "open" && this.#state.queue.push(chunks, lane, onSent);
   }
 
-  /** Like `send`, for an urgent frame that need not wait for the others of its turn. */
+  /** Like `send`, for an urgent frame that need not wait for the others of this iteration of the event loop. */
   sendAtOnce(chunks: readonly Uint8Array[]): boolean {
     return this.#state.kind === "open" && this.#state.queue.pushAtOnce(chunks);
   }

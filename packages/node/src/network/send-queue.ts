@@ -23,7 +23,7 @@ export type LaneLimits = Readonly<Record<Lane, number>>;
 /** How to send what waits. */
 export interface SendRate {
   /**
-   * How much to hand to the kernel at a time, in bytes. The next piece then waits until the other side has
+   * How much to hand to the kernel at a time, in bytes. The next slice then waits until the other side has
    * confirmed this one, so that no packet is larger.
    *
    * @default as much as shows progress on a slow link, without waiting for the other side
@@ -40,9 +40,9 @@ interface BulkFrame {
 const openQueues = new Set<SendQueue>();
 
 /**
- * Frames that wait to be sent on one connection, limited in bytes. Frames that are pushed in the same turn
- * of the event loop are sent in one write. A bulk frame starts only when no urgent frame waits, so an urgent
- * frame waits for at most one bulk frame. Each lane keeps its order.
+ * Frames that wait to be sent on one connection, limited in bytes. Frames that are pushed in the same
+ * iteration of the event loop are sent in one write. A bulk frame starts only when no urgent frame waits, so
+ * an urgent frame waits for at most one bulk frame. Each lane keeps its order.
  */
 export class SendQueue {
   readonly #socket: Writable;
@@ -125,13 +125,13 @@ export class SendQueue {
     if (wasWaiting && !this.#isUnconfirmed()) this.#flush();
   }
 
-  /** Whether the next piece must wait for the other side. */
+  /** Whether the next slice must wait for the other side. */
   #isUnconfirmed(): boolean {
     return this.#pieceBytesMax !== undefined && this.arrivedBytes < this.#takenBytes;
   }
 
   /**
-   * Queues one frame. Returns false, and queues nothing, if its lane has no room for it, or the queue has
+   * Queues one frame. Returns false, and queues nothing, if it does not fit into its lane, or the queue has
    * ended. Calls `onSent` once the kernel has all of the frame.
    */
   push(chunks: readonly Uint8Array[], lane: Lane, onSent?: () => void): boolean {
@@ -151,7 +151,10 @@ export class SendQueue {
     return true;
   }
 
-  /** Like `push` for an urgent frame, but if nothing waits, it leaves now and not at the end of the turn. */
+  /**
+   * Like `push` for an urgent frame, but if nothing waits, it leaves now and not at the end of this iteration
+   * of the event loop.
+   */
   pushAtOnce(chunks: readonly Uint8Array[]): boolean {
     const bytes = bytesOf(chunks);
     const isOneWrite = bytes > 0 && bytes <= (this.#pieceBytesMax ?? batchBytesMax);

@@ -209,7 +209,7 @@ export class TcpNetwork implements Network {
     const link = this.#links.get(to);
     if (link === undefined) return false;
     const type = frameTypeOf(chunks);
-    // A replica, or a host, has already collected the messages of its turn.
+    // A replica, or a host, has already collected the messages of this iteration of the event loop.
     if (type === "raft" || type === "groups") return link.sendAtOnce(chunks);
     return link.send(chunks, type === "snapshot-chunk" ? "bulk" : "urgent", onSent);
   }

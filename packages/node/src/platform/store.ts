@@ -88,7 +88,7 @@ function newFlow<Value>(): Flow<Value> {
 const refreshKey = Symbol("refresh");
 
 /**
- * After a pause of the process, code may ask a signal before the timer that aborts it has had its turn. All
+ * After a pause of the process, code may ask a signal before the timer that aborts it has fired. All
  * signals share this getter, since V8 keeps each, with all that it encloses, until a full collection.
  */
 const refreshing: PropertyDescriptor = {

@@ -96,7 +96,7 @@ const rules: { readonly [Code in FindingCode]?: Rule } = {
   too_many_witnesses: { subject: "witnesses", code: "invalid_options", afterCount: 1 },
   // A group passes through this state if a member is removed before its successor is added.
   state_on_one_voter: { subject: "one state", code: "invalid_options", afterCount: 10 },
-  // What is wrong is that a member is missing, until the witness has no more room.
+  // What is wrong is that a member is missing, until the witness has no more space.
   witness_log_grows: { subject: "witness", code: "unavailable", afterCount: 1 },
   no_spare_voter: { subject: "spare voter", code: "unavailable", afterCount: 60 },
 };

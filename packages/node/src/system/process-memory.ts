@@ -40,7 +40,7 @@ const residentShare = 0.85;
 
 let isStoreThread = false;
 
-/** Call this on the thread of a store, so that the limits there leave room for the thread itself. */
+/** Call this on the thread of a store, so that the limits there leave memory for the thread itself. */
 export function countOwnThread(): void {
   isStoreThread = true;
 }

@@ -10,7 +10,7 @@ import { captureContext } from "./context.ts";
 /** The longest delay that a timer supports, in milliseconds. */
 const delayMsMax = 2 ** 31 - 1;
 
-/** Resolves in the next turn of the event loop, whatever a test runner has done to the timers. */
+/** Resolves in the next iteration of the event loop, whatever a test runner has done to the timers. */
 export function nextTurn(): Promise<void> {
   return scheduler.yield();
 }
@@ -94,7 +94,7 @@ export class UnfakedClock implements Clock {
     for (const alarm of all) if (alarm.at <= now && this.#remove(alarm)) alarm.callback();
   }
 
-  /** Each call of a store changes this twice, so it takes effect only once in a turn. */
+  /** Each call of a store changes this twice, so it takes effect only once in an iteration of the event loop. */
   #keep(alarm: Alarm, keeps: boolean): void {
     if (keeps) this.#keeping.add(alarm);
     else this.#keeping.delete(alarm);

@@ -29,12 +29,12 @@ export function awaitReply({ port, count }: ReplyWay, timeoutMs: number): Batch 
   }
 }
 
-/** For how long batches are handled before the event loop gets a turn, in milliseconds. */
+/** For how long batches are handled before yielding to the event loop, in milliseconds. */
 const sliceMs = 20;
 
 /**
  * Returns a function that passes batches on to `receive`, in their order, but only for a limited time
- * in each turn of the event loop. A port delivers a thousand messages in a row, so a large burst of calls
+ * in each iteration of the event loop. A port delivers a thousand messages in a row, so a large burst of calls
  * would otherwise keep a member from its sockets and timers for many seconds.
  */
 export function inSlices(

@@ -103,7 +103,7 @@ export class FileWorker implements FileCalls {
   #send({ name, args }: Call): void {
     const isWrite = isCall("write", name, args);
     if (isWrite && args[1] === this.#memory) {
-      // A log writes most batches from one piece of memory, and a message costs more than the rest of such a call.
+      // A log writes most batches from one buffer, and a message costs more than the rest of such a call.
       this.#figures.set([args[0], args[2], args[3], args[4]]);
       Atomics.store(this.#signal, 0, 2);
     } else {

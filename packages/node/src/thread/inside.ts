@@ -17,7 +17,7 @@ export interface ThreadPorts {
 
 /**
  * Returns the link of a `LinkedThread`, inside that thread. The program must serve its protocols in the
- * same turn, since the other side learns from the first batch that it may begin.
+ * same iteration of the event loop, since the other side learns from the first batch that it may begin.
  */
 export function linkToParent(): Link {
   assert(!isMainThread, "the program of a thread runs on a worker thread");

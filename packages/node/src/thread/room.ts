@@ -25,7 +25,7 @@ const ownFiles: SystemFiles = {
   processes: () => unlessRefused(() => readdirSync("/proc")) ?? [],
 };
 
-/** Returns the limit that leaves this process no room for another thread, with the remedy, if one does. */
+/** Returns the limit that keeps this process from starting another thread, with the remedy, if one does. */
 export function lackOfRoom(files: SystemFiles = ownFiles): string | undefined {
   if (resourceLimits((path) => files.read(path)).some((bytes) => bytes < roomBytesMin)) {
     return "ulimit -v or -d leaves less than 2 GiB: raise it";

@@ -87,8 +87,8 @@ async function onSignal(signal: NodeJS.Signals): Promise<void> {
     return drain();
   }
   const leaving = finishAll();
-  // Without the listeners, a further signal ends the process at once. They stay for this turn, in which
-  // passive listeners check whether they are alone.
+  // Without the listeners, a further signal ends the process at once. They stay for this iteration of the
+  // event loop, in which passive listeners check whether they are alone.
   setImmediate(unlisten);
   // A second signal still gets a grace period: a handler may have removed itself and sent it right away.
   await (shared.signalCount > 1 ? new Scope(new NodeClock()).within(graceMs, leaving) : leaving);

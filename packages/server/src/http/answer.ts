@@ -19,7 +19,7 @@ export interface HttpAnswer {
 
 /**
  * An answer, now or later; its maker may throw instead of rejecting. What only passes a request on is not
- * `async`, which would cost each request a promise and three turns of the microtask queue.
+ * `async`, which would cost each request a promise and three microtasks.
  */
 export type Answering = HttpAnswer | Promise<HttpAnswer>;
 
@@ -79,7 +79,7 @@ export function marked(write: { readonly isReplay: boolean }, answer: WholeAnswe
   return write.isReplay ? withHeaders(answer, { "x-quorate-replayed": "true" }) : answer;
 }
 
-/** Conditions that may soon pass: too many requests, no leader, or no room on the disk. */
+/** Conditions that may soon pass: too many requests, no leader, or no space on the disk. */
 const mayPass: ReadonlySet<number> = new Set([429, 503, 507]);
 
 /** The answer for `error`. */

@@ -71,7 +71,7 @@ export function answerBatch(
     leave?.();
   };
   const body = async (): Promise<void> => {
-    // Each request waits for room by itself.
+    // Each request waits for admission by itself.
     response.setMaxListeners(0);
     const all = [...requests.entries()];
     const large = all.filter(([, request]) => mayBeLarge(request)).values();

@@ -23,7 +23,10 @@ export function isOpen(response: ServerResponse): boolean {
   return !response.destroyed && !response.writableEnded;
 }
 
-/** Writes, and waits for room. The timeout of the socket ends the wait for a client that never reads. */
+/**
+ * Writes, and waits until the socket drains. The timeout of the socket ends the wait for a client that never
+ * reads.
+ */
 export async function sendEvents(response: ServerResponse, text: string): Promise<void> {
   if (!isOpen(response) || response.write(text)) return;
   await new Promise<void>((resolve) => {
@@ -33,7 +36,7 @@ export async function sendEvents(response: ServerResponse, text: string): Promis
     };
     response.on("drain", finish).on("close", finish);
   });
-  // A fast reader drains the socket without a turn of the event loop, which the replica needs.
+  // A fast reader drains the socket without an iteration of the event loop, which the replica needs.
   await nextTurn();
 }
 

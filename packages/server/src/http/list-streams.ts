@@ -35,7 +35,10 @@ export class ListStreams {
     return this.#open.size;
   }
 
-  /** Answers with a stream if the client accepts one and there is room for it, and otherwise with a page. */
+  /**
+   * Answers with a stream if the client accepts one and the limits on streams allow it, and otherwise with a
+   * page.
+   */
   async answer(call: StoreCall, response: ServerResponse): Promise<HttpAnswer> {
     const asked = askedListOf(call.query);
     const { request, freshness } = asked;

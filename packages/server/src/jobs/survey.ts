@@ -13,11 +13,11 @@ import { type Caller, mayRead, prefixRange, type RawStore, type StoreMember } fr
 
 /** How many jobs are named for each code. */
 const namedCountMax = 3;
-/** For how long a survey stands, in milliseconds: about 20 times as long as it took. */
+/** For how long the result of a scan is cached, in milliseconds: about 20 times as long as the scan took. */
 const freshMs = 1000;
 const freshMsMax = 30_000;
 const restFactor = 20;
-/** The status must come in any case, so after so long the survey before is used. */
+/** The status must come in any case, so after this many milliseconds the previous result is used. */
 const waitMs = 1000;
 
 /** A member's own store. */
@@ -30,7 +30,7 @@ export interface JobSurvey {
   readonly found: ReadonlyMap<JobFindingCode, { count: number; readonly first: Finding[] }>;
 }
 
-/** The latest survey of a store, and until when it stands. */
+/** The latest scan of a store's jobs, and until when it is cached. */
 interface Latest {
   until: number;
   result: JobSurvey | undefined;

@@ -32,7 +32,10 @@ export interface MetricSource {
   /** Whether it has ended, so that only its counts still mean something. */
   isClosed(): boolean;
   read(): readonly Family[];
-  /** Resolves within a second with the gauges that take time to read. */
+  /**
+   * Resolves within a second with the gauges that take time to read. Other loaded versions of the library
+   * call this method, so its name is fixed.
+   */
   survey(): Promise<readonly Family[]>;
 }
 

@@ -90,7 +90,10 @@ export async function serveWeb(handler: VisitHandler, request: Request): Promise
   return new Response(webStreamOf(body), { status, headers });
 }
 
-/** `Readable.toWeb` of Node.js 20 throws in a later turn if the reader cancels while data arrives. */
+/**
+ * `Readable.toWeb` of Node.js 20 throws in a later iteration of the event loop if the reader cancels while
+ * data arrives.
+ */
 function webStreamOf(body: Readable): ReadableStream<Uint8Array> {
   const chunks: AsyncIterator<Uint8Array, undefined> = body[Symbol.asyncIterator]();
   return new ReadableStream({

@@ -95,7 +95,7 @@ export class HostService implements HttpService {
     throw new ApiError("unavailable", `host ${this.#host.id} is not ready`);
   }
 
-  /** Each answer has a survey of its own, since a script must not act on reports from before its question. */
+  /** Each answer has a poll of its own, since a script must not act on reports from before its question. */
   async #survey(): Promise<HostsAnswer> {
     const host = this.#host;
     const isReady = host.inspector.isReady(false);

@@ -8,7 +8,7 @@ export type BytesJson = string | { readonly base64: string };
 export function utf8Of(text: string): Bytes {
   const array = new TextEncoder().encode(text);
   let bytes = "";
-  // In pieces, since a call takes only so many arguments.
+  // In slices, since a call takes only so many arguments.
   for (let at = 0; at < array.length; at += 8192) {
     bytes += String.fromCharCode(...array.subarray(at, at + 8192));
   }

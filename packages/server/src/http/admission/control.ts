@@ -50,7 +50,7 @@ export class AdmissionControl {
   /** Serves the renewals of an address that has used up its rate. */
   readonly #renewalLimiter: RateLimiter | undefined;
   readonly #requestCountMax: number;
-  /** The requests that were let in and are not answered yet. Strangers take no room from known clients. */
+  /** The requests that were let in and are not answered yet. Strangers take no capacity from known clients. */
   readonly #counts = { page: 0, checked: 0 };
   /** All refusals share these errors, since a stack trace would cost more than the rest of a refusal. */
   #tooFast: ApiError | undefined;
@@ -97,7 +97,7 @@ export class AdmissionControl {
     const isRenewal = method === "PUT" && resourceOf(splitTarget(path).path)?.kind === "renewal";
     this.#checkRate(batch, isRenewal);
     if (method !== "GET" && !this.#access.mayWrite(batch)) throw readingOnly();
-    // The batch itself takes no room from its requests.
+    // The batch itself takes no capacity from its requests.
     return this.#count("checked", streamCount + 1 + this.#reserveFor(method, isRenewal));
   }
 
