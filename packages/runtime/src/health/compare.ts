@@ -1,15 +1,24 @@
-// Pure functions that compare the reports of voters.
+// Outlier detection among the voters of a group. Raft tolerates a member that fails, but a leader that is
+// merely slow (a gray failure) slows every write. These pure functions judge each voter against its peers, and
+// not against a fixed limit. `findSlowMembers` names the outliers for the finding `member_slow`. `writeTimesOf`
+// estimates the latency of a write under each possible leader, for `leadership/rule.ts`. A wrong result can
+// cost a needless handover, but cannot affect Raft's safety.
 //
-// The leader's best figure of three periods of 5 s is compared with another voter's mean, so that one pause
-// moves nothing. Only real writes are timed, and a replay of the log is not.
+// Each voter reports *figures*: summaries of its recent latencies, measured in periods of 5 s. A figure has a
+// lower bound, `lowMs` (the best of the last three periods), and an upper bound, `highMs` (at least their
+// mean). The lower bound of the voter that is judged is compared with the upper bounds of the others, so one
+// pause makes nobody slow. Only real writes are timed, and a replay of the log is not.
 //
-// Equal disks that stall at random each have a bad quarter of a minute now and then. So stalls are compared
-// over about five minutes, and count only if, with twelve of them left out, they have taken three times as
-// long as those of half of the other voters. A stall in every two seconds shows after about 25 s. Links have
-// no such allowance.
+// A *stall* is a run of measurements that take much longer than usual. Equal disks that stall at random each
+// have a bad quarter of a minute now and then. So stalls are compared over about five minutes, and count only
+// if, with twelve of them left out, they have taken three times as long as those of half of the other voters. A
+// stall in every two seconds shows after about 25 s. Links have no such allowance.
 //
-// A host measures once for all its groups, except for their state machines. At most eight groups leave a slow
-// host in a tick, and an idle group stays until it is used.
+// A leader is *loaded* while commands or frames queue at it or at a follower. Its links and its event loop are
+// then slow because of the work, so their delay may be *exempt*: left out of the comparison.
+//
+// A host (a process that runs replicas of many groups) measures once for all its groups, except for their state
+// machines. At most eight groups leave a slow host in a tick, and an idle group stays until it is used.
 import { type NodeId, quorum } from "@quorate/core";
 import type { Bottleneck } from "../api/observations.ts";
 import type { SlowMember } from "../api/slowness.ts";
@@ -23,15 +32,19 @@ export interface Voter {
   readonly health: HealthReport | undefined;
   /** Whether this voter falls ever further behind, while frames wait for the leader's link to it. */
   readonly isFallingBehind?: boolean | undefined;
-  /** What a link would have to carry for it to keep up. */
+  /** The throughput that a link to this voter would need for the voter to keep up with the log. */
   readonly neededBytesPerMs?: number | undefined;
 }
 
 /** The voters of a group, as its leader sees them. */
 export interface Voters {
   readonly leader: Voter;
-  /** Those that the leader reaches, and the leader itself. */
+  /**
+   * The leader itself, and the voters that are connected to it and have answered within about an election
+   * timeout.
+   */
   readonly reached: readonly Voter[];
+  /** How many voters the group has, whether or not they answer. It determines the size of a majority. */
   readonly count: number;
 }
 
@@ -40,7 +53,11 @@ export interface Voters {
  */
 export type Bound = "lowMs" | "highMs";
 
-/** What is left out of a time: the distance of links, or the links and event loop, which a load slows. */
+/**
+ * An exemption: the part of a latency that is not held against a voter. "distance" leaves out the base latency
+ * of its links. "load" leaves out the links and the event loop altogether, since a load slows those under any
+ * leader.
+ */
 export type Excuse = "nothing" | "distance" | "load";
 
 /** What a write would take if a certain voter led, in milliseconds. */
@@ -53,7 +70,7 @@ export interface WriteTimes {
   readonly farthestMs: number;
 }
 
-/** What a voter measures by itself. */
+/** The resources whose latency a voter measures without any message. */
 type Part = "disk" | "apply" | "loop";
 
 /** What `voter` reports about its link to `id`. */
@@ -62,8 +79,9 @@ export function linkOf({ health }: Voter, id: NodeId): LinkReport | undefined {
 }
 
 /**
- * Estimates the times of a write under the leadership of `voter`. A disk or a state machine without a figure
- * counts as `unknownAs` says, so that nobody is blamed or chosen for it.
+ * Estimates the latencies of a write under the leadership of `voter`. A disk or a state machine whose figure is
+ * unknown counts as the slowest in the group if `unknownAs` is "slow". Callers pass "slow" for the voter that
+ * is to be proved faster, and "fast" for the other, so that a lack of measurements proves nothing.
  */
 export function writeTimesOf(
   voter: Voter,
@@ -99,12 +117,13 @@ const causes: readonly Bottleneck[] = ["state-machine", "processor", "disk", "ne
 
 const figureNames = { "state-machine": "apply", processor: "loop", disk: "disk" } as const;
 
-/** A late event loop can explain a time of up to this multiple of its own delay. */
+/** A late event loop can explain a latency of up to this multiple of its own delay. The value is empirical. */
 const delayCountMax = 4;
 
 /**
  * Finds the voters and links that are much slower than the others. A voter is judged by its `lowMs`, so that
- * noise does not name it. One that `isSuspect` was found slow before, and is judged by its `highMs`.
+ * noise does not make it an outlier. One for which `isSuspect` holds, usually since it was found slow before,
+ * is judged by its `highMs`. That is hysteresis: it takes more to become slow than to stay so.
  */
 export function findSlowMembers(
   voters: Voters,
@@ -148,15 +167,16 @@ export function findSlowMembers(
 }
 
 /**
- * Whether `behind` falls behind for its link to the leader alone, so that `third` might feed it. If the
- * leader's link to `third` has a queue too, the load is the cause. If the link between these two has one,
- * `behind` is. That link is idle, so a test must have shown that it carries half as much again as the log.
+ * Whether `behind` falls behind only because its link to the leader has too little bandwidth, so that it might
+ * keep up if `third` led. If the leader's link to `third` has a queue too, the load is the cause. If the link
+ * between these two has one, `behind` is. That link is idle, so a rate test (one round trip with a large
+ * payload) must have shown that it carries 1.5 times the throughput of the log.
  *
  * Without that test, a member whose links are all narrow would cause two handovers in vain.
  *
- * A narrow link whose follower keeps up, but sends large commands, goes unnoticed. That follower's round
- * trips are long, but so they are on an equal link if it sends bursts (`narrow-links.test.ts`). Only the
- * rates of the links would tell the two apart, and voters do not report those.
+ * A narrow link whose follower keeps up, but sends large commands, goes unnoticed. That follower's round trips
+ * are long, but so they are on an equal link if it sends bursts (`narrow-links.test.ts`). Only the bandwidths
+ * of the links would tell the two apart, and voters do not report those.
  */
 export function mayFeed(third: Voter, behind: Voter, { leader }: Voters): boolean {
   const [full, busy, idle] = [
@@ -167,12 +187,16 @@ export function mayFeed(third: Voter, behind: Voter, { leader }: Voters): boolea
   if (full === undefined || busy === undefined || idle === undefined) return false;
   const carriedMs = (idle.rateTestMs ?? Infinity) - idle.distanceMs;
   if (!(1.5 * (behind.neededBytesPerMs ?? 0) * carriedMs < rateTestBytes)) return false;
-  // On a link that stays full, a queue passes for distance. So only what both other links have is left out.
+  // On a link that stays full, queueing delay looks like base latency. So only the base latency that both other
+  // links have is left out.
   const distanceMs = Math.min(busy.distanceMs, idle.distanceMs);
   return isMuchLess(Math.max(busy.highMs, idle.highMs) - distanceMs, full.highMs - distanceMs);
 }
 
-/** No load excuses a link that cannot carry the entries which the leader's other links do carry. */
+/**
+ * Reports the leader's link to `voter` if it cannot carry the entries which the leader's other links do carry.
+ * The exemption for load does not cover such a link.
+ */
 function narrowLinkOf(voter: Voter, voters: Voters): SlowMember | undefined {
   if (voter.isFallingBehind !== true) return undefined;
   const third = voters.reached.find((one) => mayFeed(one, voter, voters));
@@ -188,7 +212,10 @@ export function boundOf(isSuspect: boolean): Bound {
   return isSuspect ? "highMs" : "lowMs";
 }
 
-/** Whoever sets different priorities knows where the voters are, so distance then makes none slow. */
+/**
+ * The exemption with which `voter` is judged. An operator who sets different priorities knows where the voters
+ * are, so distance alone then makes no voter slow.
+ */
 function excuseOf(voter: Voter, { leader, reached }: Voters, isLeaderLoaded: boolean): Excuse {
   if (voter !== leader) return voter.priority < leader.priority ? "distance" : "nothing";
   if (isLeaderLoaded) return "load";
@@ -254,7 +281,7 @@ function timeOf(
   }
 }
 
-/** Stalls count in a `lowMs` only if chance cannot explain them. */
+/** The latency of one resource of `voter`. Stalls count in a `lowMs` only if chance cannot explain them. */
 function partMs(voter: Voter, part: Part, voters: Voters, bound: Bound): number {
   const figure = voter.health?.[part];
   if (figure === undefined) return 0;

@@ -1,6 +1,10 @@
 import type { Clock } from "../api/ports.ts";
 
-/** Counts how often the event loop has lately been so late that others waited for this node in vain. */
+/**
+ * Counts, in a sliding window, how often the event loop was blocked for so long that a leader's followers might
+ * have started an election. The count is part of this node's health report. A leader with a high count hands
+ * over to a voter with a low one (`leadership/rule.ts`).
+ */
 export class EventLoopMonitor {
   readonly #clock: Clock;
   readonly #lateMsMax: number;

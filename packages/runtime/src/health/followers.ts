@@ -1,3 +1,13 @@
+// Passive monitoring of a leader's followers: it sends nothing, and only watches the appends and heartbeats
+// that Raft sends anyway. It finds out three things:
+//
+// - For how long each member has been silent.
+// - How long each voter takes to acknowledge. As in TCP's classic sampling of the round-trip time, only one
+//   message to a voter is timed at once. A long time makes the leader start a health probe (`schedule.ts`).
+// - Whether a voter falls behind because its link has too little bandwidth. A link is *full* while frames queue
+//   for it, and the voter's *backlog* is the bytes that the leader has appended but that have yet to leave.
+//
+// The results only inform the choice of a leader. Replication does not depend on them.
 import {
   at,
   type ConfState,
@@ -12,7 +22,7 @@ import type { ComponentsWith } from "../base/components.ts";
 import { smallFrameBytesMax } from "../network/overtaking.ts";
 import { type ProcessHealth, reachMsOf } from "./process.ts";
 
-/** A voter falls behind if its backlog has grown in so many spans in a row. A burst fills only one. */
+/** A voter falls behind if its backlog has grown in so many `Span`s in a row. A burst fills only one. */
 const growthCountMin = 2;
 
 type UsedComponents = ComponentsWith<"snapshots" | "calls">;
@@ -26,14 +36,17 @@ interface Timed {
   readonly sentAt: number;
 }
 
-/** A span of `reachMsOf`, in which the leader compares what it appends with what a full link carries. */
+/**
+ * An interval of `reachMsOf` (3 s by default), in which the leader compares what it appends with what a full
+ * link carries.
+ */
 interface Span {
   ticks: Ticks;
   /** The sum of the appended and the queued bytes at which the backlog would be as large as at the start. */
   evenBytes: number;
   /** In how many spans before this one the backlog has grown without a break. */
   readonly growthCount: number;
-  /** The bytes that had been appended at its start, and the rate at which they were in the span before. */
+  /** The bytes that had been appended at the start of this span, and the log's throughput in the span before. */
   readonly appendedBytes: number;
   readonly earlierBytesPerMs: number;
 }
@@ -47,10 +60,7 @@ interface Follower {
   span: Span | undefined;
 }
 
-/**
- * What a leader learns about its followers from the messages that it sends anyway: which are silent, which
- * fall behind, and how long voters take to acknowledge. At most one message to each voter is timed in a tick.
- */
+/** Watches the followers for one term of a leader. At most one message to each voter is timed in a tick. */
 export class FollowerMonitor {
   readonly #components: UsedComponents;
   readonly #process: ProcessHealth;
@@ -137,7 +147,10 @@ export class FollowerMonitor {
     if (follower !== undefined) follower.timed = undefined;
   }
 
-  /** Whether entries wait for the link to `id`, although it answers. A host's groups share their links. */
+  /**
+   * Whether entries wait for the link to `id`, although it answers. Never true on a host (a process that runs
+   * many groups), since all its groups share each link.
+   */
   #isFull(id: NodeId): boolean {
     const { options, snapshots } = this.#components;
     return (

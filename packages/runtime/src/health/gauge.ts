@@ -1,40 +1,56 @@
+// Summarizes a stream of latencies, such as those of a disk's writes, so that voters can be compared without
+// being misled by noise.
+//
+// Measurements are collected in *periods*, which are tumbling windows of 5 s. The last three periods make a
+// *figure*: a lower bound (`lowMs`) and an upper bound (`highMs`) of the recent latency. A voter counts as slow
+// only if its lower bound is far above the upper bounds of the others (`compare.ts`). A *stall* is a run of
+// measurements that take much longer than the median. Stalls are also counted apart, since a disk that stalls
+// at random may be no worse than its peers.
+//
+// The properties of `Figure` and `PartFigure` are keys of the JSON in `messages.ts`, and must not be renamed.
 import { Durations } from "../time/durations.ts";
 import { isMuchLess, StallMeter, type Stalls } from "./stalls.ts";
 
-/** The length of a period, in milliseconds. */
+/** The length of a period, in milliseconds. The value is empirical. */
 export const periodMs = 5000;
 
-/** How many periods make a figure. */
+/** How many periods make a figure. `lowMs` is the best of them, so that one pause does not raise it. */
 const periodCount = 3;
 
-/** How many periods are kept. Even lone measurements in so many periods stand for `spanMsMin`. */
+/** How many periods are kept. Even with one measurement in each, so many periods stand for `spanMsMin`. */
 const keptCount = 10;
 
 /** The quantile that is used. Lost packets delay only some round trips, so a median would hide them. */
 const share = 0.9;
 
-/** A measurement stands for the time since the one before it, but for at most this much idle time. */
+/**
+ * In the average over time, a measurement stands for the time since the one before it, but for at most this
+ * much idle time. The value is empirical.
+ */
 const idleMsMax = 1000;
 
-/** After this long without a measurement, a time is unknown again, in milliseconds. */
+/** After this many milliseconds without a measurement, a figure is unknown again. The value is empirical. */
 export const memoryMs = 45_000;
 
-/** A period with fewer measurements says nothing by itself. */
+/** A period with fewer measurements says nothing by itself. The value is empirical. */
 const sampleCountMin = 3;
 
-/** How long something has lately taken, in whole milliseconds. */
+/** The bounds of a recent latency, in whole milliseconds. */
 export interface Figure {
-  /** The lowest time among the last three periods, or 0 until there are three. */
+  /** The lower bound: the latency of the best of the last three periods, or 0 until there are three. */
   readonly lowMs: number;
-  /** The mean time of those periods, or that of the latest or the open period if that is more. */
+  /** The upper bound: the mean of those periods, or the latency of the latest or the open period if that is more. */
   readonly highMs: number;
   /** Present if too little was measured lately. Such a figure is neither good nor bad. */
   readonly isUnknown?: boolean | undefined;
 }
 
-/** A figure that tells stalls from steady slowness. */
+/** The figure of a disk, a state machine or an event loop. It tells stalls from steady slowness. */
 export interface PartFigure extends Figure, Stalls {
-  /** What is left of `lowMs` without the stalls, if that is less. */
+  /**
+   * What `lowMs` would be without the measurements that met a stall. Absent unless it is less than `lowMs`. It
+   * takes the place of `lowMs` while chance can explain this voter's stalls.
+   */
   readonly steadyMs?: number | undefined;
 }
 
@@ -42,25 +58,26 @@ export interface PartFigure extends Figure, Stalls {
 export const noFigure: Figure = { lowMs: 0, highMs: 0, isUnknown: true };
 
 /**
- * A time depends on the load, so voters can be compared only if they have met the same load. The figure of
+ * A latency depends on the load, so voters can be compared only if they have met the same load. The figure of
  * one that has restarted is therefore unknown until its measurements span this many milliseconds.
  */
 export const spanMsMin: number = 2 * periodMs;
 
 interface Period {
   readonly ms: number;
-  /** The time without the stalls. If most measurements were long, that is no stall. */
+  /** The latency without the stalls. If most measurements were long, that is no stall. */
   steadyMs: number;
+  /** The time for which the measurements of this period stand. */
   readonly spanMs: number;
   readonly shortestMs: number;
   readonly sampleCount: number;
 }
 
 /**
- * Turns measured times into a `Figure`. It has no timer, and skips periods in which nothing was measured.
+ * Turns measured latencies into a `Figure`. It has no timer, and skips periods in which nothing was measured.
  *
- * The time of a period is its average over time, so that a stall of two seconds weighs two seconds, and is
- * not one measurement among fifty. Or it is the 90th percentile, if that is more.
+ * The latency of a period is its time-weighted average, so that a stall of two seconds counts for two seconds,
+ * and not as one measurement among fifty. Or it is the 90th percentile, if that is more.
  */
 export class Gauge {
   /** The latest periods that have ended, the oldest first. */
@@ -124,7 +141,7 @@ export class Gauge {
     return steadyMs < figure.lowMs ? { steadyMs, ...figure } : figure;
   }
 
-  /** The time in the latest period. It shows a change sooner than the figure does. */
+  /** The latency in the latest period that has ended. It shows a change sooner than the figure does. */
   latestMs(now: number): number {
     this.#endPeriod(now);
     const latest = this.#periods.at(-1);
@@ -133,7 +150,8 @@ export class Gauge {
   }
 
   /**
-   * The part of the time that every measurement of some recent period had, such as the distance of a link.
+   * The base latency, such as that which the length of a link causes: the highest of the minimums of the last
+   * three periods.
    */
   fixedMs(now: number): number {
     this.#endPeriod(now);
@@ -158,7 +176,7 @@ export class Gauge {
     return Math.max(averageMs, this.#open?.quantile(share) ?? 0);
   }
 
-  /** Apart from `add`, since V8 would otherwise compile its callers again when the first period ends. */
+  /** This is not part of `add`, since V8 would then compile the callers of `add` again when the first period ends. */
   #beginPeriod(now: number): void {
     this.#endPeriod(now);
     this.#isFirstPeriod = this.#periods.length === 0;
@@ -179,8 +197,9 @@ export class Gauge {
         sampleCount: open.count,
       };
       const before = this.#periods.at(-1);
-      // A stall that fills a period is none. The slowness began in the period before. Under a light load,
-      // the only measurement of a period may have met a short stall, so their time counts too.
+      // A stall that fills a whole period is steady slowness, which began in the period before. Under a light
+      // load, the only measurement of a period may have met a short stall, so the measurements must also take
+      // half of the period.
       const isFilled = this.#stalledCount === open.count && open.count * ms >= periodMs / 2;
       if (before !== undefined && isFilled) before.steadyMs = before.ms;
       this.#periods = [...this.#periods, ended].slice(-keptCount);

@@ -1,4 +1,11 @@
-// What voters tell one another about their health. It travels as JSON in the calls of `PeerReports`.
+// The messages of health probes. A leader sends each voter a `HealthQuestion`, and gets a `HealthReport` back.
+// From the reports it finds slow members, and decides whether another voter would be a better leader. The
+// messages travel as JSON in the calls of `PeerReports`, outside Raft's log, and nothing of them is stored.
+//
+// The names of all properties here, and of those in `Figure`, `PartFigure` and `Stalls`, are keys on the wire.
+// Other versions read them, so they must not be renamed.
+//
+// A *figure* summarizes recent latencies by a lower and an upper bound (`gauge.ts`).
 import { type NodeId, RaftError, type Term } from "@quorate/core";
 import {
   decodeJson,
@@ -18,21 +25,24 @@ import type { Figure, PartFigure } from "./gauge.ts";
 /** The round trips to a member that has lately answered. */
 export interface LinkReport extends Figure {
   readonly id: NodeId;
-  /** The part of a round trip that is not due to lost packets or passing delays. */
+  /** The base latency: the part of a round trip that is not due to lost packets or passing delays. */
   readonly distanceMs: number;
-  /** For how long the member has been answering, and how long ago it last did. */
+  /** For how long the member has been answering without a long gap, and how long ago it last answered. */
   readonly reachedMs: number;
   readonly silentMs: number;
-  /** The time of a round trip with `rateTestBytes`, if the leader has lately asked for one. */
+  /**
+   * The result of a rate test: how long a round trip with a payload of `rateTestBytes` took. Present only if
+   * the leader has lately asked for such a test.
+   */
   readonly rateTestMs?: number | undefined;
 }
 
-/** The length of a question that tests the rate of a link. It fits into the smallest window of that link. */
+/** The length of a question that tests a link's bandwidth. It fits into the link's smallest flow-control window. */
 export const rateTestBytes: number = 24 * 1024;
 
-/** How a voter fares. */
+/** What a voter has measured about itself and its links. */
 export interface HealthReport {
-  /** The time of a write to the log, of a call of `apply`, and by which ticks are late. */
+  /** The latency of a write to the log, that of a call of `apply`, and the delay of the event loop. */
   readonly disk: PartFigure;
   readonly apply: PartFigure;
   readonly loop: PartFigure;
@@ -41,33 +51,49 @@ export interface HealthReport {
   readonly unconnected: readonly NodeId[];
   /** For how long an entry has been waiting for the state machine. */
   readonly applyWaitMs: number;
-  /** How often the event loop has lately been later than followers wait. */
+  /** How often the event loop has lately been blocked for longer than followers wait for a heartbeat. */
   readonly lateCount: number;
   /** Whether the disk is full, or a write has been running for an election timeout. */
   readonly isDiskBlocked: boolean;
+  /** Whether the voter's process is about to end, so that it should not be made the leader. */
   readonly isLeaving: boolean;
-  /** Whether the voter has more to send than its links or its group can take. */
+  /**
+   * Whether the voter has more to send than its links or its group can take. The leader then attributes slow
+   * links and a late event loop to the load, and does not hand over for them at once.
+   */
   readonly isLoaded: boolean;
 }
 
-/** What the leader of `term` knows, and the next leader needs. */
+/**
+ * The `LeadershipHistory` of the leader of `term`. The leader sends it to all voters, since any of them may
+ * lead next.
+ */
 export interface Notice {
   readonly term: Term;
   readonly slow: readonly SlowMember[];
   readonly handover?: HandoverNews | undefined;
-  /** How many handovers in a row are not known to have helped, and how long ago the last of them began. */
+  /**
+   * How many handovers for slowness in a row are not known to have helped, and how long ago the last of them
+   * began. Further handovers back off exponentially with this count.
+   */
   readonly futileCount: number;
   readonly futileAgoMs: number;
 }
 
-/** A leader's request for a `HealthReport`, or a follower's request that the leader look into something. */
+/** A leader's request for a `HealthReport`, or a follower's hint to the leader, which has only `suspect`. */
 export interface HealthQuestion {
   readonly notice?: Notice | undefined;
   /** The members to which the receiver is to measure a round trip. */
   readonly pings?: readonly NodeId[] | undefined;
-  /** Those of them that fall behind, so that the receiver is to test the rate of its link to them. */
+  /**
+   * The voters that fall behind on their links to the leader. The receiver is to test the bandwidth of its own
+   * link to each, and to report the result as `rateTestMs`.
+   */
   readonly rateTests?: readonly NodeId[] | undefined;
-  /** From a follower: itself, if its figures have changed, or a member that has lost the leader. */
+  /**
+   * From a follower: its own id if its latencies have changed, so that the leader starts a health probe. Or the
+   * id of a member that has asked it for a pre-vote, and so has lost contact with the leader.
+   */
   readonly suspect?: NodeId | undefined;
 }
 

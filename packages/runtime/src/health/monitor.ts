@@ -1,3 +1,14 @@
+// A node's measurements of itself: the latency of its disk and of its state machine, the delay of its event
+// loop, and round trips to its peers. Every node measures, whatever its role, since any voter may be the next
+// leader.
+//
+// The leader collects the results in a *health probe*: for a while, it asks all voters for their
+// `HealthReport`s, and has them time round trips to one another. It uses the reports to find slow members and
+// to choose a successor. A fast group runs no probe, so a follower whose own latencies change tells the leader,
+// which then starts one.
+//
+// A *host* is a process that runs replicas of many groups. Those share one `ProcessHealth`,
+// `options.hostHealth`.
 import {
   isMember,
   type LogIndex,
@@ -18,18 +29,18 @@ import { hasChanged, notableMs } from "./schedule.ts";
 import { RateTests } from "./rate-tests.ts";
 import { StallMeter } from "./stalls.ts";
 
-/** How many election timeouts a write may take before the disk counts as stuck. */
+/** How many election timeouts a write may take before the disk counts as stuck. The value is empirical. */
 const stuckTimeouts = 4;
 
-/** For how many election timeouts a late event loop is remembered. */
+/** For how many election timeouts a late event loop is remembered. The value is empirical. */
 const lagTimeouts = 30;
 
-/** A node is loaded once commands have had to wait for this long, in milliseconds. */
+/** A node counts as loaded once commands have had to wait for this many milliseconds. The value is empirical. */
 const loadedMsMin = 3000;
 
 type UsedComponents = ComponentsWith<"network" | "state" | "peers" | "snapshots" | "calls">;
 
-/** Measures how this node fares, whatever its role. As a follower, it tells its leader when that changes. */
+/** Measures the health of one replica, and writes its reports. */
 export class HealthMonitor {
   readonly process: ProcessHealth;
   readonly disk: DiskMonitor;
@@ -45,7 +56,7 @@ export class HealthMonitor {
   #replayIndex: LogIndex | undefined;
   #rateTests: RateTests | undefined;
   #uncheckedTicks: Ticks = 0;
-  /** What this follower has last told a leader. */
+  /** The highest of its latencies when this follower last sent its leader a hint, and when that was. */
   #told: { readonly term: Term; readonly ms: number; readonly at: number } | undefined;
 
   constructor(components: UsedComponents) {
@@ -70,7 +81,10 @@ export class HealthMonitor {
     );
   }
 
-  /** The latest times of the disk, the state machine and the event loop, each followed by its `lowMs`. */
+  /**
+   * The latest latencies of the disk, the state machine and the event loop, each followed by the lower bound of
+   * its last three periods (`lowMs`). A change in these starts a health probe.
+   */
   latestTimes(): number[] {
     const now = this.#components.clock.now();
     return [this.process.disk, this.#apply, this.process.loop].flatMap((gauge) => {
@@ -101,7 +115,10 @@ export class HealthMonitor {
     };
   }
 
-  /** Whether commands or frames are waiting, because this node has more to do than it can. */
+  /**
+   * Whether commands or frames are waiting, because this node has more to do than it can. Slow links and a late
+   * event loop are then attributed to the load, and are no immediate reason for a handover.
+   */
   isLoaded(): boolean {
     const { options, node, calls, snapshots } = this.#components;
     if (calls.admission.load.waitingMs >= loadedMsMin || snapshots.sender.sending.length > 0) {
@@ -126,7 +143,7 @@ export class HealthMonitor {
     }
   }
 
-  /** Tests the rate of the link to each of `ids` for which that is due. */
+  /** Tests the bandwidth of the link to each of `ids` for which that is due. */
   testRates(ids: readonly NodeId[]): void {
     const { node } = this.#components;
     for (const id of ids) {
@@ -145,9 +162,7 @@ export class HealthMonitor {
     this.#apply?.add(ms, now);
   }
 
-  /**
-   * `count` ticks have passed, late by `lateMs`. `isNamed` says whether this node is among the slow members.
-   */
+  /** `count` ticks have passed, late by `lateMs`. `isNamed` says whether the leader lists this node as slow. */
   onTicks(count: Ticks, lateMs: number, isNamed: boolean): void {
     const { options, node, clock } = this.#components;
     this.disk.onTicks(count);
@@ -164,8 +179,8 @@ export class HealthMonitor {
   }
 
   /**
-   * `id` campaigns. The leader of an idle group on a host takes no ticks, and would not notice that it has
-   * lost `id`.
+   * `id` has asked for a pre-vote. On a host, this node passes that on to its leader: the leader of an idle
+   * group takes no ticks, and would not notice that it has lost contact with `id`.
    */
   onCampaign(id: NodeId): void {
     if (this.#components.options.hostHealth !== undefined) this.#tell(id, this.#toldMs);
@@ -183,6 +198,7 @@ export class HealthMonitor {
     return this.#told?.term === this.#components.node.term ? this.#told.ms : 0;
   }
 
+  /** Asks the leader to check on `suspect`, at most once in a period. */
   #tell(suspect: NodeId, ms: number): void {
     const { node, clock, peers } = this.#components;
     const { id, leader, term, confState } = node;

@@ -1,3 +1,11 @@
+// The health measurements that belong to a process and not to one replica: the latency of its disk, the delay
+// of its event loop, and the round trips to other processes. A *host* is a process that runs replicas of many
+// groups. It has one `ProcessHealth` for all of them, so that it measures each link once, and not once for each
+// group. Any other replica has one of its own.
+//
+// The same object holds what those groups must share when they move their leaders: whether the process is
+// *loaded* (commands or frames are queueing), a rate limit on handovers, and the delays before a former leader
+// may lead again.
 import type { NodeId, Ticks } from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
 import { Gauge, memoryMs, type PartFigure, periodMs } from "./gauge.ts";
@@ -10,21 +18,30 @@ export interface HealthTiming {
   readonly electionTimeoutTicks: Ticks;
 }
 
-/** After how long without an answer a member is out of reach, in milliseconds. */
+/**
+ * After how many milliseconds without an answer a member counts as unreachable: three election timeouts, and at
+ * least 3 s. The value is empirical.
+ */
 export function reachMsOf({ tickMs, electionTimeoutTicks }: HealthTiming): number {
   return 3 * Math.max(1000, tickMs * electionTimeoutTicks);
 }
 
-/** How long a narrow link may stay full after the last frame has waited for it, in milliseconds. */
+/**
+ * How many milliseconds a narrow link may stay full after the last frame has waited for it. The value is
+ * empirical.
+ */
 const drainMs = 2000;
 
-/** A load shows in the figures until a whole period has passed without it. */
+/**
+ * For how long a process still counts as loaded after the load has ended. Latencies are summarized by period,
+ * so a load shows in them until a whole period has passed without it.
+ */
 const loadMemoryMs = 2 * periodMs + drainMs;
 
-/** How many groups of a process may hand over in one tick for a cause that they share. */
+/** How many groups of a process may hand over in one tick for a cause that they share. The value is empirical. */
 const turnCountMax = 8;
 
-/** Multiples of the golden ratio spread evenly over a tick, so samples keep step with no period. */
+/** Multiples of the golden ratio spread evenly over a tick, so the samples do not alias with any periodic delay. */
 const goldenShare = (Math.sqrt(5) - 1) / 2;
 
 /** What is known about the link to another process. */
@@ -37,10 +54,11 @@ class Link {
   answersSince = -Infinity;
 }
 
-/** The measurements that hold for a whole process. A host has one of these for all its groups. */
+/** The measurements that hold for a whole process, and so for all its groups. */
 export class ProcessHealth {
   readonly disk: Gauge = new Gauge();
   readonly loop: Gauge = new Gauge();
+  /** When a process that has lost a leadership may be given one again. */
   readonly waits: ReturnWaits;
   readonly #clock: Clock;
   readonly #timing: HealthTiming;
@@ -69,7 +87,7 @@ export class ProcessHealth {
     return isLoaded ? this.#loadedAt - this.#loadedSince : undefined;
   }
 
-  /** How many handovers `takeTurn` has allowed. */
+  /** How many handovers `takeTurn` has allowed. Leaders rotate their choice among equal successors by this count. */
   get handoverCount(): number {
     return this.#handoverCount;
   }
@@ -81,7 +99,10 @@ export class ProcessHealth {
     this.#loadedAt = now;
   }
 
-  /** Returns whether another group may hand over now, and if so counts it. */
+  /**
+   * A rate limiter with a fixed window of one tick. Returns whether another group may hand over, and if so
+   * counts it.
+   */
   takeTurn(): boolean {
     const now = this.#clock.now();
     if (now - this.#turns.since >= this.#timing.tickMs) this.#turns = { since: now, count: 0 };
@@ -111,7 +132,7 @@ export class ProcessHealth {
   }
 
   /**
-   * The delay of the event loop. Round trips are remembered from the last survey, so the samples between
+   * The delay of the event loop. Round trips are remembered from the last health probe, so the samples between
    * ticks, which may explain them, are too. Later ticks alone would hide those samples.
    */
   loopFigure(now: number): PartFigure {

@@ -4,7 +4,10 @@ import { methods } from "../calls/calls.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 import { encodeHealth, rateTestBytes } from "./messages.ts";
 
-/** The least time between two tests of one link, and the longest that one may take, in milliseconds. */
+/**
+ * The least time between two tests of one link, and the longest that one may take, in milliseconds. The value
+ * is empirical.
+ */
 const pauseMs = 10_000;
 
 interface Link {
@@ -14,7 +17,11 @@ interface Link {
   result?: { readonly beganAt: number; readonly ms: number };
 }
 
-/** Finds out whether an idle link is narrow, which small round trips do not show, by one large round trip. */
+/**
+ * Estimates the bandwidth of an idle link by timing one round trip with a large payload, since small round
+ * trips are fast on a narrow link too. A leader asks its voters for this *rate test* when a follower falls
+ * behind on a full link. It hands over only to a voter whose own link to that follower could carry the log.
+ */
 export class RateTests {
   readonly #components: ComponentsWith<"peers">;
   readonly #links = new LazyMap<NodeId, Link>();
@@ -29,7 +36,7 @@ export class RateTests {
     return this.#components.clock.now() - beganAt < 2 * pauseMs ? ms : undefined;
   }
 
-  /** Tests the link to `id`, unless that was done a moment ago. */
+  /** Tests the link to `id`, unless a test of it has begun within `pauseMs`. */
   begin(id: NodeId): void {
     const { clock, peers } = this.#components;
     const beganAt = clock.now();

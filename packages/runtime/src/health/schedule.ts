@@ -1,53 +1,61 @@
+// Decides when a leader runs a *health probe*: a stretch of usually 30 s in which it asks its voters for
+// reports, and they time round trips to one another. A probe costs messages, so it is triggered by passive
+// measurements, which cost none: the latencies of the leader's disk, state machine and event loop, and the time
+// that each voter takes to acknowledge.
+//
+// A fast group runs no probe. A group that is always slow, such as one across regions, runs one only when those
+// latencies change, and at long intervals. This has nothing to do with the probing of a follower's log in Raft.
 import { periodMs } from "./gauge.ts";
 
-/** A time of at least so many milliseconds starts a survey. A handover needs a slightly larger gain. */
+/** A latency of at least so many milliseconds starts a probe. A handover needs a slightly larger gain, of 50 ms. */
 export const notableMs = 40;
 
-/** For how long a group measures its links after something has changed, in milliseconds. */
+/** For how long a probe runs after something has changed, in milliseconds. The value is empirical. */
 const surveyMs = 6 * periodMs;
 
-/** After how long it measures again although nothing has changed: with a slow member, and without. */
+/**
+ * The pause between probes while nothing changes, in milliseconds: if some member is slower than the others,
+ * and if none is. The values are empirical.
+ */
 const restMs = { slow: 30_000, even: 600_000 };
 
-/** Whether two times differ by so much that earlier comparisons no longer hold. */
+/**
+ * Whether two latencies differ so much that earlier comparisons no longer hold: by a factor of two, and
+ * `notableMs`.
+ */
 export function hasChanged(ms: number, beforeMs: number): boolean {
   return Math.abs(ms - beforeMs) >= Math.max(notableMs, Math.min(ms, beforeMs));
 }
 
 /**
- * Says when a leader runs a *survey*, in which its voters measure their links and report. A fast group runs
- * none. A group that is always slow, such as one across regions, runs one only when its times change, and now
- * and then.
- *
- * Only time in which the leader takes ticks counts, so a group on a host goes on where it went idle.
+ * The schedule of one leader's health probes. Only time in which the leader takes ticks counts. So a group that
+ * stops its ticks while it is idle, as on a host of many groups, later goes on where it stopped.
  */
 export class SurveySchedule {
-  /** The times that the leader saw when the latest survey began. */
+  /** The latencies that the leader saw when the latest probe began. */
   #baseline: readonly number[] | undefined;
-  /** Negative after the survey has ended. */
+  /** The remaining time of the probe. After its end, this is negative, and counts the pause. */
   #leftMs = -Infinity;
-  /** For how long the survey has been running. */
+  /** For how long the probe has been running. */
   #ranMs = 0;
 
   get isRunning(): boolean {
     return this.#leftMs > 0;
   }
 
-  /** Lets a survey run for at least `ms` from now. */
+  /** Lets a probe run for at least `ms` from now. */
   run(ms: number = surveyMs): void {
     this.#leftMs = Math.max(this.#leftMs, ms);
   }
 
-  /**
-   * Lets a survey go on whose result is not clear yet, unless it has already run four times as long as usual.
-   */
+  /** Extends a probe whose result is not clear yet, unless it has already run four times as long as usual. */
   prolong(): void {
     if (this.#ranMs < 4 * surveyMs) this.run(periodMs);
   }
 
   /**
-   * `ms` have passed. `times` are all that the leader measures without a message, in a fixed order, with 0
-   * for what it has not measured lately.
+   * Starts a probe if one is due, now that `ms` have passed. `times` are all the leader's passive measurements,
+   * in a fixed order, with 0 for what it has not measured lately.
    */
   look(ms: number, times: readonly number[], hasSlowMembers: boolean): void {
     this.#leftMs -= ms;

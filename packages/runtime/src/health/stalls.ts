@@ -1,8 +1,20 @@
-/** A difference matters if it is at least this factor, and this many milliseconds. */
+// Tells a voter that stalls more than its peers from one that has had bad luck. A *stall* is a run of
+// measurements, such as writes to a disk, that take much longer than usual. Equal disks stall at random, so
+// over a few seconds one of them always looks worst. Stalls are therefore summed with exponential decay over
+// minutes, and a voter's stalls count against it only beyond a margin for chance.
+//
+// The properties of `Stalls` are keys of the JSON in `messages.ts`, and must not be renamed.
+/**
+ * A difference between latencies matters if it is at least this factor, and this many milliseconds. The values
+ * are empirical.
+ */
 const gainFactor = 3;
 const gainMsMin = 50;
 
-/** The weight of a stall falls to 1/e in this many milliseconds. */
+/**
+ * The time constant of the decay: a stall's weight falls to 1/e in this many milliseconds. The value is
+ * empirical.
+ */
 const fadingMs = 300_000;
 
 /**
@@ -16,9 +28,12 @@ export function isMuchLess(ms: number, thanMs: number): boolean {
   return thanMs >= gainFactor * ms && thanMs - ms >= gainMsMin;
 }
 
-/** The stalls of the last few minutes. A *stall* is a run of measurements that are much longer than usual. */
+/** The stalls of the last few minutes. */
 export interface Stalls {
-  /** For how long they were watched for, in milliseconds. Versions up to 0.8.0 do not watch for them. */
+  /**
+   * The length of the observation in milliseconds, with the same decay as the stalls. Absent in the reports of
+   * versions up to 0.8.0, which do not count stalls.
+   */
   readonly watchedMs?: number | undefined;
   /** How many there were, and how long they took together. Both are left out if there were none. */
   readonly stallCount?: number | undefined;
@@ -27,7 +42,7 @@ export interface Stalls {
 
 /**
  * Whether the first stalls are so much worse than `other` that chance cannot explain it. Only the time counts
- * in which both were watched for, so a voter that has just restarted does not make the others look bad.
+ * in which both voters were observed, so one that has just restarted does not make the others look bad.
  */
 export function areWorse(
   { watchedMs = 0, stallCount = 0, stalledMs = 0 }: Stalls,
@@ -40,7 +55,7 @@ export function areWorse(
   return count >= chanceCount && leastShare >= gainFactor * otherShare;
 }
 
-/** Adds up stalls, and lets the older ones fade. */
+/** Adds up stalls, with exponential decay. */
 export class StallMeter {
   readonly #beganAt: number;
   #count = 0;
@@ -54,8 +69,8 @@ export class StallMeter {
   }
 
   /**
-   * A measurement of `ms` has met a stall. It `isNew` unless the measurement before has met it too. The
-   * groups of a host have many writes under way at once, so time that was already counted is left out.
+   * A measurement of `ms` has met a stall. It `isNew` unless the measurement before has met it too. Where many
+   * groups share a disk, many writes are under way at once, so time that was already counted is left out.
    */
   add(ms: number, isNew: boolean, now: number): void {
     this.#fade(now);

@@ -1,3 +1,9 @@
+// Flap damping for the leadership. A member may be the preferred leader, because of its priority or because of
+// a *placement*: the plan by which hosts (processes that run many groups) spread their leaders. If such a
+// member took the leadership back as soon as it recovered, one that keeps failing would disturb the group each
+// time. So failback is delayed, with exponential backoff.
+//
+// These delays hold back only handovers, and never an election.
 import { assert, type NodeId } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import { type Backoff, backoffMs } from "../time/backoff.ts";
@@ -6,31 +12,31 @@ import { LazyMap } from "../time/lazy-collections.ts";
 const tenMinutesMs = 600_000;
 
 /**
- * Every wait before a leadership moves. `docs/internals/leadership.md` says why.
+ * Every delay before a leadership moves. `docs/internals/leadership.md` says why.
  *
- * A member loses the leadership by a failure, a cut link or slowness, or by failing to take it over. Its wait
- * begins anew at each failure, and is forgotten after ten good minutes. If the member is slow again after its
- * return, its next return waits for ten minutes.
+ * A *loss* is the end of a member's leadership by a failure, a cut link or slowness, or its failure to take
+ * over. The member's delay begins anew at each failure, and is forgotten after ten minutes without one. If the
+ * member is slow again after it has got the leadership back, its next failback waits for ten minutes.
  *
- * A handover for slowness has not helped if, 20 s later, the former leader is no worse than the new one.
- * After two of those in a row, further ones wait, and so does the return of those leaders.
+ * A handover for slowness is *futile* if, 20 s later, the former leader is no worse than the new one. After two
+ * of those in a row, further ones wait, and so does the failback to those former leaders.
  */
 export interface LeadershipWaits {
-  /** How long a member must have been well before it leads again, by the number of its losses. */
+  /** How long a member must have been healthy before it leads again, by the number of its losses. */
   readonly afterLosses: Backoff;
   /** How long a group keeps a slow leader, by the number of handovers in a row that did not help. */
   readonly afterFutileHandovers: Backoff;
   /** For how many election timeouts a leader leads before it makes way for a higher priority. */
   readonly afterElectionTimeouts: number;
-  /** For how many election timeouts a host must have been back before it is offered a group. */
+  /** For how many election timeouts a host must have been back before it is offered the leadership of a group. */
   readonly afterReturnTimeouts: number;
   /** The most election timeouts between offers that a host has not taken. They double from one. */
   readonly afterOffersTimeoutsMax: number;
-  /** For how many election timeouts a group of a host keeps a leader that a program has chosen. */
+  /** For how many election timeouts `transferLeadership` overrides the placement of a group on hosts. */
   readonly afterTransferTimeouts: number;
 }
 
-/** See `LeadershipWaits`. */
+/** The values are empirical. `waits.test.ts` holds the first delay after a loss, and the ten minutes. */
 export const leadershipWaits: LeadershipWaits = {
   afterLosses: { firstMs: 2000, longestMs: tenMinutesMs },
   afterFutileHandovers: { firstMs: tenMinutesMs, longestMs: 16 * tenMinutesMs },
@@ -48,7 +54,9 @@ interface Losses {
   /** When the latest loss was counted. */
   lostAt: number;
   wasSlow: boolean;
+  /** When the member last failed. The backoff counts from here. */
   failedAt: number;
+  /** The end of the fixed delay for a member that has lost the leadership for slowness twice in a row. */
   heldUntil: number;
 }
 
@@ -66,7 +74,7 @@ export class ReturnWaits {
     this.#processOf = processOf;
   }
 
-  /** For how many milliseconds `id` must go on being well. */
+  /** For how many more milliseconds `id` must stay healthy before a failback to it. */
   waitMs(id: NodeId): number {
     const losses = this.#lossesOf(id);
     return losses === undefined ? 0 : Math.max(0, endOfWait(losses) - this.#clock.now());
@@ -97,7 +105,7 @@ export class ReturnWaits {
     losses.wasSlow = loss === "slowness";
   }
 
-  /** `id` is out of reach, or has been until now. If it has lately lost a leadership, it waits anew. */
+  /** `id` is unreachable, or has been until now. If it has lately lost a leadership, its delay begins anew. */
   onFailure(id: NodeId): void {
     const losses = this.#lossesOf(id);
     if (losses !== undefined) losses.failedAt = this.#clock.now();
