@@ -3,8 +3,8 @@ import type { ComponentsWith } from "../base/components.ts";
 import type { ApplyReport } from "../calls/peer-reports.ts";
 import type { ApplyProgress } from "./situation.ts";
 
-// In election timeouts:
-/** For how long a leader holds commands back before it makes way for a faster voter. */
+// These limits are in election timeouts. They are empirical, unless a reason is given.
+/** For how long a leader's state machine causes backpressure before the leader makes way for a faster voter. */
 const overloadedTimeouts = 4;
 /** For how long a leader waits for `pin` or `digest`. The next leader would have to call them too. */
 const exclusiveTimeouts = 30;
@@ -24,7 +24,13 @@ interface Sample {
 
 /**
  * Compares the state machine of a leader that is behind with those of its peers, in two samples that are an
- * election timeout apart. All results come from that state machine, so the group is only as fast as it is.
+ * election timeout apart. All results come from the leader's state machine, so the group is only as fast as
+ * that is, and Raft's messages do not show it. This class only measures: `chooseLeader` decides on its
+ * `ApplyProgress`.
+ *
+ * Besides `apply`, three calls of a state machine can hold up an entry: a query, `pin`, which begins a
+ * snapshot, and `digest`, which computes a checksum of the state. Any leader would get those, so they have a
+ * grace period.
  *
  * Voters of 0.5.0 cannot say how far they have applied, and are never chosen.
  *
@@ -34,11 +40,10 @@ interface Sample {
  *   waits take at most a quarter of that wait.
  * - It has let an entry wait for 30 s behind `pin` or `digest`, or for 60 s during a change of members. The
  *   successor was already further a second ago.
- * - It has held commands back for 4 s because of its state machine. The successor applies an entry four times
- *   as fast.
+ * - Its state machine has caused backpressure for 4 s. The successor applies an entry four times as fast.
  *
- * Once handovers have not helped, a leader hands over for a query or a `pin` only after two minutes. A node
- * at which an entry has waited for 2 s declines a transfer of leadership. It still campaigns if the leader is
+ * Once handovers have not helped, a leader hands over for a query or a `pin` only after two minutes. A node at
+ * which an entry has waited for 2 s declines a transfer of leadership. It still campaigns if the leader is
  * lost, since nobody else may have the log, and then hands over.
  */
 export class ApplyMonitor {
@@ -47,7 +52,7 @@ export class ApplyMonitor {
   /** The earlier sample; undefined while this node has no reason to compare itself. */
   #sample: Sample | undefined;
   #sampleTicks: Ticks = 0;
-  /** The longest `#patienceNow` of the calls that have held up the entry which is waiting. */
+  /** The longest grace period of the calls that have held up the entry which is waiting, in election timeouts. */
   #patienceTimeouts = 0;
 
   constructor(components: UsedComponents) {
@@ -78,13 +83,13 @@ export class ApplyMonitor {
     return earlier && this.#compare(earlier, latest);
   }
 
-  /** For how long this leader has been holding commands back because of its state machine. */
+  /** For how long this leader's state machine has been the cause of backpressure on commands. */
   #overloadedTicks(): Ticks {
     const { observer, options } = this.#components;
     return observer.bottlenecks.applyOverloadedMs / options.tickMs;
   }
 
-  /** For how many election timeouts the running call may hold up an entry, if any leader would get it. */
+  /** The grace period of the state machine's running call, in election timeouts. */
   #patienceNow(): number {
     const call = this.#components.state.queue.running;
     if (call !== "pin or digest") return call === "query" ? queryTimeouts : 0;

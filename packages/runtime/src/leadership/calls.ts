@@ -1,3 +1,4 @@
+// `transferLeadership` as a call between replicas: any member may make it, and it is forwarded to the leader.
 import { isSafe, type NodeId, none, RaftError, shownForNumber } from "@quorate/core";
 import { decodeRecord, encodeRecord } from "@quorate/wire";
 import type { Method } from "../calls/call.ts";
@@ -17,8 +18,8 @@ export function transferMethod(leadership: Leadership): Method {
     return {
       end: () => {
         forget();
-        // The core goes on with the transfer for a while, so the caller gets the default: it may still
-        // succeed.
+        // The caller has stopped waiting, but the core goes on with the transfer for a while. So the caller
+        // gets the default error, which says that the transfer may still succeed.
         return undefined;
       },
     };

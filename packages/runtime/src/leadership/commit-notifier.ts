@@ -1,30 +1,36 @@
-// While a client's writes follow one another within 2 ms, an announcement waits that long for the next. A
-// member with a thread of its own first gives the application a turn, for up to 5 ms.
+// In Raft, a follower learns of a commit from the leader's next append or heartbeat. A watch on that follower
+// should not wait so long. So the leader *announces* a commit that no further entry follows, with an empty
+// append that is not acknowledged. An announcement that is lost or left out only delays the news until the next
+// heartbeat.
+//
+// While a client's writes follow one another within 2 ms, an announcement waits that long for the next. If the
+// application runs on another thread, `afterProposers` first waits up to 5 ms for an iteration of its event
+// loop.
 import { type LogIndex, none, type RaftNode } from "@quorate/core";
 import type { LoopWith } from "../base/components.ts";
 import type { Clock, Timer } from "../api/ports.ts";
 
 type NotifiedNode = Pick<RaftNode, "role" | "commitIndex" | "lastIndex" | "commitNotices">;
 
-/** How long the announcement of a commit may wait for the next entry, in milliseconds. */
+/** How long the announcement of a commit may wait for the next entry, in milliseconds. The value is empirical. */
 const delayMs = 2;
 /**
- * An announcement waits only after at least this many in a row were followed by an entry within
- * `delayMs`.
+ * An announcement waits only after at least `streakMin` commits in a row were followed by an entry within
+ * `delayMs`. That threshold may double up to `streakMax`. The values are empirical.
  */
 const streakMin = 16;
 const streakMax = 1024;
 
 /**
- * Tells followers of a commit that no further entry follows, so that they need not wait for a heartbeat. It
- * gives the proposers one turn first: if they go on, their appends carry the news at no cost. If a
- * result has just been sent to a follower, the news follows at once instead, and shares its packet.
+ * Decides when a commit is announced. It first gives the proposers one iteration of the event loop: if they go
+ * on, their appends carry the news at no cost. If a result has just been sent to a follower, the news follows
+ * at once instead, and shares its packet.
  *
- * A proposer in another process takes longer than a turn, and announcing each of its writes would double the
- * messages. So while entries keep following closely, announcements are delayed, as TCP delays
- * acknowledgements. But a proposer may be waiting for that very announcement, through a watch, and then a
- * delay only slows it down. So whenever delays have saved only a few announcements, the next delay needs
- * twice as many closely following entries.
+ * A proposer in another process takes longer than an iteration, and announcing each of its writes would double
+ * the messages. So while entries keep following closely, announcements are delayed, as TCP delays
+ * acknowledgements. But a proposer may be waiting for that very announcement, through a watch, and then a delay
+ * only slows it down. So whenever delays have saved only a few announcements, the next delay needs twice as
+ * many closely following entries.
  */
 export class CommitNotifier {
   readonly #node: NotifiedNode;

@@ -1,3 +1,15 @@
+// An adaptive concurrency limit on the elections of a *host*, a process that runs replicas of many groups on
+// one disk. Its replica of one group is called a *copy*. A vote must be durable before it counts. If hundreds
+// of groups began elections at once on a slow disk, each vote would wait behind all the others, and come too
+// late.
+//
+// So a copy needs a permit, its *turn*, before it campaigns, and copies wait for their turns in FIFO order. The
+// limit is the number of concurrent writes that the disk can finish in a quarter of an election timeout (or in
+// twice the time of a single write, if that is longer), extrapolated from the latest write to any log of the
+// host. On a fast disk, it is hundreds or thousands.
+//
+// The queue delays only new campaigns, and never a write or a vote. Raft allows a campaign to be late, so
+// safety is not affected.
 import { ignoreError } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { HealthTiming } from "../health/process.ts";
@@ -10,28 +22,27 @@ export interface Campaigner {
   onTurn(): boolean;
 }
 
-/** For what share of an election timeout the writes of elections may keep other writes waiting. */
+/** For what share of an election timeout the writes of elections may delay other writes. The value is empirical. */
 const delayShare = 1 / 4;
 
 /** The limit on the writes of elections is never lower, so that the disk has work while votes travel. */
 const writeCountMin = 2;
 
-/** For how many ticks a turn counts as a write, unless that write begins sooner. */
+/** For how many ticks a turn counts as a write, unless that write begins sooner. The value is empirical. */
 const turnTicks = 2;
 
-/** After how many times the allowed delay a copy gets its turn even if there is no room. */
+/**
+ * Against starvation: if no copy has had a turn for this many times the allowed latency of a write, one gets
+ * its turn in spite of the limit. The value is empirical.
+ */
 const patienceFactor = 16;
 
 /**
- * Lets the copies of a host start their elections in turn, and no faster than its disk finishes them. If
- * hundreds began at once on a slow disk, each vote would wait behind all the others, and come too late.
+ * Lets the copies of a host start their elections in turn, and no faster than its disk finishes them.
  *
- * The queue counts the writes that elections have under way here, whichever host has started them. It only
- * holds back new campaigns, and never a write. The limit on that count follows from the latest write to any
- * log of the host. On a fast disk, the limit is hundreds or thousands.
- *
- * The writes of running groups are not counted. An election needs no turn after a handover, in a group with a
- * single voter, or in the host's catalog.
+ * The limit applies to the writes that elections have under way here, whichever host has started those
+ * elections. The writes of running groups are not counted. An election needs no turn after a handover, in a
+ * group with a single voter, or in the host's catalog, the group that lists all others.
  */
 export class ElectionQueue {
   readonly #clock: Clock;
@@ -46,7 +57,7 @@ export class ElectionQueue {
   #writeCount = 0;
   #electionWriteCount = 0;
   #electionWriteCountMax = writeCountMin;
-  /** How long a write takes that waits for no other. */
+  /** The disk's base latency: how long a write takes that waits for no other. */
   #fixedMs = 0;
 
   constructor(clock: Clock, { tickMs, electionTimeoutTicks }: HealthTiming) {
@@ -55,7 +66,7 @@ export class ElectionQueue {
     this.#delayMs = delayShare * electionTimeoutTicks * tickMs;
   }
 
-  /** Returns whether `copy` has a turn. It gets one if there is room, and no other copy waits. */
+  /** Returns whether `copy` has a turn. It gets one if the limit allows it, and no other copy waits. */
   take(copy: Campaigner): boolean {
     this.#endTurns();
     if (this.#turns.has(copy)) return true;
@@ -81,7 +92,7 @@ export class ElectionQueue {
     this.#turns.delete(copy);
   }
 
-  /** Gives turns to those who wait, while there is room. */
+  /** Gives turns to the copies that wait, as far as the limit allows. */
   advance(): void {
     if (this.#waiting.size === 0) return;
     this.#endTurns();

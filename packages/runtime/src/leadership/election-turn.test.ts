@@ -5,7 +5,7 @@ import { ManualClock } from "../testing/manual-clock.ts";
 import { ElectionQueue } from "./election-queue.ts";
 import { ElectionTurn } from "./election-turn.ts";
 
-/** Node 1 of three on a host that has no room for elections until `makeRoom` is called. */
+/** Node 1 of three on a host that has no capacity for elections until `makeRoom` is called. */
 function newCopy(raft: RaftOptions, areOthersAway = false) {
   const clock = new ManualClock();
   const queue = new ElectionQueue(clock, { tickMs: 100, electionTimeoutTicks: 10 });

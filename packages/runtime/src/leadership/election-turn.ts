@@ -8,12 +8,15 @@ import { isPromise } from "./fast-failover.ts";
 type UsedComponents = ComponentsWith<"network" | "disk" | "leadership", CoreOf<"leadership">>;
 
 /**
- * Makes a copy on a host wait for its turn in the `ElectionQueue` before it starts an election.
+ * Makes a *copy*, the replica of one group on a host of many groups, wait before it starts an election. The
+ * host's `ElectionQueue` limits concurrent elections, so that they do not overload its disk, and a *turn* is
+ * its permit for one campaign. The core knows nothing of this: to it, the wait looks like lost messages or a
+ * slow clock, both of which Raft tolerates.
  *
- * With `preVote`, the copy's requests for pre-votes are dropped until then, as a network might drop them.
- * Without it, the copy does not get the tick at which its timer would fire. Either way it has not voted for
- * itself, and answers other candidates as always. If it lets a turn pass, its timer makes it ask for another.
- * It also lets the turn pass if, without `preVote`, its timeout has grown meanwhile.
+ * With `preVote`, the copy's requests for pre-votes are dropped until its turn. Without it, the copy does not
+ * get the tick at which its timer would fire. Either way it has not voted for itself, and answers other
+ * candidates as always. If it lets a turn pass, its timer makes it ask for another. It also lets the turn pass
+ * if, without `preVote`, its timeout has grown meanwhile.
  */
 export class ElectionTurn implements Campaigner {
   readonly #components: UsedComponents;
@@ -21,7 +24,7 @@ export class ElectionTurn implements Campaigner {
   readonly #hasPreVote: boolean;
   /** The term and the vote when a campaign was held back, unless this copy has granted a pre-vote since. */
   #held: { readonly term: Term; readonly vote: NodeId } | undefined;
-  /** Whether the next pre-votes, or the next tick, have a turn. It holds however late a busy process is. */
+  /** Whether the next pre-votes, or the next tick, may pass. This does not expire, however late a busy process is. */
   #hasTurn = false;
   /** The latest term in which this copy has written to its log under a leader. */
   #ledTerm: Term = none;
@@ -32,7 +35,10 @@ export class ElectionTurn implements Campaigner {
     this.#hasPreVote = components.options.raft.preVote !== false;
   }
 
-  /** Whether this copy would campaign, if it had its turn. It cuts no election short that it has voted in since. */
+  /**
+   * Whether this copy would campaign if it had its turn. It would not if it has voted meanwhile, since it would
+   * cut that election short.
+   */
   get isWaiting(): boolean {
     const { node } = this.#components;
     if (this.#held?.term !== node.term || this.#held.vote !== node.status().vote) return false;
@@ -85,7 +91,10 @@ export class ElectionTurn implements Campaigner {
     this.#queue.leave(this);
   }
 
-  /** Takes a turn, or else waits for one. A campaign that cannot win only gets a turn that nobody waits for. */
+  /**
+   * Takes a turn, or else joins the queue and returns true. A campaign that cannot reach a majority does not
+   * join, and so gets only a turn that no other copy waits for.
+   */
   #mustWait(): boolean {
     this.#held = undefined;
     if (this.#queue.take(this)) return false;
@@ -107,7 +116,8 @@ export class ElectionTurn implements Campaigner {
     const { node, options } = this.#components;
     if (node.role === "leader" || node.confState.learners.includes(node.id)) return false;
     const { electionElapsedTicks, electionTimeoutTicks, leasePromiseTicks } = node.status();
-    // A copy without ticks would go on refusing its vote for the sake of its last leader.
+    // A node refuses its vote for an election timeout after it last heard from a leader. If its ticks were held
+    // back in that time, it would go on refusing.
     const isLoyal = node.leader !== none && electionElapsedTicks < options.electionTimeoutTicks;
     return electionElapsedTicks + 1 >= electionTimeoutTicks && !isLoyal && leasePromiseTicks === 0;
   }

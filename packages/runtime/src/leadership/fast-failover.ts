@@ -5,7 +5,10 @@ import type { Timer } from "../api/ports.ts";
 
 type UsedComponents = ComponentsWith<"disk" | "leadership", CoreOf<"leadership">>;
 
-/** The least wait before the first campaign, in milliseconds: by then, the others have noticed, too. */
+/**
+ * The least wait before the first campaign, in milliseconds, so that the other followers have noticed too. The
+ * value is empirical.
+ */
 const firstWaitMs = 10;
 
 /** The time between the end of a leader and the next one. */
@@ -22,16 +25,18 @@ interface LeaderlessPeriod {
 }
 
 /**
- * Has a leader replaced as soon as its process has ended, rather than after an election timeout.
+ * Starts an election as soon as the leader's process has ended, rather than after an election timeout. The
+ * failure detector is the kernel of the leader's machine, which closes the connections of a process that has
+ * ended, and refuses new ones. `LeaderMonitor` reports a machine that does not answer at all.
  *
- * The network's report that the process has ended may be wrong, or hold only for this node. So this node only
- * does what it may do at any time: it forgets the leader, and campaigns, beginning with a pre-vote. Only
- * nodes that have lost the leader themselves grant a pre-vote, and a live leader's next heartbeat ends the
- * campaign.
+ * Such a report may be wrong, or hold only for this node. So this node only does what Raft allows at any time:
+ * it forgets the leader, and campaigns, beginning with a pre-vote (thesis §9.6). Only nodes that have lost the
+ * leader themselves grant a pre-vote, and a live leader's next heartbeat ends the campaign. With `leaseReads`,
+ * this node first waits until the leader's lease has run out.
  *
  * All followers notice at about the same time. Random waits spread their campaigns, as they do after an
- * election timeout, and whoever has promised its vote to another waits once more. The waits double every
- * time, until election timers take over.
+ * election timeout, and a node that has granted a pre-vote to another waits once more. The waits double every
+ * time (exponential backoff), until election timers take over.
  *
  * A wrong report costs little:
  *
@@ -64,8 +69,9 @@ export class FastFailover {
     const { node, options } = this.#components;
     if (!this.#giveUp(peer) || this.#leaseMs > 0) return;
     const hasOneRival = node.confState.voters.length <= 3 && !isJoint(node.confState);
-    // Two nodes cannot split the vote, since one gives way in the pre-vote, so they need no random wait. The
-    // copies on a host still wait, or the same host would win that tie in hundreds of groups.
+    // Two nodes cannot split the vote, since one gives way in the pre-vote, so they need no random wait.
+    // Replicas on a host of many groups, which have `liveness`, still wait, or the same host would win that tie
+    // in hundreds of groups.
     if (hasOneRival && options.liveness === undefined) this.#campaign();
   }
 

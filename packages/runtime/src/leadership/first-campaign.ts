@@ -4,10 +4,19 @@ import type { CoreOf } from "../api/core.ts";
 
 type UsedComponents = ComponentsWith<never, CoreOf<"leadership">>;
 
-/** Lets a node that has just started campaign at once, if no leader is worth waiting for. */
+/**
+ * Lets a node that has just started campaign without waiting for an election timeout, where no other leader is
+ * to be expected. That is so for the only voter of a group (`leadsAlone`), for the one member that is meant to
+ * lead first (`leadsFirst`), and for node 1 of a new group that forms itself. Raft allows a campaign at any
+ * time.
+ */
 export class FirstCampaign {
   readonly #components: UsedComponents;
   #mayLeadAlone: boolean;
+  /**
+   * For `leadsFirst`: a campaign is due after each new connection, until there is a leader or this node is a
+   * candidate.
+   */
   #state: "due" | "waits" | "over";
 
   constructor(components: UsedComponents) {

@@ -4,8 +4,8 @@ import { Scope } from "../time/scope.ts";
 type UsedComponents = ComponentsWith<"calls" | "leadership">;
 
 /**
- * Closes a leader in good order: first another node takes over, then the calls that it has accepted are
- * answered, both for its own users and for those of other replicas. No other call is accepted meanwhile.
+ * Drains a leader before it closes: first another node takes over, then the calls that this one has accepted
+ * are answered, both for its own users and for those of other replicas. No other call is accepted meanwhile.
  */
 export class GracefulShutdown {
   readonly #components: UsedComponents;

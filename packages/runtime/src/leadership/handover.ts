@@ -12,7 +12,7 @@ export type TransferReply = (result: NodeId | RaftError) => void;
 
 type UsedComponents = ComponentsWith<"network" | "leadership", CoreOf<"leadership">>;
 
-/** The wait for the reports from which the rule chooses a successor. */
+/** The wait for the voters' health reports, from which `chooseLeader` picks a successor. */
 interface Asking {
   readonly wish: Wish;
   readonly since: number;
@@ -28,7 +28,9 @@ interface Attempt {
 }
 
 /**
- * Carries out one handover, whatever its reason.
+ * Carries out one handover, whatever its reason. The core does Raft's leadership transfer (thesis §3.10): it
+ * refuses commands, brings one voter up to date, and tells it to campaign. This class adds the choice of that
+ * voter from fresh health reports, and tries another if the first does not take over.
  *
  *     asks the voters ──► transfers to a successor ──another leads a newer term──► done
  *                           ▲     │          │
@@ -38,9 +40,9 @@ interface Attempt {
  * Commands go on while it asks, and wait while it transfers. A handover belongs to one term: once the term is
  * over, it has no further effect, whoever leads.
  *
- * It asks the voters until one without a flaw has answered, or for a quarter of an election timeout. For a
- * placement, it asks for up to a whole timeout. A successor has a third of an election timeout to get ready,
- * before the next one is asked.
+ * It asks the voters until one has answered against which `chooseLeader` has no objection, or for a quarter of
+ * an election timeout. For a placement (a host of many groups wants a certain voter to lead), it asks for up to
+ * a whole timeout. A successor has a third of an election timeout to get ready, before the next one is asked.
  *
  * A closing leader waits until another node leads, since the successor may need its vote. It then answers its
  * own proposals as they commit, and hands over the rest. What is still open after `handOverTimeoutMs` fails
@@ -74,7 +76,7 @@ export class Handover {
     return this.#attempt !== undefined;
   }
 
-  /** Asks the voters how they fare, waits at most `patienceMs` for them, and then lets the rule choose. */
+  /** Asks the voters for health reports, waits at most `patienceMs` for them, and then lets `chooseLeader` choose. */
   ask(wish: Wish, patienceMs: number): void {
     const { clock, loop } = this.#components;
     this.#asking?.timer.cancel();
@@ -155,7 +157,7 @@ export class Handover {
       ({ id, role, isReached, reportAgeMs }) =>
         successors.includes(id) && role === "voter" && isReached && reportAgeMs === undefined,
     );
-    // A later report may show that the voter which a placement names is sound after all.
+    // A later report may show that the voter which a placement names is healthy after all.
     const mayChange = successors.length === 0 && wish.reason === "placement";
     if (((isAnswerDue && !isFinal) || mayChange) && !isOverdue) return;
     if (successors.length === 0) this.end(failed("no voter can take over now"));

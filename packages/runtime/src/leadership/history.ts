@@ -1,3 +1,10 @@
+// Keeps handovers for slowness from going round in circles. If the load is the cause, each new leader becomes
+// as slow as the last, and would hand over in its turn. So such a handover counts as *futile* until the new
+// leader has verified that it helped, and after two futile ones in a row, the group backs off exponentially.
+//
+// That count, and the list of slow members, must outlast a term. A leader therefore sends them to its voters
+// with each request for a health report, and the next leader goes on from there. They are soft state: neither
+// in the log nor stored. If they are lost, the worst result is another needless handover.
 import { type NodeId, none, type Term } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { HandoverNews, HandoverReason, SlowMember } from "../api/slowness.ts";
@@ -6,13 +13,16 @@ import type { Notice } from "../health/messages.ts";
 import { leadershipWaits } from "../health/waits.ts";
 import { backoffMs } from "../time/backoff.ts";
 
-/** So many milliseconds after a handover, all figures of health were measured under the new leader. */
+/**
+ * So many milliseconds after a handover, it can be judged. A health report covers three periods of measurement,
+ * and by then all three have begun under the new leader.
+ */
 const trialMs = 4 * periodMs;
 
-/** For how long the slow members are shown without news, in milliseconds. */
+/** For how many milliseconds a status shows the slow members without newer reports. The value is empirical. */
 const shownMs = 180_000;
 
-/** The reasons that blame a leader's slowness, which may follow the leadership to the next one. */
+/** The reasons for a handover that come from the leader's slowness, which may recur at the next leader. */
 export const slownessReasons: readonly HandoverReason[] = [
   "event-loop-lag",
   "state-machine",
@@ -30,10 +40,7 @@ const noHandovers: Handovers = { last: undefined, futileCount: 0, futileAt: 0 };
 const nobodyBlamed: readonly NodeId[] = [];
 const nobody: readonly SlowMember[] = [];
 
-/**
- * What a group remembers beyond a term: its slow members, and whether its handovers have helped. A leader
- * sends this to its voters with each question, so the next leader has it. It is not stored.
- */
+/** What a group remembers beyond a term: its slow members, and whether its handovers have helped. */
 export class LeadershipHistory {
   readonly #clock: Clock;
   /** The term of the leader from which this knowledge comes. */
@@ -45,7 +52,7 @@ export class LeadershipHistory {
   #blamed: readonly NodeId[] = nobodyBlamed;
   /** The record to restore if the handover that this leader has begun fails. */
   #before: Handovers | undefined;
-  /** The record as it was before a leader gave up its handover, and when this node heard of that. */
+  /** The record from before a leader gave up its handover, and when this node heard of that. See `onLeading`. */
   #abandoned: { readonly handovers: Handovers; readonly at: number } | undefined;
 
   constructor(clock: Clock) {
@@ -56,7 +63,7 @@ export class LeadershipHistory {
     return this.#slow;
   }
 
-  /** The slow members for a status. An idle group on a host learns nothing new, so old ones are left out. */
+  /** The slow members for a status. An idle group may get no new reports, so an old list is left out. */
   get shownSlow(): readonly SlowMember[] | undefined {
     return this.#slow.length > 0 && this.#clock.now() - this.#slowAt < shownMs
       ? this.#slow
@@ -78,12 +85,15 @@ export class LeadershipHistory {
     return this.#handovers.futileCount > 0 && this.#futileAgoMs < longestMs;
   }
 
-  /** Whether the effect of the latest handover shows in the figures by now. */
+  /** Whether the latest handover for slowness is long enough ago for its effect to show in the health reports. */
   get isTrialOver(): boolean {
     return this.#futileAgoMs >= trialMs;
   }
 
-  /** Whether `id` must not lead again yet: the group is backing off, and could not replace it again. */
+  /**
+   * Whether `id` must not lead again yet: it was replaced for its slowness, and the group could not replace it
+   * again while it is backing off.
+   */
   isBlamed(id: NodeId): boolean {
     return this.#blamed.includes(id) && this.isBackingOff;
   }
@@ -98,7 +108,7 @@ export class LeadershipHistory {
     return this.#slow.some((one) => one.id === id);
   }
 
-  /** The handover that has led to `term`, if it has yet to prove that it helped. */
+  /** The handover for slowness that has led to `term`, unless it is already known to have helped. */
   unprovenIn(term: Term): HandoverNews | undefined {
     const last = this.#lastHopeful;
     return this.#handovers.futileCount > 0 && last?.term === term - 1 ? last : undefined;
@@ -117,6 +127,7 @@ export class LeadershipHistory {
     return { term, slow: this.#slow, handover, futileCount, futileAgoMs };
   }
 
+  /** Adopts the history that the leader of `term` has sent, unless that of a later leader is known. */
   onNotice({ term, slow, handover, futileCount, futileAgoMs }: Notice): void {
     if (term < this.#term) return;
     if (this.#handovers.last?.term === term && handover?.term !== term) {
@@ -162,6 +173,7 @@ export class LeadershipHistory {
     if (this.#handovers.last?.term === term) this.#handovers = this.#before ?? this.#handovers;
   }
 
+  /** The latest handover has helped, which ends the backoff. */
   onHelped(): void {
     this.#handovers = { ...noHandovers, last: this.#handovers.last };
   }

@@ -1,3 +1,26 @@
+// A leader's evaluation of its group: it gathers the facts (a `Situation`) from which `chooseLeader` in
+// `rule.ts` decides whether another voter should lead. It also keeps the list of slow members, and judges
+// whether the handover that made this node the leader has helped. It never moves the leadership itself, and
+// Raft's safety depends on nothing here: a wrong fact can only cause or delay a change of leader.
+//
+// As in a load balancer, passive monitoring is combined with active health checks. Unlike there, the active
+// checks run only when there is a cause, so a fast or idle group sends no further messages.
+//
+// - The passive check, `#look`, runs once in an election timeout. It reads the latencies of this node's disk,
+//   state machine and event loop, and the time that each voter takes to acknowledge.
+// - A *health probe* usually lasts 30 s. At each tick of it, the leader asks the voters for their
+//   `HealthReport`s, and has them time round trips to one another. It starts when one of those four kinds of
+//   latency reaches 40 ms or changes much above that (`schedule.ts`), when a follower says the same of its own,
+//   and after a handover for slowness. A shorter one starts when a voter falls behind, or reaches a member that
+//   is silent here. Probes are repeated at intervals while anything stays slow.
+// - Without a probe, the leader asks for reports while a member is silent or a handover may be due.
+//
+// A *period* is the window of 5 s by which latencies are summarized. A member is *silent* once it has answered
+// nothing for an election timeout, and *unreachable* after `reachMsOf`, which is 3 s by default.
+//
+// A *host* is a process that runs replicas of many groups, and `options.hostHealth` is set only there. Its
+// groups take no ticks while they are idle, and so do not notice silence. Instead, the host watches the other
+// hosts, and `network.isAway` says that a member's host does not answer.
 import {
   isJoint,
   type LogIndex,
@@ -24,25 +47,27 @@ import type { LeadershipHistory } from "./history.ts";
 import { hasHelped, haveAllReported } from "./rule.ts";
 import type { Follower, Situation } from "./situation.ts";
 
-/** The most unreachable members that one question names. */
+/** The most silent members that one question asks the voters to ping. The value is empirical. */
 const lostCountMax = 8;
 
 type UsedComponents = ComponentsWith<"network" | "peers" | "snapshots" | "calls" | "members">;
 
-/** The part of a situation that the leader does not get from its followers. */
+/**
+ * What prompts the leader to consider a handover, apart from the voters' reports: a request for one, a state
+ * machine that is behind, or a voter with a higher priority. The fields are passed on to the `Situation`.
+ */
 export type Occasion = Partial<Pick<Situation, "wish" | "apply" | "isPriorityDue">>;
 
+/** The latest answer of a voter. */
 interface Answer {
   readonly askedAt: number;
   readonly arrivedAt: number;
+  /** Whether the voter would ignore a request to take over, for example since it is restoring a snapshot. */
   readonly declines: boolean;
   readonly health: HealthReport | undefined;
 }
 
-/**
- * Gathers the `Situation` for the leader of one term. It asks the voters for reports only while there is a
- * cause: something is slow, a member is silent, or a handover is due.
- */
+/** The evaluation by the leader of one term. What must outlast the term goes into the `LeadershipHistory`. */
 export class Inquiry {
   readonly term: Term;
   readonly followers: FollowerMonitor;
@@ -53,17 +78,24 @@ export class Inquiry {
   readonly #answers = new LazyMap<NodeId, Answer>();
   /** The ticks since the last `#look`. */
   #ticks: Ticks = 0;
+  /** When all voters were last asked for their reports. */
   #askedAt = -Infinity;
   /** What was committed at the last tick, and at the one before. */
   #tickIndex: LogIndex;
   #recentIndex: LogIndex;
-  /** The voters that have not taken over. */
+  /** The voters that were asked to take over in this term, and did not. */
   #failed: readonly NodeId[] = [];
-  /** A member that has lost this leader, as a follower says, and until when that keeps the ticks going. */
+  /**
+   * On a host: a member that has lost contact with this leader, according to a follower. Until `until`, the
+   * group keeps taking ticks while that member's host does not answer, so that this leader can notice its
+   * silence.
+   */
   #missed: { readonly id: NodeId; readonly until: number } | undefined;
-  /** Since when the reports have cleared a member that the history has as slow. */
+  /** Since when the reports have no longer shown some member as slow that the history lists as slow. */
   #clearedAt = Infinity;
+  /** Whether the probe was started that shows if the handover to this leader has helped. */
   #isOnTrial = false;
+  /** Whether `transferLeadership` has named this node while it was already the leader. */
   #wasChosen = false;
 
   constructor(components: UsedComponents, health: HealthMonitor, history: LeadershipHistory) {
@@ -91,7 +123,7 @@ export class Inquiry {
     );
   }
 
-  /** `count` ticks have passed. With `needsReports`, the voters are asked even if no survey is running. */
+  /** `count` ticks have passed. With `needsReports`, the voters are asked even if no health probe is running. */
   onTicks(count: Ticks, needsReports: boolean): void {
     const { options, node, clock } = this.#components;
     this.#recentIndex = this.#tickIndex;
@@ -100,7 +132,7 @@ export class Inquiry {
     this.#ticks += count;
     const isLookDue = this.#ticks >= options.electionTimeoutTicks;
     if (isLookDue) this.#look();
-    // So few acknowledgements may cross a link which is far too narrow that their times start no survey.
+    // A link that is far too narrow may carry so few acknowledgements that their latencies start no probe.
     if (node.confState.voters.some((id) => this.followers.isFallingBehind(id))) {
       this.#schedule.run(periodMs);
     }
@@ -117,7 +149,10 @@ export class Inquiry {
     }
   }
 
-  /** Asks all voters now, which also tells them the history. With `measures`, they measure their links. */
+  /**
+   * Asks all voters for their reports now, and sends them the history. With `measures`, they also ping one
+   * another.
+   */
   askAll(measures = false): void {
     this.#ask(measures ? this.#components.node.confState.voters : [], true);
   }
@@ -138,7 +173,10 @@ export class Inquiry {
     if (health?.links.some(({ id }) => lost.includes(id)) === true) this.#schedule.run(periodMs);
   }
 
-  /** The follower `from` asks this leader to look at `suspect`. */
+  /**
+   * The follower `from` has sent a hint. If `suspect` is that follower, its own latencies have changed.
+   * Otherwise `suspect` has asked it for a pre-vote, and so has lost contact with this leader.
+   */
   onSuspect(from: NodeId, suspect: NodeId): void {
     const { options, clock } = this.#components;
     if (suspect === from) this.#schedule.run();
@@ -152,7 +190,7 @@ export class Inquiry {
     this.followers.onDisconnected(id);
   }
 
-  /** Somebody has asked that this node lead. */
+  /** `transferLeadership` has named this node, which leads already. Distance alone no longer makes it hand over. */
   onChosen(): void {
     this.#wasChosen = true;
   }
@@ -179,7 +217,7 @@ export class Inquiry {
     return this.#answers.get(id)?.declines === true;
   }
 
-  /** The situation now. Answers to questions from before `since` are left out. */
+  /** The input for `chooseLeader`. Answers to questions from before `since` are left out. */
   situation(
     { wish, apply, isPriorityDue = false }: Occasion,
     since: number = -Infinity,
@@ -212,6 +250,10 @@ export class Inquiry {
       isDiskStuck: disk.hasStalled && commitIndex > persistedIndex,
       apply,
       loadedMs: process.loadedMs,
+      // While the leader is loaded, its slow links and late event loop do not count as slowness, but usually
+      // only for a minute. This flag lifts that time limit, and so makes a handover less likely. On a host, the
+      // load may be another group's. After a handover that has not helped, the load would probably follow the
+      // leadership again.
       isLoadExplained:
         components.options.hostHealth !== undefined || this.#history.hasLatelyFailedToHelp,
       wasChosen: this.#wasChosen || this.#history.wasChosen(id, this.term),
@@ -238,7 +280,9 @@ export class Inquiry {
 
   #recordSlow(voters: Voters, isLoaded: boolean): void {
     const before = this.#history.slow;
-    // The first reports of a survey have no links yet. A leader hands over for a narrow link before the next.
+    // The first reports of a probe have no round trips yet, and are skipped. But if a voter falls behind on a
+    // narrow link, the leader may hand over before the next reports, so that voter's round trips are not
+    // awaited.
     const hasLinks = voters.reached.every(
       ({ health, isFallingBehind }) => isFallingBehind === true || health?.links.length !== 0,
     );
@@ -247,15 +291,17 @@ export class Inquiry {
       before.some((one) => one.id === id && one.cause === cause && one.peer === peer),
     );
     // A member that seems to have recovered stays in the list for one more period. It may only have missed a
-    // report, or its slow link may not be measured yet. And in a real recovery, its figures fall one by one.
+    // report, or its slow link may not be measured yet. And in a real recovery, its latencies fall one by one.
     const now = this.#components.clock.now();
     const isAnyCleared = before.some(
       ({ id, cause }) => !slow.some((one) => one.id === id && one.cause === cause),
     );
     this.#clearedAt = isAnyCleared ? Math.min(this.#clearedAt, now) : Infinity;
     if (!isAnyCleared || now - this.#clearedAt >= periodMs) this.#history.setSlow(slow);
-    // A disk or a state machine is timed by writes. It prolongs a survey only if it has stalled in each
-    // period, while its stalls are still too few to tell.
+    // The probe is extended while some voter would be slow if it were judged by the upper bounds of its
+    // latencies. A disk or a state machine is timed by writes, and not by the probe. So it extends the probe
+    // only if it has stalled in each period, while its stalls are still too few to tell: then its lower bound
+    // (`lowMs`) is far above the same bound without the stalls (`steadyMs`).
     const isDoubted = (id: NodeId, cause: Bottleneck): boolean => {
       if (cause === "network" || cause === "processor") return true;
       const { health } = voters.reached.find((one) => one.id === id) ?? {};
@@ -267,13 +313,14 @@ export class Inquiry {
     if (isAnyCleared || slow.length !== before.length) this.#schedule.run(periodMs);
   }
 
-  /** Decides whether a survey is needed. */
+  /** The passive check: starts a health probe if the latencies, or a recent handover, call for one. */
   #look(): void {
     const { options, node, clock } = this.#components;
     const now = clock.now();
     const others = node.confState.voters.filter((id) => id !== node.id);
     const theirs = others.map((id) => this.#health.process.acknowledgementsOf(id).latestMs(now));
-    // A host judges other hosts by their links, since one copy may be down while its host is well.
+    // A voter that does not answer must wait anew before it may get the leadership back. A host does this by
+    // its links to other hosts instead, since one replica may be down while its host is healthy.
     for (const id of options.hostHealth === undefined ? others : []) {
       if (!this.#isReached(id)) this.#health.process.waits.onFailure(id);
     }
@@ -286,8 +333,11 @@ export class Inquiry {
   }
 
   /**
-   * Asks the voters for their reports, and for round trips to `pings`. The question is a round trip itself.
-   * Unless `isReportDue`, it is left out if another group of this host has just measured that link.
+   * Asks the voters for their reports, and to time round trips to `pings`. The question is a timed round trip
+   * itself. Unless `isReportDue`, it is left out if another group of this host has just measured that link.
+   *
+   * The question also carries the history (`notice`), and the voters that fall behind (`rateTests`), so that
+   * each receiver tests the bandwidth of its own links to those.
    */
   #ask(pings: readonly NodeId[], isReportDue: boolean): void {
     const { node, clock, peers } = this.#components;
@@ -304,7 +354,7 @@ export class Inquiry {
     this.#health.ping(pings);
   }
 
-  /** The members that another voter might reach although this leader does not. Voters come first. */
+  /** The silent members, which another voter might still reach. Voters come first. */
   #lost(): readonly NodeId[] {
     if (!this.#components.options.handOverWhenSlow) return [];
     const { voters, learners } = this.#components.node.confState;
@@ -316,6 +366,7 @@ export class Inquiry {
     return network.contacts.isConnected(id) && !network.isAway(id) && !this.#isSilent(id);
   }
 
+  /** An idle learner of a large group gets fewer heartbeats, so it may be quiet for longer before it is silent. */
   #isSilent(id: NodeId): boolean {
     const { options, node } = this.#components;
     const timeoutCount = isOneOfMany(node.confState, id) ? idleLearnerTimeouts + 1 : 1;

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { fakeComponents } from "../../test/fake-components.ts";
 import { LeaderMonitor } from "./leader-monitor.ts";
 
-/** A watch on node 1 with an election timeout of ten ticks, and everything that it does. */
+/** A monitor on node 1 with an election timeout of ten ticks, and everything that it does. */
 class Bench {
   readonly node = { id: 1, leader: 2, confState: { learners: [] } };
   readonly asked: { leader: NodeId; timeoutMs: number }[] = [];

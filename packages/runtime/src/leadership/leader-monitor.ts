@@ -5,17 +5,20 @@ import type { ComponentsWith } from "../base/components.ts";
 type UsedComponents = ComponentsWith<"leadership">;
 
 /**
- * Finds out whether a leader that has fallen silent is busy or gone.
+ * A follower's failure detector, which finds out whether a silent leader is busy or gone.
  *
  * A process that collects garbage or computes for half a second is still there, and so is its machine, whose
- * kernel accepts connections meanwhile. Only a machine that has vanished answers nothing at all. So after
- * three tenths of an election timeout without a word, this node asks the network, and gives it as much time
- * again. Where heartbeats may be further apart, it waits that much longer, and gives the network that
- * much less.
+ * kernel accepts connections meanwhile. Only a machine that has vanished answers nothing at all. So after three
+ * tenths of an election timeout without a message, this node tries to connect to the leader
+ * (`network.answers`), and allows as much time again for that. Where heartbeats may be further apart, it waits
+ * that much longer, and allows that much less. The share of three tenths is empirical.
+ *
+ * If the machine does not answer, `FastFailover` starts an early election. That begins with a pre-vote, so one
+ * follower's wrong suspicion deposes nobody.
  */
 export class LeaderMonitor {
   readonly #components: UsedComponents;
-  /** For how long a leader may be silent before this node asks. */
+  /** For how long a leader may be silent before this node tries to connect to it. */
   readonly #timeoutTicks: Ticks;
   readonly #answerMs: number;
   #leader: NodeId = none;
@@ -52,7 +55,7 @@ export class LeaderMonitor {
     if (this.#silentTicks >= this.#timeoutTicks && !this.#isAsking) void this.#ask(leader);
   }
 
-  /** Whether a leader that is well sends this node only a few of its heartbeats. */
+  /** Whether a healthy leader sends this node only a few of its heartbeats. */
   #isSilenceUsual(): boolean {
     const { options, node } = this.#components;
     return options.instance !== undefined && node.confState.learners.includes(node.id);

@@ -1,3 +1,9 @@
+// Runs a function of the user's for as long as this replica leads, which is what `whileLeader` of `quorate`
+// offers. The function starts once the replica has applied all entries of earlier terms. Its signal aborts when
+// the leadership ends, and if it throws, it is restarted with exponential backoff.
+//
+// An *instance* is a process in a group that forms itself. It is *held back* while another group may take the
+// place of its own, and must then not act as the leader.
 import { type LogIndex, RaftError, type Term } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
@@ -8,13 +14,19 @@ import { type InstanceLife, lifeOf } from "../sessions/life.ts";
 import { type Backoff, backoffMs } from "../time/backoff.ts";
 import { Scope } from "../time/scope.ts";
 
-/** The pause before work that has thrown starts again. It is short again after a long run. */
+/**
+ * The pause before work that has thrown starts again. It is short again after a long run. The values are
+ * empirical.
+ */
 const restarts: Backoff = { firstMs: 1000, longestMs: 30_000 };
 
 /** The pause between checks whether a new leader is ready. Most are ready within a round trip. */
 const looks: Backoff = { firstMs: 1, longestMs: 100 };
 
-/** Work that goes on for this many milliseconds after its signal has aborted causes a warning. */
+/**
+ * Work that goes on for this many milliseconds after its signal has aborted causes a warning. The value is
+ * empirical.
+ */
 const lingeringMs = 10_000;
 
 const ofLeadership: ReadonlySet<ReplicaEvent["kind"]> = new Set([
@@ -32,7 +44,10 @@ export interface LeaderWorkDeps<Signal> {
   readonly warn: (error: unknown) => void;
 }
 
-/** One leadership of the replica. An instance that is held back for a while has two of them in one term. */
+/**
+ * An unbroken time in which the replica acts as the leader. An instance that is held back for a while has two
+ * of them in one term.
+ */
 interface Tenure {
   readonly term: Term;
   /** Tells apart the groups of an instance, whose terms can have the same number. */
@@ -45,7 +60,7 @@ interface Tenure {
   lookCount: number;
 }
 
-/** Does what `whileLeader` of `quorate` describes. One loop starts every run, so runs cannot overlap. */
+/** One call of `whileLeader`. One loop starts every run, so the runs of that call cannot overlap. */
 export class LeaderWork<Signal> {
   readonly #replica: Pick<Replica<never, unknown>, "status" | "subscribe">;
   readonly #work: (context: { readonly signal: Signal; readonly term: Term }) => unknown;

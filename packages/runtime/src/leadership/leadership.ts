@@ -28,16 +28,22 @@ type UsedComponents = ComponentsWith<
   CoreOf<"leadership">
 >;
 
-/** A handover waits for the reports of the voters for at most this share of its time. */
+/** A handover waits for the voters' health reports for at most this share of its time. The value is empirical. */
 const askingShare = 0.25;
 
 /**
- * Connects the parts that move the leadership away from this node. Data flows in one direction:
+ * Moves the leadership away from this node: on request, or because another voter would lead better. Raft itself
+ * replaces only a leader that has stopped sending heartbeats. Data flows in one direction:
  *
  *     HealthMonitor of each voter ──► Inquiry ──situation──► chooseLeader ──decision──► Handover ──► core
  *
- * `rule.ts` says who should lead. This class says when the rule is asked, and remembers why a leadership
- * ended.
+ * `chooseLeader`, "the rule", says who should lead. This class says when the rule is asked, and remembers why a
+ * leadership ended. The leadership moves only by stepping down or by Raft's transfer (thesis §3.10), so the
+ * successor must win an election. A transfer bypasses leases, for which see `hasTransferred`.
+ *
+ * A *witness* is a member without a state machine, which leads only until another voter can. A *host* is a
+ * process that runs replicas of many groups. Its groups take no ticks while they are idle, and its *placement*
+ * is the plan of which host should lead each group.
  */
 export class Leadership {
   readonly health: HealthMonitor;
@@ -81,8 +87,8 @@ export class Leadership {
   }
 
   /**
-   * Whether this leader has started a transfer in its current term, successful or not: the request to
-   * campaign may still be on its way.
+   * Whether this leader has started a transfer in its current term, successful or not. It must then serve no
+   * reads from its lease, since the request to campaign may still be on its way.
    */
   get hasTransferred(): boolean {
     return this.#transferTerm === this.#components.node.term;
@@ -115,7 +121,7 @@ export class Leadership {
     return this.#lastEnd;
   }
 
-  // Handovers that somebody wants.
+  // Handovers on request.
 
   /**
    * Transfers leadership to `to`, or to the best voter if that is `none`. Replies with the id of the new
@@ -290,7 +296,10 @@ export class Leadership {
     else this.#inquiry?.followers.onMessage(message);
   }
 
-  /** Returns the `health` for the answer to a question that is not empty. Throws `malformed`. */
+  /**
+   * Handles a `HealthQuestion`. Returns this node's encoded `HealthReport`, unless the sender is unknown or has
+   * only sent a hint. Throws `malformed`.
+   */
   onQuestion(from: NodeId, question: Uint8Array): Uint8Array | undefined {
     const { node } = this.#components;
     if (!isMember(node.confState, from) && from !== node.leader) return undefined;
@@ -306,7 +315,7 @@ export class Leadership {
     return encodeHealth(this.health.report());
   }
 
-  /** `from` has answered a question that was not empty. Throws `malformed`. */
+  /** `from` has answered a `HealthQuestion` of this node. Throws `malformed`. */
   onAnswer(from: NodeId, answer: ApplyAnswer): void {
     const inquiry = this.#leading();
     if (inquiry === undefined) return;
@@ -360,7 +369,7 @@ export class Leadership {
     return this.#handover?.isOver === false && this.#handover.term === this.#components.node.term;
   }
 
-  /** Whether a voter that is there has a higher priority than this node. */
+  /** Whether a connected voter, whose host answers, has a higher priority than this node. */
   get #isOutranked(): boolean {
     const { node, members, network } = this.#components;
     const own = members.priorityOf(node.id);
@@ -370,7 +379,10 @@ export class Leadership {
     );
   }
 
-  /** Returns the inquiry of the current term, or undefined if this node does not lead. */
+  /**
+   * Returns the evaluation of the current term, which it begins if need be, or undefined if this node does not
+   * lead.
+   */
   #leading(): Inquiry | undefined {
     const { role, term } = this.#components.node;
     if (role !== "leader") this.#inquiry = undefined;
@@ -382,7 +394,10 @@ export class Leadership {
     return this.#inquiry;
   }
 
-  /** Notes how the former leader has lost its office. Every voter does, since any may lead next. */
+  /**
+   * Notes how the former leader has lost the leadership, which may delay a failback to it. Every voter does
+   * this, since any may lead next.
+   */
   #onNewLeader(): void {
     const { options, node, clock } = this.#components;
     const { waits } = this.health.process;
@@ -399,7 +414,7 @@ export class Leadership {
     // A leader that a change of members has removed steps down without a handover, but has not failed.
     if (loss === undefined || !node.confState.voters.includes(former.id)) return;
     if (loss === "slowness") this.history.onBlamed(former.id);
-    // A host's waits apply to all its groups, whereas a state machine belongs to one.
+    // A host's failback delays apply to all its groups, whereas a state machine belongs to one.
     if (reason === "state-machine" && options.hostHealth !== undefined) return;
     waits.onLoss(former.id, loss, former.since);
   }

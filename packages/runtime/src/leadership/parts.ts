@@ -22,17 +22,20 @@ type UsedComponents = ComponentsWith<
   CoreOf<"leadership">
 >;
 
-/** Decides when this node campaigns, and when it gives up its leadership. */
+/** The components of a replica that decide when it campaigns, and when it gives up its leadership. */
 export class LeadershipParts {
   /** Moves the leadership away from this node. */
   readonly own: Leadership;
   readonly firstCampaign: FirstCampaign;
   readonly failover: FastFailover;
-  /** Present only on a host. */
+  /** Limits concurrent elections. Present only on a host, a process that runs replicas of many groups. */
   readonly turn: ElectionTurn | undefined;
   readonly leaderMonitor: LeaderMonitor;
   readonly shutdown: GracefulShutdown;
-  /** Tells followers of commits at once. Present only if the companion has `awaitsCommits`. */
+  /**
+   * Tells followers of commits at once. Present only if the layer above the replica, its `companion`, asks for
+   * that with `awaitsCommits`, as the store does for its watches.
+   */
   readonly notifier: CommitNotifier | undefined;
 
   constructor(components: UsedComponents) {

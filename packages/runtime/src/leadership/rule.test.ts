@@ -8,7 +8,7 @@ import type { Follower, Situation } from "./situation.ts";
 
 type Link = Partial<LinkReport> | "cut";
 
-/** How a group differs from a sound one, in which node 1 leads and everything takes 2 ms. */
+/** How a group differs from a healthy one, in which node 1 leads and everything takes 2 ms. */
 interface Scene extends Partial<Situation> {
   readonly size?: number;
   readonly nodes?: Record<NodeId, Partial<HealthReport & Follower>>;
@@ -20,7 +20,7 @@ const ms = (lowMs: number, highMs = lowMs): Figure => ({ lowMs, highMs });
 const far = (distanceMs: number): Link => ({ ...ms(distanceMs), distanceMs });
 const lossy = ms(200, 400);
 const slowDisk = { disk: ms(300) };
-/** A part that has stalled for a second `count` times, and in each of the last periods if `lowMs` says so. */
+/** A resource that has stalled for a second `count` times, and in each of the last periods if `lowMs` says so. */
 const stalled = (count: number, lowMs = 2, watchedMs = 300_000): PartFigure => ({
   ...ms(lowMs),
   steadyMs: 2,

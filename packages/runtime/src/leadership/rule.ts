@@ -1,5 +1,17 @@
-// Who should lead, and why. Everything here is pure: `Inquiry` gathers the facts, and `Handover` acts.
-// `decide` says which of several voters is the best.
+// The policy of who should lead. Raft keeps a leader for as long as it sends heartbeats, however badly it
+// serves. `chooseLeader` says when a leader should transfer its leadership (thesis §3.10), and to whom.
+// Everything here is pure: `Inquiry` gathers the facts, and `Handover` acts. The successor must still win an
+// election, so a wrong decision costs a pause, and never safety.
+//
+// Each entry of `reasons` finds the followers that would be better in one respect, and `decide` ranks them. A
+// needless handover disturbs a healthy group, so most conditions are there to prevent one.
+//
+// A leader is *loaded* while commands or frames queue. An *exemption* leaves a part of a latency out of a
+// comparison: the base latency of links ("distance"), or the links and the event loop altogether ("load"). A
+// handover for speed must be a gain both without any exemption and with each one that applies.
+//
+// A *witness* is a member without a state machine. A *placement* is the plan by which hosts, which run replicas
+// of many groups, spread their leaders. `pin` is the call of the state machine that begins a snapshot.
 import { assert, at, type LogIndex, type NodeId } from "@quorate/core";
 import type { HandoverReason } from "../api/slowness.ts";
 import {
@@ -18,16 +30,25 @@ import type { Follower, Situation, Wish } from "./situation.ts";
 /** An event loop lags if it was late this often. A single delay may be a pause that does not recur. */
 const lagCount = 3;
 
-/** A state machine is faster if the leader's takes this many times as long for an entry. */
+/** A state machine is faster if the leader's takes this many times as long for an entry. The value is empirical. */
 const fasterFactor = 4;
 
-/** For how many election timeouts a leader waits for a query or a `pin`, once handovers have not helped. */
+/**
+ * For how many election timeouts a leader waits for a query or a `pin`, once handovers have not helped. The
+ * value is empirical.
+ */
 const patientTimeouts = 120;
 
-/** A state machine is behind once an entry has waited for this share of an election timeout. */
+/**
+ * A state machine is behind once an entry has waited for this share of an election timeout. The value is
+ * empirical.
+ */
 const behindShare = 0.3;
 
-/** For how long a load excuses a leader's slow links and event loop, in milliseconds. */
+/**
+ * For how many milliseconds a loaded leader has the exemption "load", since the next leader would get that load
+ * too. The value is empirical, and `rule.test.ts` holds it.
+ */
 const loadExcuseMs = 60_000;
 
 /** The leader should hand over to the first of `successors` that takes over. */
@@ -40,7 +61,7 @@ export interface Decision {
 
 type Followers = readonly Follower[];
 
-/** Why a leader hands over unasked, the most urgent reason first, and to whom. */
+/** Why a leader hands over without a request, the most urgent reason first, and to whom. */
 const reasons: readonly (readonly [HandoverReason, (situation: Situation) => Followers])[] = [
   ["disk-stuck", withWorkingDisk],
   ["event-loop-lag", withPunctualLoop],
@@ -77,7 +98,7 @@ export function hasHelped(situation: Situation, former: Follower): boolean {
   return isFaster(situation, leader, former, "nothing");
 }
 
-// The reasons. Each returns the followers that would do.
+// The reasons. Each function returns the followers that qualify as successors for its reason.
 
 function wishedFor(situation: Situation, wish: Wish): Followers {
   const all = candidatesOf(situation);
@@ -86,7 +107,7 @@ function wishedFor(situation: Situation, wish: Wish): Followers {
     case "shutting-down":
       return all;
     case "removed": {
-      // The core knows best which voter has learnt of the change, so its choice stands if all are well.
+      // The core knows best which voter has learnt of the change, so its choice stands if all are healthy.
       const well = all.filter(
         (one) => !isBehind(situation, one) && !situation.slow.includes(one.id),
       );
@@ -141,6 +162,7 @@ function withBetterStateMachine(situation: Situation): Followers {
   );
 }
 
+/** For a partial partition: the voters that reach a member which is unreachable for the leader. */
 function withWiderReach(situation: Situation): Followers {
   const { followers, voters, reachMs } = situation;
   const lost = followers.filter(
@@ -157,6 +179,7 @@ function withWiderReach(situation: Situation): Followers {
   );
 }
 
+/** The voters under which writes would be much faster, even with each exemption that the leader has. */
 function withFasterWrites(situation: Situation): Followers {
   const { voters, wasChosen, loadedMs, isLoadExplained, isBackingOff } = situation;
   if (isBackingOff) return [];
@@ -200,7 +223,8 @@ function withHigherPriority(situation: Situation): Followers {
 // What the reasons have in common.
 
 /**
- * Puts the followers that would do in order. Each row below counts only among those equal in the rows above.
+ * Ranks the followers that qualify, the best first. The order is lexicographic: each criterion below counts
+ * only among followers that are equal in those above it.
  */
 function decide(
   situation: Situation,
@@ -243,7 +267,7 @@ function candidatesOf({ followers }: Situation): Followers {
   );
 }
 
-/** The followers to which a leader that works may hand over for a gain. */
+/** The followers to which a leader that still works may hand over for better speed or connectivity. */
 function alternativesOf(situation: Situation): Followers {
   const { handOverWhenSlow, isChangingMembers, followers } = situation;
   if (!handOverWhenSlow || isChangingMembers) return [];
@@ -282,7 +306,10 @@ function mayBePreferred(situation: Situation, one: Follower, excuse: Excuse): bo
   return !voters.reached.some(isBetter);
 }
 
-/** Whether writes would be much faster under `fast` than under `slow`. */
+/**
+ * Whether writes would be much faster under `fast` than under `slow`. `slow` is judged by the lower bounds of
+ * its latencies, unless it `isSuspect`: already known as slow.
+ */
 function isFaster(
   { voters, loadedMs }: Situation,
   fast: Voter,
@@ -315,6 +342,10 @@ function losesNobody({ followers }: Situation, one: Follower): boolean {
   });
 }
 
+/**
+ * Whether `one` can take over, is not leaving, and has neither an event loop nor a state machine far worse than
+ * the leader's.
+ */
 function isSound(situation: Situation, one: Follower): boolean {
   const { leader } = situation.voters;
   const isLagging = lateCountOf(one) >= lagCount * Math.max(1, lateCountOf(leader));
