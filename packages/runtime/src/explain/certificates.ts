@@ -9,7 +9,7 @@ const dayMs = 86_400_000;
 const noticeMs = 30 * dayMs;
 const urgentMs = 7 * dayMs;
 
-/** A certificate that is replaced often is in no danger while it has more than this part of its life left. */
+/** A certificate that is replaced often is in no danger while more than this share of its lifetime is left. */
 const urgentShare = 1 / 3;
 
 /** Which certificates expire soon or have expired, the most urgent first. */

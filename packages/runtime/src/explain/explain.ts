@@ -36,7 +36,7 @@ const nothingKnown = {
  * if the host has no copy that runs and votes.
  */
 export function explain(given: ReplicaStatus): readonly Finding[] {
-  // A host explains a thousand at a time, and copying one would take most of that.
+  // A host explains a thousand statuses at a time, and copying each would take most of that time.
   const isWhole = Object.keys(nothingKnown).every((name) => name in given);
   const status: ReplicaStatus = isWhole ? given : { ...nothingKnown, ...given };
   if (status.hosted !== undefined) return explainHosted(status, () => explainReplica(status));

@@ -12,7 +12,7 @@ import { capitalized, contactOf, named, shortOrigin, span, votersIn } from "./wo
 
 type InstanceStatus = ReplicaStatus & { readonly forming: FormingStatus };
 
-/** What every member says from the leader's word, so that one of them can speak for all. */
+/** The findings that every member derives from what the leader has told it, so that one member can speak for all. */
 export const rosterCodes: ReadonlySet<FindingCode> = new Set([
   "no_spare_voter",
   "voters_not_spread",
@@ -35,7 +35,7 @@ export const meetRemedy: string =
   "The group that last took over the backup target prevails, or else the older one. If they are meant " +
   "to be separate, give each its own cluster id and its own name for discovery.";
 
-/** Stands in for the findings about origins, the leader and peers. An ordinary deploy is mere information. */
+/** Takes the place of the findings about origins, the leader and peers. An ordinary deploy is mere information. */
 export function explainForming(status: InstanceStatus): readonly Finding[] {
   const loss = nextLoss(status);
   const instances = loss === undefined ? [] : instancesOf(status);
@@ -154,7 +154,10 @@ function arbiter({ forming, runningMs }: InstanceStatus): readonly Finding[] {
   return runningMs > lastingMs && !forming.isLeaving ? explainArbiter(forming) : [];
 }
 
-/** Who runs all instances on one host, or in one zone, knows that. */
+/**
+ * Finds a zone or a machine whose loss would stop the group. It is not reported if all instances run in that
+ * one place, since their operator knows that.
+ */
 function notSpread(instances: readonly InstanceWithRole[], loss: NextLoss): readonly Finding[] {
   if (loss.spareCount <= 0) return [];
   return (["zone", "host"] as const).flatMap((place): Finding[] => {

@@ -47,7 +47,7 @@ export interface NextLoss {
   readonly sentences: readonly string[];
 }
 
-/** The members, by id. One that is newer than the leader's last word counts as catching up. */
+/** The members, by id. One that has joined since the leader's last report counts as catching up. */
 export function instancesOf({
   confState,
   forming,

@@ -2,10 +2,10 @@ import type { ReplicaStatus } from "../api/status.ts";
 import { mebibytes } from "./words.ts";
 import type { Finding } from "../api/finding.ts";
 
-/** From which part of the limit on its memory on a node is reported, and counts as having reached it. */
+/** The share of its memory limit at which a node is reported, and that at which it counts as having reached it. */
 const lowShare = 3 / 4;
 const reachedShare = 15 / 16;
-/** The part that the log stays below while snapshots keep up. */
+/** The share that the log stays below while snapshots keep up. */
 const logShare = 1 / 4;
 
 /** Whether there is little memory left for the state and the log, or none. */

@@ -150,7 +150,7 @@ function othersSuffice(status: ReplicaStatus): boolean {
   return spareVoters(status.confState, isThere) >= 0;
 }
 
-/** What a full disk has no room for, and what to do about it. */
+/** What does not fit on a full disk, and what to do about it. */
 const lacks = {
   files: { what: "another file, whatever its size: no inodes are left", remedy: "Remove files" },
   snapshot: { what: "a snapshot", remedy: "Free as much space as the state takes" },
@@ -239,9 +239,9 @@ function calls(status: ReplicaStatus): readonly Finding[] {
 }
 
 /**
- * From which part of its limit on, what is pending or uncommitted counts as having reached it. A command that
- * would go beyond the limit is refused, so the limit itself is hardly ever reached. With the default options,
- * the longest command needs the rest.
+ * The share of its limit at which what is pending or uncommitted counts as having reached that limit. A command
+ * that would go beyond the limit is refused, so the limit itself is hardly ever reached. With the default
+ * options, the longest command needs the rest.
  */
 const reachedShare = 15 / 16;
 

@@ -107,9 +107,10 @@ function peer(status: ReplicaStatus, contact: PeerContact): readonly Finding[] {
   ];
 }
 
-/** Problems on the way to other members, whether or not there is a leader. */
+/** Problems on the network paths to other members, whether or not there is a leader. */
 export function explainLinks({ id, peers }: ReplicaStatus): readonly Finding[] {
-  // A network remembers a narrow way beyond the connection, but nothing is known of a peer that is away.
+  // The network remembers that a path is narrow after its connection has ended, but nothing current is known of
+  // a peer that is not connected.
   const narrow = peers
     .filter(({ connected, isNarrow }) => connected && isNarrow === true)
     .map((contact) => contact.id);

@@ -3,7 +3,7 @@ import type { ReplicaObserver } from "../api/replica-observer.ts";
 /** Tells `observer` of all that a replica measures from now on. The observer must not throw. */
 export type Observe = (observer: ReplicaObserver) => void;
 
-/** The symbol is registered, since another copy of the library may have started the replica. */
+/** The symbol is registered, since another loaded instance of the library may have started the replica. */
 const key: unique symbol = Symbol.for("quorate.observe");
 
 /** Gives `replica` the function that `observeOf` returns. */

@@ -13,7 +13,7 @@ const answerMsMax = 3000;
 /** The weight of the latest tick in the averages. */
 const tickWeight = 0.1;
 
-/** A command needs about this many turns of event loops. */
+/** A command needs about this many iterations of event loops. */
 const turnCount = 10;
 
 type UsedComponents = ComponentsWith<"peers" | "calls">;
@@ -53,7 +53,7 @@ export class BottleneckMonitor {
     return bottleneck === undefined || forMs <= reportedMsMin ? undefined : { bottleneck, forMs };
   }
 
-  /** For how long this leader has been holding commands back because of its state machine. */
+  /** For how long this leader's state machine has been the cause of backpressure on commands. */
   get applyOverloadedMs(): number {
     const isOwn = this.#components.node.role === "leader" && this.bottleneck === "state-machine";
     const { state, waitingMs } = this.#components.calls.admission.load;

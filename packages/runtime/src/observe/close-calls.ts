@@ -1,6 +1,6 @@
 // A replica that has failed or was removed keeps that state, so its status does not tell whether it was closed.
 
-/** The symbol is registered, since another copy of the library may have started the replica. */
+/** The symbol is registered, since another loaded instance of the library may have started the replica. */
 const key: unique symbol = Symbol.for("quorate.closeWasCalled");
 
 /** Gives `replica` the function that `closeWasCalled` asks. */

@@ -4,7 +4,7 @@ import type { ReplicaCounters, LinkFigures, ReplicaFigures } from "../api/figure
 
 type UsedComponents = ComponentsWith<"roleMonitor" | "network" | "snapshots" | "calls">;
 
-/** The current figures of a replica whose core has `status`, as a copy. */
+/** The current counters and measurements of a replica whose core has `status`. The result does not change later. */
 export function figuresOf(status: Status, components: UsedComponents): ReplicaFigures {
   return {
     counters: countersOf(components),

@@ -107,7 +107,7 @@ export class Observer {
     const now = clock.now();
     // Whatever has moved since the last check is not stalled.
     this.#sample(status, now);
-    // An idle copy on a host gets no ticks, and must forget old delays all the same.
+    // An idle replica on a host gets no ticks, and must forget old delays all the same.
     this.#noteLate(0, now);
     const leader = this.#heardLeader;
     return {

@@ -2,7 +2,7 @@ import type { FormingStatus } from "../api/forming.ts";
 import type { GroupUpdate, MemberUpdate } from "../api/group-update.ts";
 import type { ReplicaStatus } from "../api/status.ts";
 
-/** The statuses that are of the present. */
+/** The statuses that are up to date. */
 export function presentStatuses({ members }: GroupUpdate): ReplicaStatus[] {
   return members.flatMap(({ status, silence }) => (status && !silence ? [status] : []));
 }
