@@ -19,7 +19,10 @@ import { LazyMap } from "../time/lazy-collections.ts";
 /** What a command takes on links and disks besides its own bytes: about the header of its record. */
 export const overheadBytes = 32;
 
-/** A leader fills its window in this many parts, so a long link stays busy while one is acknowledged. */
+/**
+ * A leader fills its window in this many batches, so that a long link stays busy while one is acknowledged. The
+ * value is empirical.
+ */
 const partCount = 8;
 
 /** Less than this fits into the first packets of a connection, and so fills no link. */
@@ -27,20 +30,30 @@ const smallBytesMax = 32 * 1024;
 
 const followerWindow: CommandWindowOptions = { queueMs: callerQueueMs };
 
-/** What the rule needs to know of a command. */
+/** What admission needs to know of a command. */
 export interface Candidate extends Queued {
   readonly command: Uint8Array;
   readonly bytes: number;
-  /** Whether the command goes ahead of those that wait, and needs no room in the window. */
+  /**
+   * Whether the command goes ahead of those that wait, even if the window is full, as a store's entries for
+   * leases do.
+   */
   readonly overtakes: boolean;
   /** How long its caller still waits, in milliseconds. */
   leftMs(clock: Pick<Clock, "now">): number;
 }
 
-/** What a held command waits for: room in the window or in memory, the table of keys, or the rules for a witness. */
+/**
+ * What a held command waits for.
+ *
+ * - `time`: the congestion window, which does not expect the command to finish in time yet.
+ * - `memory`: free memory, as `MemoryGuard` decides.
+ * - `keys`: the leader must apply earlier entries before it knows whether a new idempotency key fits.
+ * - `witness`: the rules for a witness, which is a voter that keeps the log but has no state machine.
+ */
 type Lack = "time" | "memory" | "keys" | "witness";
 
-/** Whose commands are held. */
+/** The owner of the held commands, which hands them over: appends them to the log, or forwards them. */
 interface Holder<Command> {
   /** Tries again to hand a held command over. It is deleted here unless it has to go on waiting. */
   dispatch(command: Command): void;
@@ -53,10 +66,17 @@ type UsedComponents = ComponentsWith<
 >;
 
 /**
- * Decides whether a command goes on now, waits, or is refused: into the log at a leader, and to the leader at
- * a follower. A command that times out after that step has an unknown outcome, and still takes the group's
- * time. So commands that would not finish soon are *held* in a `CommandQueue`, where they can be refused as
- * not applied.
+ * Admission control for the commands of a replica. It decides whether a command is *handed over* now, waits, or
+ * is refused. A leader hands a command over by appending it to its log, and a follower by forwarding it to the
+ * leader. A command that times out after that step has an unknown outcome, and still takes the group's time. So
+ * commands that would not finish soon are *held* in a `CommandQueue`, where they can be refused as not applied.
+ * Unlike etcd, which refuses proposals beyond a fixed backlog, this class also has a congestion window
+ * (`CommandWindow`) that adapts to the latency of commands, and takes the deadline of each into account.
+ *
+ * A command is *in flight* from when it is handed over until its answer, and the commands that are timed together
+ * are a *flight*. The commands of one member keep their order: while any command is held, new ones wait too,
+ * unless they are marked to overtake. Raft's safety does not depend on this class, which only delays or refuses
+ * commands that are not in the log yet. `docs/internals/overload.md` has a worked example.
  */
 export class Admission<Command extends Candidate> implements QueueOwner<Command> {
   readonly #holder: Holder<Command>;
@@ -67,7 +87,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   /** The leader and the term for which the window was made. A `#term` of `none` forces a new window. */
   #leader: NodeId = none;
   #term: Term = none;
-  /** What the first of the held commands lacks. */
+  /** What the first of the held commands waits for. */
   #lack: Lack = "time";
   /** The held command that is being dispatched. */
   #first: Command | undefined;
@@ -98,12 +118,15 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     return this.#queue.load;
   }
 
-  /** For how long many commands have been refused for lack of time, here or in a queue in front. */
+  /**
+   * For how long many commands have been refused for lack of time, here or in a `CallQueue` in front of the
+   * replica.
+   */
   get refusingMs(): number {
     return this.#queue.refusals.refusingMs(this.#components.clock.now());
   }
 
-  /** Returns the commands in flight under the present leader. A new leader or term begins a new window. */
+  /** Returns the congestion window for the present leader. A new leader or term begins a new window. */
   ensureWindow(): CommandWindow {
     const { leader, term } = this.#components.node;
     if (term !== this.#term || (leader !== this.#leader && !this.#missesLeader())) {
@@ -130,7 +153,10 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     this.#queue.replaceWindow(this.#leads() ? { queueMs: leaderQueueMs, apply } : followerWindow);
   }
 
-  /** Whether a command that has had no answer for long is more likely in a queue than lost. */
+  /**
+   * Whether a command that has had no answer for long is more likely in a queue than lost. A session then does
+   * not repeat it.
+   */
   get isCongested(): boolean {
     if (this.load.state !== "calm" && this.#lack === "time") return true;
     const now = this.#components.clock.now();
@@ -146,7 +172,10 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     return window.isStalled(this.#components.clock.now(), "first") ? 0 : window.latencyMs;
   }
 
-  /** Whether many bytes are in flight, and commands take far longer than the fixed delay. */
+  /**
+   * Whether many bytes are in flight, and commands take far longer than the base latency. The health monitor
+   * takes that for a sign of load.
+   */
   get hasBytesQueued(): boolean {
     const { costBytes, latencyMs, baseLatencyMs } = this.ensureWindow();
     return (
@@ -262,7 +291,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     return true;
   }
 
-  /** The error for a command that cannot be held any longer. */
+  /** The error `busy` for a command that cannot be held any longer. It says what the command waited for. */
   delay(): RaftError {
     if (this.#lack === "memory") return (this.#busy ??= this.#components.calls.memory.delay());
     if (this.#busy !== undefined) return this.#busy;
@@ -306,7 +335,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     this.#open = undefined;
   }
 
-  /** The state machine may have applied entries, which makes room at a leader. */
+  /** The state machine may have applied entries, which frees capacity in a leader's window. */
   onApplied(): void {
     if (!this.#leads()) return;
     const { count } = this.ensureWindow();
@@ -319,7 +348,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     if (this.#lack !== "memory") this.release();
   }
 
-  /** A follower has acknowledged entries, which a witness may then do without. */
+  /** A follower has acknowledged entries, so a witness may no longer have to keep them. */
   onAcknowledged(): void {
     if (this.#lack === "witness") this.release();
   }
@@ -356,19 +385,19 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     if (isStalled && !this.#leads() && !awaitsAnswer) this.#term = none;
   }
 
-  /** Hands over as many held commands as there is room for. */
+  /** Hands over as many held commands as can be admitted. */
   release(): void {
     if (this.heldCount === 0 || this.#first !== undefined) return;
     const window = this.ensureWindow();
     const now = this.#components.clock.now();
     this.#update(now);
-    // Each append wakes the replica, which then releases the next part.
+    // Each append wakes the replica, which then releases the next batch.
     const isPaced = this.#leads() && this.load.state === "overloaded";
     const partBytes = Math.max(window.costBytesMax / partCount, smallBytesMax);
     this.#queue.release(now, isPaced ? partBytes : Infinity);
   }
 
-  /** Refuses the held commands that no longer have the time, also those behind more patient ones. */
+  /** Refuses the held commands that no longer have the time, also those behind commands with later deadlines. */
   refuseLate(): void {
     if (this.heldCount === 0) return;
     const now = this.#components.clock.now();
@@ -452,7 +481,9 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     return "wait";
   }
 
-  /** A command that waits for anything but time is refused early enough for the reason to reach its caller. */
+  /**
+   * A command that waits for anything but the window is refused early enough for the reason to reach its caller.
+   */
   #isLate(command: Command, now: number): boolean {
     const marginMs = this.#lack === "time" ? 0 : marginMsOf(command.timeoutMs);
     return command.deadlineAt - now <= marginMs || this.#queue.isLate(command, now);

@@ -5,12 +5,19 @@ import type { ComponentsWith } from "../base/components.ts";
 import { smallFrameBytesMax } from "../network/overtaking.ts";
 import { fastLinkMsMax } from "../queues/command-window.ts";
 
-/** The time between two looks at the links, in milliseconds. Their receipts do not wake the replica. */
+/**
+ * The time between two polls of the links, in milliseconds. Polling is needed, since the peers' confirmations of
+ * bytes do not wake the replica.
+ */
 const pollMs = 10;
 
 /**
- * Finds out whether a leader's links carry the beginning of a burst at once. That shows long before slow syncs
- * let the first command end, and tells the window that the links are not what limits it.
+ * Finds out whether a leader's links are fast, when a first burst of commands has filled the initial congestion
+ * window. The window learns the capacity only from commands that complete, and slow syncs may delay the first of
+ * those for longer than the rest of the burst can wait. That the links are not the bottleneck shows much sooner.
+ *
+ * The test sends nothing of its own. It passes if the send queues to a majority drain within `fastLinkMsMax`, and
+ * the window then admits a larger part of the burst. If it fails, nothing changes.
  */
 export class BandwidthTest {
   readonly #components: ComponentsWith<"network">;
@@ -20,7 +27,7 @@ export class BandwidthTest {
     this.#components = components;
   }
 
-  /** The window has just become full. If the links pass the trial, calls `onFastLinks` and wakes the replica. */
+  /** The window has just become full. If the links pass the test, calls `onFastLinks` and wakes the replica. */
   begin(onFastLinks: () => void): void {
     this.stop();
     this.#poll(onFastLinks, this.#components.clock.now() + fastLinkMsMax);

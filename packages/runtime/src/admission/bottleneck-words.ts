@@ -1,5 +1,6 @@
 import type { Bottleneck } from "../api/observations.ts";
 
+/** What errors and findings about an overload call each bottleneck, and the remedy that they suggest. */
 const words: Readonly<Record<Bottleneck, readonly [name: string, remedy: string]>> = {
   network: ["the network", "give the members faster links"],
   disk: ["a disk", "give the members faster disks"],

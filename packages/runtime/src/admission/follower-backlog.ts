@@ -1,6 +1,9 @@
 import { entryMemoryBytes, type RaftNode } from "@quorate/core";
 
-/** The part of `unappliedBytesMax` that the unapplied entries of a learner may take in memory. */
+/**
+ * The share of `unappliedBytesMax` that the unapplied entries of a learner may take in memory. The value is
+ * empirical.
+ */
 const learnerShare = 1 / 4;
 
 /** So many entries may wait however low the limits are, since a healthy follower may get them at once. */
@@ -13,9 +16,12 @@ interface FollowerBacklogLimits {
 }
 
 /**
- * Whether a follower should take no more entries until it has applied some. They are better left on the
- * leader's disk than in memory here. A small entry takes many times its length, so their number counts too.
- * No commit waits for a learner, which therefore stops earlier.
+ * Flow control at a follower: whether it should drop appends until it has applied some of its committed entries.
+ * Further entries are better left on the leader's disk than in memory here. To Raft, a dropped append is a lost
+ * message, which the leader sends again.
+ *
+ * A small entry takes many times its length, so the number of entries counts too. No commit waits for a learner,
+ * which therefore stops earlier.
  */
 export function isBacklogFull(
   node: Pick<

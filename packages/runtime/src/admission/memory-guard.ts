@@ -19,30 +19,43 @@ const delays: Readonly<Record<Shortening | "garbage" | "commands", string>> = {
   commands: "earlier commands are still pending; write fewer at once, or allow a longer timeout",
 };
 
-/** `isMemoryFull` is asked at each tick, and also after this many bytes of commands. */
+/** `isMemoryFull` is asked at each tick, and also after this many bytes of commands. The value is empirical. */
 const askEveryBytes = 1024 * 1024;
-/** Memory may be full of garbage, so commands wait for this many ticks before they are refused. */
+/**
+ * Memory may be full of garbage, so commands wait for this many ticks before they are refused. The value is
+ * empirical.
+ */
 const garbageTicks = 10;
-/** A follower waits for its snapshot only if the entries since the last one take this share of the limit. */
+/**
+ * A follower waits for its snapshot only if the entries since the last one take this share of the limit. The
+ * value is empirical.
+ */
 const behindShare = 1 / 8;
-/** Commands that may use the reserve wait for a snapshot once the log takes this share of the limit. */
+/**
+ * Commands for which the state machine keeps a reserve (`mayUseReserve`) wait for a snapshot once the log takes
+ * this share of the limit. The value is empirical.
+ */
 const reservedLogShare = 1 / 8;
 /** The same for commands that `fitsWhenFull` accepts. The share is smaller, since these can be large. */
 const fullLogShare = 1 / 32;
 
 /**
- * Keeps commands from using up the memory. All replicas have the same state, so they would all run out of it
- * at the same moment, and again at every start.
+ * Admission control by memory: it keeps commands from using up the memory of the group. All replicas have the
+ * same state, so they would all run out of it at the same moment, and again at every start. `apply` must be
+ * deterministic, and so cannot refuse a command for the memory of one process. The leader therefore checks each
+ * command before it appends it, as etcd does with its space quota. The *limit* is the option `memoryBytesMax`,
+ * which covers the state and the part of the log that is in memory.
  *
- * The next snapshot frees the memory of the log, so a command waits if the log is the cause. No snapshot
- * frees the memory of the state, so a command is refused if the state is the cause.
+ * The next snapshot frees the memory of the log, so a command waits if the log is the cause. No snapshot frees
+ * the memory of the state, so a command is refused if the state is the cause.
  *
- * A command that is held is refused when a quarter of its timeout is left, or a second if that is less, so
- * that its caller knows that it had no effect. One that frees memory waits for at most half of its timeout,
- * and then those before it are refused. A store's own entries, which renew and end leases, pass them all.
+ * A command that waits is *held* by `Admission`. It is refused when a quarter of its timeout is left, or a second
+ * if that is less, so that its caller knows that it had no effect. One that frees memory waits for at most half
+ * of its timeout, and then those before it are refused. A store's own entries, which renew and end leases, pass
+ * them all.
  *
- * A follower that is over its limit drops appends until its own snapshot is done. If a majority does,
- * commands wait to be committed, which slows the writers too.
+ * A follower that is over its limit drops appends until its own snapshot is done. If a majority does, commands
+ * wait to be committed, which is backpressure on the writers too.
  */
 export class MemoryGuard {
   readonly #components: UsedComponents;
@@ -142,7 +155,7 @@ export class MemoryGuard {
     // A command that is not held will be in the log, and then in the state as well, so it counts twice.
     const commandBytes = 2 * pendingBytes - heldBytes;
     if (this.#fits(commandBytes) && !this.#isLogLong()) return undefined;
-    // A snapshot may have advanced since the last measurement, which leaves more room.
+    // A snapshot may have advanced since the last measurement, which leaves more free memory.
     this.measure();
     const fits = this.#fits(commandBytes);
     if ((fits && !this.#isLogLong()) || this.frees(command)) return undefined;
@@ -168,14 +181,14 @@ export class MemoryGuard {
     return this.#frees(command) === true;
   }
 
-  /** The error for a command that cannot wait any longer. */
+  /** The error `busy` for a command that cannot wait for memory any longer. */
   delay(): RaftError {
     const shortening = this.#components.snapshots.snapshotter.shortening();
     const cause = delays[shortening ?? (this.#isExhausted ? "garbage" : "commands")];
     return memoryError(`${noMemory} yet: ${this.#sizes()}, and ${cause}`);
   }
 
-  /** Holds a command back while the log takes more than `share` of the limit, and will become shorter. */
+  /** Makes a command wait while the log takes more than `share` of the limit, and will become shorter. */
   #waitForLog(share: number): "wait" | undefined {
     const isLong =
       this.#isLogLong() || this.#logBytes > this.#components.options.memoryBytesMax * share;

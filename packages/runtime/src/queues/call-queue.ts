@@ -13,10 +13,13 @@ import type { Flight, SharedPath } from "./in-flight.ts";
 /** What a pending call takes in memory besides its data, roughly, in bytes. */
 const overheadBytes = 1024;
 
-/** The weight of pending calls at which every further one is refused: half of the largest default heap. */
+/** The bytes of pending calls at which every further one is refused: half of the largest default heap. */
 const costBytesMax = 2048 * 1024 * 1024;
 
-/** A queue that refuses calls holds at most this many milliseconds of them, so that an overload ends soon. */
+/**
+ * A queue that refuses calls holds at most this many milliseconds of them, so that an overload ends soon. The
+ * value is empirical.
+ */
 const backlogMsMax = 3750;
 
 /** An election takes less than this, so a group that is silent for longer is out of reach, and not busy. */
@@ -30,15 +33,18 @@ const roundingMs = 1;
 
 /** How one queue differs from another. */
 export interface CallQueueOptions {
-  /** How many calls may be in flight. By default, the limit follows the rate at which they are served. */
+  /**
+   * A fixed concurrency limit: how many calls may be in flight. By default, a congestion window adapts the limit.
+   */
   readonly flyingCountMax?: number | undefined;
-  /** The same object for all queues whose calls may take the same links. */
+  /** The same object for all queues whose calls may take the same links, so that they share one initial window. */
   readonly path?: SharedPath;
   /** Replaces `faultOf`, for calls whose errors are of another class than `RaftError`. */
   readonly faultOf?: typeof faultOf;
   /**
-   * Called ten times a second while the queue is overloaded, and does not drain. While it keeps refusing
-   * many calls, it is also called that often with the time for which it has.
+   * Called ten times a second while the queue is overloaded, and does not drain. While it keeps refusing many
+   * calls, it is also called that often with the time for which it has. The owner tells its replica, which sees
+   * only the calls that got through, and could not raise the finding `overloaded` otherwise.
    */
   readonly onOverload?: (refusingMs?: number) => void;
 }
@@ -53,9 +59,14 @@ interface Waiter extends Queued {
 }
 
 /**
- * A `CommandQueue` for writes on their way to a replica, which are functions that return a promise. A call
- * that cannot finish in time fails as `busy`, and has no effect. Under overload it does so on arrival, which
- * costs next to nothing.
+ * Backpressure and load shedding for writes on their way to a replica, near their caller: on the application's
+ * thread, on a host without a copy of the group, in a client, or in a session. A write is a function that returns
+ * a promise, and is *in flight* from its call until that promise settles. The writes in flight are limited by a
+ * congestion window that adapts to their latency, or by a fixed concurrency limit. The others wait in a
+ * `CommandQueue`, and start in the order of their arrival.
+ *
+ * A call that cannot finish in time fails as `busy`, or as `unavailable` if the group has stopped answering. It
+ * was never started, and so has no effect. Under overload it fails on arrival, which costs next to nothing.
  */
 export class CallQueue {
   readonly #clock: Pick<Clock, "now" | "setTimer">;
@@ -161,13 +172,13 @@ export class CallQueue {
     return this.#refusals.next();
   }
 
-  /** Starts a call whether or not the window has room for it. */
+  /** Starts a call even if the window is full. */
   runNow<T>(bytes: number, start: () => Promise<T>): Promise<T> {
     this.#queue.load.onArrived(bytes + overheadBytes);
     return this.#fly(bytes + overheadBytes, start);
   }
 
-  /** Starts every call that waits and still has time, whether or not the window has room for it. */
+  /** Starts every call that waits and still has time, even if the window is full. */
   flush(): void {
     this.#refusals.flush();
     for (const waiter of this.#queue.waiting.byOrigin().flat()) this.#start(waiter);
@@ -260,7 +271,10 @@ export class CallQueue {
     waiter.unlisten = unlisten;
   }
 
-  /** A call needs time to enter the window, so the next one may fit although this one did not. */
+  /**
+   * Admission depends on the time that a call has left, so the next call may be admitted although this one was
+   * not.
+   */
   #onDeadline(waiter: Waiter): void {
     this.#expire(waiter);
     this.#advance(this.#clock.now());

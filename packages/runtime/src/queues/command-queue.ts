@@ -6,15 +6,18 @@ import { RefusalMeter } from "./refusal-meter.ts";
 import { CommandWindow, type CommandWindowOptions } from "./command-window.ts";
 import type { Flight } from "./in-flight.ts";
 
-/** A waiting command needs this share of its timeout as a margin, in case it takes longer than others. */
+/**
+ * A waiting command needs this share of its timeout as a margin, in case it takes longer than others. The value
+ * is empirical.
+ */
 export const leftShareMin = 0.25;
-/** Delays vary by a round trip at most, so no timeout needs a larger margin than this, in milliseconds. */
+/** Latencies vary by a round trip at most, so no timeout needs a larger margin than this, in milliseconds. */
 const marginMsMax = 1000;
 
 /** The margin is so much wider while the queue grows: a round trip on a throttled disk takes up to 1.5 s. */
 const growingFactor = 1.5;
 
-/** The usual time that a command with `timeoutMs` keeps beyond its expected delay. */
+/** The usual time that a command with `timeoutMs` keeps beyond its expected latency. */
 export function marginMsOf(timeoutMs: number): number {
   return Math.min(leftShareMin * timeoutMs, marginMsMax);
 }
@@ -29,16 +32,22 @@ export interface Queued extends InLane {
 
 /** What the owner of a queue does with a command. Each function deletes the command if it leaves. */
 export interface QueueOwner<Command> {
-  /** Tries to pass `command` on. It stays if there is no room for it. */
+  /** Tries to admit `command` and to pass it on. It stays in the queue if it cannot be admitted. */
   pass(command: Command): void;
   /** `command` has too little time left. Returns false if it is to be passed on nevertheless. */
   refuse(command: Command): boolean;
 }
 
 /**
- * Holds commands back while the window is full, and refuses those that can no longer finish.
- * `docs/internals/overload.md` explains the rule: delays that were measured under an earlier load may make a
- * command wait, but only those of the present load get it refused.
+ * Backpressure and load shedding for commands. They wait here while the congestion window (`CommandWindow`) is
+ * full, and are refused once they can no longer finish before their deadlines. A command that is refused here has
+ * certainly had no effect, whereas one that times out *in flight*, after its admission, has an unknown outcome.
+ * The queue's owner, an `Admission` or a `CallQueue`, adds the commands and carries out both verdicts.
+ *
+ * `load` tells a *burst*, which is waited out, from an *overload*, in which commands are refused while they still
+ * have a margin of time. Latencies that were measured under an earlier load may make a command wait, but only
+ * those of the present load get it refused. `refusals` decides nothing here, and is read by the monitors that
+ * report an overload. `docs/internals/overload.md` has a worked example.
  */
 export class CommandQueue<Command extends Queued> {
   readonly waiting: Lanes<Command> = new Lanes();
@@ -56,7 +65,7 @@ export class CommandQueue<Command extends Queued> {
     return this.#window;
   }
 
-  /** Forgets the commands in flight and their costs, because later commands go to another leader. */
+  /** Forgets the commands in flight and all latency samples, because later commands go to another leader. */
   replaceWindow(options: CommandWindowOptions): void {
     this.#window = new CommandWindow(options);
   }
@@ -76,13 +85,16 @@ export class CommandQueue<Command extends Queued> {
     this.#window.serve(flight, now);
   }
 
-  /** A command was refused for lack of time. That shows a load only if an idle group would serve it. */
+  /**
+   * A command was refused for lack of time. That is a sign of overload only if an idle group would have served
+   * it.
+   */
   onRefused({ timeoutMs, costBytes }: Pick<Queued, "timeoutMs" | "costBytes">, now: number): void {
     const idleMs = baseLatencySpread * this.#window.leastLatencyMs(costBytes);
     if (timeoutMs > idleMs) this.refusals.onRefused(costBytes, now);
   }
 
-  /** Brings the state up to date. `isWaiting` says whether commands wait for room in the window. */
+  /** Brings the state up to date. `isWaiting` says whether commands wait for admission to the window. */
   update(isWaiting: boolean, now: number): void {
     this.load.update(isWaiting, now, this.#window);
     this.#window.setState(this.load.state, now);
@@ -98,7 +110,7 @@ export class CommandQueue<Command extends Queued> {
     // For a caller with a short timeout, a burst becomes an overload sooner.
     const isOverloaded = state === "overloaded" || servingMs >= timeoutMs / 2;
     // An overloaded follower forwards commands in waves, and its leader's queue is empty between them. So
-    // that queue never counts as overloaded, and only the delays in its window show the overload.
+    // that queue never counts as overloaded, and only the latencies in its window show the overload.
     const isWave = origin !== none && servingMs >= 0 && this.#window.hasStandingQueue;
     const hasExpired = this.load.hasExpired(timeoutMs);
     if (isOverloaded || isWave || hasExpired) {
@@ -106,7 +118,7 @@ export class CommandQueue<Command extends Queued> {
       // Some commands must be refused anyway, so it costs nothing to pass on only those with much time left.
       if (this.load.isGrowing || hasExpired)
         return latencyMs + growingFactor * marginMsOf(timeoutMs);
-      // Short round trips vary less than long ones, so a short delay needs as little as half the margin.
+      // Short round trips vary less than long ones, so a short latency needs as little as half the margin.
       return (
         latencyMs + Math.max(marginMsOf(timeoutMs / 2), Math.min(latencyMs, marginMsOf(timeoutMs)))
       );
@@ -121,7 +133,10 @@ export class CommandQueue<Command extends Queued> {
     return command.deadlineAt - now <= this.neededMs(command);
   }
 
-  /** Passes commands on in their turn, until one stays or `costBytesMax` has left. Refuses the late ones. */
+  /**
+   * Passes waiting commands on in their order, until one is not admitted or `costBytesMax` has left. Refuses the
+   * late ones.
+   */
   release(now: number, costBytesMax: number = Infinity): void {
     let costBytes = 0;
     for (let next = this.waiting.next(); next !== undefined; next = this.waiting.next()) {

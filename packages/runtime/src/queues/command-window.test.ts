@@ -6,7 +6,7 @@ const clock = { now: () => 0 };
 
 type Call = readonly [count: number, ms: number];
 
-/** A leader's window with a fixed delay of 200 ms and ten commands in flight, after two calls of `apply`. */
+/** A leader's window with a base latency of 200 ms and ten commands in flight, after two calls of `apply`. */
 function windowInUse(first: Call = [1, 1], second: Call = [100, 100]): CommandWindow {
   const model = new LatencyModel();
   model.observe(...first);

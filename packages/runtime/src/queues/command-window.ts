@@ -6,11 +6,15 @@ import { baseLatencySpread, type LatencyModel } from "./latency-model.ts";
 import type { LoadState } from "./load.ts";
 
 /**
- * The initial window, in bytes and in commands. A light load does not show the capacity, so this much may be
- * in flight until a queue is seen. A link of 2 Mbit/s carries those bytes within the default timeout, and a
- * state machine that takes 9 ms for each command applies those commands in the same time.
+ * The initial window in bytes. A light load does not show the capacity, so this much may be in flight until a
+ * queue is seen. A link of 2 Mbit/s carries those bytes within the default timeout.
  */
 const initialBytes = 1024 * 1024;
+/**
+ * The most commands that a leader admits before it has measured large calls of `apply`. A state machine that
+ * takes 9 ms for each command applies them within the default timeout. The limit is lower as soon as a call
+ * suggests that so many would take longer than the target delay.
+ */
 const initialCount = 512;
 
 /**
@@ -22,7 +26,8 @@ const burstTripCountMin = 8;
 
 /**
  * Links are fast if they carry `initialBytes` within this many milliseconds. The leader's `BandwidthTest` finds
- * that out by watching its send queues drain. The disks are then assumed to be as fast as the links.
+ * that out by watching its send queues drain. The disks are then assumed to be as fast as the links. The value is
+ * empirical.
  */
 export const fastLinkMsMax = 125;
 
@@ -30,28 +35,36 @@ export const fastLinkMsMax = 125;
 const fitCount = 4;
 
 /**
- * Until that cost is known, the limit ramps up by so many commands in the time that a single command takes.
- * The value is empirical.
+ * Until `apply` has shown that commands are costly, a steady load may exceed `fitCount`, since it looks the same
+ * at first as the beginning of an overload. The limit ramps up by so many commands in each round trip of a single
+ * command, for two round trips, and so to 68. The value is empirical.
  */
 const rampUpCount = 32;
 
-/** The target delay of an overloaded leader: for how many milliseconds commands in flight may queue. */
+/**
+ * The target delay of an overloaded leader: for how many milliseconds commands in flight may queue.
+ * `baseLatencyFactor` adds to it. The value is empirical.
+ */
 export const leaderQueueMs = 400;
-/** The same for a follower or a client. It is longer, so that the leader never runs out of commands. */
+/** The same for a follower or a `CallQueue`. It is longer, so that the leader never runs out of commands. */
 export const callerQueueMs: number = 2 * leaderQueueMs;
 
 /** The target delay during a burst. Reads and renewals of leases behind that queue still finish in time. */
 const burstQueueMs = 1000;
 
-/** A queue may also be this many times the base latency, so that most of a round trip goes to work. */
+/** The target delay also includes this many base latencies, so that most of a round trip goes to work. */
 const baseLatencyFactor = 3;
 
-/** The share of its remaining time, beyond the base latency, that a command may be expected to queue. */
+/**
+ * The share of its remaining time, beyond the base latency, that a command may be expected to queue. The value is
+ * empirical.
+ */
 const queuedShare = 0.8;
 
 /**
  * Under overload, all commands are admitted with little time left, and a wrong estimate would fail all of them.
- * So the share is smaller.
+ * So the share is smaller. In the phase `congested`, the bytes in flight must also be served within this share of
+ * a command's time, at a throughput that has really been reached.
  */
 const overloadedShare = 2 / 3;
 
@@ -79,7 +92,8 @@ export function burstCountOf(model: LatencyModel): number {
 }
 
 /**
- * How the window limits the bytes in flight. Each phase trusts less than the one before it.
+ * How the window limits the bytes in flight. Each phase trusts less than the one before it. The phase is derived
+ * for each decision, and returns to `initial` once no command waits and the queue is gone.
  *
  * - `initial`: no queue has been seen. The initial window applies, or the model if that allows more.
  * - `steady`: a queue has been seen. The model says how many bytes stay within the target delay.
@@ -98,21 +112,34 @@ export interface CommandWindowOptions {
 }
 
 /**
- * The congestion window for commands: it limits how many may be *in flight*, which is from their admission
- * until their answer. That time is a command's latency, or round trip. The commands that it does not admit
- * wait in a `CommandQueue`, which is the backpressure on their callers.
+ * The congestion window for commands: it limits how many may be *in flight*, which is from their admission until
+ * their answer. That time is a command's latency, or round trip. The commands that it does not admit wait in a
+ * `CommandQueue`, which is the backpressure on their callers. That queue also reports the *load*: `calm` if no
+ * command waits, `burst` if some do, and `overloaded` if that has lasted for a while. Raft's safety does not
+ * depend on the window: a wrong estimate only delays commands, or lets them time out.
  *
  * This is delay-based congestion control, as in TCP Vegas and LEDBAT. A `LatencyEstimator` separates the base
  * latency from the time spent in queues, and the window keeps that time below a *target delay*. Like BBR's
  * ProbeRTT, an overloaded window now and then drains, and admits one command, the *probe*, to measure the base
  * latency again. It differs from TCP in three ways:
  *
- * - Nothing is sent again, and a command that times out has an unknown outcome. So each command is admitted
- *   only if it is also expected to finish before its own deadline.
+ * - The window retransmits nothing, and a command that times out has an unknown outcome. So each command is
+ *   admitted only if it is also expected to finish before its own deadline.
  * - There are two limits. That in bytes protects links and disks, and counts a command's *cost in bytes*, which
- *   is its length plus the header of its record. That in commands protects a leader's state machine.
+ *   is its length plus a constant overhead. That in commands protects a leader's state machine.
  * - There is no slow start from a few packets, since a round trip may include syncs of hundreds of milliseconds.
  *   The initial window is large, and the model trusts up to 64 times the largest amount that it has measured.
+ *
+ * Each limit comes from a `LatencyModel`, a straight line `latency = base latency + amount * slope`. A model *has
+ * a fit* once samples of two different amounts have separated the base latency from the slope. Until then, its
+ * slope is only a cautious guess. A fit is *steep* if its larger sample took more than twice the base latency,
+ * which jitter cannot explain, so that the amount certainly has a cost.
+ *
+ * - The model for bytes is the estimator's. It learns only from the round trips of this window's commands, and so
+ *   sees links and disks as one path. The limit begins at 1 MiB.
+ * - The model for commands is that of the leader's `BatchSize`, which times the calls of `apply`. The limit is
+ *   512 before the first call. After a call with one command, it is as many as would stay within the target delay
+ *   if each took that long, between 4 and 512. Under a calm load, it also ramps up from 4 to 68.
  *
  * `docs/internals/overload.md` has a worked example.
  */
@@ -200,7 +227,10 @@ export class CommandWindow {
     return costBytes < this.#largerInitialBytes && this.#isCapacityUnknown();
   }
 
-  /** The initial window is a guess. It is void once commands queue for half as long as one with `leftMs` may. */
+  /**
+   * The initial window is a guess. It stops applying once the bytes are known to have a cost, and commands
+   * already queue for half as long as one with `leftMs` may.
+   */
   #fitsInitial(leftMs: number, clock: Pick<Clock, "now">): boolean {
     if (!this.isWithinInitialWindow) return false;
     const { model, latencyMs } = this.#estimator;
@@ -226,7 +256,7 @@ export class CommandWindow {
     return this.#inFlight.count === 1 && !model.hasFit && leftMs > 2 * latestMs;
   }
 
-  /** Whether no round trip has shown a queue, or how long a whole initial window takes. */
+  /** Whether no round trip has shown a queue yet, and none has carried a whole initial window. */
   #isCapacityUnknown(): boolean {
     const { hasSeenQueue, model } = this.#estimator;
     return !hasSeenQueue && model.largestAmount < initialBytes;
@@ -239,7 +269,8 @@ export class CommandWindow {
 
   /**
    * Whether the initial window is full, and a command with `leftMs` would time out before further round trips
-   * have measured the capacity. The leader then tests its links, and calls `onFastLinks` if they pass.
+   * have measured the capacity. The leader's `Admission` then runs a `BandwidthTest`, the only direct measurement
+   * of the links that the window uses, and calls `onFastLinks` if they pass.
    */
   needsLargerInitialWindow(leftMs: number): boolean {
     const isShortOfTime = leftMs < burstTripCountMin * this.#estimator.model.referenceMs;
@@ -276,8 +307,9 @@ export class CommandWindow {
   }
 
   /**
-   * How many more commands may be admitted while their cost is unknown. If they cost nothing, none stays in
-   * flight for longer than two round trips of a single command. So once one does, the allowance is 0.
+   * How many commands may be admitted beyond `fitCount` while they are not known to be costly. If they cost
+   * nothing, none stays in flight for longer than two round trips of a single command. So once one does, or once
+   * commands wait for admission, the allowance is 0.
    */
   #rampUp(now: number): number {
     const tripCount = this.oldestMs(now) / this.#estimator.model.referenceMs;
@@ -296,7 +328,7 @@ export class CommandWindow {
     return this.#inFlight.costBytes;
   }
 
-  /** The size of the window for a command that has enough time. */
+  /** The bytes that the model expects to stay within the target delay, whatever the phase and the deadlines. */
   get costBytesMax(): number {
     return this.#estimator.model.amountWithin(this.#queueMs());
   }

@@ -12,8 +12,9 @@ export interface Flight {
   readonly begunAt: number;
   /** For how long the oldest of those had been in flight by then. */
   readonly headStartMs: number;
-  /** `InFlight.servedBytes`, and the latest latency, at the time of their admission. */
+  /** `InFlight.servedBytes` at the time of their admission. Its growth since then is the amount of their sample. */
   readonly servedBefore: number;
+  /** The latest latency at the time of their admission, which is that of the round trip before theirs. */
   readonly earlierMs: number;
   /** Whether the window had been drained for them, in order to measure the base latency. */
   readonly isProbe: boolean;
@@ -27,20 +28,21 @@ export interface SharedPath {
 }
 
 /**
- * The commands that a `CommandWindow` has admitted, and that have had no answer yet. This class only keeps the
- * accounts. Its fields are public because every command reads them, and only its methods write them.
+ * The commands that a `CommandWindow` has admitted, and that have had no answer yet, like the unacknowledged
+ * segments of a TCP sender. This class only keeps the accounts. The window and its `LatencyEstimator` read the
+ * fields, and only the methods here write them.
  */
 export class InFlight {
   count = 0;
   costBytes = 0;
-  /** The cost of all commands that have been served so far. */
+  /** The cost in bytes of all commands that have been *served* so far: the group has carried them out. */
   servedBytes = 0;
   /** When a flight last left, with or without an answer. */
   doneAt: number = -Infinity;
   /** The ends of the list of flights, which is in the order of admission. */
   first: Flight | undefined;
   last: Flight | undefined;
-  /** The flight of a command that has had the window to itself. */
+  /** The flight of a command that has had the window to itself, so that its latency includes no queue. */
   lone: Flight | undefined;
   readonly #path: SharedPath | undefined;
 

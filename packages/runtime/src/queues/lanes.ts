@@ -5,8 +5,9 @@ import { LazyMap } from "../time/lazy-collections.ts";
 export interface InLane {
   /** The member that has forwarded the command, or `none` if it comes from this process. */
   readonly origin: NodeId;
-  /** Counts the commands in the order in which they came. */
+  /** The number of the command in the order of arrival. */
   readonly sequence: number;
+  /** The length of the command plus a constant overhead. */
   readonly costBytes: number;
   /** Its place in a lane, while it waits. Only `Lanes` writes this. */
   link: Link<this> | undefined;
@@ -24,19 +25,21 @@ export interface Link<Command> {
 interface Lane<Command> {
   first: Link<Command> | undefined;
   last: Link<Command> | undefined;
-  /** The lane that has been served the least weight has the next turn. */
+  /** The lane's virtual time: it advances by the bytes that leave the lane. The lane with the lowest goes next. */
   served: number;
 }
 
 /**
- * The commands that wait. Those of one origin keep their order. The origins take turns, so that a member with
- * too many commands does not shut out the others.
+ * Fair queuing for the commands that wait for admission, so that a member with too many commands does not shut
+ * out the others. Each *origin*, the member at which a command was proposed, has a FIFO queue, its *lane*. As in
+ * start-time fair queuing, the next command comes from the lane that has been served the fewest bytes. A lane is
+ * never reordered, since the commands of one member must be applied in their order.
  */
 export class Lanes<Command extends InLane> {
   readonly #lanes = new LazyMap<NodeId, Lane<Command>>();
   #count = 0;
   #costBytes = 0;
-  /** The `served` of the lane with the latest turn. An idle lane is raised to it, and so saves no turns. */
+  /** The `served` of the lane that went last. An idle lane is raised to it, and so saves up no credit. */
   #served = 0;
 
   get count(): number {
@@ -92,7 +95,7 @@ export class Lanes<Command extends InLane> {
     return next?.first?.command;
   }
 
-  /** `command` has had its turn. */
+  /** `command` has been admitted, and is charged to its lane. */
   onServed({ origin, costBytes }: Command): void {
     const lane = this.#lanes.get(origin);
     if (lane === undefined) return;

@@ -6,12 +6,12 @@ import type { LoadState } from "./load.ts";
 export const negligibleBytes: number = 16 * 1024;
 
 /**
- * A latency shows a queue if it is this many milliseconds more than twice that of the reference sample.
- * The value is empirical, and `command-window.test.ts` holds it.
+ * A latency shows a queue if it is this many milliseconds more than twice that of the reference sample. The value
+ * is empirical. `command-window.test.ts` fails with 1000, but sets no lower bound.
  */
 export const queuedMsMin = 100;
 
-/** What the calls of `apply` take, as the leader measures them. */
+/** What the calls of `apply` take, as the leader's `BatchSize` measures them. */
 export interface ApplyLatency {
   /** The time of a call, by its number of commands. */
   readonly model: LatencyModel;
@@ -22,11 +22,15 @@ export interface ApplyLatency {
 }
 
 /**
- * Estimates the latency of commands from the flights that complete, as TCP estimates its round-trip time from
- * acknowledgements. A sample is the bytes that were served during one flight, and the time that this took.
+ * Estimates the latency of commands from the *flights* that complete, as TCP estimates its round-trip time from
+ * acknowledgements. A flight is the commands that were admitted together. A sample is the bytes that were served
+ * during one flight, and the time that this took.
  *
- * The estimator decides what each sample says, and gives it to a `LatencyModel`. Unlike a packet, a command also
- * waits for syncs and for the state machine, so many samples say nothing about the throughput of the links.
+ * The estimator decides what each sample says, and gives it to a `LatencyModel`, which fits a straight line
+ * through a small *reference sample* and a larger one. The line's intercept is the *base latency*, the latency
+ * without any queue. Unlike a packet, a command also waits for syncs and for the state machine, so many samples
+ * say nothing about the throughput of the links. A *probe* is a command for which an overloaded window has
+ * drained, in order to measure the base latency.
  */
 export class LatencyEstimator {
   /** The latency of links and disks, by the bytes in flight. */

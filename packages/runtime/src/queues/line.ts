@@ -4,13 +4,17 @@ import { Refusals } from "../time/refusals.ts";
 import type { Scope } from "../time/scope.ts";
 import { WaitQueue } from "../time/wait-queue.ts";
 
-/** How many calls may wait in one line. */
+/** How many calls may wait in one queue, which bounds its memory. Further ones are refused as `busy`. */
 const heldCountMax = 65_536;
 
 /**
- * Makes calls go on in the order in which they came, although each may first have to wait for something of
- * its own. A call that cannot go on *holds* its place, and later calls wait until it has released it. A call
- * that comes back for another attempt holds the same place again.
+ * A ticket queue: it makes calls go on in the order of their arrival, although each may first have to wait for
+ * something of its own, such as a leader or a session. Each call draws a ticket, its *place*, and it is that
+ * call's *turn* when no earlier place is held.
+ *
+ * Unlike in a ticket lock, a place blocks later calls only while it is *held*. A call that cannot go on holds its
+ * place until it can, and a call that need not wait only draws a number. A call that comes back for another
+ * attempt holds its old place again, and so goes before the later calls that still wait.
  */
 export class Line {
   readonly #clock: Pick<Clock, "setTimer">;

@@ -3,7 +3,7 @@ import { Load } from "./load.ts";
 
 const window = { count: 1, baseLatencyMs: 10, predictedLatencyMs: () => 400 };
 
-/** Commands wait from `fromMs` to `toMs`. In every 100 ms, the weight 10 is served, and `arrived` arrives. */
+/** Commands wait from `fromMs` to `toMs`. In every 100 ms, 10 bytes are served, and `arrived` bytes arrive. */
 function wait(load: Load, fromMs: number, toMs: number, arrived = 20): void {
   for (let now = fromMs; now <= toMs; now += 100) {
     load.update(true, now, window);

@@ -11,7 +11,10 @@ export type LoadState = "calm" | "burst" | "overloaded";
 const burstTripCount = 3;
 const burstMsMax = burstTripCount * 500;
 
-/** An overload has ended once no command has waited for a round trip and this many milliseconds. */
+/**
+ * An overload has ended once no command has waited for a round trip and this many milliseconds. The value is
+ * empirical.
+ */
 const calmMs = 500;
 
 /** Commands that wait for less than this, a default tick, do not keep the queue in the state `overloaded`. */
@@ -27,7 +30,17 @@ interface Delays {
   predictedLatencyMs(costBytes: number): number;
 }
 
-/** The state of a queue. Only waiting changes it: a refusal is no evidence of overload. */
+/**
+ * Tells a burst from an overload, for the commands that wait in front of a congestion window (`CommandWindow`). A
+ * burst is a queue that goes away by itself, and should be waited out. An overload is a standing queue, and some
+ * of its commands must be refused. As in CoDel, the two differ in how long the queue lasts, and not in its
+ * length. Unlike there, only time in which the group serves commands counts, so an election is no overload.
+ *
+ * Only waiting changes the state: a refusal is no evidence of overload. The state selects the window's target
+ * delay, and how early a `CommandQueue` refuses. All amounts are costs in bytes: a command's length plus a
+ * constant overhead. A queue is *in front of* this one if commands pass it first, as that of the application's
+ * thread.
+ */
 export class Load {
   #state: LoadState = "calm";
   /** When the queue left `calm`, since when it has not been empty, and when a wait last counted as load. */
@@ -36,14 +49,14 @@ export class Load {
   #waitedAt = 0;
   /** A burst ends at this time, when the queue has been empty for as long as commands had waited before. */
   #restsUntil = 0;
-  /** The time and weight served since the first answer. The time before that answer may be an election. */
+  /** The time and the bytes served since the first answer. The time before that answer may be an election. */
   #servingMs = -Infinity;
   #servedAt = 0;
   #served = 0;
-  /** The weight that has arrived in this state, and the weight that has left by being served. */
+  /** The bytes that have arrived in this state, and those that have been served in it. */
   #inflow = 0;
   #outflow = 0;
-  /** Whether a queue in front of this one holds back an overload, so that `#inflow` shows too little. */
+  /** Whether a queue in front of this one absorbs an overload, so that `#inflow` shows too little. */
   #isOverloadAhead = false;
   /** The longest timeout of a command that has expired in flight since the last one was served. */
   #expiredMs = 0;
@@ -62,7 +75,7 @@ export class Load {
     return this.#servingMs;
   }
 
-  /** The weight that was served in a millisecond of that time. */
+  /** The throughput during that time, in bytes per millisecond. */
   get rate(): number {
     return this.#served / this.#servingMs;
   }
@@ -122,7 +135,7 @@ export class Load {
     this.#isOverloadAhead = true;
   }
 
-  /** Changes the state if that is due. `isWaiting` says whether commands wait for room in the window. */
+  /** Changes the state if that is due. `isWaiting` says whether commands wait for admission to the window. */
   update(isWaiting: boolean, now: number, window: Delays): void {
     if (!isWaiting && this.#unbrokenSince < Infinity) {
       this.#restsUntil = 2 * now - this.#unbrokenSince;

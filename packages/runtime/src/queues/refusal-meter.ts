@@ -1,29 +1,33 @@
-/** Refusals are counted for this many milliseconds at a time. */
+/** Refusals are counted in intervals of this many milliseconds. The value is empirical. */
 const spanMs = 1000;
 
-/** In such a span, *many* commands are refused if they are this many, and have this share of the weight. */
+/**
+ * In such an interval, *many* commands are refused if they are this many, and have this share of the bytes. Both
+ * values are empirical.
+ */
 const countMin = 3;
 const shareMin = 0.1;
 
 /**
- * Chance may leave a span with fewer, and long round trips refuse in waves. So spans that are up to this many
- * milliseconds apart belong together, and only so long without any refusal ends them.
+ * Chance may leave an interval with fewer, and long round trips refuse in waves. So intervals that are up to this
+ * many milliseconds apart belong together, and only so long without any refusal ends them.
  */
 const gapMsMax = 2 * spanMs;
 
 /**
- * Says for how long a queue has kept refusing many commands while it served others. Commands with short
- * timeouts are refused before their queue can stand, so nothing else shows their overload. It serves only
- * the finding, and no command is held back or refused because of it.
+ * Says for how long a queue has kept refusing many commands while it served others. Commands with short timeouts
+ * are refused before they can form a standing queue, so nothing else shows their overload. The result goes to the
+ * replica's monitors of bottlenecks and of health, and so raises the finding `overloaded`. No command waits or is
+ * refused because of it.
  */
 export class RefusalMeter {
-  /** The open span begins with a refusal. */
+  /** The end of the current interval, which began with a refusal. */
   #endsAt = -Infinity;
   #count = 0;
   #refused = 0;
   #served = 0;
   #refusedAt = -Infinity;
-  /** The latest run of spans with many refusals. */
+  /** The latest run of intervals with many refusals. */
   #since = 0;
   #until = -Infinity;
 
@@ -41,7 +45,7 @@ export class RefusalMeter {
     this.#refusedAt = now;
   }
 
-  /** A queue in front of this one has kept refusing many commands for `ms`. */
+  /** A queue that commands pass before this one has kept refusing many of them for `ms`. */
   onRefusedAhead(ms: number, now: number): void {
     this.#extend(now - ms, now);
     this.#refusedAt = now;

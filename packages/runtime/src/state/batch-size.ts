@@ -5,38 +5,46 @@ import type { ApplyLatency } from "../queues/latency-estimator.ts";
 /** A call may get so many commands after one cheap command. At 30 ms each, they block for a second. */
 const firstCountMax = 32;
 
-/** A call during which the event loop goes on may take this many times the target. */
+/** A call that does not block the event loop may take this many times the target. The value is empirical. */
 const unblockedFactor = 8;
 
 /**
- * The commands of such a call may also take this many times the call's fixed cost, which is then a sixth of
- * its time. But reads wait for the call, so this allowance ends at `workMsMax`.
+ * The commands of such a call may also take this many times the call's base latency, which is then a sixth of its
+ * time. But reads wait for the call, so this allowance ends at `workMsMax`.
  */
 const workPerCall = 5;
 const workMsMax = 600;
 
-/** After this many full calls, one of another size measures the costs again. That costs at most 3 %. */
+/**
+ * After this many *full* calls, which have as many commands as the limit allows, a call of another size gives the
+ * model a new fit. That costs at most 3 %.
+ */
 const fullCountMax = 16;
 
 /**
- * Decides how many commands one call of `apply` gets, from how long earlier calls took.
+ * Adaptive batching: decides how many commands one call of `apply` gets, from how long earlier calls took. A call
+ * that is too large delays heartbeats or reads, and calls that are too small waste throughput. The size never
+ * affects what is applied, or in which order. A leader's `CommandWindow` reads the same measurements, to limit
+ * the commands in flight.
  *
- * A call has a cost of its own, such as the sync of a transaction, and a cost for each command. Smaller calls
- * reduce only the second, and pay the first more often. So the commands of a call may take the target time,
- * or as long as the call itself if that is more.
+ * A `LatencyModel` *fits* a straight line through two calls of different sizes. Its intercept, the *base
+ * latency*, is the cost of a call itself, such as the sync of a transaction. Its slope is the cost of each
+ * command, and is *steep* if jitter cannot explain it. Smaller calls reduce only the second cost, and pay the
+ * first more often. So the commands of a call may take the *target*, which is the state machine's time slice on
+ * the event loop, or as long as the base latency if that is more.
  *
- * The first call has one command. Until its commands are seen to cost anything, a call that does not block
- * takes all that a leader lets in, which may be 512 commands at first, and a second of work or more. Beyond
- * those, no call has more than 64 times as many as an earlier one. A database with a slow sync needs about
+ * The first call has one command. Until its commands are seen to cost anything, a call that does not block the
+ * event loop takes all that a leader admits, which may be 512 commands at first, and a second of work or more.
+ * Beyond those, no call has more than 64 times as many as an earlier one. A database with a slow sync needs about
  * three calls for its first burst.
  *
- * Where a call itself costs next to nothing, the limit falls back to `firstCountMax` once batches are small
+ * Where the base latency is next to nothing, the limit falls back to `firstCountMax` once batches are small
  * again. Elsewhere it stays.
  */
 export class BatchSize implements ApplyLatency {
   readonly model: LatencyModel = new LatencyModel();
   readonly #targetMs: number;
-  /** The first call has one command, which gives the model its base. */
+  /** The first call has one command, which gives the model its reference sample. */
   #countMax = 1;
   #fullCount = 0;
   /** How many calls of two commands in a row have led to a limit of 1. */
@@ -95,9 +103,9 @@ export class BatchSize implements ApplyLatency {
   }
 
   /**
-   * A call that was delayed makes a poor base: beside it, more commands seem to cost nothing. So a call that
-   * shows the delay takes its place. But a call that is much faster than the slope allows shows that the
-   * other end of the line was delayed.
+   * The model's reference sample is the smaller of the two calls of its fit. A call that was delayed makes a poor
+   * one: beside it, more commands seem to cost nothing. So a call that shows the delay takes its place. But a
+   * call that is much faster than the slope allows shows that the larger call was the delayed one.
    */
   #observe(count: number, ms: number): void {
     const { model } = this;
@@ -126,7 +134,7 @@ export class BatchSize implements ApplyLatency {
   }
 }
 
-/** A number of commands that draws a line together with the usual `count`. */
+/** A number of commands that gives a fit together with the usual `count`. */
 function otherCount(count: number): number {
   return count === 1 ? 2 : 1;
 }
