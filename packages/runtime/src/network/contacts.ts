@@ -14,7 +14,10 @@ interface Contact {
   heardAtMs: number | undefined;
 }
 
-/** Records which nodes are connected, why others no longer are, and when each was last heard from. */
+/**
+ * Records which nodes are connected, why others no longer are, and when each was last heard from. The replica's
+ * status reports this, and its components ask it whether a peer seems to be running.
+ */
 export class Contacts {
   readonly #clock: Clock;
   readonly #startedMs: number;

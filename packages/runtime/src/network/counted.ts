@@ -2,7 +2,7 @@ import { at, type NodeId } from "@quorate/core";
 import type { Network, Receiver } from "../api/ports.ts";
 import { passingOn, WrappedNetwork } from "./wrapped.ts";
 
-/** A network that counts what passes through it. */
+/** A network that counts the frames and bytes that pass through it, and changes nothing. */
 export class CountedNetwork extends WrappedNetwork {
   /** Since the start. Frames that were dropped are not counted as sent. */
   readonly sent: { frames: number; bytes: number; droppedFrames: number } = {

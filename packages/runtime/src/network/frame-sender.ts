@@ -17,7 +17,7 @@ const frameBytesMax = 256 * 1024;
  */
 const lastFrameBytesMax = 1.5 * frameBytesMax;
 
-/** The kinds of messages that are sent late if their peer connects in time. */
+/** The kinds of messages that are kept if they cannot be sent, and are sent late if their peer connects in time. */
 const madeUpKinds: ReadonlySet<Message["kind"]> = new Set([
   "heartbeat",
   "request-vote",
@@ -39,7 +39,12 @@ type UsedComponents = ComponentsWith<
   CoreOf<"network">
 >;
 
-/** Collects the messages of one turn, and sends them as one frame per peer. */
+/**
+ * Batches the core's messages: it collects those of one iteration of the replica's loop, and sends them as one
+ * frame per peer, or as several if they are large. It also drops the messages that another component forbids, and
+ * keeps the latest heartbeat or vote that could not be sent until its peer connects. To Raft, those are only
+ * messages that were lost or delayed.
+ */
 export class FrameSender {
   readonly #components: UsedComponents;
   readonly #framer: BatchFramer;
@@ -54,7 +59,7 @@ export class FrameSender {
   #isStopped = false;
   /**
    * Whether `message` must never be sent: it would help to found a second group, elect a witness, or begin an
-   * election before its turn on a host.
+   * election that its host, which limits concurrent elections, has not allowed yet.
    */
   readonly #isFutile = (message: Message): boolean => {
     const { members, witnesses, leadership } = this.#components;

@@ -5,12 +5,13 @@ import type { CoreView } from "../api/core.ts";
 type Heartbeat = Extract<Message, { readonly kind: "heartbeat" }>;
 
 /**
- * Leaves out the heartbeats that tell a member nothing new, so that a leader can have many. To the protocol,
- * they are messages that were lost. A member that has the whole log, and knows that it is committed, needs
+ * Suppresses the heartbeats that tell a member nothing new, so that a leader can have many members. To the
+ * protocol, they are messages that were lost. A member that has the whole log, and knows that it is committed,
+ * needs
  *
  * - as a voter, one whenever the leader takes ticks, and those that confirm reads;
  * - as a learner, two in an election timeout: it neither campaigns nor confirms reads;
- * - as a learner of a large group in which all is well, one in `idleLearnerTimeouts`.
+ * - as a learner of a large group in which all is well, one in `idleLearnerTimeouts` election timeouts.
  */
 export class HeartbeatFilter {
   readonly #node: CoreView;

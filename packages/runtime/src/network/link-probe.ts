@@ -13,7 +13,7 @@ export const pieceBytesMax = 1024;
 /** How much to send first on a connection, in bytes: it fills a packet, even where these are jumbo frames. */
 export const probeBytesMin = 9216;
 
-/** After how many checks a probe is lost, apart from the time that it travels. */
+/** After how many checks a probe is lost, apart from the time that it travels. The value is empirical. */
 const probeCheckCount = 3;
 
 /** What a check of a connection has found. */
@@ -41,14 +41,18 @@ export interface Delivered {
 }
 
 /**
- * Finds out whether what a node sends to one peer arrives, judged by what the peer confirms, since
- * the operating system accepts data long after the path has stopped working. If only large packets
- * get lost, as with a tunnel on the way whose MTU nobody learns of, small pieces still pass, as
- * long as each waits until the one before it has arrived.
+ * Detects dead connections and path MTU black holes. It finds out whether what a node sends to one peer arrives,
+ * judged by what the peer confirms, since the operating system accepts data long after the path has stopped
+ * working. This class only judges, and the transport acts on the result.
  *
- * Each connection begins with a probe, so that such a path is detected before a large frame is lost
- * on it. Checks are counted, not timed: after a pause of this process, the first check finds
- * nothing new although all is well, but whatever arrived meanwhile is read before the next.
+ * In a black hole, only large packets get lost, as with a tunnel on the way whose MTU nobody learns of. The path
+ * is then called *narrow*, which here says nothing about its bandwidth. Small chunks still pass, as long as each
+ * waits until the one before it has arrived. As in packetization layer path MTU discovery, each connection begins
+ * with a large *probe*, so that such a path is detected before a large frame is lost on it. Unlike there, the
+ * exact MTU is not searched for.
+ *
+ * Checks are counted, not timed: after a pause of this process, the first check finds nothing new although all is
+ * well, but whatever arrived meanwhile is read before the next.
  */
 export class LinkProbe {
   readonly #deadCheckCount: number;
@@ -74,7 +78,7 @@ export class LinkProbe {
     this.#retryMs = retryMs;
   }
 
-  /** Whether large packets get lost, so that only pieces of `pieceBytesMax` may be sent. */
+  /** Whether large packets get lost, so that only chunks of `pieceBytesMax` may be sent. */
   get isNarrow(): boolean {
     return this.#isNarrow;
   }

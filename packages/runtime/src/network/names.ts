@@ -2,17 +2,18 @@
 import type { Clock } from "../api/ports.ts";
 import { setLatest } from "../base/latest.ts";
 
-/** How long to wait for a new answer if there is an earlier one, in milliseconds. */
+/** How long to wait for a new answer if there is an earlier one, in milliseconds. The value is empirical. */
 const waitMsMax = 1000;
 
-/** The maximum number of names whose last answer is remembered. */
+/** The maximum number of names whose last answer is remembered, which bounds the cache's memory. */
 const nameCountMax = 1024;
 
 /**
- * Resolves names, which may take longer than a caller can wait: if the first of two name servers is
- * dead, every answer takes seconds. So all callers that ask for a name share one query, and an
- * answer that comes too late for one caller serves the next. If a name was resolved before, a
- * caller waits only briefly and then gets the earlier answer, which is probably still right.
+ * A cache for DNS lookups, which may take longer than a caller can wait: if the first of two name servers is
+ * dead, every answer takes seconds. So all callers that ask for a name share one query, and an answer that comes
+ * too late for one caller serves the next. If a name was resolved before, a caller waits only briefly and then
+ * gets the stale answer, which is probably still right. Unlike a usual cache, this one always asks first, and
+ * never hides a failure that comes in time.
  */
 export class Names<Answer> {
   readonly #clock: Pick<Clock, "setTimer">;

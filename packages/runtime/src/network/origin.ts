@@ -4,7 +4,10 @@ import type { GroupOrigin } from "../api/observations.ts";
 import type { Random } from "../api/ports.ts";
 import { randomBytes } from "../base/random.ts";
 
-/** Draws an origin for a group that begins with these voters. */
+/**
+ * Draws an origin for a group that begins with these voters. An *origin* is a random id, like etcd's cluster id,
+ * which tells apart two groups of the same name that began separately. Their nodes refuse each other.
+ */
 export function newOrigin(random: Random, founders: readonly NodeId[]): Origin {
   const id = randomBytes(random, originIdBytes);
   const isNamed = founders.length <= founderCountMax;

@@ -7,10 +7,13 @@ export const smallFrameBytesMax: number = 16 * 1024;
 const smallResultBytesMax = 1024;
 
 /**
- * Decides which frames for one peer may overtake those that wait. Appends keep their order, even empty ones,
- * which a follower would otherwise reject. So do forwarded commands, their results, and snapshots.
+ * Decides which frames for one peer have priority, and may overtake the data that waits for a full link.
+ * Heartbeats, votes, acknowledgements and small calls may, which is safe since Raft allows any order of messages.
+ * Appends keep their order, even empty ones, which a follower would otherwise reject. So do forwarded commands,
+ * their results, and snapshots.
  */
 export class Overtaking {
+  /** Whether a long result may be waiting. Later results, however short, must then not pass it. */
   #mayResultWait = false;
 
   /** Whether `frame`, which is about to be sent, may overtake the `waitingBytes` before it. */

@@ -10,31 +10,38 @@ import { Overtaking, smallFrameBytesMax } from "./overtaking.ts";
 import { type OutgoingFrame, PieceQueue } from "./piece-queue.ts";
 import { type Borrow, PieceWriter, type PieceWriterDeps } from "./piece-writer.ts";
 
-/** How many bytes may wait for one peer. A larger frame is taken if nothing else waits. */
+/** How many bytes may wait for one peer. A larger frame is taken if nothing else waits. The value is empirical. */
 export const waitingBytesMax: number = 32 * 1024 * 1024;
 
 /** The largest piece, in bytes. A snapshot's chunk of the default size fits into one. */
 const pieceBytesMax = 264 * 1024;
 
-/** After so many times `spanMs` without progress, the waiting frames are given to the network whole. */
+/**
+ * After so many times `spanMs` without progress, the waiting frames are given to the network whole. The value is
+ * empirical.
+ */
 const silentSpansMax = 100;
 
 type PacedFrame = OutgoingFrame & { readonly borrow: Borrow | undefined };
 
 /**
- * Sends frames to one peer that takes pieces. Data leaves in order and only while the window has room, whole
- * if it is small beside the window. The frames that `Overtaking` allows leave at once.
+ * The sending side of flow control for one peer. It keeps the network's own queue short, so that heartbeats do
+ * not wait behind much data. A *piece* is a fragment of a frame, which the peer confirms with a *receipt*, and a
+ * congestion window (`SendWindow`) limits the unconfirmed bytes. Data leaves in order, and only while the window
+ * is not full. A frame that is small beside the window leaves *whole*, without being cut into pieces. The frames
+ * that `Overtaking` allows leave at once. Raft tolerates every loss and reordering that is named below.
  *
  * - Only pieces are confirmed, so after an eighth of the window in whole frames, an empty piece asks for a
  *   receipt. A frame travels whole if it has at most 16 KiB, or a quarter of the window.
- * - A lost piece is repeated, and the receiver restores the order. At a connection's first loss, frames can
+ * - A lost piece is retransmitted, and the receiver restores the order. At a connection's first loss, frames can
  *   still be lost or reordered. (Between hosts, a lost piece loses its frame.)
  * - If a follower rejects an append, the appends that wait are dropped, since it would reject them too.
- * - If the connection is lost, the waiting frames are dropped, since they must not reach the peer's next run.
- * - If the replica closes, a piece never arrives, or nothing is confirmed for long, the waiting frames are
- *   given to the network whole. If no receipt has ever come, so are all later frames of the connection.
- * - If too much waits, or the network refuses a piece, further data is refused, and was certainly not sent.
- *   The core puts at most `inflightBytesMax` of entries into the queue at a time.
+ * - If the connection is lost, the waiting frames are dropped, since they must not reach the peer after a
+ *   restart.
+ * - If the replica closes, a piece never arrives, or nothing is confirmed for long, the waiting frames are given
+ *   to the network whole. If no receipt has ever come, so are all later frames of the connection.
+ * - If too much waits, or the network refuses a piece, further data is refused, and was certainly not sent. The
+ *   core puts at most `inflightBytesMax` of entries into the queue at a time.
  */
 export class PacedLink {
   readonly form: PieceForm;
@@ -82,7 +89,7 @@ export class PacedLink {
     }
     const type = frameTypeOf(chunks);
     if (waitingBytes > 0 && (this.#isRefused || waitingBytes + bytes > waitingBytesMax)) {
-      // A dropped result is never sent again, so it is offered to the network, whose own queue may have room.
+      // A dropped result is never sent again, so it is offered to the network, whose own queue may take it.
       return type === "forward-result" && this.#deps.send(chunks, onSent);
     }
     // Forwarded commands come back as entries. If they took the larger share, the follower would fall behind.
@@ -195,12 +202,12 @@ export class PacedLink {
     // The last pieces or their receipts may be lost, which only the receipt for another piece can show.
     if (this.#silentSpans > 1) this.#writer.write([]);
     this.#flush();
-    // The network refuses more although all has arrived, so waiting for room would not help.
+    // The network refuses more although all has arrived, so waiting for capacity would not help.
     if (this.#isRefused && !this.#writer.isAwaiting) this.release();
   };
 }
 
-/** Returns a `Borrow` that calls `onSent` when the last user is done. */
+/** Returns a reference count for a frame's bytes, which calls `onSent` when the last user is done. */
 function afterAllUsers(onSent: () => void): Borrow {
   let userCount = 0;
   return () => {

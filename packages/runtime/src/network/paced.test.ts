@@ -43,7 +43,7 @@ class Pair {
   readonly callbacks: (() => void)[] = [];
   readonly arrived: Frame[] = [];
   readonly receivers = new Map<number, Receiver>();
-  /** The delay of each copy of a frame; undefined if the network refuses it. */
+  /** The delay of each duplicate of a frame; undefined if the network refuses it. */
   fate: (frame: Frame) => number[] | undefined = () => [1];
   readonly sender: PacedNetwork;
   readonly #carriesPieces: boolean;

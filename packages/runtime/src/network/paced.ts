@@ -22,10 +22,13 @@ export interface PacingOptions {
   readonly electionTimeoutTicks: Ticks;
 }
 
-/** The limit of `spanMs`. Reads wait behind the window too, so a long election timeout must not widen it. */
+/**
+ * The longest measurement interval of a link's window, which is otherwise a tenth of the election timeout. Reads
+ * wait behind the window too, so a long election timeout must not widen it.
+ */
 const spanMsMax = 100;
 
-/** The most nodes that are not peers whose streams of pieces are kept. */
+/** The most *guests*, nodes that are not peers, whose streams of pieces are kept. This bounds their memory. */
 const guestCountMax = 4;
 
 /** The form in which a replica on `network` asks its peers to send their pieces. */
@@ -34,14 +37,20 @@ export function pieceFormOf(network: Network): PieceForm {
 }
 
 /**
- * A network on which heartbeats, votes and reads do not wait behind much data. It keeps data back until the
- * peer has confirmed what went before, so the queues of the network around which it is wrapped stay short.
- * Frames for a peer that has not announced pieces pass unchanged. docs/internals/overload.md says more.
+ * Prevents head-of-line blocking: on this network, heartbeats, votes and reads do not wait behind much data. A
+ * heartbeat behind a large append on a narrow link would be so late that the followers elect another leader.
  *
- * A peer announces pieces in its first Raft message. Frames for 0.6.0 and older always travel whole, and over
- * a user's transport so do those for 0.7.0 and 0.8.0. If a transport does not report a peer's restart, frames
- * that had not left completely go to the peer's new run. Pieces do so even if that run is of an older
- * version.
+ * The technique is fragmentation with flow control, as for the DATA frames of HTTP/2. A large frame is cut into
+ * fragments, called *pieces*, and the peer confirms each with a *receipt*. Data waits here until the peer has
+ * confirmed enough of what went before, so the queues of the wrapped network stay short, and small urgent frames
+ * overtake it. That is safe, since Raft allows any order of messages. A `PacedLink` sends to one peer, and a
+ * `PieceReader` reassembles what a peer sends. `docs/internals/overload.md` says more.
+ *
+ * A peer announces in its first Raft message that it takes pieces, and in which *form*: as frames of their own,
+ * or wrapped in calls. Frames for any other peer pass unchanged. Frames for 0.6.0 and older always travel whole,
+ * and over a user's transport so do those for 0.7.0 and 0.8.0. If a transport does not report a peer's restart,
+ * frames that had not left completely go to the peer's new process. Pieces do so even if that process is of an
+ * older version.
  */
 export class PacedNetwork extends WrappedNetwork {
   readonly #network: Network;
@@ -122,7 +131,10 @@ export class PacedNetwork extends WrappedNetwork {
     return super.close();
   }
 
-  /** Returns a port like `port`, for which the frames that are kept here count as unsent too. */
+  /**
+   * Returns a port like `port`, for which the frames that wait here count as unsent too, so that their buffers
+   * are not freed.
+   */
   guard(port: BufferPort): BufferPort {
     return {
       bufferBytesMin: port.bufferBytesMin,

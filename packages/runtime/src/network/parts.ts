@@ -15,7 +15,11 @@ type UsedComponents = ComponentsWith<
   CoreOf<"network">
 >;
 
-/** The path of the core's messages to other nodes, and what is known about the connections to them. */
+/**
+ * The components of a replica that filter, batch and send the core's messages to other nodes, and that know the
+ * state of the connections. To Raft, a message that a filter leaves out is one that was lost. A *probe* is the
+ * one append at a time with which a leader finds out how much of its log a follower has.
+ */
 export class NetworkParts {
   readonly frameSender: FrameSender;
   readonly contacts: Contacts;

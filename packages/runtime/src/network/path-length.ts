@@ -6,15 +6,20 @@ export interface RoundTrip {
   readonly opposingBytes: number;
 }
 
-/** The longest round trip that is put down to a change of the path, in milliseconds. */
+/** The longest round trip that is put down to a change of the path, in milliseconds. The value is empirical. */
 const longPathMsMax = 500;
 
-/** The shortest of so many round trips without a load is taken for the present length of the path. */
+/**
+ * The shortest of so many round trips without a load is taken for the present base round trip. The value is
+ * empirical.
+ */
 const lightCountMax = 16;
 
 /**
- * Estimates the round trip to a peer without any queue. Every shorter round trip lowers the estimate.
- * A longer one raises it only if there is a sign that the path has changed, because a queue looks the same.
+ * Estimates the *base round trip* to a peer, the one without any queue: BaseRTT in TCP Vegas, or min_rtt in BBR.
+ * `SendWindow` needs it to tell a long link from a full one. Every shorter round trip lowers the estimate. Unlike
+ * BBR's, the estimate does not expire. A longer round trip raises it only if there is a sign that the path has
+ * changed, because a queue looks the same.
  */
 export class PathLength {
   readonly #bytesMin: number;

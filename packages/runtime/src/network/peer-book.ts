@@ -9,16 +9,24 @@ import { LazySet } from "../time/lazy-collections.ts";
 export interface Admission {
   /** Whether the node said anything about itself that differs from the table of peers. */
   readonly isNews: boolean;
-  /** The guest that was evicted to make room for the node. */
+  /** The guest that was evicted in favour of the node. */
   readonly evicted: NodeId | undefined;
 }
 
-/** How many guests a node accepts by default. */
+/** How many guests a node accepts by default. The value is empirical. */
 export const guestCountDefault = 16;
 
 /**
- * Which nodes one node knows, and which it lets in: the rules of `Network`, for implementations to follow.
- * Bounded by the table of peers and by the number of guests; a new guest replaces the oldest.
+ * Decides which nodes may connect to one node, and at which addresses it reaches them. These are the rules of
+ * `Network`, for its implementations to follow.
+ *
+ * A *peer* is a node in the table that the replica sets. A *guest* is an unknown node that is let in all the
+ * same, since a node that lags may not know its new leader as a member yet. In its handshake, a node names its
+ * *incarnation*, the random id of its log, and its group's *origin*, a random id like etcd's cluster id. So a
+ * node that has lost its disk is refused under its old id, and so is a *foreign* one, of another group with the
+ * same name.
+ *
+ * The book's size is bounded by the table of peers and by the number of guests; a new guest replaces the oldest.
  */
 export class PeerBook {
   readonly #self: NodeId;

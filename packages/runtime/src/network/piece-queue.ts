@@ -31,8 +31,10 @@ interface Waiting<Frame> {
 }
 
 /**
- * The frames that wait for room on a link, between replicas or between hosts. They leave in order, whole or
- * in pieces. The link decides when there is room, and puts the pieces into its format.
+ * The send queue of a link, between replicas or between hosts: the frames that wait while its window is full.
+ * They leave in order, whole or in *pieces*, which are fragments of a frame. The link decides when the next bytes
+ * may leave, and puts the pieces into its format. The time that a forwarded command waits here is taken off its
+ * timeout.
  */
 export class PieceQueue<Frame extends OutgoingFrame> {
   /** How much has yet to leave. It is 0 only if no frame waits. */

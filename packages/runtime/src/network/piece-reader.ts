@@ -1,10 +1,16 @@
 import { type Frame, FrameReader, type Piece, splitFrameBytesMax } from "@quorate/wire";
 
-/** How much is kept behind a gap. A piece beyond that counts as lost, and is sent again. */
+/**
+ * The size of the buffer for pieces that arrive after a gap. A piece beyond it counts as lost, and is sent again.
+ * Both values are empirical.
+ */
 const earlyBytesMax = 16 * 1024 * 1024;
 const earlyCountMax = 4096;
 
-/** Puts the frames of one stream together, from pieces that may arrive twice and in any order. */
+/**
+ * Reassembles the frames of one stream from their *pieces*, numbered fragments that may arrive twice and in any
+ * order. Like a TCP receiver, it buffers what follows a gap, and delivers each byte once and in order.
+ */
 export class PieceReader {
   readonly streamId: number;
   readonly #frames = new FrameReader({ frameBytesMax: splitFrameBytesMax });
@@ -16,7 +22,7 @@ export class PieceReader {
     this.streamId = streamId;
   }
 
-  /** How many pieces have arrived without a gap. */
+  /** How many pieces have arrived without a gap, which a receipt reports as a cumulative acknowledgement. */
   get received(): number {
     return this.#received;
   }

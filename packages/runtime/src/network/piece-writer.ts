@@ -15,7 +15,10 @@ export interface PieceWriterDeps {
   send(chunks: readonly Uint8Array[], onSent?: () => void): boolean;
 }
 
-/** Notes one more user of a frame's bytes, and returns the function which that user calls when it is done. */
+/**
+ * A reference count for a frame's bytes. It notes one more user, and returns the function which that user calls
+ * when it is done.
+ */
 export type Borrow = () => () => void;
 
 /** A piece that may have to be sent again. */
@@ -25,22 +28,31 @@ interface Unconfirmed {
   readonly onConfirmed: (() => void) | undefined;
   /** When it was last sent. */
   atMs: number;
+  /** Whether a receipt has named it, although an earlier piece is missing. */
   isAnswered: boolean;
   repeatCount: number;
 }
 
+/** The bounds of the window. Both are empirical, and `SendWindow` says which links the smallest one suits. */
 const bytesMin = 2 * smallFrameBytesMax;
 const bytesMax = 64 * 1024 * 1024;
 
 /** A piece that is lost more often than this, while others arrive, is too large for the network. */
 const repeatCountMax = 8;
 
-/** Fewer bytes than this in a span fill no link, and need no receipt. */
+/** Fewer bytes than this in one measurement interval fill no link, and need no receipt. */
 const trickleBytes = smallFrameBytesMax / 2;
 
 /**
- * The sending side of one stream of pieces. It repeats lost pieces, since a frame of hundreds of pieces would
- * otherwise never cross a network that loses a few. Its window also counts the frames that travel whole.
+ * The sending side of one stream of *pieces*, the numbered fragments of frames. The peer answers each piece with
+ * a *receipt*, which has a cumulative acknowledgement and, like TCP's SACK, the number of the piece that has
+ * arrived.
+ *
+ * The writer retransmits lost pieces, since a frame of hundreds of pieces would otherwise never cross a network
+ * that loses a few. As in RACK, a piece counts as lost when one that was sent sufficiently later has arrived.
+ * Unlike in TCP, a loss does not by itself shrink the window. The writer's congestion window (`SendWindow`) also
+ * counts the frames that travel *whole*, outside the stream, and takes the receipt of the next piece to confirm
+ * those too.
  */
 export class PieceWriter {
   readonly #deps: PieceWriterDeps;
@@ -85,6 +97,7 @@ export class PieceWriter {
     return this.#unconfirmed.map(({ frame }) => frame);
   }
 
+  /** See `SendWindow.yields`. */
   setYields(yields: boolean): void {
     this.#window.yields = yields;
   }
@@ -146,7 +159,7 @@ export class PieceWriter {
       // Pieces that left at nearly the same time may have been reordered, so they do not count as lost.
       const lostBeforeMs = answered.atMs - this.#deps.spanMs / 4;
       const lost = this.#unconfirmed.filter(
-        // The peer may have answered the first missing piece without having had room to keep it.
+        // The peer may have answered the first missing piece while its buffer was too full to keep it.
         (piece, position) => piece.atMs < lostBeforeMs && (position === 0 || !piece.isAnswered),
       );
       if (lost.length > 0 && received === 0) return "broken";

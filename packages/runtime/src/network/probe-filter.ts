@@ -21,7 +21,7 @@ interface Probe {
   readonly prevIndex: LogIndex;
   /** Its last entry. */
   readonly end: EntryId;
-  /** When its first copy was sent. */
+  /** When it was first sent. */
   readonly firstSentAt: Ticks;
   /** When the follower was last asked whether it has the probe. */
   askedAt: Ticks | undefined;
@@ -30,12 +30,14 @@ interface Probe {
 }
 
 /**
- * Repeats a large probe only once it is known to be lost. The core takes a probe for lost as soon as the
- * follower answers a heartbeat, but heartbeats overtake it, and so a narrow link would fill with its copies.
+ * Prevents spurious retransmissions of large probes. A *probe* is the one append at a time with which a leader
+ * finds out how much of its log a follower has, as in etcd's `StateProbe`. The core takes a probe for lost as
+ * soon as the follower answers a heartbeat. But heartbeats overtake data on a full link, and so a narrow link
+ * would fill with duplicates of the probe. This filter repeats a large probe only once it is known to be lost.
  *
- * An empty append is sent in place of each copy. It continues the probe and cannot overtake it, so the
- * follower rejects it only if the probe was lost or dropped. To the protocol, a probe that is left out was
- * lost, and the empty append is one that any leader may send.
+ * An empty append is sent in place of each duplicate. It continues the probe and cannot overtake it, so the
+ * follower rejects it only if the probe was lost or dropped. To the protocol, a probe that is left out was lost,
+ * and the empty append is one that any leader may send.
  */
 export class ProbeFilter {
   readonly #node: Pick<RaftNode, "isProbing">;
@@ -65,7 +67,7 @@ export class ProbeFilter {
     const probe = this.#probes.get(from);
     if (probe?.term !== term || probe.end.index !== prevIndex) return;
     // A follower that keeps dropping its probe is behind with its work, and is given ever longer pauses.
-    // The rejections of further empty appends arrive meanwhile, so they do not count for the next copy.
+    // The rejections of further empty appends arrive meanwhile, so they do not count for the next repeat.
     probe.dueAt ??= this.#now + Math.min(this.#now - probe.firstSentAt, this.#pauseTicksMax);
   }
 

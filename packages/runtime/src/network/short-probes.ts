@@ -1,13 +1,16 @@
 import type { AppendEntries, Message, RaftNode } from "@quorate/core";
 
-/** How many entries a probe carries at most. */
+/** How many entries a probe carries at most. The value is empirical. */
 export const probeCountMax = 4096;
 
 /**
- * Returns `messages`, with each probe cut to its first entries. The core repeats a probe whenever the
- * follower answers a heartbeat first, and one may hold 30,000 short entries. So the busier a follower is with
- * its start, the more often it would have to decode them all. The core assumes nothing about what a probe
- * has carried: it goes on from the index that the follower acknowledges.
+ * Returns `messages`, with each probe cut to its first entries. A *probe* is the one append at a time with which
+ * a leader finds out how much of its log a follower has, as in etcd's `StateProbe`.
+ *
+ * The core repeats a probe whenever the follower answers a heartbeat first, and one may hold 30,000 short
+ * entries. So the busier a follower is with its start, the more often it would have to decode them all. Cutting
+ * is safe, since the core assumes nothing about what a probe has carried: it goes on from the index that the
+ * follower acknowledges.
  */
 export function withShortProbes(
   messages: readonly Message[],

@@ -26,12 +26,14 @@ interface Differing {
 }
 
 /**
- * Exchanges the promises on which leases rest: for how long a node withholds its vote after it has heard from
- * a leader. A node with `leaseReads` states its promise in every heartbeat and in every answer to one. A node
- * without it states a promise of 0, but only to a leader that has stated one.
+ * Exchanges the *promises* on which leader leases rest (thesis §6.4.1): for how long a node withholds its vote
+ * after it has heard from a leader. The thesis assumes that all nodes have the same election timeout. Here their
+ * options may differ, so a node with `leaseReads` states its promise in every heartbeat and in every answer to
+ * one. A node without it states a promise of 0, but only to a leader that has stated one. A *round* is one
+ * numbered heartbeat to each follower.
  *
- * A promise counts only for the answer that carries it. A network may hide that a peer has restarted with
- * other options, so nothing that the peer has said earlier holds for its later answers.
+ * A promise counts only for the answer that carries it. A network may hide that a peer has restarted with other
+ * options, so nothing that the peer has said earlier holds for its later answers.
  */
 export class VotePromises {
   /** This node's own promise, in milliseconds of true time. */

@@ -4,9 +4,9 @@ import { PathLength } from "./path-length.ts";
 export interface WindowLimits {
   readonly bytesMin: number;
   readonly bytesMax: number;
-  /** A *span*: the time over which the link's rate is measured. A frame queues for about two spans. */
+  /** The interval over which the link's throughput is measured. A frame queues for about two intervals. */
   readonly spanMs: number;
-  /** How much longer a round trip may take if the peer sends nearly all the data. By default, three spans. */
+  /** How much longer a round trip may take if the peer sends nearly all the data. By default, three intervals. */
   readonly opposedMs?: number;
 }
 
@@ -16,32 +16,38 @@ interface Portion {
   readonly atMs: number;
 }
 
-/** Bytes that are on their way. */
+/** Bytes in flight: they were sent, and are not confirmed yet. */
 interface Sent extends Portion {
   readonly number: number;
-  /** How much was on its way when they had left, and how much had come from the peer by then. */
+  /** How much was in flight when they had left, and how much had come from the peer by then. */
   readonly flightBytes: number;
   readonly heardBytes: number;
   /** The longest time since then in which nothing came from the peer. */
   silentMs: number;
 }
 
-/** A silence of up to so many spans is put down to a pause of either process, and not to the link. */
+/** A silence of up to so many intervals is put down to a pause of either process, and not to the link. */
 const pauseSpansMax = 3;
 
 /**
- * How many bytes may be on their way to a peer. Whatever the network has taken waits in one line, in the
- * process, the kernel and the routers, and a heartbeat waits behind all of it. So the window is what the link
- * has been seen to carry in its shortest round trip and two spans.
+ * The congestion window of one link: how many bytes may be *in flight* to a peer, which is from sending until the
+ * peer confirms them. Whatever the network has taken waits in one FIFO queue, in the process, the kernel and the
+ * routers, and a heartbeat waits behind all of it. TCP fills those buffers, and a heartbeat that is late causes
+ * an election. So this window, on top of TCP's own, keeps them short.
  *
- * What was confirmed in the latest span counts twice, which gives the second span. So a window that is
- * confirmed all at once doubles, however late that happens. That is right because distance and a busy event
- * loop delay confirmations, but only a narrow link spreads them out. A light load says nothing about the
- * link, so the window shrinks only when confirmations are late.
+ * As in BBR, the window is the bandwidth-delay product plus some headroom: what the link has been seen to carry
+ * in its *base round trip*, the one without any queue, and in two measurement *intervals* (`spanMs`). Unlike BBR,
+ * it does not space out its sending, and never drains the link to measure the base round trip.
  *
- * While the peer sends much data too, confirmations wait behind that data and arrive in bunches, which would
- * pass for a wide link. The window is then steered towards a target for the round trip. Both sides see the
- * same round trip, so a side's target rises as its share falls, or the other would starve it.
+ * What was confirmed in the latest interval counts twice, which gives the second interval. So a window that is
+ * confirmed all at once doubles, however late that happens. That is right because distance and a busy event loop
+ * delay confirmations, but only a narrow link spreads them out. A light load says nothing about the link, so the
+ * window shrinks only when confirmations are late.
+ *
+ * While the peer sends much data too, confirmations wait behind that data and arrive in bunches (ACK
+ * compression), which would pass for a wide link. The window is then steered towards a target for the round trip,
+ * as in LEDBAT. Both sides see the same round trip, so a side's target rises as its share falls, or the other
+ * would starve it.
  *
  * The window has these limits:
  *
@@ -60,7 +66,7 @@ export class SendWindow {
   readonly #limits: WindowLimits;
   readonly #path: PathLength;
   readonly #sent: Sent[] = [];
-  /** What was confirmed within the last round trip and span. */
+  /** What was confirmed within the last base round trip and interval. */
   readonly #confirmed: Portion[] = [];
   #sentBytes = 0;
   #heardBytes = 0;
@@ -77,7 +83,7 @@ export class SendWindow {
     return this.#bytes;
   }
 
-  /** How many more bytes fit into it; negative if it is overdrawn. */
+  /** How many more bytes fit into the window; negative if more than that is in flight. */
   get roomBytes(): number {
     return this.#bytes - this.#sentBytes;
   }
@@ -106,7 +112,10 @@ export class SendWindow {
     }
   }
 
-  /** Notes that everything up to the number `echo` has arrived or is lost. Returns whether that is news. */
+  /**
+   * Takes a cumulative acknowledgement: everything up to the number `echo` has arrived or is lost. Returns
+   * whether that is news.
+   */
   onEcho(echo: number, nowMs: number): boolean {
     let count = 0;
     let bytes = 0;
@@ -119,7 +128,7 @@ export class SendWindow {
     if (last === undefined) return false;
     this.#sent.splice(0, count);
     const { bytesMin, spanMs, opposedMs = 3 * spanMs } = this.#limits;
-    // A host confirms a few bytes only with its next bundle, so that delay says nothing about the link.
+    // A host delays the confirmation of a few bytes until it next sends, which says nothing about the link.
     const wasLoaded = 2 * this.#sentBytes >= bytesMin;
     this.#sentBytes -= bytes;
     const roundTripMs = nowMs - last.atMs;
@@ -144,8 +153,8 @@ export class SendWindow {
     }
     const excusedMs = spanMs + Math.min(pauseMs, pauseSpansMax * spanMs);
     const isLate = wasLoaded && roundTripMs > this.#path.ms + excusedMs;
-    // If even the smallest window is late, the path may have become longer. If it is narrow instead, this
-    // mistake adds two spans to its queue, after which the window is no longer the smallest.
+    // If even the smallest window is late, the path may have become longer. If it is narrow instead, this mistake
+    // adds two intervals to its queue, after which the window is no longer the smallest.
     if (isLate && isSmallest) this.#path.onLateAtSmallest(trip, roundTripMs);
     this.#bytes = Math.max(measuredBytes, isLate ? 0 : this.#bytes);
     return true;
