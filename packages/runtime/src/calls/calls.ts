@@ -24,7 +24,7 @@ export const callCountMax = 1024;
 /** The most time that a forwarded call leaves for its answer to travel, in milliseconds. */
 const answerMsMax = 250;
 
-/** The numbers of the methods, as used in the network protocol. Pieces of frames have 126 and 127. */
+/** The numbers of the methods, as used in the network protocol. Fragments of frames (pieces) have 126 and 127. */
 export const methods = {
   changeMembers: 1,
   transferLeadership: 2,
@@ -145,7 +145,7 @@ export class Calls {
   retry(): void {
     if (this.#components.node.leader === none) return;
     const now = this.#components.clock.now();
-    // A copy, since a call that is refused again waits again.
+    // The list is copied, since a call that is refused again waits again.
     for (const call of [...this.#pending]) {
       if (call.place.kind !== "waiting") continue;
       // The timer for deadlines may fire late, and a call that has expired must not be started.

@@ -13,7 +13,7 @@ const questionCountMax = 256;
 
 /**
  * Carries questions between the companions of a group. They are kept apart from other calls, so that a member
- * that does not answer takes no room from those, and does not hold up a leader that is closing.
+ * that does not answer does not use up the limit on pending calls, and does not hold up a leader that is closing.
  */
 export class CompanionLink<Query, Answer> {
   readonly #components: ComponentsWith<"peers">;

@@ -9,7 +9,10 @@ type UsedComponents = ComponentsWith<"disk">;
 export class CommandCopies {
   readonly #node: CoreView;
   readonly #writer: RunWriter;
-  /** Held commands may be refused. In a buffer shared with entries, the log would keep them in memory. */
+  /**
+   * For commands that wait for admission, and may be refused. In a buffer shared with entries, the log would keep
+   * them in memory.
+   */
   readonly #heldWriter: RunWriter;
 
   constructor({ node, runs, disk: { buffers } }: UsedComponents) {

@@ -4,7 +4,7 @@ import type { Moment, ReadIndexCache } from "./read-index-cache.ts";
 
 type UsedComponents = ComponentsWith<"network">;
 
-/** How things stood when a leader asked for a read index. Once that is confirmed, a lease can begin there. */
+/** The state of a leader when it asked for a read index. Once that is confirmed, a lease can begin there. */
 export interface LeaseStart {
   readonly began: Moment;
   readonly term: Term;

@@ -25,7 +25,7 @@ type UsedComponents = ComponentsWith<
   CoreOf<"calls">
 >;
 
-/** The calls that a replica has accepted, from then until they settle. */
+/** The components that keep the calls that a replica has accepted, from then until they settle. */
 export class CallParts {
   readonly proposals: Proposals;
   readonly reads: Reads;

@@ -19,11 +19,12 @@ import { type Asker, type RequestId, RequestTable } from "./request-table.ts";
 import { SeenRequests } from "./seen-requests.ts";
 
 /**
- * The table of a replica, which also sends its calls and forwarded commands, and answers those of its peers.
+ * The `RequestTable` of a replica. It also sends the replica's calls and forwarded commands, and answers those of
+ * its peers.
  *
- * A request is sent at most once: after the frame was given to the network, the sender tries again only
- * if an answer says that the request was refused, and then under another id. So if a frame arrives twice,
- * the second one must be ignored, even if the first was refused.
+ * A request is sent at most once: after the frame was given to the network, the sender tries again only if an
+ * answer says that the request was refused, and then under another id. So if a frame arrives twice, the second
+ * one must be ignored, even if the first was refused.
  */
 export class PeerRequests extends RequestTable<NodeId> {
   readonly #network: Pick<Network, "send">;
@@ -91,7 +92,7 @@ export class PeerRequests extends RequestTable<NodeId> {
 
   /**
    * Whether this request of `peer` is certainly seen for the first time. Any other must get no answer: a
-   * refusal would make the peer send a request again of which an earlier copy may have taken effect.
+   * refusal would make the peer send a request again of which an earlier duplicate may have taken effect.
    */
   isNew(peer: NodeId, type: "forward" | "call", requestId: RequestId): boolean {
     let seen = this.#seen[type].get(peer);

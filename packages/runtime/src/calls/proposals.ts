@@ -129,7 +129,10 @@ export class Proposals {
     if (proposal !== undefined) this.#handOver(proposal);
   }
 
-  /** Starts the timeout that the latest commands share. Call this at the end of a turn that woke the core. */
+  /**
+   * Starts the timeout that the latest commands share. Call this at the end of a loop iteration that woke the
+   * core.
+   */
   startDeadline(): void {
     this.#deadline?.start(this.#components.clock);
     this.#deadline = undefined;
@@ -426,7 +429,7 @@ export class Proposals {
     if (verdict === "wait") {
       this.#waiting.delete(proposal);
       this.admission.hold(proposal);
-      // The command's timeout starts at the end of a turn of the loop, so the loop must run.
+      // The command's timeout starts at the end of an iteration of the loop, so the loop must run.
       if (proposal.deadlineAt === Infinity) this.#components.loop.wake();
       this.#retrySoon();
     } else if (verdict !== undefined) this.settle(proposal, verdict);

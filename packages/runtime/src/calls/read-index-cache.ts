@@ -41,7 +41,7 @@ export class ReadIndexCache {
   readonly #clock: Clock;
   readonly #trust: ClockTrust;
   #fact: Fact | undefined;
-  /** Only what began in the current era counts. */
+  /** How often all evidence has been invalidated. Only what began since the last time counts. */
   #era = 0;
 
   constructor(clock: Clock, trust: ClockTrust) {

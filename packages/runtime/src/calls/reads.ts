@@ -100,7 +100,7 @@ interface PendingReadIndex {
  *      ├───── what is known is young enough ────────┘             │
  *      └──────────────────────◄── the lease is over ──────────────┘
  *
- * All reads that arrive in one turn share one read index: it is requested after the last of them arrived, so
+ * The reads of one loop iteration share one read index: it is requested after the last of them arrived, so
  * it covers every write that was acknowledged before any of them. Each confirmed read index is evidence with
  * which other reads are answered without asking: those that accept a slightly old state and, on a leader, as
  * long as nobody else can have been elected since, those that rely on its lease. After such a query was

@@ -9,13 +9,14 @@ import { leaderLoss, passedError, type Proposal } from "./proposal.ts";
 const silenceMsMax = 500;
 
 /**
- * The commands that wait to be handed over. Those of this replica's users form one queue, in the order of
- * their `sequence`: none is handed over while an earlier one waits or may come back, and a command that
- * comes back takes its old place. If a later one has gone ahead nevertheless, the command fails.
+ * The commands that wait to be *handed over*, which is to be appended to the log or forwarded to the leader.
+ * Those of this replica's users form one queue, in the order of their `sequence`: none is handed over while an
+ * earlier one waits or may come back, and a command that comes back takes its old place. If a later one has gone
+ * ahead nevertheless, the command fails.
  *
- * A leader that is leaving sends back the commands that reach it too late, and one that has failed loses
- * them. So once a command has come back, or the term has changed, the queue *awaits returns*: until all
- * commands are answered, or their leader is silent.
+ * A leader that is leaving sends back the commands that reach it too late, and one that has failed loses them. So
+ * once a command has come back, or the term has changed, the queue *awaits returns*: until all commands are
+ * answered, or their leader is silent.
  */
 export class WaitingProposals {
   readonly #components: ComponentsWith<"calls">;

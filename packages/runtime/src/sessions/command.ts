@@ -128,7 +128,7 @@ export function encodeSessionCommand(command: SessionCommand): Uint8Array {
 /** The most bytes that precede a command of the inner machine, which are those with the longest key. */
 const roomBytes = headBytes + 2 * uint48Bytes + 1 + onceKeyBytesMax;
 
-/** A copy of a command of the inner machine, with room before it for the fields of a session. */
+/** A copy of a command of the inner machine, with headroom before it for the fields of a session. */
 export class Envelope {
   readonly #bytes: Uint8Array;
   /** The offset of the command in `#bytes`. */
@@ -150,7 +150,7 @@ export class Envelope {
   }
 
   /**
-   * Puts `bytes` in the place of the command's first byte, without copying the rest. They take the room of
+   * Puts `bytes` in the place of the command's first byte, without copying the rest. They take the space of
    * an idempotency key, so a command of a session can grow by 53 bytes.
    */
   replaceFirstByte(bytes: Uint8Array): void {

@@ -57,7 +57,7 @@ export class InstanceLife {
 
 /**
  * The key under which a replica carries its `InstanceLife`. Published functions such as `openSession`
- * are given only a replica, which another copy or version of this library may have started. So
+ * are given only a replica, which another loaded copy or version of this library may have started. So
  * neither this key nor the names of the members of `InstanceLife` may change.
  */
 const key = Symbol.for("quorate.instanceLife");

@@ -19,7 +19,7 @@ export class ResultCache {
   readonly #onEvicted: (name: SessionName) => void;
   #bytes = 0;
 
-  /** `onEvicted` is called for a session whose results have made room for those of another. */
+  /** `onEvicted` is called for a session whose results were evicted for those of another. */
   constructor(onEvicted: (name: SessionName) => void) {
     this.#onEvicted = onEvicted;
   }

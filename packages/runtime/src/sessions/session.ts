@@ -216,8 +216,9 @@ export class ReplicaSession implements Submitter {
   }
 
   /**
-   * Proposes a `command` that has an idempotency key, in order with those of the session. It needs no
-   * number, and so no room among the commands in flight, but it does not pass those that wait for room.
+   * Proposes a `command` that has an idempotency key, in order with those of the session. It needs no number, and
+   * so does not count towards the limit on commands in flight, but it does not pass those that wait for that
+   * limit.
    */
   proposeInOrder(command: Uint8Array, scope: Scope): Promise<Applied> {
     const start = async (): Promise<Applied> => {

@@ -118,7 +118,7 @@ function writeResult(writer: Writer, sequence: number, kept: KeptResult): void {
   writer.bytes(result);
 }
 
-/** Writes into chunks, each with room for what was reserved. */
+/** Writes into chunks, each large enough for what was reserved. */
 class Writer {
   #chunk: Uint8Array;
   #view: DataView;
@@ -131,7 +131,7 @@ class Writer {
     this.#used = offset;
   }
 
-  /** Makes room for `bytes`. If the current chunk has too little room, it is returned. */
+  /** Reserves space for `bytes`. If they do not fit into the current chunk, that chunk is returned. */
   reserve(bytes: number): readonly Uint8Array[] {
     if (this.#used + bytes <= this.#chunk.length) return [];
     const full = this.#chunk.subarray(0, this.#used);

@@ -46,7 +46,7 @@ export interface Submitter extends AttemptsDeps {
   handOver(command: Uint8Array, options: ProposalOptions): Promise<Applied>;
 }
 
-/** The place of a command among those of its session. */
+/** The place of a command in the ticket queue that keeps the commands of its session in order. */
 export interface Turn {
   readonly line: Line;
   readonly place: number;
@@ -215,7 +215,7 @@ class Submission {
   async #repeatAfterPause(error: unknown): Promise<void> {
     const { clock, closing, retryMs } = this.#submitter;
     const turn = this.#turn;
-    // A group that has no room for this command may have room for later ones, such as deletes.
+    // A group that has no capacity for this command may still take later ones, such as deletes.
     if (hasCode(error, "busy")) turn?.line.release(turn.place);
     else turn?.line.hold(turn.place);
     const pause = new Scope(clock, closing);
@@ -227,7 +227,7 @@ class Submission {
       },
     };
     await pause.sleep(retryMs);
-    // While the replica closes, the pause ends at once. Other events must still get a turn between attempts.
+    // While the replica closes, the pause ends at once. Other events must still be handled between attempts.
     if (closing?.aborted === true) await new Promise<void>((resolve) => clock.defer(resolve));
     if (!isWanted) return;
     if (turn?.order?.isPassed(turn.place) !== true) return this.attempt();

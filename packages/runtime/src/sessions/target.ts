@@ -1,7 +1,7 @@
 // A host returns a new object for each call of `host.replica`, and those of one group pass their calls to the
 // same replica. A session belongs to that replica, or a program would open one for each of its requests.
 
-/** The symbol is registered, so that every copy of the library in a process finds the target. */
+/** The symbol is registered, so that every loaded instance of the library in a process finds the target. */
 const key = Symbol.for("quorate.target");
 
 /** Declares that `view` passes its calls to the replica that `current` returns at the time. */

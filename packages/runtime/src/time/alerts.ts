@@ -136,7 +136,7 @@ export class Alerts<Key = string> {
     return isOver(alert, rule, now) ? undefined : alert;
   }
 
-  /** Makes room for a new alert and returns it, or returns undefined if `key` is to be ignored. */
+  /** Returns a new alert, for which another may be forgotten, or undefined if `key` is to be ignored. */
   #begin(key: Key, now: number): Alert | undefined {
     const { keyCountMax = Infinity, whenFull } = this.#options;
     this.clear(key);

@@ -146,7 +146,10 @@ export class BackgroundTasks implements Background {
     return failures !== undefined && areLasting(failures);
   }
 
-  /** Counts the time of the waits, at every tick. For copies without ticks, their host polls `failing`. */
+  /**
+   * Counts the time of the waits, at every tick. A host polls `failing` for those of its replicas that take no
+   * ticks.
+   */
   checkWaits(): void {
     if (this.#waits.size === 0) return;
     const now = this.#clock.now();

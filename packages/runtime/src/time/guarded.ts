@@ -21,7 +21,7 @@ export function guarded<Args extends unknown[], Result>(
   if (warn === undefined) return inCurrentContext(clock, callback);
   const context = currentContext(clock);
   let failures: Alerts | undefined;
-  // Each copy on a host has several guarded functions, so a guard keeps only one closure.
+  // Each replica on a host has several guarded functions, so a guard keeps only one closure.
   return (...args) =>
     context(() => {
       const onFailure = (error: unknown): void => {

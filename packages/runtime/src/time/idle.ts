@@ -24,7 +24,7 @@ import type { ReplicaStatus } from "../api/status.ts";
 /** When a replica takes its ticks. Without one, it takes each as it comes. */
 export interface TickSchedule {
   /**
-   * How many ticks to take at a time; infinitely many to set no timer. Asked after every pump. `isCalm`: the
+   * How many ticks to take at a time; infinitely many to set no timer. Asked after each loop iteration. `isCalm`: the
    * group forms itself, all members are well, and no change of them waits.
    */
   stride(isCalm: boolean): Ticks;

@@ -2,7 +2,7 @@ import { RaftError } from "@quorate/core";
 
 /**
  * Passes bytes from one writer to one reader, who each await a call before they make the next. It holds no
- * more than one chunk, so a slow reader holds the writer back. Its waits have no deadlines of their own.
+ * more than one chunk, so a slow reader exerts backpressure. Its waits have no deadlines of their own.
  */
 export class Pipe {
   #written: { readonly chunk: Uint8Array; readonly resolve: () => void } | undefined;

@@ -2,8 +2,8 @@ import type { Clock } from "../api/ports.ts";
 import type { DeadlineKey, Deadlines, Expiring } from "./deadlines.ts";
 
 /**
- * One deadline for the calls of one turn that have the same timeout. Their time runs from `start`, which
- * comes after all of them: so the clock is read once, and none expires early.
+ * One deadline for the calls of one loop iteration that have the same timeout. Their time runs from `start`,
+ * which comes after all of them: so the clock is read once, and none expires early.
  */
 export class SharedDeadline<Call> implements Expiring {
   readonly timeoutMs: number;
