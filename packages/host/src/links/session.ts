@@ -30,9 +30,7 @@ export interface SessionDeps {
   onCard(session: Session, group: GroupId): void;
 }
 
-/**
- * The size at which parcels are split among bundles, in bytes. A larger parcel has its own. It is empirical.
- */
+/** The most bytes of parcels in one bundle, unless a single parcel is larger. The value is empirical. */
 const bundleBytesMax = 60 * 1024;
 
 /**
