@@ -70,7 +70,7 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   "runtime/src/options/replica.ts": {
     "Size of one write": "commandBytesDefault",
   },
-  "runtime/src/queues/call-queue.ts": { "Writes that wait in a store or a client": "weightMax" },
+  "runtime/src/queues/call-queue.ts": { "Writes that wait in a store or a client": "costBytesMax" },
   "runtime/src/sessions/limits.ts": {
     "Length of an idempotency key": "onceKeyBytesMax",
     "Idempotency keys and sessions together": "sessionCountMax",
