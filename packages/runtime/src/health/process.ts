@@ -87,7 +87,7 @@ export class ProcessHealth {
     return isLoaded ? this.#loadedAt - this.#loadedSince : undefined;
   }
 
-  /** How many handovers `takeTurn` has allowed. Leaders rotate their choice among equal successors by this count. */
+  /** How many handovers `takeTurn` has allowed. Leaders rotate among equal successors by this count. */
   get handoverCount(): number {
     return this.#handoverCount;
   }
