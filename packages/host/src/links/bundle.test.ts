@@ -69,7 +69,7 @@ test("large payloads are not copied, and their checksums add up to that of the f
 test("pieces make their frame in any order, and none if one is lost", () => {
   const payload = bytesOf(150_000);
   const assembly = new Assembly();
-  const window = new SendWindow({ bytesMin: 2 ** 19, bytesMax: 2 ** 19, spanMs: 25 });
+  const window = new SendWindow({ bytesMin: 2 ** 19, bytesMax: 2 ** 19, intervalMs: 25 });
   const queue = new FairQueue(window, new ManualClock());
   const split = (): Parcel[] => {
     queue.push(new Flow(), parcelOf(payload));

@@ -14,7 +14,7 @@ function parcelOf(group: number, bytes: number): Parcel {
 
 /** A queue whose window is full. */
 function fullQueue(): { queue: FairQueue; window: SendWindow } {
-  const window = new SendWindow({ bytesMin: 128 * kibi, bytesMax: 128 * kibi, spanMs: 25 });
+  const window = new SendWindow({ bytesMin: 128 * kibi, bytesMax: 128 * kibi, intervalMs: 25 });
   window.onSent(1, window.bytes, 0);
   return { queue: new FairQueue(window, new ManualClock()), window };
 }
@@ -73,7 +73,7 @@ test("a frame that is withdrawn does not leave", () => {
 });
 
 test("a large frame overdraws a small window by at most 32 KiB", () => {
-  const window = new SendWindow({ bytesMin: 132 * kibi, bytesMax: 132 * kibi, spanMs: 25 });
+  const window = new SendWindow({ bytesMin: 132 * kibi, bytesMax: 132 * kibi, intervalMs: 25 });
   const queue = new FairQueue(window, new ManualClock());
   queue.push(new Flow(), parcelOf(1, block.length));
   expect(queue.take().reduce((sum, { bytes }) => sum + bytes, 0)).toBe(160 * kibi);

@@ -119,7 +119,7 @@ export class FairQueue {
   }
 
   get #roomBytes(): number {
-    return this.#window.roomBytes - this.#leavingBytes;
+    return this.#window.freeBytes - this.#leavingBytes;
   }
 
   /**

@@ -89,8 +89,8 @@ export class Session {
       bytesMin: 128 * 1024,
       bytesMax: 8 * 1024 * 1024,
       // A frame queues in the network for about two spans. The writes of all groups wait behind this window,
-      // so its span is short. These four values are empirical.
-      spanMs: deps.tickMs / 4,
+      // so its interval is short. These four values are empirical.
+      intervalMs: deps.tickMs / 4,
       opposedMs: 3 * deps.tickMs,
     });
     this.#queue = new FairQueue(this.#window, deps.clock);

@@ -23,7 +23,7 @@ export function tellConnected(
   components.network.onConnected(peer);
   components.members.onConnected(peer, incarnation);
   events.emit({ kind: "peer-connected", peer });
-  if (components.network.frameSender.makeUp(peer, node)) loop.wake();
+  if (components.network.frameSender.resendMissed(peer, node)) loop.wake();
   components.leadership.firstCampaign.onConnected();
   components.snapshots.sender.onConnected(peer);
   components.digests.onConnected(peer);

@@ -113,9 +113,13 @@ test("FrameSender makes up for the latest heartbeat that a peer missed, once, un
   frameSender.flush();
   isConnected = true;
   const leader = { role: "leader", term: 1, leader: 1 } as const;
-  expect([2, 2, 4].map((peer) => frameSender.makeUp(peer, leader))).toEqual([true, false, false]);
+  expect([2, 2, 4].map((peer) => frameSender.resendMissed(peer, leader))).toEqual([
+    true,
+    false,
+    false,
+  ]);
   frameSender.onTicks();
-  expect(frameSender.makeUp(3, leader)).toBe(false);
+  expect(frameSender.resendMissed(3, leader)).toBe(false);
   frameSender.flush();
   expect(frames).toEqual([{ to: 2, messages: [heartbeat(2, 2)] }]);
 });
@@ -138,7 +142,7 @@ test.each([
   frameSender.flush();
   if (message.kind !== "heartbeat") frameSender.onTicks();
   isConnected = true;
-  expect(frameSender.makeUp(2, { role, term, leader })).toBe(isSent);
+  expect(frameSender.resendMissed(2, { role, term, leader })).toBe(isSent);
   frameSender.flush();
   expect(frames).toEqual(isSent ? [{ to: 2, messages: [message] }] : []);
 });
@@ -152,5 +156,5 @@ test("FrameSender does not make up for a request that has become futile", () => 
   frameSender.add([request]);
   frameSender.flush();
   isFutile = true;
-  expect(frameSender.makeUp(2, { role: "candidate", term: 1, leader: none })).toBe(false);
+  expect(frameSender.resendMissed(2, { role: "candidate", term: 1, leader: none })).toBe(false);
 });

@@ -18,7 +18,7 @@ const frameBytesMax = 256 * 1024;
 const lastFrameBytesMax = 1.5 * frameBytesMax;
 
 /** The kinds of messages that are kept if they cannot be sent, and are sent late if their peer connects in time. */
-const madeUpKinds: ReadonlySet<Message["kind"]> = new Set([
+const resentKinds: ReadonlySet<Message["kind"]> = new Set([
   "heartbeat",
   "request-vote",
   "request-vote-response",
@@ -107,7 +107,7 @@ export class FrameSender {
    * message belongs to. So the peer need not wait for the next heartbeat, nor the group for the next
    * election. To the protocol, this is a message that was delayed. Returns whether one was added.
    */
-  makeUp(peer: NodeId, node: Sender): boolean {
+  resendMissed(peer: NodeId, node: Sender): boolean {
     const message = this.#missed.get(peer);
     this.#missed.delete(peer);
     if (message?.term !== node.term) return false;
@@ -133,7 +133,7 @@ export class FrameSender {
   }
 
   #onMissed({ to, messages }: Waiting): void {
-    const message = messages.findLast(({ kind }) => madeUpKinds.has(kind));
+    const message = messages.findLast(({ kind }) => resentKinds.has(kind));
     if (message !== undefined) this.#missed.set(to, message);
     this.#components.node.reportUnreachable(to);
   }
@@ -195,7 +195,7 @@ function isAppend({ kind }: Message): boolean {
   return kind === "append-entries";
 }
 
-/** Whether a message of `madeUpKinds` can still achieve anything in the sender's current term. */
+/** Whether a message of `resentKinds` can still achieve anything in the sender's current term. */
 function isStillOfUse({ kind }: Message, { role, leader }: Sender): boolean {
   if (kind === "heartbeat") return role === "leader";
   return kind === "request-vote" ? role === "candidate" : leader === none;

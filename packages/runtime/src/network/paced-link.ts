@@ -17,10 +17,10 @@ export const waitingBytesMax: number = 32 * 1024 * 1024;
 const pieceBytesMax = 264 * 1024;
 
 /**
- * After so many times `spanMs` without progress, the waiting frames are given to the network whole. The value is
+ * After so many times `intervalMs` without progress, the waiting frames are given to the network whole. The value is
  * empirical.
  */
-const silentSpansMax = 100;
+const silentIntervalsMax = 100;
 
 type PacedFrame = OutgoingFrame & { readonly borrow: Borrow | undefined };
 
@@ -52,7 +52,7 @@ export class PacedLink {
   /** Whether the network has refused what is next. */
   #isRefused = false;
   #timer: Timer | undefined;
-  #silentSpans = 0;
+  #silentIntervals = 0;
   /** Whether receipts arrive. A network may deliver Raft's messages, and yet drop pieces and receipts. */
   #receipts: "untried" | "arrive" | "never" = "untried";
 
@@ -81,7 +81,7 @@ export class PacedLink {
       return this.#deps.send(chunks, onSent);
     }
     const bytes = bytesOf(chunks);
-    if (waitingBytes === 0 && this.#writer.hasRoom && this.#goesWhole(bytes, chunks)) {
+    if (waitingBytes === 0 && this.#writer.hasCapacity && this.#goesWhole(bytes, chunks)) {
       if (!this.#deps.send(chunks, onSent)) return false;
       this.#writer.onWhole(bytes);
       this.#watch();
@@ -116,7 +116,7 @@ export class PacedLink {
     if (outcome === "unchanged") return;
     if (outcome === "broken") this.#beginStream();
     if (outcome === "stuck") this.release();
-    this.#silentSpans = 0;
+    this.#silentIntervals = 0;
     this.#flush();
   }
 
@@ -158,7 +158,7 @@ export class PacedLink {
 
   #flush(): void {
     this.#isRefused = false;
-    while (this.#writer.hasRoom && !this.#isRefused) {
+    while (this.#writer.hasCapacity && !this.#isRefused) {
       const frame = this.#queue.next(this.#deps.clock.now());
       if (frame === undefined) break;
       const isWhole = this.#queue.offset === 0 && this.#goesWhole(frame.bytes, frame.chunks);
@@ -187,20 +187,20 @@ export class PacedLink {
       this.#timer?.cancel();
       this.#timer = undefined;
     } else if (this.#timer === undefined) {
-      this.#timer = this.#deps.clock.setTimer(this.#deps.spanMs, this.#onSpan);
+      this.#timer = this.#deps.clock.setTimer(this.#deps.intervalMs, this.#onInterval);
     }
   }
 
-  readonly #onSpan = (): void => {
+  readonly #onInterval = (): void => {
     this.#timer = undefined;
-    if (++this.#silentSpans > silentSpansMax) {
+    if (++this.#silentIntervals > silentIntervalsMax) {
       if (this.#receipts === "untried") this.#receipts = "never";
-      this.#silentSpans = 0;
+      this.#silentIntervals = 0;
       this.release();
       return;
     }
     // The last pieces or their receipts may be lost, which only the receipt for another piece can show.
-    if (this.#silentSpans > 1) this.#writer.write([]);
+    if (this.#silentIntervals > 1) this.#writer.write([]);
     this.#flush();
     // The network refuses more although all has arrived, so waiting for capacity would not help.
     if (this.#isRefused && !this.#writer.isAwaiting) this.release();

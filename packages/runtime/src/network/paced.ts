@@ -26,7 +26,7 @@ export interface PacingOptions {
  * The longest measurement interval of a link's window, which is otherwise a tenth of the election timeout. Reads
  * wait behind the window too, so a long election timeout must not widen it.
  */
-const spanMsMax = 100;
+const intervalMsMax = 100;
 
 /** The most *guests*, nodes that are not peers, whose streams of pieces are kept. This bounds their memory. */
 const guestCountMax = 4;
@@ -172,7 +172,7 @@ export class PacedNetwork extends WrappedNetwork {
       clock,
       random,
       form,
-      spanMs: Math.min(spanMsMax, (tickMs * electionTimeoutTicks) / 10),
+      intervalMs: Math.min(intervalMsMax, (tickMs * electionTimeoutTicks) / 10),
       send: (chunks, onSent) => this.#network.send(peer, chunks, onSent),
     });
   }

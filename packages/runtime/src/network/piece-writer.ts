@@ -8,8 +8,8 @@ import { SendWindow } from "./window.ts";
 export interface PieceWriterDeps {
   readonly clock: Clock;
   readonly random: Random;
-  /** See `WindowLimits.spanMs`. */
-  readonly spanMs: number;
+  /** See `WindowLimits.intervalMs`. */
+  readonly intervalMs: number;
   readonly form: PieceForm;
   /** Gives a frame to the network, as `Network.send` does. */
   send(chunks: readonly Uint8Array[], onSent?: () => void): boolean;
@@ -41,7 +41,7 @@ const bytesMax = 64 * 1024 * 1024;
 const repeatCountMax = 8;
 
 /** Fewer bytes than this in one measurement interval fill no link, and need no receipt. */
-const trickleBytes = smallFrameBytesMax / 2;
+const receiptBytesMin = smallFrameBytesMax / 2;
 
 /**
  * The sending side of one stream of *pieces*, the numbered fragments of frames. The peer answers each piece with
@@ -69,12 +69,12 @@ export class PieceWriter {
 
   constructor(deps: PieceWriterDeps) {
     this.#deps = deps;
-    this.#window = new SendWindow({ bytesMin, bytesMax, spanMs: deps.spanMs });
+    this.#window = new SendWindow({ bytesMin, bytesMax, intervalMs: deps.intervalMs });
   }
 
   /** Whether the window takes more. */
-  get hasRoom(): boolean {
-    return this.#window.roomBytes > 0;
+  get hasCapacity(): boolean {
+    return this.#window.freeBytes > 0;
   }
 
   /** How many bytes one receipt should confirm, so that the window can follow the link. */
@@ -105,8 +105,8 @@ export class PieceWriter {
   /** Counts a frame that was sent whole, and asks for a receipt if enough of them were. */
   onWhole(bytes: number): void {
     const nowMs = this.#deps.clock.now();
-    if (nowMs - this.#wholeSinceMs >= this.#deps.spanMs) {
-      if (this.#wholeBytes >= trickleBytes) this.write([]);
+    if (nowMs - this.#wholeSinceMs >= this.#deps.intervalMs) {
+      if (this.#wholeBytes >= receiptBytesMin) this.write([]);
       else this.#wholeBytes = 0;
       this.#wholeSinceMs = nowMs;
     }
@@ -157,7 +157,7 @@ export class PieceWriter {
       this.#hasSeenGap = true;
       answered.isAnswered = true;
       // Pieces that left at nearly the same time may have been reordered, so they do not count as lost.
-      const lostBeforeMs = answered.atMs - this.#deps.spanMs / 4;
+      const lostBeforeMs = answered.atMs - this.#deps.intervalMs / 4;
       const lost = this.#unconfirmed.filter(
         // The peer may have answered the first missing piece while its buffer was too full to keep it.
         (piece, position) => piece.atMs < lostBeforeMs && (position === 0 || !piece.isAnswered),

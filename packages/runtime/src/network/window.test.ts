@@ -13,7 +13,7 @@ interface Path {
 
 /** Fills a window for 20 s on each path in turn, and measures the last 5 s. */
 function flood(...paths: Path[]): { share: number; waitMs: number } {
-  const window = new SendWindow({ bytesMin: 64 * kibi, bytesMax: 65_536 * kibi, spanMs: 100 });
+  const window = new SendWindow({ bytesMin: 64 * kibi, bytesMax: 65_536 * kibi, intervalMs: 100 });
   const echoesAt: number[] = [];
   let [nowMs, freeAt, echo, share, waitMs] = [0, 0, 0, 0, 0];
   for (const { bytesPerMs, roundTripMs, turnMs = 1 } of paths) {
@@ -23,7 +23,7 @@ function flood(...paths: Path[]): { share: number; waitMs: number } {
         window.onHeard(0, nowMs);
         window.onEcho(++echo, nowMs);
       }
-      while (window.roomBytes > 0) {
+      while (window.freeBytes > 0) {
         const bytes = Math.max(16 * kibi, Math.floor(window.bytes / 8));
         freeAt = Math.max(freeAt, nowMs) + bytes / bytesPerMs;
         window.onSent(echoesAt.push(freeAt + roundTripMs), bytes, nowMs);
@@ -58,7 +58,7 @@ test.for([1000, 2500, 12_500])(
   (rate) => {
     const sides = [0, 3000].map((startMs) => ({
       startMs,
-      window: new SendWindow({ bytesMin: 32 * kibi, bytesMax: 65_536 * kibi, spanMs: 100 }),
+      window: new SendWindow({ bytesMin: 32 * kibi, bytesMax: 65_536 * kibi, intervalMs: 100 }),
       inbox: new Array<{ atMs: number; number: number; bytes: number }>(),
       freeAt: 0,
       share: 0,
@@ -89,7 +89,7 @@ test.for([1000, 2500, 12_500])(
         else window.onEcho(number, nowMs);
       }
       if (nowMs < side.startMs) return;
-      while (window.roomBytes > 0) {
+      while (window.freeBytes > 0) {
         window.onSent(++count, 16 * kibi, nowMs);
         send(count, 16 * kibi);
       }
@@ -102,7 +102,7 @@ test.for([1000, 2500, 12_500])(
 
 /** Returns the window of a short path, after round trips of 400 ms with so many KiB in each direction. */
 function windowAfter(trips: readonly (readonly [own: number, opposing: number])[]): number {
-  const window = new SendWindow({ bytesMin: 32 * kibi, bytesMax: 65_536 * kibi, spanMs: 100 });
+  const window = new SendWindow({ bytesMin: 32 * kibi, bytesMax: 65_536 * kibi, intervalMs: 100 });
   window.onSent(0, 100 * kibi, -10);
   window.onEcho(0, 0);
   let nowMs = 0;

@@ -1,11 +1,11 @@
-import { PathLength } from "./path-length.ts";
+import { BaseRoundTrip } from "./base-round-trip.ts";
 
 /** The bounds of a window. */
 export interface WindowLimits {
   readonly bytesMin: number;
   readonly bytesMax: number;
   /** The interval over which the link's throughput is measured. A frame queues for about two intervals. */
-  readonly spanMs: number;
+  readonly intervalMs: number;
   /** How much longer a round trip may take if the peer sends nearly all the data. By default, three intervals. */
   readonly opposedMs?: number;
 }
@@ -27,7 +27,7 @@ interface Sent extends Portion {
 }
 
 /** A silence of up to so many intervals is put down to a pause of either process, and not to the link. */
-const pauseSpansMax = 3;
+const pauseIntervalsMax = 3;
 
 /**
  * The congestion window of one link: how many bytes may be *in flight* to a peer, which is from sending until the
@@ -36,7 +36,7 @@ const pauseSpansMax = 3;
  * an election. So this window, on top of TCP's own, keeps them short.
  *
  * As in BBR, the window is the bandwidth-delay product plus some headroom: what the link has been seen to carry
- * in its *base round trip*, the one without any queue, and in two measurement *intervals* (`spanMs`). Unlike BBR,
+ * in its *base round trip*, the one without any queue, and in two measurement *intervals* (`intervalMs`). Unlike BBR,
  * it does not space out its sending, and never drains the link to measure the base round trip.
  *
  * What was confirmed in the latest interval counts twice, which gives the second interval. So a window that is
@@ -64,7 +64,7 @@ export class SendWindow {
   /** Whether this side takes the smaller share while data flows in both directions. */
   yields = false;
   readonly #limits: WindowLimits;
-  readonly #path: PathLength;
+  readonly #baseRoundTrip: BaseRoundTrip;
   readonly #sent: Sent[] = [];
   /** What was confirmed within the last base round trip and interval. */
   readonly #confirmed: Portion[] = [];
@@ -75,7 +75,7 @@ export class SendWindow {
 
   constructor(limits: WindowLimits) {
     this.#limits = limits;
-    this.#path = new PathLength(limits);
+    this.#baseRoundTrip = new BaseRoundTrip(limits);
     this.#bytes = limits.bytesMin;
   }
 
@@ -84,7 +84,7 @@ export class SendWindow {
   }
 
   /** How many more bytes fit into the window; negative if more than that is in flight. */
-  get roomBytes(): number {
+  get freeBytes(): number {
     return this.#bytes - this.#sentBytes;
   }
 
@@ -106,7 +106,7 @@ export class SendWindow {
     const silentMs = nowMs - this.#heardAtMs;
     this.#heardBytes += bytes;
     this.#heardAtMs = nowMs;
-    if (silentMs < this.#limits.spanMs / 4) return;
+    if (silentMs < this.#limits.intervalMs / 4) return;
     for (const sent of this.#sent) {
       sent.silentMs = Math.max(sent.silentMs, Math.min(silentMs, nowMs - sent.atMs));
     }
@@ -127,7 +127,7 @@ export class SendWindow {
     const last = this.#sent[count - 1];
     if (last === undefined) return false;
     this.#sent.splice(0, count);
-    const { bytesMin, spanMs, opposedMs = 3 * spanMs } = this.#limits;
+    const { bytesMin, intervalMs, opposedMs = 3 * intervalMs } = this.#limits;
     // A host delays the confirmation of a few bytes until it next sends, which says nothing about the link.
     const wasLoaded = 2 * this.#sentBytes >= bytesMin;
     this.#sentBytes -= bytes;
@@ -135,27 +135,30 @@ export class SendWindow {
     const opposingBytes = this.#heardBytes - last.heardBytes;
     const { atMs, flightBytes } = last;
     const trip = { atMs, ms: roundTripMs, flightBytes, opposingBytes };
-    this.#path.onRoundTrip(trip, wasLoaded);
+    this.#baseRoundTrip.onRoundTrip(trip, wasLoaded);
     const measuredBytes = this.#measure(bytes, nowMs);
-    const pauseMs = Math.max(0, last.silentMs - this.#path.ms);
+    const pauseMs = Math.max(0, last.silentMs - this.#baseRoundTrip.ms);
     // A window just above the smallest one counts too, or too short an estimate would keep it there.
     const isSmallest = Math.max(this.#bytes, flightBytes) <= 1.5 * bytesMin;
     if (wasLoaded && 2 * opposingBytes >= bytesMin) {
       const share = opposingBytes / (opposingBytes + flightBytes);
-      const baseMs = this.#path.ms + (this.yields ? 0.75 : 1.5) * spanMs;
+      const baseMs = this.#baseRoundTrip.ms + (this.yields ? 0.75 : 1.5) * intervalMs;
       const targetMs = baseMs + share * opposedMs + 2 * pauseMs;
       // The smallest window cannot shrink to meet the target, so the path is taken to be longer instead.
       if (isSmallest && roundTripMs > targetMs) {
-        this.#path.onLateAtSmallest(trip, this.#path.ms + (roundTripMs - targetMs));
+        this.#baseRoundTrip.onLateAtSmallest(
+          trip,
+          this.#baseRoundTrip.ms + (roundTripMs - targetMs),
+        );
       }
       this.#steer(bytes, flightBytes, targetMs / roundTripMs);
       return true;
     }
-    const excusedMs = spanMs + Math.min(pauseMs, pauseSpansMax * spanMs);
-    const isLate = wasLoaded && roundTripMs > this.#path.ms + excusedMs;
+    const toleranceMs = intervalMs + Math.min(pauseMs, pauseIntervalsMax * intervalMs);
+    const isLate = wasLoaded && roundTripMs > this.#baseRoundTrip.ms + toleranceMs;
     // If even the smallest window is late, the path may have become longer. If it is narrow instead, this mistake
     // adds two intervals to its queue, after which the window is no longer the smallest.
-    if (isLate && isSmallest) this.#path.onLateAtSmallest(trip, roundTripMs);
+    if (isLate && isSmallest) this.#baseRoundTrip.onLateAtSmallest(trip, roundTripMs);
     this.#bytes = Math.max(measuredBytes, isLate ? 0 : this.#bytes);
     return true;
   }
@@ -172,16 +175,16 @@ export class SendWindow {
 
   /** Records that `bytes` were confirmed, and returns the window that the recent confirmations justify. */
   #measure(bytes: number, nowMs: number): number {
-    const { bytesMin, bytesMax, spanMs } = this.#limits;
+    const { bytesMin, bytesMax, intervalMs } = this.#limits;
     const confirmed = this.#confirmed;
     const latest = confirmed.at(-1);
     // Confirmations that are close together share an item, so that the list stays short.
-    if (latest !== undefined && nowMs - latest.atMs < spanMs / 16) latest.bytes += bytes;
+    if (latest !== undefined && nowMs - latest.atMs < intervalMs / 16) latest.bytes += bytes;
     else confirmed.push({ bytes, atMs: nowMs });
-    const sinceMs = nowMs - spanMs - this.#path.ms;
+    const sinceMs = nowMs - intervalMs - this.#baseRoundTrip.ms;
     while ((confirmed[0]?.atMs ?? nowMs) < sinceMs) confirmed.shift();
     let sum = 0;
-    for (const one of confirmed) sum += nowMs - one.atMs < spanMs ? 2 * one.bytes : one.bytes;
+    for (const one of confirmed) sum += nowMs - one.atMs < intervalMs ? 2 * one.bytes : one.bytes;
     return Math.min(bytesMax, Math.max(bytesMin, sum));
   }
 }

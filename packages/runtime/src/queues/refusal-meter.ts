@@ -1,5 +1,5 @@
 /** Refusals are counted in intervals of this many milliseconds. The value is empirical. */
-const spanMs = 1000;
+const intervalMs = 1000;
 
 /**
  * In such an interval, *many* commands are refused if they are this many, and have this share of the bytes. Both
@@ -12,7 +12,7 @@ const shareMin = 0.1;
  * Chance may leave an interval with fewer, and long round trips refuse in waves. So intervals that are up to this
  * many milliseconds apart belong together, and only so long without any refusal ends them.
  */
-const gapMsMax = 2 * spanMs;
+const gapMsMax = 2 * intervalMs;
 
 /**
  * Says for how long a queue has kept refusing many commands while it served others. Commands with short timeouts
@@ -37,8 +37,8 @@ export class RefusalMeter {
 
   onRefused(costBytes: number, now: number): void {
     if (now >= this.#endsAt) {
-      this.#endSpan();
-      this.#endsAt = now + spanMs;
+      this.#endInterval();
+      this.#endsAt = now + intervalMs;
     }
     this.#count++;
     this.#refused += costBytes;
@@ -53,16 +53,16 @@ export class RefusalMeter {
 
   /** For how long many commands have been refused; 0 if that is over. */
   refusingMs(now: number): number {
-    if (now >= this.#endsAt) this.#endSpan();
-    const isOver = now - this.#refusedAt > gapMsMax || now - this.#until > gapMsMax + spanMs;
+    if (now >= this.#endsAt) this.#endInterval();
+    const isOver = now - this.#refusedAt > gapMsMax || now - this.#until > gapMsMax + intervalMs;
     return isOver ? 0 : this.#until - this.#since;
   }
 
-  #endSpan(): void {
+  #endInterval(): void {
     const isMany =
       this.#count >= countMin && this.#refused >= shareMin * (this.#refused + this.#served);
     // A group that serves nothing is down or stalled, and other findings say so.
-    if (isMany && this.#served > 0) this.#extend(this.#endsAt - spanMs, this.#endsAt);
+    if (isMany && this.#served > 0) this.#extend(this.#endsAt - intervalMs, this.#endsAt);
     this.#count = this.#refused = this.#served = 0;
   }
 

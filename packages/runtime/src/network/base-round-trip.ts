@@ -21,9 +21,9 @@ const lightCountMax = 16;
  * BBR's, the estimate does not expire. A longer round trip raises it only if there is a sign that the path has
  * changed, because a queue looks the same.
  */
-export class PathLength {
+export class BaseRoundTrip {
   readonly #bytesMin: number;
-  readonly #spanMs: number;
+  readonly #intervalMs: number;
   #ms = Number.POSITIVE_INFINITY;
   /** The shortest round trip since the estimate was last renewed, and how many of them had no load. */
   #recentMsMin = Number.POSITIVE_INFINITY;
@@ -31,10 +31,10 @@ export class PathLength {
   /** The first of a series of late round trips that took about equally long. */
   #firstLate: RoundTrip | undefined;
 
-  /** `bytesMin` is the smallest window. A round trip is late if it exceeds the estimate by `spanMs`. */
-  constructor(limits: { readonly bytesMin: number; readonly spanMs: number }) {
+  /** `bytesMin` is the smallest window. A round trip is late if it exceeds the estimate by `intervalMs`. */
+  constructor(limits: { readonly bytesMin: number; readonly intervalMs: number }) {
     this.#bytesMin = limits.bytesMin;
-    this.#spanMs = limits.spanMs;
+    this.#intervalMs = limits.intervalMs;
   }
 
   /** The estimate in milliseconds, which is infinite before the first round trip. */
@@ -66,7 +66,7 @@ export class PathLength {
   /** A queue grows with the data in flight. So a delay that is the same for half the data is distance. */
   #onLoaded(trip: RoundTrip): void {
     const first = this.#firstLate;
-    if (trip.ms <= this.#ms + this.#spanMs || trip.ms > longPathMsMax) {
+    if (trip.ms <= this.#ms + this.#intervalMs || trip.ms > longPathMsMax) {
       this.#firstLate = undefined;
     } else if (first === undefined || Math.abs(trip.ms - first.ms) > first.ms / 8) {
       this.#firstLate = trip;
