@@ -5,7 +5,7 @@ import { encodeSessionResult } from "../src/sessions/result.ts";
 import { MemoryGroup } from "./memory-group.ts";
 
 /** A session that its group has forgotten. The group answers after 50 ms, and `onOpen` sees openings. */
-async function forgotten(onOpen: () => unknown = () => {}, flyingCountMax = Infinity) {
+async function forgotten(onOpen: () => unknown = () => {}, inFlightCountMax = Infinity) {
   const time = new MemoryGroup(() => {}, { stepMs: 5 });
   const { clock } = time;
   const applied: string[] = [];
@@ -24,7 +24,7 @@ async function forgotten(onOpen: () => unknown = () => {}, flyingCountMax = Infi
       return { index, result: encodeSessionResult({ kind: "applied", result: new Uint8Array() }) };
     },
   };
-  const opening = new ReplicaSession(proposer, undefined, { clock }, { flyingCountMax }).open();
+  const opening = new ReplicaSession(proposer, undefined, { clock }, { inFlightCountMax }).open();
   return { time, applied, session: await time.done(opening) };
 }
 

@@ -23,7 +23,7 @@ export const overheadBytes = 32;
  * A leader fills its window in this many batches, so that a long link stays busy while one is acknowledged. The
  * value is empirical.
  */
-const partCount = 8;
+const batchCount = 8;
 
 /** Less than this fits into the first packets of a connection, and so fills no link. */
 const smallBytesMax = 32 * 1024;
@@ -51,7 +51,7 @@ export interface Candidate extends Queued {
  * - `keys`: the leader must apply earlier entries before it knows whether a new idempotency key fits.
  * - `witness`: the rules for a witness, which is a voter that keeps the log but has no state machine.
  */
-type Lack = "time" | "memory" | "keys" | "witness";
+type WaitReason = "time" | "memory" | "keys" | "witness";
 
 /** The owner of the held commands, which hands them over: appends them to the log, or forwards them. */
 interface Holder<Command> {
@@ -88,7 +88,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   #leader: NodeId = none;
   #term: Term = none;
   /** What the first of the held commands waits for. */
-  #lack: Lack = "time";
+  #waitReason: WaitReason = "time";
   /** The held command that is being dispatched. */
   #first: Command | undefined;
   /** The held commands that free memory, and when each has used half of its time. */
@@ -158,7 +158,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
    * not repeat it.
    */
   get isCongested(): boolean {
-    if (this.load.state !== "calm" && this.#lack === "time") return true;
+    if (this.load.state !== "calm" && this.#waitReason === "time") return true;
     const now = this.#components.clock.now();
     const window = this.ensureWindow();
     return (
@@ -167,7 +167,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   }
 
   /** See `Strain.commandDelayMs`. */
-  get delayMs(): number {
+  get latencyMs(): number {
     const window = this.ensureWindow();
     return window.isStalled(this.#components.clock.now(), "first") ? 0 : window.latencyMs;
   }
@@ -218,7 +218,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     const isTooMany = count >= this.#components.options.proposalCountMax;
     const isTooMuch = count > 0 && bytes + length > this.#components.options.proposalBytesMax;
     if (!isTooMany && !isTooMuch) return this.refusal();
-    if (this.heldCount > 0) return this.delay();
+    if (this.heldCount > 0) return this.busyError();
     const amount = isTooMany ? count : `${bytes} bytes of`;
     return new RaftError("busy", `${amount} proposals are pending`);
   }
@@ -252,7 +252,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   onAppended({ costBytes }: Command, index: number): void {
     const window = this.ensureWindow();
     const open = this.#open;
-    if (open !== undefined && open.costBytes * partCount < window.costBytes) {
+    if (open !== undefined && open.costBytes * batchCount < window.costBytes) {
       window.join(open, costBytes, index);
     } else this.#open = window.enter(costBytes, this.#components.clock.now(), index);
   }
@@ -267,7 +267,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     if (candidate.link !== undefined) return;
     this.#queue.waiting.add(candidate);
     if (this.heldCount === 1) this.#onFirstHeld(candidate);
-    if (this.#lack === "memory" && this.#components.calls.memory.frees(candidate.command)) {
+    if (this.#waitReason === "memory" && this.#components.calls.memory.frees(candidate.command)) {
       this.#freeing.set(candidate, this.#components.clock.now() + candidate.timeoutMs / 2);
     }
   }
@@ -292,16 +292,17 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   }
 
   /** The error `busy` for a command that cannot be held any longer. It says what the command waited for. */
-  delay(): RaftError {
-    if (this.#lack === "memory") return (this.#busy ??= this.#components.calls.memory.delay());
+  busyError(): RaftError {
+    if (this.#waitReason === "memory")
+      return (this.#busy ??= this.#components.calls.memory.busyError());
     if (this.#busy !== undefined) return this.#busy;
-    if (this.#lack === "keys") {
+    if (this.#waitReason === "keys") {
       const reason =
         "the leader must apply earlier commands before it takes new idempotency keys: try again";
       return (this.#busy = new RaftError("busy", reason));
     }
     const { keeper } = this.#components.witnesses;
-    if (this.#lack === "witness" && keeper !== undefined) {
+    if (this.#waitReason === "witness" && keeper !== undefined) {
       return (this.#busy = new RaftError("busy", keeper.describeWait()));
     }
     // The last commands in flight may have just ended.
@@ -314,8 +315,8 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Ends `command`, which cannot be held any longer. */
   giveUp(command: Command): void {
-    if (this.#lack === "time") this.#queue.onRefused(command, this.#components.clock.now());
-    this.#holder.settle(command, this.delay());
+    if (this.#waitReason === "time") this.#queue.onRefused(command, this.#components.clock.now());
+    this.#holder.settle(command, this.busyError());
   }
 
   /** `command` has run out of time after it was appended or forwarded. */
@@ -345,12 +346,12 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
       this.#open = undefined;
       this.#isStalled = false;
     }
-    if (this.#lack !== "memory") this.release();
+    if (this.#waitReason !== "memory") this.release();
   }
 
   /** A follower has acknowledged entries, so a witness may no longer have to keep them. */
   onAcknowledged(): void {
-    if (this.#lack === "witness") this.release();
+    if (this.#waitReason === "witness") this.release();
   }
 
   /** `peer` has answered a request, which was forwarded in `flight` if it is still pending. */
@@ -393,8 +394,8 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     this.#update(now);
     // Each append wakes the replica, which then releases the next batch.
     const isPaced = this.#leads() && this.load.state === "overloaded";
-    const partBytes = Math.max(window.costBytesMax / partCount, smallBytesMax);
-    this.#queue.release(now, isPaced ? partBytes : Infinity);
+    const batchBytes = Math.max(window.costBytesMax / batchCount, smallBytesMax);
+    this.#queue.release(now, isPaced ? batchBytes : Infinity);
   }
 
   /** Refuses the held commands that no longer have the time, also those behind commands with later deadlines. */
@@ -408,7 +409,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
         1 + commands.findLastIndex((one) => (this.#freeing.get(one) ?? Infinity) <= now);
       for (const command of commands.slice(0, urgentCount)) {
         this.pass(command);
-        if (command.link !== undefined) this.#holder.settle(command, this.delay());
+        if (command.link !== undefined) this.#holder.settle(command, this.busyError());
       }
       for (const command of commands) {
         if (command.link !== undefined && this.#isLate(command, now)) this.refuse(command);
@@ -438,7 +439,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   }
 
   #update(now: number): void {
-    this.#queue.update(this.heldCount > 0 && this.#lack === "time", now);
+    this.#queue.update(this.heldCount > 0 && this.#waitReason === "time", now);
   }
 
   #leads(): boolean {
@@ -475,9 +476,9 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     );
   }
 
-  #waitFor(lack: Lack): "wait" {
-    if (lack !== this.#lack) this.#busy = undefined;
-    this.#lack = lack;
+  #waitFor(waitReason: WaitReason): "wait" {
+    if (waitReason !== this.#waitReason) this.#busy = undefined;
+    this.#waitReason = waitReason;
     return "wait";
   }
 
@@ -485,7 +486,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
    * A command that waits for anything but the window is refused early enough for the reason to reach its caller.
    */
   #isLate(command: Command, now: number): boolean {
-    const marginMs = this.#lack === "time" ? 0 : marginMsOf(command.timeoutMs);
+    const marginMs = this.#waitReason === "time" ? 0 : marginMsOf(command.timeoutMs);
     return command.deadlineAt - now <= marginMs || this.#queue.isLate(command, now);
   }
 }

@@ -9,7 +9,7 @@ import { guarded } from "../time/guarded.ts";
 type UsedComponents = ComponentsWith<"snapshots">;
 
 /** For each reason why a command may wait for memory, what its error says if the time runs out. */
-const delays: Readonly<Record<Shortening | "garbage" | "commands", string>> = {
+const waitCauses: Readonly<Record<Shortening | "garbage" | "commands", string>> = {
   snapshot: "snapshots have fallen behind the writes; write more slowly, or allow a longer timeout",
   retry:
     "the last snapshot failed, so the log cannot be compacted; see the leader's findings for why",
@@ -182,9 +182,9 @@ export class MemoryGuard {
   }
 
   /** The error `busy` for a command that cannot wait for memory any longer. */
-  delay(): RaftError {
+  busyError(): RaftError {
     const shortening = this.#components.snapshots.snapshotter.shortening();
-    const cause = delays[shortening ?? (this.#isExhausted ? "garbage" : "commands")];
+    const cause = waitCauses[shortening ?? (this.#isExhausted ? "garbage" : "commands")];
     return memoryError(`${noMemory} yet: ${this.#sizes()}, and ${cause}`);
   }
 

@@ -161,7 +161,7 @@ export class Observer {
       runningCall: state.queue.running,
       applyOverloadedMs: this.bottlenecks.applyOverloadedMs,
       isCongested: calls.admission.isCongested,
-      commandDelayMs: calls.admission.delayMs,
+      commandDelayMs: calls.admission.latencyMs,
       applyBlockedMs: state.pace.repeatedBlockMs,
       readStalledMs: this.#read.lastedMs(now),
       writingMs: writingTicks * this.#components.options.tickMs,

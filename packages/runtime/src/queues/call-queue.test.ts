@@ -185,7 +185,7 @@ test("calls outlast an election, and are unavailable in a longer outage", async 
 });
 
 test("a call that is aborted, or whose queue fails, never starts", async () => {
-  const { time, queue, call, started } = served(100, 0, { flyingCountMax: 1 });
+  const { time, queue, call, started } = served(100, 0, { inFlightCountMax: 1 });
   const caller = new AbortController();
   const calls = Promise.all([call(), call(false, caller.signal), call()]);
   caller.abort();

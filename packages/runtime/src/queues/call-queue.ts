@@ -36,7 +36,7 @@ export interface CallQueueOptions {
   /**
    * A fixed concurrency limit: how many calls may be in flight. By default, a congestion window adapts the limit.
    */
-  readonly flyingCountMax?: number | undefined;
+  readonly inFlightCountMax?: number | undefined;
   /** The same object for all queues whose calls may take the same links, so that they share one initial window. */
   readonly path?: SharedPath;
   /** Replaces `faultOf`, for calls whose errors are of another class than `RaftError`. */
@@ -141,7 +141,7 @@ export class CallQueue {
         timeoutMs,
         deadlineAt: now + timeoutMs,
         isEssential,
-        start: () => resolve(this.#fly(waiter.costBytes, start, waiter)),
+        start: () => resolve(this.#startInFlight(waiter.costBytes, start, waiter)),
         reject,
         onDeadline: () => this.#onDeadline(waiter),
         link: undefined,
@@ -164,7 +164,7 @@ export class CallQueue {
       if (load.state !== "overloaded" || isEssential || !this.hasWaiters) return undefined;
       const spareMs = timeoutMs - this.#queue.neededMs({ timeoutMs, costBytes, origin: none });
       const waitMsMax = timeoutMs <= this.#refusedMs ? Math.min(spareMs, backlogMsMax) : spareMs;
-      if (waiting.costBytes < load.rate * waitMsMax) return undefined;
+      if (waiting.costBytes < load.throughput * waitMsMax) return undefined;
       this.#refusedMs = Math.max(this.#refusedMs, timeoutMs);
     }
     load.onArrived(costBytes);
@@ -175,7 +175,7 @@ export class CallQueue {
   /** Starts a call even if the window is full. */
   runNow<T>(bytes: number, start: () => Promise<T>): Promise<T> {
     this.#queue.load.onArrived(bytes + overheadBytes);
-    return this.#fly(bytes + overheadBytes, start);
+    return this.#startInFlight(bytes + overheadBytes, start);
   }
 
   /** Starts every call that waits and still has time, even if the window is full. */
@@ -200,9 +200,9 @@ export class CallQueue {
 
   #admits(costBytes: number, leftMs: number): boolean {
     const { window } = this.#queue;
-    const { flyingCountMax } = this.#options;
+    const { inFlightCountMax } = this.#options;
     if (this.#pauseCount > 0 || window.costBytes >= costBytesMax) return false;
-    if (flyingCountMax !== undefined) return window.count < flyingCountMax;
+    if (inFlightCountMax !== undefined) return window.count < inFlightCountMax;
     // A stalled group may be down. A call that times out in flight has an unknown outcome, so it waits here.
     if (!window.isWithinInitialWindow && window.isStalled(this.#clock.now(), "first")) return false;
     return window.admits(costBytes, leftMs, this.#clock);
@@ -213,7 +213,7 @@ export class CallQueue {
     else if (this.#remove(waiter)) waiter.start();
   }
 
-  #fly<T>(costBytes: number, start: () => Promise<T>, waiter?: Waiter): Promise<T> {
+  #startInFlight<T>(costBytes: number, start: () => Promise<T>, waiter?: Waiter): Promise<T> {
     const flight = this.#queue.window.enter(costBytes, this.#clock.now());
     const result = start();
     result.then(

@@ -24,7 +24,7 @@ const briefMsMax = 100;
 const drainingShare = 0.9;
 
 /** What a `CommandWindow` knows about the commands in flight. */
-interface Delays {
+interface WindowLatencies {
   readonly count: number;
   readonly baseLatencyMs: number;
   predictedLatencyMs(costBytes: number): number;
@@ -76,7 +76,7 @@ export class Load {
   }
 
   /** The throughput during that time, in bytes per millisecond. */
-  get rate(): number {
+  get throughput(): number {
     return this.#served / this.#servingMs;
   }
 
@@ -127,7 +127,7 @@ export class Load {
   }
 
   /** Enters `overloaded` at once, because a queue in front of this one is overloaded and does not drain. */
-  onOverloadAhead(now: number, window: Delays): void {
+  onOverloadAhead(now: number, window: WindowLatencies): void {
     this.update(true, now, window);
     if (this.#state !== "overloaded") this.#enter("overloaded");
     this.#beganAt = Math.min(this.#beganAt, now - burstMsMax);
@@ -136,7 +136,7 @@ export class Load {
   }
 
   /** Changes the state if that is due. `isWaiting` says whether commands wait for admission to the window. */
-  update(isWaiting: boolean, now: number, window: Delays): void {
+  update(isWaiting: boolean, now: number, window: WindowLatencies): void {
     if (!isWaiting && this.#unbrokenSince < Infinity) {
       this.#restsUntil = 2 * now - this.#unbrokenSince;
     }
@@ -165,7 +165,7 @@ export class Load {
     }
   }
 
-  #calmDown(isWaiting: boolean, now: number, window: Delays): void {
+  #calmDown(isWaiting: boolean, now: number, window: WindowLatencies): void {
     this.#enter("calm");
     this.update(isWaiting, now, window);
   }

@@ -126,18 +126,18 @@ export function encodeSessionCommand(command: SessionCommand): Uint8Array {
 }
 
 /** The most bytes that precede a command of the inner machine, which are those with the longest key. */
-const roomBytes = headBytes + 2 * uint48Bytes + 1 + onceKeyBytesMax;
+const headroomBytes = headBytes + 2 * uint48Bytes + 1 + onceKeyBytesMax;
 
 /** A copy of a command of the inner machine, with headroom before it for the fields of a session. */
 export class Envelope {
   readonly #bytes: Uint8Array;
   /** The offset of the command in `#bytes`. */
-  #start = roomBytes;
+  #start = headroomBytes;
   #isSealed = false;
 
   constructor(command: Uint8Array) {
-    this.#bytes = new Uint8Array(roomBytes + command.length);
-    this.#bytes.set(command, roomBytes);
+    this.#bytes = new Uint8Array(headroomBytes + command.length);
+    this.#bytes.set(command, headroomBytes);
   }
 
   /** How much memory the envelope takes. */

@@ -111,7 +111,7 @@ interface InternalOptions {
   /** Whether the session is the library's own, and lasts as long as its process. */
   readonly isOwn?: boolean;
   /** How many commands may be in flight. Further ones wait. */
-  readonly flyingCountMax?: number;
+  readonly inFlightCountMax?: number;
   /** Called while those commands wait for long, or are refused. */
   readonly onOverload?: (refusingMs?: number) => void;
 }
@@ -186,7 +186,7 @@ export class ReplicaSession implements Submitter {
     this.#isBrief = isOwn && life !== undefined;
     this.#ttlMs = this.#isBrief ? instanceTtlMs : ttlMs;
     this.#timeoutMs = within(1, callTimeoutMsMax, "timeoutMs", timeoutMs);
-    if (queueing.flyingCountMax !== undefined) this.#queue = new CallQueue(clock, queueing);
+    if (queueing.inFlightCountMax !== undefined) this.#queue = new CallQueue(clock, queueing);
     this.#refusals = new Refusals(clock, tooManyError);
     this.#line = new Line(clock, aLeader);
   }

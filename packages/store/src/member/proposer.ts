@@ -21,7 +21,7 @@ import type { Idempotency } from "../model/raw-store.ts";
 import type { Views } from "./views.ts";
 
 /** How many commands of the session may be in flight: half as many as a session can tell apart. */
-const flyingCountMax = 512;
+const inFlightCountMax = 512;
 
 /**
  * The session of a store's member. An instance may change its group between two attempts at a write, so
@@ -39,7 +39,7 @@ export class MemberSession extends ReplicaSession {
   constructor(group: Group, views: Views) {
     const { replica, life, clock, timeoutMs } = group;
     const onOverload = (refusingMs?: number): void => replica.noteOverload?.(refusingMs);
-    super(replica, life, { clock, timeoutMs }, { isOwn: true, flyingCountMax, onOverload });
+    super(replica, life, { clock, timeoutMs }, { isOwn: true, inFlightCountMax, onOverload });
     this.#group = group;
     this.#views = views;
     this.#mayBeRestored = group.isHeldBack;
