@@ -29,7 +29,7 @@ import {
   type FormingStatus,
   ForwardingReplica,
   InstanceLife,
-  Line,
+  TicketQueue,
   type LibraryHost,
   MembersCalls,
   observeOf,
@@ -99,7 +99,7 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
   readonly #deps: FacadeDeps;
   readonly #events: Events;
   /** Keeps the proposals that wait, for the gate or for the next replica, ahead of later ones. */
-  readonly #proposals: Line;
+  readonly #proposals: TicketQueue;
   readonly #ledTerms = new LedTerms();
   /** The observers that were added, which each later replica gets too. */
   readonly #observers: ReplicaObserver[] = [];
@@ -116,7 +116,7 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
     super();
     this.#deps = deps;
     this.gate = new Gate(deps.clock, this.life);
-    this.#proposals = new Line(deps.clock, permit);
+    this.#proposals = new TicketQueue(deps.clock, permit);
     this.#events = new Events(deps.clock, () => false, deps.onFunctionError);
     this.members = new MembersCalls({
       list: () => this.#current.replica.members.list(),
@@ -297,18 +297,18 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
 
   async #proposeInTurn(command: Uint8Array | string, options: ProposalOptions): Promise<Applied> {
     const scope = Scope.ofCall(this.#deps.clock, options, this.#deps.callTimeoutMs);
-    const line = this.#proposals;
-    const place = line.enter();
+    const tickets = this.#proposals;
+    const place = tickets.enter();
     const make = async (replica: Replica<Query, Answer>): Promise<Applied> => {
-      if (line.isBehind(place)) await line.turn(place, scope);
-      line.release(place);
+      if (tickets.isBehind(place)) await tickets.turn(place, scope);
+      tickets.release(place);
       return replica.propose(command, { ...options, ...scope.leftToWrite() });
     };
-    line.hold(place);
+    tickets.hold(place);
     try {
       return await this.#gatedCall(options, make, this.#mustWait);
     } finally {
-      line.release(place);
+      tickets.release(place);
     }
   }
 

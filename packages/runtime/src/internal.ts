@@ -148,7 +148,7 @@ export {
 export { type LogContent, writeLog } from "./start/write-log.ts";
 export { CallQueue } from "./queues/call-queue.ts";
 export { leftShareMin } from "./queues/command-queue.ts";
-export { Line } from "./queues/line.ts";
+export { TicketQueue } from "./queues/ticket-queue.ts";
 export type { SharedPath } from "./queues/in-flight.ts";
 export { overloadError, Refusals } from "./time/refusals.ts";
 export { type AlertOptions, type AlertRule, Alerts, whenChanged } from "./time/alerts.ts";

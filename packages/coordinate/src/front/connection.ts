@@ -4,7 +4,7 @@ import {
   allEnded,
   type CallOptions,
   checkCallOptions,
-  Line,
+  TicketQueue,
   onceKeyBytesMax,
   Scope,
 } from "@quorate/runtime";
@@ -81,7 +81,7 @@ export class Connection {
   lastTicket = 0;
   readonly #endings = new Set<() => Promise<void> | void>();
   /** Keeps the writes that wait for a watch ahead of later ones. */
-  readonly #line: Line;
+  readonly #tickets: TicketQueue;
   #held: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
 
@@ -89,7 +89,7 @@ export class Connection {
     this.writes = writes;
     this.raw = raw;
     this.platform = platform;
-    this.#line = new Line(platform.clock, aWatch);
+    this.#tickets = new TicketQueue(platform.clock, aWatch);
     this.implicitLeases = new ImplicitLeaseSupport(raw, platform.clock);
     this.leaseIds = new LeaseIds(platform.random);
   }
@@ -176,14 +176,14 @@ export class Connection {
 
   /** Calls `send` once earlier watches have begun, and the writes that have waited for them are sent. */
   #sendInTurn<Written>(options: RawWriteOptions, send: Send<Written>): Promise<Written> {
-    const isFree = this.#held === undefined && this.#line.isOpen;
+    const isFree = this.#held === undefined && this.#tickets.isOpen;
     return isFree ? send(options) : this.#sendLater(options, send);
   }
 
   async #sendLater<Written>(options: RawWriteOptions, send: Send<Written>): Promise<Written> {
     const held = this.#held;
     const scope = new CallScope(this.platform, options);
-    return this.#line.run(
+    return this.#tickets.run(
       scope,
       () => held && scope.wait(aWatch, held),
       () => send({ ...options, ...scope.nextWrite() }),

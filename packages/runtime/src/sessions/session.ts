@@ -6,7 +6,7 @@ import { within } from "../options/check.ts";
 import type { Clock } from "../api/ports.ts";
 import type { Applied, CallOptions, TermOption } from "../api/replica.ts";
 import { CallQueue } from "../queues/call-queue.ts";
-import { Line } from "../queues/line.ts";
+import { TicketQueue } from "../queues/ticket-queue.ts";
 import { Refusals } from "../time/refusals.ts";
 import { Scope } from "../time/scope.ts";
 import { StopSignal } from "../time/stop-signal.ts";
@@ -157,7 +157,7 @@ export class ReplicaSession implements Submitter {
   /** The commands that wait for a place among those in flight, if their number has a limit. */
   readonly #queue: CallQueue | undefined;
   readonly #refusals: Refusals;
-  readonly #line: Line;
+  readonly #tickets: TicketQueue;
   readonly #order = new EffectOrder();
   /** The instance's `originCount` in the group whose indexes `#order` has. */
   #orderOrigin: number | undefined;
@@ -188,7 +188,7 @@ export class ReplicaSession implements Submitter {
     this.#timeoutMs = within(1, callTimeoutMsMax, "timeoutMs", timeoutMs);
     if (queueing.inFlightCountMax !== undefined) this.#queue = new CallQueue(clock, queueing);
     this.#refusals = new Refusals(clock, tooManyError);
-    this.#line = new Line(clock, aLeader);
+    this.#tickets = new TicketQueue(clock, aLeader);
   }
 
   /** Opens a session now, and returns the interface for users, which checks and copies their arguments. */
@@ -235,7 +235,7 @@ export class ReplicaSession implements Submitter {
         if (isOwn) this.#confirm(turn, outcome);
         return applied;
       } finally {
-        this.#line.release(turn.place);
+        this.#tickets.release(turn.place);
       }
     };
     return this.#queue?.hasWaiters === true
@@ -257,7 +257,7 @@ export class ReplicaSession implements Submitter {
   /** Fails waiting and later commands with `error`, and leaves no timer. Call this when the replica ends. */
   stop(error: RaftError): void {
     this.#end = error;
-    this.#line.stop(error);
+    this.#tickets.stop(error);
     this.#fail(error);
     this.closing.abort();
   }
@@ -273,29 +273,29 @@ export class ReplicaSession implements Submitter {
     traits: CommandTraits,
   ): Promise<AppliedOnce> {
     const turn = this.#enter(traits);
-    const { line, place } = turn;
+    const { tickets, place } = turn;
     try {
       for (;;) {
-        const atHand = line.isBehind(place) ? undefined : this.#current(scope);
+        const atHand = tickets.isBehind(place) ? undefined : this.#current(scope);
         const identity = atHand ?? (await this.#untilIdentity(place, scope));
         const applied = await this.#proposeAs(identity, envelope, scope, turn, traits);
         if (applied !== undefined) return this.#confirm(turn, applied);
-        turn.order?.onRepeat(line.lastPlace);
+        turn.order?.onRepeat(tickets.lastPlace);
       }
     } finally {
-      line.release(place);
+      tickets.release(place);
     }
   }
 
   #enter({ isOrdered = false }: CommandTraits): Turn {
     const order = isOrdered ? this.#order : undefined;
-    return { line: this.#line, place: this.#line.enter(), order };
+    return { tickets: this.#tickets, place: this.#tickets.enter(), order };
   }
 
   /** Holds `place`, and waits for its turn and for a session. */
   async #untilIdentity(place: number, scope: Scope): Promise<Identity> {
     const current = (): Identity | undefined => this.#current(scope);
-    await this.#line.turn(place, scope);
+    await this.#tickets.turn(place, scope);
     return current() ?? scope.until(aLeader, this.#waiters, current);
   }
 
@@ -373,7 +373,7 @@ export class ReplicaSession implements Submitter {
   }
 
   #fail(error: RaftError): void {
-    this.#line.fail(error);
+    this.#tickets.fail(error);
     this.#waiters.fail(error);
     this.#queue?.fail(error);
   }

@@ -4,7 +4,7 @@ import type { Applied, CallOptions, TermOption } from "../api/replica.ts";
 import type { ReplicaStatus } from "../api/status.ts";
 import { checkTerm, onRepeat, type ProposalOptions } from "../options/call.ts";
 import { baseLatencySpread } from "../queues/latency-model.ts";
-import type { Line } from "../queues/line.ts";
+import type { TicketQueue } from "../queues/ticket-queue.ts";
 import { retrying, routinely } from "../time/routine.ts";
 import { Scope } from "../time/scope.ts";
 import type { EffectOrder } from "./order.ts";
@@ -48,7 +48,7 @@ export interface Submitter extends AttemptsDeps {
 
 /** The place of a command in the ticket queue that keeps the commands of its session in order. */
 export interface Turn {
-  readonly line: Line;
+  readonly tickets: TicketQueue;
   readonly place: number;
   /** Defined if the command must not succeed out of order. */
   readonly order: EffectOrder | undefined;
@@ -150,10 +150,11 @@ class Submission {
     const turn = this.#turn;
     this.#pendingCount += 1;
     try {
-      if (turn?.line.isBehind(turn.place) === true) await turn.line.turn(turn.place, this.#scope);
+      if (turn?.tickets.isBehind(turn.place) === true)
+        await turn.tickets.turn(turn.place, this.#scope);
       const preparing = this.#isAnswered ? undefined : this.#submitter.prepare?.(this.#scope);
       if (preparing !== undefined) {
-        turn?.line.hold(turn.place);
+        turn?.tickets.hold(turn.place);
         await preparing;
       }
       if (!this.#isAnswered) this.#onAnswer(await this.#handOver());
@@ -175,14 +176,14 @@ class Submission {
     this.#repeatIfSilent(timeoutMs);
     if (this.#hasBegun) this.#onRepeat();
     this.#hasBegun = true;
-    turn?.line.release(turn.place);
+    turn?.tickets.release(turn.place);
     return this.#submitter.handOver(this.#encode(), options);
   }
 
   /** The command is repeated: by this object, or by the replica after `loss`. */
   readonly #onRepeat = (loss?: RaftError): void => {
     if (loss?.outcome === "unknown") this.#unknown = loss;
-    this.#turn?.order?.onRepeat(this.#turn.line.lastPlace);
+    this.#turn?.order?.onRepeat(this.#turn.tickets.lastPlace);
   };
 
   #onAnswer(applied: Applied): void {
@@ -216,8 +217,8 @@ class Submission {
     const { clock, closing, retryMs } = this.#submitter;
     const turn = this.#turn;
     // A group that has no capacity for this command may still take later ones, such as deletes.
-    if (hasCode(error, "busy")) turn?.line.release(turn.place);
-    else turn?.line.hold(turn.place);
+    if (hasCode(error, "busy")) turn?.tickets.release(turn.place);
+    else turn?.tickets.hold(turn.place);
     const pause = new Scope(clock, closing);
     let isWanted = true;
     this.#next = {
@@ -232,7 +233,7 @@ class Submission {
     if (!isWanted) return;
     if (turn?.order?.isPassed(turn.place) !== true) return this.attempt();
     // A later command has succeeded. Another attempt would be applied after it, and could undo it.
-    turn.line.release(turn.place);
+    turn.tickets.release(turn.place);
     if (this.#pendingCount === 0) this.#caller.reject(this.#unknown ?? error);
   }
 

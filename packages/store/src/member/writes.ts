@@ -5,7 +5,7 @@ import {
   checkCommandBytes,
   commandBytesMaxOf,
   Envelope,
-  Line,
+  TicketQueue,
   Scope,
   subcodeOf,
 } from "@quorate/runtime";
@@ -116,7 +116,7 @@ export class Writes {
   readonly #session: MemberSession;
   readonly #options: CompleteMemberOptions;
   /** Keeps the batches in order until the session has them. */
-  readonly #line: Line;
+  readonly #tickets: TicketQueue;
   #writer = new Writer();
   #batch: Batch | undefined;
   /** Whether the last ordinary batch was refused. The leader may have less free memory than this member sees. */
@@ -133,7 +133,7 @@ export class Writes {
     this.#views = parts.views;
     this.#session = session;
     this.#options = options;
-    this.#line = new Line(options.clock, "a leader: is a majority of the group running?");
+    this.#tickets = new TicketQueue(options.clock, "a leader: is a majority of the group running?");
   }
 
   submit(
@@ -172,7 +172,7 @@ export class Writes {
 
   /** Fails the batches that wait for their turn with `error`. Call this when the replica ends. */
   stop(error: RaftError): void {
-    this.#line.stop(error);
+    this.#tickets.stop(error);
   }
 
   /**
@@ -272,7 +272,7 @@ export class Writes {
     };
     const proposing = this.#isReady(batch)
       ? propose()
-      : this.#line.run(scope, (turn) => this.#prepare(batch, turn), propose);
+      : this.#tickets.run(scope, (turn) => this.#prepare(batch, turn), propose);
     const { index, isReplay, result: bytes } = await proposing;
     if (batch.demand === "ordinary") this.#wasRefused = false;
     if (batch.isAwaitedHere && !this.#views.hasApplied(index)) {
@@ -304,7 +304,7 @@ export class Writes {
 
   /** Whether `batch` can go to the session at once. */
   #isReady({ format, mayRevive }: Batch): boolean {
-    if (!this.#line.isOpen || !this.#views.isOpen || !this.#views.uses(format)) return false;
+    if (!this.#tickets.isOpen || !this.#views.isOpen || !this.#views.uses(format)) return false;
     return !mayRevive || !this.#parts.overdueKeys.mayExist;
   }
 

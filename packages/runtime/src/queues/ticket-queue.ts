@@ -16,7 +16,7 @@ const heldCountMax = 65_536;
  * place until it can, and a call that need not wait only draws a number. A call that comes back for another
  * attempt holds its old place again, and so goes before the later calls that still wait.
  */
-export class Line {
+export class TicketQueue {
   readonly #clock: Pick<Clock, "setTimer">;
   readonly #what: string;
   #lastPlace = 0;
