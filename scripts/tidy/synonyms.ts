@@ -63,7 +63,7 @@ export const synonyms: readonly Synonym[] = [
   },
   {
     name: /^([A-Z]\w*)?Survey$/,
-    instead: "what is asked for, as in PeerReports (a survey is when voters measure their links)",
+    instead: "what is asked for, as in PeerReports or HealthProbeSchedule",
     folder: "packages/runtime/src/",
   },
   {

@@ -57,7 +57,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     property: "LIVE",
     patches: [
       {
-        file: `${runtime}/leadership/inquiry.ts`,
+        file: `${runtime}/leadership/evaluation.ts`,
         find: "components.members.isWitness(id) ? components.node.lastIndex : undefined",
         replace: "undefined",
       },

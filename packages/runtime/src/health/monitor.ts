@@ -25,7 +25,7 @@ import { EventLoopMonitor } from "./event-loop-monitor.ts";
 import { Gauge, memoryMs, noFigure, type PartFigure, spanMsMin, periodMs } from "./gauge.ts";
 import { encodeHealth, type HealthReport } from "./messages.ts";
 import { ProcessHealth } from "./process.ts";
-import { hasChanged, notableMs } from "./schedule.ts";
+import { hasChanged, probeThresholdMs } from "./schedule.ts";
 import { RateTests } from "./rate-tests.ts";
 import { StallMeter } from "./stalls.ts";
 
@@ -89,7 +89,7 @@ export class HealthMonitor {
     const now = this.#components.clock.now();
     return [this.process.disk, this.#apply, this.process.loop].flatMap((gauge) => {
       const latestMs = gauge?.latestMs(now) ?? 0;
-      return [latestMs, latestMs < notableMs ? 0 : (gauge?.figure(now).lowMs ?? 0)];
+      return [latestMs, latestMs < probeThresholdMs ? 0 : (gauge?.figure(now).lowMs ?? 0)];
     });
   }
 
@@ -158,12 +158,12 @@ export class HealthMonitor {
     if (appliedIndex < (this.#replayIndex ??= commitIndex)) return;
     this.#firstAppliedAt ??= now;
     this.#appliedAt = now;
-    if (ms >= notableMs / 4) this.#apply ??= new Gauge(this.#firstAppliedAt);
+    if (ms >= probeThresholdMs / 4) this.#apply ??= new Gauge(this.#firstAppliedAt);
     this.#apply?.add(ms, now);
   }
 
-  /** `count` ticks have passed, late by `lateMs`. `isNamed` says whether the leader lists this node as slow. */
-  onTicks(count: Ticks, lateMs: number, isNamed: boolean): void {
+  /** `count` ticks have passed, late by `lateMs`. `isListedAsSlow` says whether the leader lists this node as slow. */
+  onTicks(count: Ticks, lateMs: number, isListedAsSlow: boolean): void {
     const { options, node, clock } = this.#components;
     this.disk.onTicks(count);
     this.#eventLoop?.onTicks(lateMs);
@@ -174,7 +174,7 @@ export class HealthMonitor {
     const ms = Math.max(...this.latestTimes());
     if (!hasChanged(ms, this.#toldMs)) return;
     // A recovery is news only if the leader has found this node slow.
-    if (ms < this.#toldMs && !isNamed) this.#told = undefined;
+    if (ms < this.#toldMs && !isListedAsSlow) this.#told = undefined;
     else this.#tell(node.id, ms);
   }
 

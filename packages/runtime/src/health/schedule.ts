@@ -8,30 +8,30 @@
 import { periodMs } from "./gauge.ts";
 
 /** A latency of at least so many milliseconds starts a probe. A handover needs a slightly larger gain, of 50 ms. */
-export const notableMs = 40;
+export const probeThresholdMs = 40;
 
 /** For how long a probe runs after something has changed, in milliseconds. The value is empirical. */
-const surveyMs = 6 * periodMs;
+const probeMs = 6 * periodMs;
 
 /**
  * The pause between probes while nothing changes, in milliseconds: if some member is slower than the others,
  * and if none is. The values are empirical.
  */
-const restMs = { slow: 30_000, even: 600_000 };
+const pauseMs = { slow: 30_000, even: 600_000 };
 
 /**
  * Whether two latencies differ so much that earlier comparisons no longer hold: by a factor of two, and
- * `notableMs`.
+ * `probeThresholdMs`.
  */
 export function hasChanged(ms: number, beforeMs: number): boolean {
-  return Math.abs(ms - beforeMs) >= Math.max(notableMs, Math.min(ms, beforeMs));
+  return Math.abs(ms - beforeMs) >= Math.max(probeThresholdMs, Math.min(ms, beforeMs));
 }
 
 /**
  * The schedule of one leader's health probes. Only time in which the leader takes ticks counts. So a group that
  * stops its ticks while it is idle, as on a host of many groups, later goes on where it stopped.
  */
-export class SurveySchedule {
+export class HealthProbeSchedule {
   /** The latencies that the leader saw when the latest probe began. */
   #baseline: readonly number[] | undefined;
   /** The remaining time of the probe. After its end, this is negative, and counts the pause. */
@@ -44,23 +44,23 @@ export class SurveySchedule {
   }
 
   /** Lets a probe run for at least `ms` from now. */
-  run(ms: number = surveyMs): void {
+  run(ms: number = probeMs): void {
     this.#leftMs = Math.max(this.#leftMs, ms);
   }
 
   /** Extends a probe whose result is not clear yet, unless it has already run four times as long as usual. */
   prolong(): void {
-    if (this.#ranMs < 4 * surveyMs) this.run(periodMs);
+    if (this.#ranMs < 4 * probeMs) this.run(periodMs);
   }
 
   /**
    * Starts a probe if one is due, now that `ms` have passed. `times` are all the leader's passive measurements,
    * in a fixed order, with 0 for what it has not measured lately.
    */
-  look(ms: number, times: readonly number[], hasSlowMembers: boolean): void {
+  checkLatencies(ms: number, times: readonly number[], hasSlowMembers: boolean): void {
     this.#leftMs -= ms;
     this.#ranMs = this.isRunning ? this.#ranMs + ms : 0;
-    if (!hasSlowMembers && times.every((time) => time < notableMs)) {
+    if (!hasSlowMembers && times.every((time) => time < probeThresholdMs)) {
       this.#baseline = undefined;
       return;
     }
@@ -68,7 +68,7 @@ export class SurveySchedule {
     const isNew =
       baseline === undefined ||
       times.some((time, place) => time > 0 && hasChanged(time, baseline[place] ?? 0));
-    if (!isNew && -this.#leftMs < (hasSlowMembers ? restMs.slow : restMs.even)) return;
+    if (!isNew && -this.#leftMs < (hasSlowMembers ? pauseMs.slow : pauseMs.even)) return;
     this.#baseline = times;
     this.#ranMs = 0;
     this.run();

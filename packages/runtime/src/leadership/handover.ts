@@ -2,7 +2,7 @@ import { assert, type NodeId, none, RaftError, type Term, type Ticks } from "@qu
 import type { ComponentsWith } from "../base/components.ts";
 import type { Timer } from "../api/ports.ts";
 import type { HandoverReason } from "../api/slowness.ts";
-import type { Inquiry } from "./inquiry.ts";
+import type { Evaluation } from "./evaluation.ts";
 import { chooseLeader } from "./rule.ts";
 import type { Wish } from "./situation.ts";
 import type { CoreOf } from "../api/core.ts";
@@ -53,18 +53,18 @@ export class Handover {
   readonly replies: Set<TransferReply> = new Set();
   reason: HandoverReason;
   readonly #components: UsedComponents;
-  readonly #inquiry: Inquiry;
+  readonly #evaluation: Evaluation;
   #asking: Asking | undefined;
   #attempt: Attempt | undefined;
   #successors: readonly NodeId[] = [];
   readonly #tried: NodeId[] = [];
   #isOver = false;
 
-  constructor(reason: HandoverReason, components: UsedComponents, inquiry: Inquiry) {
+  constructor(reason: HandoverReason, components: UsedComponents, evaluation: Evaluation) {
     this.term = components.node.term;
     this.reason = reason;
     this.#components = components;
-    this.#inquiry = inquiry;
+    this.#evaluation = evaluation;
   }
 
   get isOver(): boolean {
@@ -86,7 +86,7 @@ export class Handover {
     });
     const asking: Asking = { wish, since: clock.now(), timer, isOverdue: false };
     this.#asking = asking;
-    this.#inquiry.askAll(wish.reason === "placement");
+    this.#evaluation.askAll(wish.reason === "placement");
     loop.wake();
   }
 
@@ -107,7 +107,7 @@ export class Handover {
   onTicks(count: Ticks): void {
     if (!this.#leads) return;
     if (this.#attempt !== undefined) this.#attempt.ticks += count;
-    this.#inquiry.askAll(this.#asking?.wish.reason === "placement");
+    this.#evaluation.askAll(this.#asking?.wish.reason === "placement");
     this.review();
   }
 
@@ -151,7 +151,7 @@ export class Handover {
   }
 
   #choose({ wish, since, isOverdue }: Asking): void {
-    const situation = this.#inquiry.situation({ wish }, since);
+    const situation = this.#evaluation.situation({ wish }, since);
     const { successors = [], isFinal = false } = chooseLeader(situation) ?? {};
     const isAnswerDue = situation.followers.some(
       ({ id, role, isReached, reportAgeMs }) =>
@@ -167,15 +167,15 @@ export class Handover {
   #reviewAttempt({ to, since, ticks }: Attempt): void {
     const { options, node, network } = this.#components;
     const { electionTimeoutTicks } = options;
-    const inquiry = this.#inquiry;
+    const evaluation = this.#evaluation;
     const isOverdue = 3 * ticks >= electionTimeoutTicks;
     const { progress, last } = node.status();
     const isReady = (id: NodeId): boolean =>
-      inquiry.hasAnswered(id, since) &&
-      3 * inquiry.followers.silentTicks(id) < electionTimeoutTicks &&
+      evaluation.hasAnswered(id, since) &&
+      3 * evaluation.followers.silentTicks(id) < electionTimeoutTicks &&
       progress.some((peer) => peer.id === id && peer.matchIndex >= last.index);
     const isWilling = (id: NodeId): boolean =>
-      network.contacts.isConnected(id) && !inquiry.declines(id) && (!isOverdue || isReady(id));
+      network.contacts.isConnected(id) && !evaluation.declines(id) && (!isOverdue || isReady(id));
     if (isWilling(to)) return;
     const next = this.#successors.find(
       (id) => !this.#tried.includes(id) && node.confState.voters.includes(id) && isWilling(id),
@@ -199,21 +199,21 @@ export class Handover {
     this.#attempt = { to, since: clock.now(), ticks: 0 };
     this.#tried.push(to);
     leadership.own.onAttempt({ from: node.id, to, term: this.term, reason: this.reason });
-    this.#inquiry.askAll();
+    this.#evaluation.askAll();
     this.#components.loop.wake();
   }
 
   #giveUp(target: NodeId): void {
-    const inquiry = this.#inquiry;
+    const evaluation = this.#evaluation;
     if (this.reason === "disk-stuck" || this.reason === "event-loop-lag") {
       this.#components.node.stepDown();
       this.#components.loop.wake();
     } else {
-      inquiry.onFailed(this.#tried, this.reason === "requested");
+      evaluation.onFailed(this.#tried, this.reason === "requested");
       this.#components.leadership.own.onGivenUp(this.term);
-      inquiry.askAll();
+      evaluation.askAll();
     }
-    const why = inquiry.declines(target)
+    const why = evaluation.declines(target)
       ? ": it has yet to apply its log, or to restore a snapshot"
       : "";
     this.end(failed(`node ${target} did not take over${why}`));

@@ -18,7 +18,7 @@ import { Scope } from "../time/scope.ts";
 import { ApplyMonitor } from "./apply-monitor.ts";
 import { failed, Handover, type TransferReply } from "./handover.ts";
 import { LeadershipHistory, slownessReasons } from "./history.ts";
-import { Inquiry, type Occasion } from "./inquiry.ts";
+import { Evaluation, type Triggers } from "./evaluation.ts";
 import { chooseLeader, type Decision } from "./rule.ts";
 import type { Wish } from "./situation.ts";
 import type { CoreOf } from "../api/core.ts";
@@ -35,7 +35,7 @@ const askingShare = 0.25;
  * Moves the leadership away from this node: on request, or because another voter would lead better. Raft itself
  * replaces only a leader that has stopped sending heartbeats. Data flows in one direction:
  *
- *     HealthMonitor of each voter ──► Inquiry ──situation──► chooseLeader ──decision──► Handover ──► core
+ *     HealthMonitor of each voter ──► Evaluation ──situation──► chooseLeader ──decision──► Handover ──► core
  *
  * `chooseLeader`, "the rule", says who should lead. This class says when the rule is asked, and remembers why a
  * leadership ended. The leadership moves only by stepping down or by Raft's transfer (thesis §3.10), so the
@@ -54,7 +54,7 @@ export class Leadership {
   #leader: { readonly id: NodeId; readonly term: Term; readonly since: number } | undefined;
   #leadsTicks: Ticks = 0;
   /** Present while this node leads. */
-  #inquiry: Inquiry | undefined;
+  #evaluation: Evaluation | undefined;
   #handover: Handover | undefined;
   /** The voters that are fit to follow this leader, if a change of members is removing it. */
   #retirement: { readonly term: Term; readonly successors: readonly NodeId[] } | undefined;
@@ -113,7 +113,7 @@ export class Leadership {
   /** Whether a group on a host must not go idle. */
   get needsTicks(): boolean {
     if (this.#handover?.isOver === false || this.health.disk.writingTicks > 0) return true;
-    return this.#inquiry !== undefined && (this.#inquiry.needsTicks || this.#isOutranked);
+    return this.#evaluation !== undefined && (this.#evaluation.needsTicks || this.#isOutranked);
   }
 
   /** Why this node last stopped being leader; undefined if it never was one. */
@@ -132,8 +132,8 @@ export class Leadership {
    */
   transfer(to: NodeId, reply: TransferReply): () => void {
     const { id, term, leader, confState } = this.#components.node;
-    const inquiry = this.#leading();
-    if (inquiry === undefined) {
+    const evaluation = this.#leading();
+    if (evaluation === undefined) {
       throw new RaftError("not_leader", `node ${id} is not the leader of term ${term}`, { leader });
     }
     if (to !== none && this.#components.members.isWitness(to)) {
@@ -143,7 +143,7 @@ export class Leadership {
       );
     }
     if (to === id) {
-      inquiry.onChosen();
+      evaluation.onChosen();
       const offer = this.#handover?.reason === "placement" ? this.#handover : undefined;
       if (offer?.hasBegun === false) offer.end(failed("this node was asked to lead"));
       reply(to);
@@ -156,7 +156,7 @@ export class Leadership {
       });
     }
     const wish = { reason: "requested" } as const;
-    const successors = to === none ? successorsFor(inquiry, wish) : [to];
+    const successors = to === none ? successorsFor(evaluation, wish) : [to];
     // Without a successor the core would choose one, and it might choose a witness.
     if (
       successors.length === 0 &&
@@ -164,7 +164,7 @@ export class Leadership {
     ) {
       throw failed("no other voter with state can take over now");
     }
-    const handover = new Handover(wish.reason, this.#components, inquiry);
+    const handover = new Handover(wish.reason, this.#components, evaluation);
     if (successors.length > 1) handover.ask(wish, askingShare * this.#timeoutMs);
     else handover.begin(successors);
     this.#keep(handover);
@@ -174,9 +174,9 @@ export class Leadership {
 
   /** Hands over to `to`, where a host's placement wants the leader, if the rule agrees. Always resolves. */
   offer(to: NodeId): Promise<void> {
-    const inquiry = this.#leading();
-    if (inquiry === undefined || this.#isHandingOver) return Promise.resolve();
-    const handover = this.#keep(new Handover("placement", this.#components, inquiry));
+    const evaluation = this.#leading();
+    if (evaluation === undefined || this.#isHandingOver) return Promise.resolve();
+    const handover = this.#keep(new Handover("placement", this.#components, evaluation));
     handover.ask({ reason: "placement", to }, this.#timeoutMs);
     return this.#awaitEnd(handover, 5 * this.#timeoutMs);
   }
@@ -187,13 +187,13 @@ export class Leadership {
    * none will, or after `timeoutMs` milliseconds. Close nothing before that.
    */
   handOver(timeoutMs: number): Promise<void> | undefined {
-    const inquiry = this.#leading();
-    if (timeoutMs === 0 || inquiry === undefined) return undefined;
+    const evaluation = this.#leading();
+    if (timeoutMs === 0 || evaluation === undefined) return undefined;
     const wish = { reason: "shutting-down" } as const;
-    const successors = successorsFor(inquiry, wish);
+    const successors = successorsFor(evaluation, wish);
     const running = this.#isHandingOver ? this.#handover : undefined;
     if (running?.hasBegun !== true && successors.length === 0) return undefined;
-    const handover = running ?? this.#keep(new Handover(wish.reason, this.#components, inquiry));
+    const handover = running ?? this.#keep(new Handover(wish.reason, this.#components, evaluation));
     handover.reason = wish.reason;
     if (handover.hasBegun) {
       this.#reason = wish.reason;
@@ -209,10 +209,10 @@ export class Leadership {
    */
   abdicate(): readonly Message[] {
     const { node, members, network } = this.#components;
-    const inquiry = this.#leading();
-    if (inquiry === undefined) return [];
+    const evaluation = this.#leading();
+    if (evaluation === undefined) return [];
     const { id: from, term, confState, progress } = node.status();
-    const preferred = successorsFor(inquiry, { reason: "shutting-down" }).toReversed();
+    const preferred = successorsFor(evaluation, { reason: "shutting-down" }).toReversed();
     const [successor] = progress
       .filter(({ id }) => id !== from && confState.voters.includes(id))
       .filter(({ id }) => !members.isWitness(id) && network.contacts.isConnected(id))
@@ -237,7 +237,7 @@ export class Leadership {
    * to one of them.
    */
   redirect(messages: readonly Message[]): readonly Message[] {
-    if (this.#retirement === undefined || this.#inquiry !== undefined) return messages;
+    if (this.#retirement === undefined || this.#evaluation !== undefined) return messages;
     const { term, successors } = this.#retirement;
     this.#retirement = undefined;
     return messages.map((message) =>
@@ -255,45 +255,45 @@ export class Leadership {
    */
   onTicks(count: Ticks, lateMs: number): void {
     const { options, node } = this.#components;
-    const inquiry = this.#leading();
+    const evaluation = this.#leading();
     this.health.onTicks(count, lateMs, this.history.isSlow(node.id));
     const apply = this.#applyMonitor.onTicks(count);
-    if (inquiry === undefined) return;
-    this.history.onLeading(node.id, inquiry.term);
+    if (evaluation === undefined) return;
+    this.history.onLeading(node.id, evaluation.term);
     if (this.#isHandingOver) this.#handover?.onTicks(count);
     this.#leadsTicks += count;
     const settledTicks = leadershipWaits.afterElectionTimeouts * options.electionTimeoutTicks;
     const isPriorityDue = this.#leadsTicks > settledTicks && this.#isOutranked;
     const hasCause = isPriorityDue || apply !== undefined || this.health.isBlocked;
-    inquiry.onTicks(count, hasCause);
-    if (hasCause || inquiry.isSurveying) this.#consult({ apply, isPriorityDue });
+    evaluation.onTicks(count, hasCause);
+    if (hasCause || evaluation.isProbing) this.#considerHandover({ apply, isPriorityDue });
   }
 
   /** The core may have changed. Call this before reporting a new role. See also `isSettled`. */
   observe(): void {
     this.#handover?.observe();
     if (this.#handover?.isOver === true) this.#handover = undefined;
-    const inquiry = this.#leading();
+    const evaluation = this.#leading();
     const { node } = this.#components;
     if (node.leader !== none && node.term !== this.#leader?.term) this.#onNewLeader();
-    if (inquiry === undefined) return;
+    if (evaluation === undefined) return;
     if (node.confState.voters.includes(node.id)) {
       // Commands wait while a witness leads, so it does not wait for a tick.
-      if (this.#components.members.isWitness(node.id)) this.#consult({});
+      if (this.#components.members.isWitness(node.id)) this.#considerHandover({});
       return;
     }
-    if (this.#retirement?.term !== node.term) inquiry.askAll();
-    this.#planRetirement(inquiry);
+    if (this.#retirement?.term !== node.term) evaluation.askAll();
+    this.#planRetirement(evaluation);
   }
 
   onSent(messages: readonly Message[]): void {
-    this.#inquiry?.followers.onSent(messages);
+    this.#evaluation?.followers.onSent(messages);
   }
 
   /** The core has taken `message`. */
   onMessage(message: Message): void {
     if (message.kind === "pre-vote") this.health.onCampaign(message.from);
-    else this.#inquiry?.followers.onMessage(message);
+    else this.#evaluation?.followers.onMessage(message);
   }
 
   /**
@@ -317,19 +317,19 @@ export class Leadership {
 
   /** `from` has answered a `HealthQuestion` of this node. Throws `malformed`. */
   onAnswer(from: NodeId, answer: ApplyAnswer): void {
-    const inquiry = this.#leading();
-    if (inquiry === undefined) return;
-    inquiry.onAnswer(from, answer);
-    if (this.#retirement?.term === inquiry.term) this.#planRetirement(inquiry);
+    const evaluation = this.#leading();
+    if (evaluation === undefined) return;
+    evaluation.onAnswer(from, answer);
+    if (this.#retirement?.term === evaluation.term) this.#planRetirement(evaluation);
     if (this.#isHandingOver) this.#handover?.review();
     // The rule is asked now, since before the next tick a hosted group may go idle, or the loop block again.
     else if (this.#components.options.hostHealth !== undefined || this.health.isBlocked) {
-      this.#consult({});
+      this.#considerHandover({});
     }
   }
 
   onDisconnected(peer: NodeId): void {
-    this.#inquiry?.onDisconnected(peer);
+    this.#evaluation?.onDisconnected(peer);
     this.#handover?.review();
   }
 
@@ -383,15 +383,15 @@ export class Leadership {
    * Returns the evaluation of the current term, which it begins if need be, or undefined if this node does not
    * lead.
    */
-  #leading(): Inquiry | undefined {
+  #leading(): Evaluation | undefined {
     const { role, term } = this.#components.node;
-    if (role !== "leader") this.#inquiry = undefined;
-    else if (this.#inquiry?.term !== term) {
-      this.#inquiry = new Inquiry(this.#components, this.health, this.history);
+    if (role !== "leader") this.#evaluation = undefined;
+    else if (this.#evaluation?.term !== term) {
+      this.#evaluation = new Evaluation(this.#components, this.health, this.history);
       this.#reason = undefined;
       this.#leadsTicks = 0;
     }
-    return this.#inquiry;
+    return this.#evaluation;
   }
 
   /**
@@ -420,16 +420,16 @@ export class Leadership {
   }
 
   /** Asks the rule whether this leader should hand over, and does so. */
-  #consult(occasion: Occasion): void {
-    const inquiry = this.#leading();
-    if (inquiry === undefined || this.#isHandingOver) return;
-    const situation = inquiry.situation(occasion);
-    inquiry.record(situation);
+  #considerHandover(triggers: Triggers): void {
+    const evaluation = this.#leading();
+    if (evaluation === undefined || this.#isHandingOver) return;
+    const situation = evaluation.situation(triggers);
+    evaluation.record(situation);
     const decision = chooseLeader(situation);
-    if (decision !== undefined) this.#carryOut(inquiry, decision);
+    if (decision !== undefined) this.#carryOut(evaluation, decision);
   }
 
-  #carryOut(inquiry: Inquiry, { reason, successors }: Decision): void {
+  #carryOut(evaluation: Evaluation, { reason, successors }: Decision): void {
     const { node } = this.#components;
     const [first = none] = successors;
     if ((reason === "slow" || reason === "unreachable") && !this.health.process.takeTurn()) return;
@@ -439,13 +439,13 @@ export class Leadership {
       node.stepDown();
       return;
     }
-    this.#keep(new Handover(reason, this.#components, inquiry)).begin(successors);
+    this.#keep(new Handover(reason, this.#components, evaluation)).begin(successors);
   }
 
-  #planRetirement(inquiry: Inquiry): void {
+  #planRetirement(evaluation: Evaluation): void {
     this.#retirement = {
-      term: inquiry.term,
-      successors: successorsFor(inquiry, { reason: "removed" }),
+      term: evaluation.term,
+      successors: successorsFor(evaluation, { reason: "removed" }),
     };
   }
 
@@ -464,8 +464,8 @@ export class Leadership {
   }
 }
 
-function successorsFor(inquiry: Inquiry, wish: Wish): readonly NodeId[] {
-  return chooseLeader(inquiry.situation({ wish }))?.successors ?? [];
+function successorsFor(evaluation: Evaluation, wish: Wish): readonly NodeId[] {
+  return chooseLeader(evaluation.situation({ wish }))?.successors ?? [];
 }
 
 /** The kind of loss for a leader that has handed over for `reason`, or was replaced without a handover. */

@@ -1,6 +1,6 @@
 // The policy of who should lead. Raft keeps a leader for as long as it sends heartbeats, however badly it
 // serves. `chooseLeader` says when a leader should transfer its leadership (thesis §3.10), and to whom.
-// Everything here is pure: `Inquiry` gathers the facts, and `Handover` acts. The successor must still win an
+// Everything here is pure: `Evaluation` gathers the facts, and `Handover` acts. The successor must still win an
 // election, so a wrong decision costs a pause, and never safety.
 //
 // Each entry of `reasons` finds the followers that would be better in one respect, and `decide` ranks them. A

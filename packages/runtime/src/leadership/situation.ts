@@ -1,5 +1,5 @@
 // The input of `chooseLeader` in `rule.ts`, which decides whether a leader should hand over to another voter.
-// It is plain data, so that the rule is a pure function. `Inquiry` gathers it.
+// It is plain data, so that the rule is a pure function. `Evaluation` gathers it.
 //
 // A *witness* is a member that keeps the log, but has no state machine. A *host* is a process that runs
 // replicas of many groups, and its *placement* is the plan of which host should lead each group.

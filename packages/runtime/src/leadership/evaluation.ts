@@ -6,7 +6,7 @@
 // As in a load balancer, passive monitoring is combined with active health checks. Unlike there, the active
 // checks run only when there is a cause, so a fast or idle group sends no further messages.
 //
-// - The passive check, `#look`, runs once in an election timeout. It reads the latencies of this node's disk,
+// - The passive check, `#checkLatencies`, runs once in an election timeout. It reads the latencies of this node's disk,
 //   state machine and event loop, and the time that each voter takes to acknowledge.
 // - A *health probe* usually lasts 30 s. At each tick of it, the leader asks the voters for their
 //   `HealthReport`s, and has them time round trips to one another. It starts when one of those four kinds of
@@ -39,7 +39,7 @@ import { periodMs } from "../health/gauge.ts";
 import { decodeHealthReport, encodeHealth, type HealthReport } from "../health/messages.ts";
 import type { HealthMonitor } from "../health/monitor.ts";
 import { reachMsOf } from "../health/process.ts";
-import { SurveySchedule } from "../health/schedule.ts";
+import { HealthProbeSchedule } from "../health/schedule.ts";
 import { isMuchLess } from "../health/stalls.ts";
 import { idleLearnerTimeouts, isOneOfMany } from "../time/idle.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
@@ -56,7 +56,7 @@ type UsedComponents = ComponentsWith<"network" | "peers" | "snapshots" | "calls"
  * What prompts the leader to consider a handover, apart from the voters' reports: a request for one, a state
  * machine that is behind, or a voter with a higher priority. The fields are passed on to the `Situation`.
  */
-export type Occasion = Partial<Pick<Situation, "wish" | "apply" | "isPriorityDue">>;
+export type Triggers = Partial<Pick<Situation, "wish" | "apply" | "isPriorityDue">>;
 
 /** The latest answer of a voter. */
 interface Answer {
@@ -68,15 +68,15 @@ interface Answer {
 }
 
 /** The evaluation by the leader of one term. What must outlast the term goes into the `LeadershipHistory`. */
-export class Inquiry {
+export class Evaluation {
   readonly term: Term;
   readonly followers: FollowerMonitor;
   readonly #components: UsedComponents;
   readonly #health: HealthMonitor;
   readonly #history: LeadershipHistory;
-  readonly #schedule = new SurveySchedule();
+  readonly #schedule = new HealthProbeSchedule();
   readonly #answers = new LazyMap<NodeId, Answer>();
-  /** The ticks since the last `#look`. */
+  /** The ticks since the last `#checkLatencies`. */
   #ticks: Ticks = 0;
   /** When all voters were last asked for their reports. */
   #askedAt = -Infinity;
@@ -109,7 +109,7 @@ export class Inquiry {
     this.#recentIndex = node.commitIndex;
   }
 
-  get isSurveying(): boolean {
+  get isProbing(): boolean {
     return this.#schedule.isRunning;
   }
 
@@ -130,17 +130,17 @@ export class Inquiry {
     this.#tickIndex = node.commitIndex;
     this.followers.onTicks(count);
     this.#ticks += count;
-    const isLookDue = this.#ticks >= options.electionTimeoutTicks;
-    if (isLookDue) this.#look();
+    const isCheckDue = this.#ticks >= options.electionTimeoutTicks;
+    if (isCheckDue) this.#checkLatencies();
     // A link that is far too narrow may carry so few acknowledgements that their latencies start no probe.
     if (node.confState.voters.some((id) => this.followers.isFallingBehind(id))) {
       this.#schedule.run(periodMs);
     }
-    if (this.isSurveying && this.#health.isLoaded()) this.#health.process.onLoaded();
-    if (this.isSurveying || needsReports) {
+    if (this.isProbing && this.#health.isLoaded()) this.#health.process.onLoaded();
+    if (this.isProbing || needsReports) {
       const isReportDue = clock.now() - this.#askedAt >= reachMsOf(options) / 3;
       this.#ask([...node.confState.voters, ...this.#lost()], isReportDue);
-    } else if (isLookDue) {
+    } else if (isCheckDue) {
       const lost = this.#lost();
       // A handover asks at every tick and needs the answers, so they are kept while questions are recent.
       const areAnswersInUse = clock.now() - this.#askedAt < reachMsOf(options) / 3;
@@ -219,7 +219,7 @@ export class Inquiry {
 
   /** The input for `chooseLeader`. Answers to questions from before `since` are left out. */
   situation(
-    { wish, apply, isPriorityDue = false }: Occasion,
+    { wish, apply, isPriorityDue = false }: Triggers,
     since: number = -Infinity,
   ): Situation {
     const components = this.#components;
@@ -270,7 +270,7 @@ export class Inquiry {
   /** Records in the history who is slow, and whether the handover to this leader has helped. */
   record(situation: Situation): void {
     const { voters, followers, loadedMs } = situation;
-    if (!this.isSurveying || !haveAllReported(followers)) return;
+    if (!this.isProbing || !haveAllReported(followers)) return;
     this.#recordSlow(voters, loadedMs !== undefined);
     const handover = this.#history.unprovenIn(this.term);
     const former = followers.find(({ id }) => id === handover?.from);
@@ -314,7 +314,7 @@ export class Inquiry {
   }
 
   /** The passive check: starts a health probe if the latencies, or a recent handover, call for one. */
-  #look(): void {
+  #checkLatencies(): void {
     const { options, node, clock } = this.#components;
     const now = clock.now();
     const others = node.confState.voters.filter((id) => id !== node.id);
@@ -325,7 +325,11 @@ export class Inquiry {
       if (!this.#isReached(id)) this.#health.process.waits.onFailure(id);
     }
     const times = others.length === 0 ? [] : [...this.#health.latestTimes(), ...theirs];
-    this.#schedule.look(this.#ticks * options.tickMs, times, this.#history.slow.length > 0);
+    this.#schedule.checkLatencies(
+      this.#ticks * options.tickMs,
+      times,
+      this.#history.slow.length > 0,
+    );
     this.#ticks = 0;
     if (this.#isOnTrial || this.#history.unprovenIn(this.term) === undefined) return;
     this.#isOnTrial = true;
