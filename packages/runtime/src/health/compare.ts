@@ -58,7 +58,7 @@ export type Bound = "lowMs" | "highMs";
  * of its links. "load" leaves out the links and the event loop altogether, since a load slows those under any
  * leader.
  */
-export type Excuse = "nothing" | "distance" | "load";
+export type Exemption = "nothing" | "distance" | "load";
 
 /** What a write would take if a certain voter led, in milliseconds. */
 export interface WriteTimes {
@@ -71,7 +71,7 @@ export interface WriteTimes {
 }
 
 /** The resources whose latency a voter measures without any message. */
-type Part = "disk" | "apply" | "loop";
+type Resource = "disk" | "apply" | "loop";
 
 /** What `voter` reports about its link to `id`. */
 export function linkOf({ health }: Voter, id: NodeId): LinkReport | undefined {
@@ -87,21 +87,21 @@ export function writeTimesOf(
   voter: Voter,
   voters: Voters,
   bound: Bound,
-  excuse: Excuse,
+  exemption: Exemption,
   unknownAs: "fast" | "slow",
 ): WriteTimes {
   const others = othersOf(voter, voters);
-  const tripMs = (other: Voter): number => roundTripMs(voter, other, voters, bound, excuse);
-  const knownMs = (one: Voter, part: Part): number =>
-    one.health?.[part].isUnknown === true && unknownAs === "slow"
-      ? Math.max(...voters.reached.map((each) => partMs(each, part, voters, bound)))
-      : partMs(one, part, voters, bound);
+  const tripMs = (other: Voter): number => roundTripMs(voter, other, voters, bound, exemption);
+  const knownMs = (one: Voter, resource: Resource): number =>
+    one.health?.[resource].isUnknown === true && unknownAs === "slow"
+      ? Math.max(...voters.reached.map((each) => resourceMs(each, resource, voters, bound)))
+      : resourceMs(one, resource, voters, bound);
   const diskMs = (one: Voter): number => knownMs(one, "disk");
   const majorityMs = ofMajority(
     others.map((other) => tripMs(other) + diskMs(other)),
     voters,
   );
-  const loopMs = excuse === "load" ? 0 : partMs(voter, "loop", voters, bound);
+  const loopMs = exemption === "load" ? 0 : resourceMs(voter, "loop", voters, bound);
   // A leader applies only what its own disk has. A late loop is already part of the other times.
   const ownMs = Math.max(diskMs(voter), majorityMs, loopMs) + knownMs(voter, "apply");
   const trips = others.map(tripMs);
@@ -132,14 +132,14 @@ export function findSlowMembers(
 ): SlowMember[] {
   const known = voters.reached.filter(({ health }) => health !== undefined);
   const slow = known.flatMap((voter) => {
-    const excuse = excuseOf(voter, voters, isLeaderLoaded);
+    const exemption = exemptionOf(voter, voters, isLeaderLoaded);
     const slower = causes.flatMap((cause) => {
       const others = known.filter((other) => other !== voter && isKnown(other, cause, voters));
       const othersMs = medianOf(
         others.map((one) => timeOf(one, cause, voters, "highMs", "nothing")),
       );
       const bound = boundOf(isSuspect(voter.id, cause));
-      const isSlow = isMuchLess(othersMs, timeOf(voter, cause, voters, bound, excuse));
+      const isSlow = isMuchLess(othersMs, timeOf(voter, cause, voters, bound, exemption));
       const ms = timeOf(voter, cause, voters, "highMs", "nothing");
       const judgedMs = timeOf(voter, cause, voters, bound, "nothing");
       return isSlow ? { member: { id: voter.id, cause, ms, othersMs }, judgedMs } : [];
@@ -151,18 +151,20 @@ export function findSlowMembers(
       .map(({ member }) => member);
     return found.find(({ ms }) => found.every((other) => other.ms <= delayCountMax * ms)) ?? [];
   });
-  const sound = known.filter(
+  const healthy = known.filter(
     (voter) =>
       !slow.some(({ id }) => id === voter.id) && !(voter === voters.leader && isLeaderLoaded),
   );
-  const links = sound.flatMap((voter) =>
-    sound
+  const links = healthy.flatMap((voter) =>
+    healthy
       .filter(({ id }) => id > voter.id)
       .flatMap(
         (peer) => slowLinkOf(voter, peer, voters, isSuspect(voter.id, "network", peer.id)) ?? [],
       ),
   );
-  const narrow = isLeaderLoaded ? sound.flatMap((voter) => narrowLinkOf(voter, voters) ?? []) : [];
+  const narrow = isLeaderLoaded
+    ? healthy.flatMap((voter) => narrowLinkOf(voter, voters) ?? [])
+    : [];
   return [...slow, ...links, ...narrow];
 }
 
@@ -178,7 +180,7 @@ export function findSlowMembers(
  * are long, but so they are on an equal link if it sends bursts (`narrow-links.test.ts`). Only the bandwidths
  * of the links would tell the two apart, and voters do not report those.
  */
-export function mayFeed(third: Voter, behind: Voter, { leader }: Voters): boolean {
+export function hasBandwidthFor(third: Voter, behind: Voter, { leader }: Voters): boolean {
   const [full, busy, idle] = [
     linkOf(leader, behind.id),
     linkOf(leader, third.id),
@@ -199,7 +201,7 @@ export function mayFeed(third: Voter, behind: Voter, { leader }: Voters): boolea
  */
 function narrowLinkOf(voter: Voter, voters: Voters): SlowMember | undefined {
   if (voter.isFallingBehind !== true) return undefined;
-  const third = voters.reached.find((one) => mayFeed(one, voter, voters));
+  const third = voters.reached.find((one) => hasBandwidthFor(one, voter, voters));
   if (third === undefined) return undefined;
   const { leader } = voters;
   const tripMs = (to: Voter): number => roundTripMs(leader, to, voters, "highMs", "nothing");
@@ -216,7 +218,11 @@ export function boundOf(isSuspect: boolean): Bound {
  * The exemption with which `voter` is judged. An operator who sets different priorities knows where the voters
  * are, so distance alone then makes no voter slow.
  */
-function excuseOf(voter: Voter, { leader, reached }: Voters, isLeaderLoaded: boolean): Excuse {
+function exemptionOf(
+  voter: Voter,
+  { leader, reached }: Voters,
+  isLeaderLoaded: boolean,
+): Exemption {
   if (voter !== leader) return voter.priority < leader.priority ? "distance" : "nothing";
   if (isLeaderLoaded) return "load";
   return reached.some(({ priority }) => priority < leader.priority) ? "distance" : "nothing";
@@ -264,44 +270,50 @@ function timeOf(
   cause: Bottleneck,
   voters: Voters,
   bound: Bound,
-  excuse: Excuse,
+  exemption: Exemption,
 ): number {
   switch (cause) {
     case "disk":
-      return partMs(voter, "disk", voters, bound);
+      return resourceMs(voter, "disk", voters, bound);
     case "state-machine":
-      return partMs(voter, "apply", voters, bound);
+      return resourceMs(voter, "apply", voters, bound);
     case "processor":
-      return excuse === "load" ? 0 : partMs(voter, "loop", voters, bound);
+      return exemption === "load" ? 0 : resourceMs(voter, "loop", voters, bound);
     case "network":
       return ofMajority(
-        linkedOf(voter, voters).map((other) => roundTripMs(voter, other, voters, bound, excuse)),
+        linkedOf(voter, voters).map((other) => roundTripMs(voter, other, voters, bound, exemption)),
         voters,
       );
   }
 }
 
 /** The latency of one resource of `voter`. Stalls count in a `lowMs` only if chance cannot explain them. */
-function partMs(voter: Voter, part: Part, voters: Voters, bound: Bound): number {
-  const figure = voter.health?.[part];
+function resourceMs(voter: Voter, resource: Resource, voters: Voters, bound: Bound): number {
+  const figure = voter.health?.[resource];
   if (figure === undefined) return 0;
-  if (bound === "highMs" || !mayStallByChance(voter, part, voters)) return figure[bound];
+  if (bound === "highMs" || !mayStallByChance(voter, resource, voters)) return figure[bound];
   return figure.steadyMs ?? figure.lowMs;
 }
 
 /** Whether the stalls of a voter are like those of most other voters, or too few to tell. */
-function mayStallByChance(voter: Voter, part: Part, voters: Voters): boolean {
-  const own = voter.health?.[part];
+function mayStallByChance(voter: Voter, resource: Resource, voters: Voters): boolean {
+  const own = voter.health?.[resource];
   if (own?.watchedMs === undefined) return false;
   const others = othersOf(voter, voters)
-    .flatMap(({ health }) => health?.[part] ?? [])
+    .flatMap(({ health }) => health?.[resource] ?? [])
     .filter(({ isUnknown }) => isUnknown !== true);
   return 2 * others.filter((other) => areWorse(own, other)).length < others.length;
 }
 
-function roundTripMs(from: Voter, to: Voter, voters: Voters, bound: Bound, excuse: Excuse): number {
+function roundTripMs(
+  from: Voter,
+  to: Voter,
+  voters: Voters,
+  bound: Bound,
+  exemption: Exemption,
+): number {
   const link = linkOf(from, to.id) ?? linkOf(to, from.id);
-  if (link === undefined || excuse === "load") return 0;
+  if (link === undefined || exemption === "load") return 0;
   // A pause of an event loop delays its round trips. If the pause is not held against it, neither are they.
   const isExplainedBy = (end: Voter): boolean => {
     const { lowMs = 0, steadyMs = lowMs, highMs = 0 } = end.health?.loop ?? {};
@@ -310,7 +322,7 @@ function roundTripMs(from: Voter, to: Voter, voters: Voters, bound: Bound, excus
   };
   const isExplained = bound === "lowMs" && [from, to].some(isExplainedBy);
   const ms = isExplained ? Math.min(link.lowMs, link.distanceMs) : link[bound];
-  return Math.max(0, ms - (excuse === "distance" ? link.distanceMs : 0));
+  return Math.max(0, ms - (exemption === "distance" ? link.distanceMs : 0));
 }
 
 function othersOf(voter: Voter, { reached }: Voters): readonly Voter[] {

@@ -43,7 +43,7 @@ const stalling = [...Array.from({ length: 48 }, () => 2), 900, 300];
 
 test("slowness that begins late in a period counts from that period on", () => {
   const late = [...Array.from({ length: 49 }, () => 2), 3000];
-  const figure = gaugeOf([[2], late, [3000], [3000]]).partFigure(4 * periodMs);
+  const figure = gaugeOf([[2], late, [3000], [3000]]).resourceFigure(4 * periodMs);
   expect(figure.lowMs).toBeGreaterThan(50);
   expect(figure.steadyMs).toBeUndefined();
 });
@@ -52,14 +52,14 @@ test("a lone stall in an idle period does not turn the stalls before it into ste
   const gauge = gaugeOf([[2], stalling]);
   gauge.add(1500, 2.5 * periodMs);
   for (const [step, ms] of stalling.entries()) gauge.add(ms, 3 * periodMs + 100 * step);
-  expect(gauge.partFigure(4 * periodMs).steadyMs).toBe(2);
+  expect(gauge.resourceFigure(4 * periodMs).steadyMs).toBe(2);
 });
 
 test.each([
   ["steady slowness", [[2], [300], [300], [300], [300]], 300, 1],
   ["a stall in each period", [stalling, stalling, stalling], 2, 3],
 ])("stalls are told apart, given %s", (_, periods, steadyMs, stallCount) => {
-  const figure = gaugeOf(periods).partFigure(periods.length * periodMs);
+  const figure = gaugeOf(periods).resourceFigure(periods.length * periodMs);
   expect([figure.steadyMs ?? figure.lowMs, figure.stallCount]).toEqual([steadyMs, stallCount]);
 });
 
@@ -70,14 +70,14 @@ test.each([1, 40])("a stall counts once, although %i writes have met it", (write
     // A write that began after the stall overtakes the others.
     gauge.add(2, 2 * periodMs);
   }
-  expect(gauge.partFigure(2 * periodMs)).toMatchObject({ stallCount: 1, stalledMs: 900 });
+  expect(gauge.resourceFigure(2 * periodMs)).toMatchObject({ stallCount: 1, stalledMs: 900 });
 });
 
 test("three lone measurements do not show steady slowness, but more do", () => {
   const gauge = new Gauge();
   const steadyTimes = Array.from({ length: 8 }, (_, place) => {
     gauge.add(500, place * periodMs);
-    const { lowMs, steadyMs = lowMs } = gauge.partFigure((place + 1) * periodMs);
+    const { lowMs, steadyMs = lowMs } = gauge.resourceFigure((place + 1) * periodMs);
     return steadyMs;
   });
   expect(steadyTimes).toEqual([0, 0, 0, 0, 0, 0, 500, 500]);
@@ -90,5 +90,5 @@ test("a time that was not measured lately is unknown", () => {
 });
 
 test("the fixed part of a time leaves out lost packets", () => {
-  expect(gaugeOf([[150, 400]]).fixedMs(periodMs)).toBe(150);
+  expect(gaugeOf([[150, 400]]).baseLatencyMs(periodMs)).toBe(150);
 });

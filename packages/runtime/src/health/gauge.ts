@@ -7,7 +7,7 @@
 // measurements that take much longer than the median. Stalls are also counted apart, since a disk that stalls
 // at random may be no worse than its peers.
 //
-// The properties of `Figure` and `PartFigure` are keys of the JSON in `messages.ts`, and must not be renamed.
+// The properties of `Figure` and `ResourceFigure` are keys of the JSON in `messages.ts`, and must not be renamed.
 import { Durations } from "../time/durations.ts";
 import { isMuchLess, StallMeter, type Stalls } from "./stalls.ts";
 
@@ -46,7 +46,7 @@ export interface Figure {
 }
 
 /** The figure of a disk, a state machine or an event loop. It tells stalls from steady slowness. */
-export interface PartFigure extends Figure, Stalls {
+export interface ResourceFigure extends Figure, Stalls {
   /**
    * What `lowMs` would be without the measurements that met a stall. Absent unless it is less than `lowMs`. It
    * takes the place of `lowMs` while chance can explain this voter's stalls.
@@ -135,7 +135,7 @@ export class Gauge {
     return isTooNew ? { isUnknown: true, ...figure } : figure;
   }
 
-  partFigure(now: number): PartFigure {
+  resourceFigure(now: number): ResourceFigure {
     const figure = { ...this.figure(now), ...this.#stalls?.stalls(now) };
     const steadyMs = this.#steadyMs();
     return steadyMs < figure.lowMs ? { steadyMs, ...figure } : figure;
@@ -153,7 +153,7 @@ export class Gauge {
    * The base latency, such as that which the length of a link causes: the highest of the minimums of the last
    * three periods.
    */
-  fixedMs(now: number): number {
+  baseLatencyMs(now: number): number {
     this.#endPeriod(now);
     const openMs = this.#periods.length > 0 ? 0 : (this.#open?.quantile(0) ?? 0);
     const times = this.#periods.slice(-periodCount).map(({ shortestMs }) => shortestMs);

@@ -2,7 +2,7 @@
 // From the reports it finds slow members, and decides whether another voter would be a better leader. The
 // messages travel as JSON in the calls of `PeerReports`, outside Raft's log, and nothing of them is stored.
 //
-// The names of all properties here, and of those in `Figure`, `PartFigure` and `Stalls`, are keys on the wire.
+// The names of all properties here, and of those in `Figure`, `ResourceFigure` and `Stalls`, are keys on the wire.
 // Other versions read them, so they must not be renamed.
 //
 // A *figure* summarizes recent latencies by a lower and an upper bound (`gauge.ts`).
@@ -20,7 +20,7 @@ import {
 } from "@quorate/wire";
 import type { HandoverNews, SlowMember } from "../api/slowness.ts";
 import { handoverShape, shortListOf, slowMembersShape } from "../api/status-shape.ts";
-import type { Figure, PartFigure } from "./gauge.ts";
+import type { Figure, ResourceFigure } from "./gauge.ts";
 
 /** The round trips to a member that has lately answered. */
 export interface LinkReport extends Figure {
@@ -43,9 +43,9 @@ export const rateTestBytes: number = 24 * 1024;
 /** What a voter has measured about itself and its links. */
 export interface HealthReport {
   /** The latency of a write to the log, that of a call of `apply`, and the delay of the event loop. */
-  readonly disk: PartFigure;
-  readonly apply: PartFigure;
-  readonly loop: PartFigure;
+  readonly disk: ResourceFigure;
+  readonly apply: ResourceFigure;
+  readonly loop: ResourceFigure;
   readonly links: readonly LinkReport[];
   /** The members to which the voter has no connection. */
   readonly unconnected: readonly NodeId[];
@@ -98,7 +98,7 @@ export interface HealthQuestion {
 }
 
 const ids = shortListOf(whole);
-const figureShape: Shape<PartFigure> = objectOf({
+const figureShape: Shape<ResourceFigure> = objectOf({
   lowMs: figure,
   highMs: figure,
   isUnknown: optional(flag),

@@ -22,7 +22,7 @@ import { smallFrameBytesMax } from "../network/overtaking.ts";
 import type { ComponentsWith } from "../base/components.ts";
 import { DiskMonitor } from "../disk/monitor.ts";
 import { EventLoopMonitor } from "./event-loop-monitor.ts";
-import { Gauge, memoryMs, noFigure, type PartFigure, spanMsMin, periodMs } from "./gauge.ts";
+import { Gauge, memoryMs, noFigure, type ResourceFigure, spanMsMin, periodMs } from "./gauge.ts";
 import { encodeHealth, type HealthReport } from "./messages.ts";
 import { ProcessHealth } from "./process.ts";
 import { hasChanged, probeThresholdMs } from "./schedule.ts";
@@ -99,7 +99,7 @@ export class HealthMonitor {
     const now = clock.now();
     const peers = membersOf(node.confState).filter((id) => id !== node.id);
     return {
-      disk: this.process.disk.partFigure(now),
+      disk: this.process.disk.resourceFigure(now),
       apply: this.#applyFigure(now),
       loop: this.process.loopFigure(now),
       links: peers
@@ -186,8 +186,8 @@ export class HealthMonitor {
     if (this.#components.options.hostHealth !== undefined) this.#tell(id, this.#toldMs);
   }
 
-  #applyFigure(now: number): PartFigure {
-    if (this.#apply !== undefined) return this.#apply.partFigure(now);
+  #applyFigure(now: number): ResourceFigure {
+    if (this.#apply !== undefined) return this.#apply.resourceFigure(now);
     const firstAt = this.#firstAppliedAt ?? now;
     if (this.#appliedAt - firstAt < spanMsMin || now - this.#appliedAt > memoryMs) return noFigure;
     // All calls were too short to measure.

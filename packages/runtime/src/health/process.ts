@@ -8,7 +8,7 @@
 // may lead again.
 import type { NodeId, Ticks } from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
-import { Gauge, memoryMs, type PartFigure, periodMs } from "./gauge.ts";
+import { Gauge, memoryMs, type ResourceFigure, periodMs } from "./gauge.ts";
 import type { LinkReport } from "./messages.ts";
 import { ReturnWaits } from "./waits.ts";
 
@@ -135,8 +135,8 @@ export class ProcessHealth {
    * The delay of the event loop. Round trips are remembered from the last health probe, so the samples between
    * ticks, which may explain them, are too. Later ticks alone would hide those samples.
    */
-  loopFigure(now: number): PartFigure {
-    const figure = this.loop.partFigure(now);
+  loopFigure(now: number): ResourceFigure {
+    const figure = this.loop.resourceFigure(now);
     const sampledMs = this.#sampledLoop?.figure(now).highMs ?? 0;
     return sampledMs > figure.highMs ? { ...figure, highMs: sampledMs } : figure;
   }
@@ -177,7 +177,7 @@ export class ProcessHealth {
     return {
       id,
       ...link.roundTrips.figure(now),
-      distanceMs: link.roundTrips.fixedMs(now),
+      distanceMs: link.roundTrips.baseLatencyMs(now),
       reachedMs: Math.max(0, Math.round(link.answeredAt - link.answersSince)),
       silentMs: Math.max(0, Math.round(now - link.answeredAt)),
     };

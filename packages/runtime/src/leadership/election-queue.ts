@@ -58,7 +58,7 @@ export class ElectionQueue {
   #electionWriteCount = 0;
   #electionWriteCountMax = writeCountMin;
   /** The disk's base latency: how long a write takes that waits for no other. */
-  #fixedMs = 0;
+  #baseLatencyMs = 0;
 
   constructor(clock: Clock, { tickMs, electionTimeoutTicks }: HealthTiming) {
     this.#clock = clock;
@@ -122,14 +122,14 @@ export class ElectionQueue {
 
   /** The disk has taken `ms` for a write, which was the last of `count` that were under way. */
   #measure(count: number, ms: number): void {
-    if (count === 1 || ms < this.#fixedMs) this.#fixedMs = ms;
+    if (count === 1 || ms < this.#baseLatencyMs) this.#baseLatencyMs = ms;
     const fitting = ms > 0 ? (count * this.#allowedMs()) / ms : Infinity;
     this.#electionWriteCountMax = Math.max(writeCountMin, fitting);
   }
 
   /** How long a write may take. A disk that is slow for each write may still do many of them at once. */
   #allowedMs(): number {
-    return Math.max(this.#delayMs, 2 * this.#fixedMs);
+    return Math.max(this.#delayMs, 2 * this.#baseLatencyMs);
   }
 
   #hasRoom(): boolean {

@@ -254,7 +254,7 @@ export class Evaluation {
       // only for a minute. This flag lifts that time limit, and so makes a handover less likely. On a host, the
       // load may be another group's. After a handover that has not helped, the load would probably follow the
       // leadership again.
-      isLoadExplained:
+      isLoadExemptionUnlimited:
         components.options.hostHealth !== undefined || this.#history.hasLatelyFailedToHelp,
       wasChosen: this.#wasChosen || this.#history.wasChosen(id, this.term),
       // The next leader would not continue a change of members that this one is making.

@@ -1,7 +1,7 @@
 import { at, type NodeId } from "@quorate/core";
 import { expect, test } from "vitest";
 import { findSlowMembers } from "../health/compare.ts";
-import { type Figure, noFigure, type PartFigure } from "../health/gauge.ts";
+import { type Figure, noFigure, type ResourceFigure } from "../health/gauge.ts";
 import type { HealthReport, LinkReport } from "../health/messages.ts";
 import { chooseLeader, hasHelped } from "./rule.ts";
 import type { Follower, Situation } from "./situation.ts";
@@ -21,14 +21,14 @@ const far = (distanceMs: number): Link => ({ ...ms(distanceMs), distanceMs });
 const lossy = ms(200, 400);
 const slowDisk = { disk: ms(300) };
 /** A resource that has stalled for a second `count` times, and in each of the last periods if `lowMs` says so. */
-const stalled = (count: number, lowMs = 2, watchedMs = 300_000): PartFigure => ({
+const stalled = (count: number, lowMs = 2, watchedMs = 300_000): ResourceFigure => ({
   ...ms(lowMs),
   steadyMs: 2,
   watchedMs,
   stallCount: count,
   stalledMs: 1000 * count,
 });
-const disks = (first: PartFigure, others: PartFigure): Scene => ({
+const disks = (first: ResourceFigure, others: ResourceFigure): Scene => ({
   nodes: { 1: { disk: first }, 2: { disk: others }, 3: { disk: others } },
 });
 const pausing: Scene = {
@@ -90,7 +90,7 @@ function situationOf({ size = 3, nodes = {}, links = {}, ...rest }: Scene): Situ
     isDiskStuck: false,
     apply: undefined,
     loadedMs: undefined,
-    isLoadExplained: false,
+    isLoadExemptionUnlimited: false,
     wasChosen: false,
     isChangingMembers: false,
     isBackingOff: false,
@@ -175,7 +175,7 @@ test.each<Row>([
   ["that load lasts", { ...distant, loadedMs: 60_000 }, "slow 2,3"],
   [
     "that load follows the leader",
-    { ...distant, loadedMs: 60_000, isLoadExplained: true },
+    { ...distant, loadedMs: 60_000, isLoadExemptionUnlimited: true },
     "stays",
   ],
   ["a load does not explain its disk", { ...badDisk, loadedMs: 0 }, "slow 2,3"],

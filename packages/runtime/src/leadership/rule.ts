@@ -17,9 +17,9 @@ import type { HandoverReason } from "../api/slowness.ts";
 import {
   boundOf,
   commonDelayMs,
-  type Excuse,
+  type Exemption,
   linkOf,
-  mayFeed,
+  hasBandwidthFor,
   type Voter,
   type WriteTimes,
   writeTimesOf,
@@ -49,7 +49,7 @@ const behindShare = 0.3;
  * For how many milliseconds a loaded leader has the exemption "load", since the next leader would get that load
  * too. The value is empirical, and `rule.test.ts` holds it.
  */
-const loadExcuseMs = 60_000;
+const loadExemptionMs = 60_000;
 
 /** The leader should hand over to the first of `successors` that takes over. */
 export interface Decision {
@@ -181,16 +181,16 @@ function withWiderReach(situation: Situation): Followers {
 
 /** The voters under which writes would be much faster, even with each exemption that the leader has. */
 function withFasterWrites(situation: Situation): Followers {
-  const { voters, wasChosen, loadedMs, isLoadExplained, isBackingOff } = situation;
+  const { voters, wasChosen, loadedMs, isLoadExemptionUnlimited, isBackingOff } = situation;
   if (isBackingOff) return [];
   const { leader } = voters;
   return alternativesOf(situation).filter((one) => {
-    const excuses: Excuse[] = ["nothing"];
-    if (wasChosen || leader.priority > one.priority) excuses.push("distance");
-    if (loadedMs !== undefined && (loadedMs < loadExcuseMs || isLoadExplained)) {
-      excuses.push("load");
+    const exemptions: Exemption[] = ["nothing"];
+    if (wasChosen || leader.priority > one.priority) exemptions.push("distance");
+    if (loadedMs !== undefined && (loadedMs < loadExemptionMs || isLoadExemptionUnlimited)) {
+      exemptions.push("load");
     }
-    return excuses.every((excuse) => isFaster(situation, one, leader, excuse));
+    return exemptions.every((exemption) => isFaster(situation, one, leader, exemption));
   });
 }
 
@@ -201,7 +201,7 @@ function withFreeLink(situation: Situation): Followers {
   if (behind.length === 0 || isBackingOff) return [];
   return alternativesOf(situation).filter(
     (one) =>
-      behind.every((other) => mayFeed(one, other, voters)) &&
+      behind.every((other) => hasBandwidthFor(one, other, voters)) &&
       !slow.includes(one.id) &&
       !isFaster(situation, voters.leader, one, "nothing"),
   );
@@ -276,7 +276,7 @@ function alternativesOf(situation: Situation): Followers {
     (one) =>
       one.health !== undefined &&
       !(one.hasFailed && one.mustWait) &&
-      isSound(situation, one) &&
+      isHealthy(situation, one) &&
       losesNobody(situation, one),
   );
 }
@@ -293,16 +293,16 @@ export function haveAllReported(followers: Followers): boolean {
  * Whether a priority or a placement may choose `one`. It must have no reason to hand the leadership on to any
  * voter, or three priorities could pass it round in a circle.
  */
-function mayBePreferred(situation: Situation, one: Follower, excuse: Excuse): boolean {
+function mayBePreferred(situation: Situation, one: Follower, exemption: Exemption): boolean {
   const { voters, slow, handOverWhenSlow, isChangingMembers } = situation;
-  if (isChangingMembers || one.mustWait || !isSound(situation, one)) return false;
+  if (isChangingMembers || one.mustWait || !isHealthy(situation, one)) return false;
   if (!handOverWhenSlow || one.health === undefined) return true;
   if (!losesNobody(situation, one)) return false;
-  const excuses: readonly Excuse[] = ["nothing", excuse];
+  const exemptions: readonly Exemption[] = ["nothing", exemption];
   const isBetter = (other: Voter): boolean =>
     other.id !== one.id &&
     other.health !== undefined &&
-    excuses.every((each) => isFaster(situation, other, one, each, slow.includes(one.id)));
+    exemptions.every((each) => isFaster(situation, other, one, each, slow.includes(one.id)));
   return !voters.reached.some(isBetter);
 }
 
@@ -314,11 +314,11 @@ function isFaster(
   { voters, loadedMs }: Situation,
   fast: Voter,
   slow: Voter,
-  excuse: Excuse,
+  exemption: Exemption,
   isSuspect = false,
 ): boolean {
-  const before = writeTimesOf(slow, voters, boundOf(isSuspect), excuse, "fast");
-  const after = writeTimesOf(fast, voters, "highMs", excuse, "slow");
+  const before = writeTimesOf(slow, voters, boundOf(isSuspect), exemption, "fast");
+  const after = writeTimesOf(fast, voters, "highMs", exemption, "slow");
   // If all event loops are late, they alone can delay both round trips of a write, so no voter is faster.
   if (before.farthestMs <= 2 * commonDelayMs(voters)) return false;
   if (isGain(after, before)) return true;
@@ -346,7 +346,7 @@ function losesNobody({ followers }: Situation, one: Follower): boolean {
  * Whether `one` can take over, is not leaving, and has neither an event loop nor a state machine far worse than
  * the leader's.
  */
-function isSound(situation: Situation, one: Follower): boolean {
+function isHealthy(situation: Situation, one: Follower): boolean {
   const { leader } = situation.voters;
   const isLagging = lateCountOf(one) >= lagCount * Math.max(1, lateCountOf(leader));
   const isLast = isBehind(situation, one) && !isBehind(situation, leader);

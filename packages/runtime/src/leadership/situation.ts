@@ -89,7 +89,7 @@ export interface Situation {
    * a load that would burden any leader: it has outlasted a handover, or may be that of another group on the
    * host.
    */
-  readonly isLoadExplained: boolean;
+  readonly isLoadExemptionUnlimited: boolean;
   /** Whether `transferLeadership` has named this node. Its distance from the others then causes no handover. */
   readonly wasChosen: boolean;
   readonly isChangingMembers: boolean;
