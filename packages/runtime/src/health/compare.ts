@@ -43,7 +43,7 @@ export interface Voters {
    * The leader itself, and the voters that are connected to it and have answered within about an election
    * timeout.
    */
-  readonly reached: readonly Voter[];
+  readonly responsive: readonly Voter[];
   /** How many voters the group has, whether or not they answer. It determines the size of a majority. */
   readonly count: number;
 }
@@ -94,7 +94,7 @@ export function writeTimesOf(
   const tripMs = (other: Voter): number => roundTripMs(voter, other, voters, bound, exemption);
   const knownMs = (one: Voter, resource: Resource): number =>
     one.health?.[resource].isUnknown === true && unknownAs === "slow"
-      ? Math.max(...voters.reached.map((each) => resourceMs(each, resource, voters, bound)))
+      ? Math.max(...voters.responsive.map((each) => resourceMs(each, resource, voters, bound)))
       : resourceMs(one, resource, voters, bound);
   const diskMs = (one: Voter): number => knownMs(one, "disk");
   const majorityMs = ofMajority(
@@ -130,7 +130,7 @@ export function findSlowMembers(
   isLeaderLoaded: boolean,
   isSuspect: (id: NodeId, cause: Bottleneck, peer?: NodeId) => boolean,
 ): SlowMember[] {
-  const known = voters.reached.filter(({ health }) => health !== undefined);
+  const known = voters.responsive.filter(({ health }) => health !== undefined);
   const slow = known.flatMap((voter) => {
     const exemption = exemptionOf(voter, voters, isLeaderLoaded);
     const slower = causes.flatMap((cause) => {
@@ -201,7 +201,7 @@ export function hasBandwidthFor(third: Voter, behind: Voter, { leader }: Voters)
  */
 function narrowLinkOf(voter: Voter, voters: Voters): SlowMember | undefined {
   if (voter.isFallingBehind !== true) return undefined;
-  const third = voters.reached.find((one) => hasBandwidthFor(one, voter, voters));
+  const third = voters.responsive.find((one) => hasBandwidthFor(one, voter, voters));
   if (third === undefined) return undefined;
   const { leader } = voters;
   const tripMs = (to: Voter): number => roundTripMs(leader, to, voters, "highMs", "nothing");
@@ -220,12 +220,12 @@ export function boundOf(isSuspect: boolean): Bound {
  */
 function exemptionOf(
   voter: Voter,
-  { leader, reached }: Voters,
+  { leader, responsive }: Voters,
   isLeaderLoaded: boolean,
 ): Exemption {
   if (voter !== leader) return voter.priority < leader.priority ? "distance" : "nothing";
   if (isLeaderLoaded) return "load";
-  return reached.some(({ priority }) => priority < leader.priority) ? "distance" : "nothing";
+  return responsive.some(({ priority }) => priority < leader.priority) ? "distance" : "nothing";
 }
 
 function isKnown(voter: Voter, cause: Bottleneck, voters: Voters): boolean {
@@ -242,7 +242,7 @@ function slowLinkOf(
 ): SlowMember | undefined {
   const tripMs = (from: Voter, to: Voter, bound: Bound): number =>
     roundTripMs(from, to, voters, bound, "nothing");
-  const third = voters.reached.find(
+  const third = voters.responsive.find(
     (c) =>
       linkOf(a, c.id) !== undefined &&
       linkOf(b, c.id) !== undefined &&
@@ -260,8 +260,10 @@ function slowLinkOf(
  * The longest time that can be explained by the delay which all known event loops have in common. While no
  * loop is known, any time can be.
  */
-export function commonDelayMs({ reached }: Voters): number {
-  const known = reached.flatMap(({ health }) => health?.loop ?? []).filter((one) => !one.isUnknown);
+export function commonDelayMs({ responsive }: Voters): number {
+  const known = responsive
+    .flatMap(({ health }) => health?.loop ?? [])
+    .filter((one) => !one.isUnknown);
   return delayCountMax * Math.min(...known.map(({ highMs }) => highMs));
 }
 
@@ -325,8 +327,8 @@ function roundTripMs(
   return Math.max(0, ms - (exemption === "distance" ? link.distanceMs : 0));
 }
 
-function othersOf(voter: Voter, { reached }: Voters): readonly Voter[] {
-  return reached.filter(({ id }) => id !== voter.id);
+function othersOf(voter: Voter, { responsive }: Voters): readonly Voter[] {
+  return responsive.filter(({ id }) => id !== voter.id);
 }
 
 /** The other voters to which `voter` has lately measured a round trip. */

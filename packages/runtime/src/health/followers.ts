@@ -20,7 +20,7 @@ import {
 } from "@quorate/core";
 import type { ComponentsWith } from "../base/components.ts";
 import { smallFrameBytesMax } from "../network/overtaking.ts";
-import { type ProcessHealth, reachMsOf } from "./process.ts";
+import { type ProcessHealth, unreachableAfterMsOf } from "./process.ts";
 
 /** A voter falls behind if its backlog has grown in so many `Span`s in a row. A burst fills only one. */
 const growthCountMin = 2;
@@ -37,7 +37,7 @@ interface Timed {
 }
 
 /**
- * An interval of `reachMsOf` (3 s by default), in which the leader compares what it appends with what a full
+ * An interval of `unreachableAfterMsOf` (3 s by default), in which the leader compares what it appends with what a full
  * link carries.
  */
 interface Span {
@@ -156,7 +156,7 @@ export class FollowerMonitor {
     return (
       options.hostHealth === undefined &&
       options.network.queuedBytes(id) > smallFrameBytesMax &&
-      this.silentTicks(id) * options.tickMs < reachMsOf(options) &&
+      this.silentTicks(id) * options.tickMs < unreachableAfterMsOf(options) &&
       !snapshots.sender.sending.some(({ peer }) => peer === id)
     );
   }
@@ -169,7 +169,7 @@ export class FollowerMonitor {
     const next = { ticks: 0, evenBytes, appendedBytes, growthCount: 0, earlierBytesPerMs: 0 };
     if (span === undefined) return next;
     span.ticks += count;
-    if (span.ticks * options.tickMs < reachMsOf(options)) return span;
+    if (span.ticks * options.tickMs < unreachableAfterMsOf(options)) return span;
     const hasGrown = evenBytes - span.evenBytes > smallFrameBytesMax;
     const earlierBytesPerMs = (appendedBytes - span.appendedBytes) / (span.ticks * options.tickMs);
     return { ...next, earlierBytesPerMs, growthCount: hasGrown ? span.growthCount + 1 : 0 };

@@ -22,7 +22,7 @@ export interface HealthTiming {
  * After how many milliseconds without an answer a member counts as unreachable: three election timeouts, and at
  * least 3 s. The value is empirical.
  */
-export function reachMsOf({ tickMs, electionTimeoutTicks }: HealthTiming): number {
+export function unreachableAfterMsOf({ tickMs, electionTimeoutTicks }: HealthTiming): number {
   return 3 * Math.max(1000, tickMs * electionTimeoutTicks);
 }
 
@@ -165,7 +165,7 @@ export class ProcessHealth {
     const link = this.#linkTo(id);
     const now = link.usedAt;
     link.roundTrips.add(ms, now);
-    if (now - link.answeredAt > reachMsOf(this.#timing) / 2) link.answersSince = now;
+    if (now - link.answeredAt > unreachableAfterMsOf(this.#timing) / 2) link.answersSince = now;
     link.answeredAt = now;
   }
 
@@ -173,7 +173,8 @@ export class ProcessHealth {
   reportOn(id: NodeId): LinkReport | undefined {
     const link = this.#links.get(this.#processOf(id));
     const now = this.#clock.now();
-    if (link === undefined || now - link.answeredAt >= reachMsOf(this.#timing)) return undefined;
+    if (link === undefined || now - link.answeredAt >= unreachableAfterMsOf(this.#timing))
+      return undefined;
     return {
       id,
       ...link.roundTrips.figure(now),

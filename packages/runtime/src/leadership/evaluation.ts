@@ -16,7 +16,7 @@
 // - Without a probe, the leader asks for reports while a member is silent or a handover may be due.
 //
 // A *period* is the window of 5 s by which latencies are summarized. A member is *silent* once it has answered
-// nothing for an election timeout, and *unreachable* after `reachMsOf`, which is 3 s by default.
+// nothing for an election timeout, and *unreachable* after `unreachableAfterMsOf`, which is 3 s by default.
 //
 // A *host* is a process that runs replicas of many groups, and `options.hostHealth` is set only there. Its
 // groups take no ticks while they are idle, and so do not notice silence. Instead, the host watches the other
@@ -38,7 +38,7 @@ import { FollowerMonitor } from "../health/followers.ts";
 import { periodMs } from "../health/gauge.ts";
 import { decodeHealthReport, encodeHealth, type HealthReport } from "../health/messages.ts";
 import type { HealthMonitor } from "../health/monitor.ts";
-import { reachMsOf } from "../health/process.ts";
+import { unreachableAfterMsOf } from "../health/process.ts";
 import { HealthProbeSchedule } from "../health/schedule.ts";
 import { isMuchLess } from "../health/stalls.ts";
 import { idleLearnerTimeouts, isOneOfMany } from "../time/idle.ts";
@@ -48,7 +48,7 @@ import { hasHelped, haveAllReported } from "./rule.ts";
 import type { Follower, Situation } from "./situation.ts";
 
 /** The most silent members that one question asks the voters to ping. The value is empirical. */
-const lostCountMax = 8;
+const silentCountMax = 8;
 
 type UsedComponents = ComponentsWith<"network" | "peers" | "snapshots" | "calls" | "members">;
 
@@ -90,7 +90,7 @@ export class Evaluation {
    * group keeps taking ticks while that member's host does not answer, so that this leader can notice its
    * silence.
    */
-  #missed: { readonly id: NodeId; readonly until: number } | undefined;
+  #suspected: { readonly id: NodeId; readonly until: number } | undefined;
   /** Since when the reports have no longer shown some member as slow that the history lists as slow. */
   #clearedAt = Infinity;
   /** Whether the probe was started that shows if the handover to this leader has helped. */
@@ -115,11 +115,11 @@ export class Evaluation {
 
   /** Whether a group on a host must not go idle. */
   get needsTicks(): boolean {
-    const missed = this.#missed;
+    const suspected = this.#suspected;
     return (
-      missed !== undefined &&
-      this.#components.clock.now() < missed.until &&
-      this.#components.network.isAway(missed.id)
+      suspected !== undefined &&
+      this.#components.clock.now() < suspected.until &&
+      this.#components.network.isAway(suspected.id)
     );
   }
 
@@ -138,13 +138,13 @@ export class Evaluation {
     }
     if (this.isProbing && this.#health.isLoaded()) this.#health.process.onLoaded();
     if (this.isProbing || needsReports) {
-      const isReportDue = clock.now() - this.#askedAt >= reachMsOf(options) / 3;
-      this.#ask([...node.confState.voters, ...this.#lost()], isReportDue);
+      const isReportDue = clock.now() - this.#askedAt >= unreachableAfterMsOf(options) / 3;
+      this.#ask([...node.confState.voters, ...this.#silentMembers()], isReportDue);
     } else if (isCheckDue) {
-      const lost = this.#lost();
+      const silentMembers = this.#silentMembers();
       // A handover asks at every tick and needs the answers, so they are kept while questions are recent.
-      const areAnswersInUse = clock.now() - this.#askedAt < reachMsOf(options) / 3;
-      if (lost.length > 0) this.#ask(lost, true);
+      const areAnswersInUse = clock.now() - this.#askedAt < unreachableAfterMsOf(options) / 3;
+      if (silentMembers.length > 0) this.#ask(silentMembers, true);
       else if (!areAnswersInUse) this.#answers.clear();
     }
   }
@@ -169,8 +169,9 @@ export class Evaluation {
     });
     // A follower's commands can fill its link to the leader, while nothing waits at the leader.
     if (health?.isLoaded === true) this.#health.process.onLoaded();
-    const lost = this.#lost();
-    if (health?.links.some(({ id }) => lost.includes(id)) === true) this.#schedule.run(periodMs);
+    const silentMembers = this.#silentMembers();
+    if (health?.links.some(({ id }) => silentMembers.includes(id)) === true)
+      this.#schedule.run(periodMs);
   }
 
   /**
@@ -181,7 +182,7 @@ export class Evaluation {
     const { options, clock } = this.#components;
     if (suspect === from) this.#schedule.run();
     else if (options.handOverWhenSlow) {
-      this.#missed = { id: suspect, until: clock.now() + 3 * reachMsOf(options) };
+      this.#suspected = { id: suspect, until: clock.now() + 3 * unreachableAfterMsOf(options) };
     }
   }
 
@@ -235,9 +236,9 @@ export class Evaluation {
       priority: components.members.priorityOf(id),
       health: this.#health.report(),
     };
-    const reached = all.filter(({ role, isReached }) => role === "voter" && isReached);
+    const responsive = all.filter(({ role, isResponsive }) => role === "voter" && isResponsive);
     return {
-      voters: { leader, reached: [leader, ...reached], count: confState.voters.length },
+      voters: { leader, responsive: [leader, ...responsive], count: confState.voters.length },
       followers,
       wish,
       slow: this.#history.slow.flatMap((slow) => [slow.id, slow.peer ?? slow.id]),
@@ -263,7 +264,7 @@ export class Evaluation {
       isPriorityDue,
       handOverWhenSlow,
       electionTimeoutMs,
-      reachMs: reachMsOf(this.#components.options),
+      unreachableAfterMs: unreachableAfterMsOf(this.#components.options),
     };
   }
 
@@ -283,10 +284,10 @@ export class Evaluation {
     // The first reports of a probe have no round trips yet, and are skipped. But if a voter falls behind on a
     // narrow link, the leader may hand over before the next reports, so that voter's round trips are not
     // awaited.
-    const hasLinks = voters.reached.every(
+    const hasLinks = voters.responsive.every(
       ({ health, isFallingBehind }) => isFallingBehind === true || health?.links.length !== 0,
     );
-    if (!hasLinks && voters.reached.length > 1) return;
+    if (!hasLinks && voters.responsive.length > 1) return;
     const slow = findSlowMembers(voters, isLoaded, (id, cause, peer) =>
       before.some((one) => one.id === id && one.cause === cause && one.peer === peer),
     );
@@ -304,7 +305,7 @@ export class Evaluation {
     // (`lowMs`) is far above the same bound without the stalls (`steadyMs`).
     const isDoubted = (id: NodeId, cause: Bottleneck): boolean => {
       if (cause === "network" || cause === "processor") return true;
-      const { health } = voters.reached.find((one) => one.id === id) ?? {};
+      const { health } = voters.responsive.find((one) => one.id === id) ?? {};
       const { lowMs = 0, steadyMs = lowMs } = health?.[cause === "disk" ? "disk" : "apply"] ?? {};
       return isMuchLess(steadyMs, lowMs);
     };
@@ -322,7 +323,7 @@ export class Evaluation {
     // A voter that does not answer must wait anew before it may get the leadership back. A host does this by
     // its links to other hosts instead, since one replica may be down while its host is healthy.
     for (const id of options.hostHealth === undefined ? others : []) {
-      if (!this.#isReached(id)) this.#health.process.waits.onFailure(id);
+      if (!this.#isResponsive(id)) this.#health.process.waits.onFailure(id);
     }
     const times = others.length === 0 ? [] : [...this.#health.latestTimes(), ...theirs];
     this.#schedule.checkLatencies(
@@ -359,13 +360,13 @@ export class Evaluation {
   }
 
   /** The silent members, which another voter might still reach. Voters come first. */
-  #lost(): readonly NodeId[] {
+  #silentMembers(): readonly NodeId[] {
     if (!this.#components.options.handOverWhenSlow) return [];
     const { voters, learners } = this.#components.node.confState;
-    return [...voters, ...learners].filter((id) => this.#isSilent(id)).slice(0, lostCountMax);
+    return [...voters, ...learners].filter((id) => this.#isSilent(id)).slice(0, silentCountMax);
   }
 
-  #isReached(id: NodeId): boolean {
+  #isResponsive(id: NodeId): boolean {
     const { network } = this.#components;
     return network.contacts.isConnected(id) && !network.isAway(id) && !this.#isSilent(id);
   }
@@ -381,7 +382,8 @@ export class Evaluation {
     const components = this.#components;
     const now = components.clock.now();
     const latest = this.hasAnswered(id, since) ? this.#answers.get(id) : undefined;
-    const isFresh = latest !== undefined && now - latest.arrivedAt <= reachMsOf(components.options);
+    const isFresh =
+      latest !== undefined && now - latest.arrivedAt <= unreachableAfterMsOf(components.options);
     const answer = isFresh ? latest : undefined;
     const otherRole = isVoter ? "outgoing" : "learner";
     const role = components.node.confState.voters.includes(id) ? "voter" : otherRole;
@@ -392,7 +394,7 @@ export class Evaluation {
       isFallingBehind: this.followers.isFallingBehind(id),
       neededBytesPerMs: this.followers.neededBytesPerMs(id),
       role: components.members.isWitness(id) ? "witness" : role,
-      isReached: this.#isReached(id),
+      isResponsive: this.#isResponsive(id),
       silentMs: this.followers.silentTicks(id) * this.#components.options.tickMs,
       isReplicating: kind === "replicate" && components.network.contacts.isConnected(id),
       matchIndex,

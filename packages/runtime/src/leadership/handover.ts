@@ -154,8 +154,8 @@ export class Handover {
     const situation = this.#evaluation.situation({ wish }, since);
     const { successors = [], isFinal = false } = chooseLeader(situation) ?? {};
     const isAnswerDue = situation.followers.some(
-      ({ id, role, isReached, reportAgeMs }) =>
-        successors.includes(id) && role === "voter" && isReached && reportAgeMs === undefined,
+      ({ id, role, isResponsive, reportAgeMs }) =>
+        successors.includes(id) && role === "voter" && isResponsive && reportAgeMs === undefined,
     );
     // A later report may show that the voter which a placement names is healthy after all.
     const mayChange = successors.length === 0 && wish.reason === "placement";

@@ -40,7 +40,7 @@ const blocked = { 1: blocks(100), 2: blocks(100), 3: blocks(350) };
 const young = { loop: noFigure };
 const old = { health: undefined };
 const mute = { ...old, reportAgeMs: undefined };
-const lost = { ...mute, isReached: false, silentMs: 3000 };
+const lost = { ...mute, isResponsive: false, silentMs: 3000 };
 
 function situationOf({ size = 3, nodes = {}, links = {}, ...rest }: Scene): Situation {
   const ids = Array.from({ length: size }, (_, place) => place + 1);
@@ -55,7 +55,7 @@ function situationOf({ size = 3, nodes = {}, links = {}, ...rest }: Scene): Situ
     id,
     priority: 0,
     role: "voter",
-    isReached: true,
+    isResponsive: true,
     silentMs: 0,
     isReplicating: true,
     matchIndex: 7,
@@ -79,9 +79,9 @@ function situationOf({ size = 3, nodes = {}, links = {}, ...rest }: Scene): Situ
     ...nodes[id],
   }));
   const voters = all.filter(({ role }) => role === "voter");
-  const reached = voters.filter(({ isReached }) => isReached);
+  const responsive = voters.filter(({ isResponsive }) => isResponsive);
   return {
-    voters: { leader: at(all, 0), reached, count: voters.length },
+    voters: { leader: at(all, 0), responsive, count: voters.length },
     followers: all.slice(1),
     wish: undefined,
     slow: [],
@@ -97,7 +97,7 @@ function situationOf({ size = 3, nodes = {}, links = {}, ...rest }: Scene): Situ
     isPriorityDue: true,
     handOverWhenSlow: true,
     electionTimeoutMs: 1000,
-    reachMs: 3000,
+    unreachableAfterMs: 3000,
     ...rest,
   };
 }
@@ -273,7 +273,7 @@ test.each<Row>([
   ["would end a change", preferred({}, { isChangingMembers: true }), "stays"],
   ["is no voter", preferred(learner), "stays"],
   ["is probed or not connected", preferred({ isReplicating: false }), "stays"],
-  ["was not heard from", preferred({ isReached: false }), "stays"],
+  ["was not heard from", preferred({ isResponsive: false }), "stays"],
   ["lacks what was committed a tick ago", preferred({ matchIndex: 6 }), "stays"],
   ["lacks only what was committed since", preferred({}, { commitIndex: 20 }), "priority 2"],
   ["replays its log", preferred({ applyWaitMs: 500 }), "stays"],
@@ -292,7 +292,7 @@ test.each<Row>([
 ])("a preferred member that %s", expectDecision);
 
 test.each<[string, Partial<HealthReport & Follower>]>([
-  ["is out of reach", { isReached: false }],
+  ["is out of reach", { isResponsive: false }],
   ["declines", { declines: true }],
   ["has not answered", mute],
   ["has failed before", { hasFailed: true }],

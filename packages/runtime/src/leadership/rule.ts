@@ -164,17 +164,20 @@ function withBetterStateMachine(situation: Situation): Followers {
 
 /** For a partial partition: the voters that reach a member which is unreachable for the leader. */
 function withWiderReach(situation: Situation): Followers {
-  const { followers, voters, reachMs } = situation;
-  const lost = followers.filter(
-    ({ id, isReached, silentMs }) =>
-      !isReached && silentMs >= reachMs && linkOf(voters.leader, id) === undefined,
+  const { followers, voters, unreachableAfterMs } = situation;
+  const unreachable = followers.filter(
+    ({ id, isResponsive, silentMs }) =>
+      !isResponsive && silentMs >= unreachableAfterMs && linkOf(voters.leader, id) === undefined,
   );
   return alternativesOf(situation).filter((one) =>
-    lost.some(({ id }) => {
+    unreachable.some(({ id }) => {
       const { reachedMs = 0, silentMs = 0 } = linkOf(one, id) ?? {};
       // A member that has just returned, or just died, answers one voter and not another for a moment. So it
-      // must have answered this voter for most of `reachMs`, and until well after the leader lost it.
-      return reachedMs >= (2 / 3) * reachMs && silentMs + (one.reportAgeMs ?? 0) < reachMs / 2;
+      // must have answered this voter for most of `unreachableAfterMs`, and until well after the leader lost it.
+      return (
+        reachedMs >= (2 / 3) * unreachableAfterMs &&
+        silentMs + (one.reportAgeMs ?? 0) < unreachableAfterMs / 2
+      );
     }),
   );
 }
@@ -197,7 +200,7 @@ function withFasterWrites(situation: Situation): Followers {
 /** A voter that falls behind on its link to this leader may be able to follow another. */
 function withFreeLink(situation: Situation): Followers {
   const { voters, slow, isBackingOff } = situation;
-  const behind = voters.reached.filter(({ isFallingBehind }) => isFallingBehind === true);
+  const behind = voters.responsive.filter(({ isFallingBehind }) => isFallingBehind === true);
   if (behind.length === 0 || isBackingOff) return [];
   return alternativesOf(situation).filter(
     (one) =>
@@ -212,7 +215,7 @@ function withHigherPriority(situation: Situation): Followers {
   if (!isPriorityDue) return [];
   // A voter that has yet to report, or to measure its links, is not passed over for a lower priority.
   const isAwaited = (one: Follower): boolean =>
-    one.isReached && (one.reportAgeMs === undefined || one.health?.links.length === 0);
+    one.isResponsive && (one.reportAgeMs === undefined || one.health?.links.length === 0);
   const best = candidatesOf(situation)
     .filter((one) => one.priority > voters.leader.priority && one.matchIndex >= recentIndex)
     .toSorted((a, b) => b.priority - a.priority)
@@ -233,7 +236,7 @@ function decide(
 ): Decision | undefined {
   if (found.length === 0) return undefined;
   const flaws: readonly ((one: Follower) => boolean | number)[] = [
-    (one) => !one.isReached,
+    (one) => !one.isResponsive,
     (one) => one.declines || one.health?.isDiskBlocked === true,
     (one) => one.reportAgeMs === undefined,
     (one) => one.hasFailed,
@@ -284,8 +287,8 @@ function alternativesOf(situation: Situation): Followers {
 /** Whether every voter that the leader reaches has answered, so that voters can be compared. */
 export function haveAllReported(followers: Followers): boolean {
   return followers.every(
-    ({ role, isReached, reportAgeMs }) =>
-      role !== "voter" || !isReached || reportAgeMs !== undefined,
+    ({ role, isResponsive, reportAgeMs }) =>
+      role !== "voter" || !isResponsive || reportAgeMs !== undefined,
   );
 }
 
@@ -303,7 +306,7 @@ function mayBePreferred(situation: Situation, one: Follower, exemption: Exemptio
     other.id !== one.id &&
     other.health !== undefined &&
     exemptions.every((each) => isFaster(situation, other, one, each, slow.includes(one.id)));
-  return !voters.reached.some(isBetter);
+  return !voters.responsive.some(isBetter);
 }
 
 /**
@@ -335,8 +338,8 @@ function isGain(after: WriteTimes, before: WriteTimes): boolean {
 
 /** Whether `one` reaches every member that the leader reaches. */
 function losesNobody({ followers }: Situation, one: Follower): boolean {
-  return followers.every(({ id, role, isReached }) => {
-    if (id === one.id || !isReached) return true;
+  return followers.every(({ id, role, isResponsive }) => {
+    if (id === one.id || !isResponsive) return true;
     if (role === "voter") return linkOf(one, id) !== undefined;
     return one.health?.unconnected.includes(id) === false;
   });
@@ -353,8 +356,8 @@ function isHealthy(situation: Situation, one: Follower): boolean {
   return isAble(one) && one.health?.isLeaving !== true && !isLagging && !isLast;
 }
 
-function isAble({ isReached, reportAgeMs, declines, health }: Follower): boolean {
-  return isReached && reportAgeMs !== undefined && !declines && health?.isDiskBlocked !== true;
+function isAble({ isResponsive, reportAgeMs, declines, health }: Follower): boolean {
+  return isResponsive && reportAgeMs !== undefined && !declines && health?.isDiskBlocked !== true;
 }
 
 function isBehind({ electionTimeoutMs }: Situation, { health }: Voter): boolean {

@@ -11,7 +11,7 @@ export interface Follower extends Voter {
   /** "outgoing" is a voter that a change of members is removing. A witness may or may not vote. */
   readonly role: "voter" | "outgoing" | "learner" | "witness";
   /** Whether it is connected, and has answered within about an election timeout. */
-  readonly isReached: boolean;
+  readonly isResponsive: boolean;
   /** For how long it has not answered. */
   readonly silentMs: number;
   /** Whether it is connected, and gets each entry as it is appended. */
@@ -101,5 +101,5 @@ export interface Situation {
   readonly handOverWhenSlow: boolean;
   readonly electionTimeoutMs: number;
   /** After how long without an answer a member counts as unreachable. */
-  readonly reachMs: number;
+  readonly unreachableAfterMs: number;
 }
