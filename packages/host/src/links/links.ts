@@ -15,7 +15,7 @@ import { type LinksOptions, Switchboard } from "./switchboard.ts";
 export function openLinks(options: LinksOptions): Links {
   const { clock, tickMs } = options;
   const board = new Switchboard(options);
-  board.listeners.add((host) => board.health.waits.onFailure(host));
+  board.listeners.add((host) => board.health.failback.onFailure(host));
   const shared = {
     hostHealth: board.health,
     digestBudget: new DigestBudget(),
@@ -30,7 +30,7 @@ export function openLinks(options: LinksOptions): Links {
     ask: (to, kind, request, timeoutMs) => board.requests.ask(to, kind, request, timeoutMs),
     serve: (kind, handler) => board.requests.serve(kind, handler),
     isAlive: (host) => board.isAlive(host),
-    returnWaitMs: (host) => board.health.waits.waitMs(host),
+    returnWaitMs: (host) => board.health.failback.waitMs(host),
     onLinkEnded: (listener) => void board.endListeners.push(listener),
     onLiveness: (listener) => {
       // The listener is wrapped, since the same one may be added twice, and each is removed separately.

@@ -68,7 +68,7 @@ export interface HealthReport {
  * The `LeadershipHistory` of the leader of `term`. The leader sends it to all voters, since any of them may
  * lead next.
  */
-export interface Notice {
+export interface HistoryNotice {
   readonly term: Term;
   readonly slow: readonly SlowMember[];
   readonly handover?: HandoverNews | undefined;
@@ -82,7 +82,7 @@ export interface Notice {
 
 /** A leader's request for a `HealthReport`, or a follower's hint to the leader, which has only `suspect`. */
 export interface HealthQuestion {
-  readonly notice?: Notice | undefined;
+  readonly notice?: HistoryNotice | undefined;
   /** The members to which the receiver is to measure a round trip. */
   readonly pings?: readonly NodeId[] | undefined;
   /**

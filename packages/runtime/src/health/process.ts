@@ -10,7 +10,7 @@ import type { NodeId, Ticks } from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
 import { Gauge, memoryMs, type ResourceFigure, periodMs } from "./gauge.ts";
 import type { LinkReport } from "./messages.ts";
-import { ReturnWaits } from "./waits.ts";
+import { FailbackDelays } from "./waits.ts";
 
 /** How time is counted. */
 export interface HealthTiming {
@@ -59,7 +59,7 @@ export class ProcessHealth {
   readonly disk: Gauge = new Gauge();
   readonly loop: Gauge = new Gauge();
   /** When a process that has lost a leadership may be given one again. */
-  readonly waits: ReturnWaits;
+  readonly failback: FailbackDelays;
   readonly #clock: Clock;
   readonly #timing: HealthTiming;
   readonly #processOf: (id: NodeId) => number;
@@ -78,7 +78,7 @@ export class ProcessHealth {
     this.#clock = clock;
     this.#timing = timing;
     this.#processOf = processOf;
-    this.waits = new ReturnWaits(clock, processOf);
+    this.failback = new FailbackDelays(clock, processOf);
   }
 
   /** For how long this process has had more to do than it can; undefined if it has not. */

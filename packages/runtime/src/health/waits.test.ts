@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { ManualClock } from "../testing.ts";
-import { type Loss, ReturnWaits } from "./waits.ts";
+import { type Loss, FailbackDelays } from "./waits.ts";
 
 /** The waits of a host, on which the nodes 10 to 19 are those of host 1. */
 function begin() {
   const clock = new ManualClock();
-  const waits = new ReturnWaits(clock, (id) => Math.floor(id / 10));
+  const waits = new FailbackDelays(clock, (id) => Math.floor(id / 10));
   const loseAndReturn = (loss: Loss): number => {
     waits.onLoss(10, loss, clock.now());
     const ms = waits.waitMs(10);

@@ -64,7 +64,7 @@ interface Losses {
  * Says when a priority or a placement may return the leadership to a member that has lost it. A host has one
  * record for each other host, so one outage is one loss, however many groups it moves.
  */
-export class ReturnWaits {
+export class FailbackDelays {
   readonly #clock: Pick<Clock, "now">;
   readonly #processOf: (id: NodeId) => number;
   readonly #losses = new LazyMap<number, Losses>();

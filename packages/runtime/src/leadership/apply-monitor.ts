@@ -53,7 +53,7 @@ export class ApplyMonitor {
   #sample: Sample | undefined;
   #sampleTicks: Ticks = 0;
   /** The longest grace period of the calls that have held up the entry which is waiting, in election timeouts. */
-  #patienceTimeouts = 0;
+  #graceTimeouts = 0;
 
   constructor(components: UsedComponents) {
     this.#timeoutTicks = components.options.electionTimeoutTicks;
@@ -65,8 +65,8 @@ export class ApplyMonitor {
     const { node } = this.#components;
     const { lag } = this.#components.state;
     const isBehind = lag.waitingTicks >= this.#timeoutTicks || this.#overloadedTicks() > 0;
-    this.#patienceTimeouts =
-      lag.waitingTicks === 0 ? 0 : Math.max(this.#patienceTimeouts, this.#patienceNow());
+    this.#graceTimeouts =
+      lag.waitingTicks === 0 ? 0 : Math.max(this.#graceTimeouts, this.#graceNow());
     if (node.role !== "leader" || !isBehind) {
       this.#sample = undefined;
       return undefined;
@@ -90,7 +90,7 @@ export class ApplyMonitor {
   }
 
   /** The grace period of the state machine's running call, in election timeouts. */
-  #patienceNow(): number {
+  #graceNow(): number {
     const call = this.#components.state.queue.running;
     if (call !== "pin or digest") return call === "query" ? queryTimeouts : 0;
     return this.#components.members.change === undefined ? exclusiveTimeouts : changingTimeouts;
@@ -112,12 +112,12 @@ export class ApplyMonitor {
 
   #compare(earlier: Sample, latest: Sample): ApplyProgress | undefined {
     const { lag } = this.#components.state;
-    if (lag.waitingTicks < this.#patienceTimeouts * this.#timeoutTicks) return undefined;
+    if (lag.waitingTicks < this.#graceTimeouts * this.#timeoutTicks) return undefined;
     const { appliedIndex } = latest.own;
     const furthestFirst = [...latest.peers].sort(([, a], [, b]) => b.appliedIndex - a.appliedIndex);
     return {
       isStalled: lag.isStalled,
-      mayComeWithRole: this.#patienceTimeouts > 0,
+      mayRecurAtSuccessor: this.#graceTimeouts > 0,
       isOverloaded: this.#overloadedTicks() >= overloadedTimeouts * this.#timeoutTicks,
       entryMs: entryMs(earlier.own, latest.own),
       ahead: furthestFirst.flatMap(([id, report]) => {

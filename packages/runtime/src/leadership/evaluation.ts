@@ -56,7 +56,7 @@ type UsedComponents = ComponentsWith<"network" | "peers" | "snapshots" | "calls"
  * What prompts the leader to consider a handover, apart from the voters' reports: a request for one, a state
  * machine that is behind, or a voter with a higher priority. The fields are passed on to the `Situation`.
  */
-export type Triggers = Partial<Pick<Situation, "wish" | "apply" | "isPriorityDue">>;
+export type Triggers = Partial<Pick<Situation, "request" | "apply" | "mayYieldToPriority">>;
 
 /** The latest answer of a voter. */
 interface Answer {
@@ -94,9 +94,9 @@ export class Evaluation {
   /** Since when the reports have no longer shown some member as slow that the history lists as slow. */
   #clearedAt = Infinity;
   /** Whether the probe was started that shows if the handover to this leader has helped. */
-  #isOnTrial = false;
+  #hasProbedAfterHandover = false;
   /** Whether `transferLeadership` has named this node while it was already the leader. */
-  #wasChosen = false;
+  #wasNamedLeader = false;
 
   constructor(components: UsedComponents, health: HealthMonitor, history: LeadershipHistory) {
     const { node } = components;
@@ -192,8 +192,8 @@ export class Evaluation {
   }
 
   /** `transferLeadership` has named this node, which leads already. Distance alone no longer makes it hand over. */
-  onChosen(): void {
-    this.#wasChosen = true;
+  onNamedLeader(): void {
+    this.#wasNamedLeader = true;
   }
 
   /**
@@ -201,10 +201,10 @@ export class Evaluation {
    * avoid these voters for a while.
    */
   onFailed(ids: readonly NodeId[], wasRequested: boolean): void {
-    const { waits } = this.#health.process;
+    const { failback } = this.#health.process;
     this.#failed = [...new Set([...this.#failed, ...ids])];
     for (const id of wasRequested ? [] : ids) {
-      if (waits.waitMs(id) === 0) waits.onLoss(id, "failure", this.#components.clock.now());
+      if (failback.waitMs(id) === 0) failback.onLoss(id, "failure", this.#components.clock.now());
     }
   }
 
@@ -220,7 +220,7 @@ export class Evaluation {
 
   /** The input for `chooseLeader`. Answers to questions from before `since` are left out. */
   situation(
-    { wish, apply, isPriorityDue = false }: Triggers,
+    { request, apply, mayYieldToPriority = false }: Triggers,
     since: number = -Infinity,
   ): Situation {
     const components = this.#components;
@@ -240,7 +240,7 @@ export class Evaluation {
     return {
       voters: { leader, responsive: [leader, ...responsive], count: confState.voters.length },
       followers,
-      wish,
+      request,
       slow: this.#history.slow.flatMap((slow) => [slow.id, slow.peer ?? slow.id]),
       commitIndex,
       recentIndex: this.#recentIndex,
@@ -257,11 +257,11 @@ export class Evaluation {
       // leadership again.
       isLoadExemptionUnlimited:
         components.options.hostHealth !== undefined || this.#history.hasLatelyFailedToHelp,
-      wasChosen: this.#wasChosen || this.#history.wasChosen(id, this.term),
+      wasNamedLeader: this.#wasNamedLeader || this.#history.wasNamedLeader(id, this.term),
       // The next leader would not continue a change of members that this one is making.
       isChangingMembers: isJoint(confState) || components.members.change !== undefined,
       isBackingOff: this.#history.isBackingOff,
-      isPriorityDue,
+      mayYieldToPriority,
       handOverWhenSlow,
       electionTimeoutMs,
       unreachableAfterMs: unreachableAfterMsOf(this.#components.options),
@@ -273,9 +273,9 @@ export class Evaluation {
     const { voters, followers, loadedMs } = situation;
     if (!this.isProbing || !haveAllReported(followers)) return;
     this.#recordSlow(voters, loadedMs !== undefined);
-    const handover = this.#history.unprovenIn(this.term);
+    const handover = this.#history.unverifiedHandoverIn(this.term);
     const former = followers.find(({ id }) => id === handover?.from);
-    if (handover === undefined || former === undefined || !this.#history.isTrialOver) return;
+    if (handover === undefined || former === undefined || !this.#history.canJudgeHandover) return;
     if (hasHelped(situation, former)) this.#history.onHelped();
   }
 
@@ -323,7 +323,7 @@ export class Evaluation {
     // A voter that does not answer must wait anew before it may get the leadership back. A host does this by
     // its links to other hosts instead, since one replica may be down while its host is healthy.
     for (const id of options.hostHealth === undefined ? others : []) {
-      if (!this.#isResponsive(id)) this.#health.process.waits.onFailure(id);
+      if (!this.#isResponsive(id)) this.#health.process.failback.onFailure(id);
     }
     const times = others.length === 0 ? [] : [...this.#health.latestTimes(), ...theirs];
     this.#schedule.checkLatencies(
@@ -332,8 +332,9 @@ export class Evaluation {
       this.#history.slow.length > 0,
     );
     this.#ticks = 0;
-    if (this.#isOnTrial || this.#history.unprovenIn(this.term) === undefined) return;
-    this.#isOnTrial = true;
+    if (this.#hasProbedAfterHandover || this.#history.unverifiedHandoverIn(this.term) === undefined)
+      return;
+    this.#hasProbedAfterHandover = true;
     this.#schedule.run();
   }
 
@@ -401,7 +402,7 @@ export class Evaluation {
       reportAgeMs: answer && now - answer.askedAt,
       declines: answer?.declines === true,
       hasFailed: this.#failed.includes(id),
-      mustWait: this.#health.process.waits.waitMs(id) > 0 || this.#history.isBlamed(id),
+      mustWait: this.#health.process.failback.waitMs(id) > 0 || this.#history.isBarred(id),
     };
   }
 }

@@ -4,7 +4,7 @@ import type { Timer } from "../api/ports.ts";
 import type { HandoverReason } from "../api/slowness.ts";
 import type { Evaluation } from "./evaluation.ts";
 import { chooseLeader } from "./rule.ts";
-import type { Wish } from "./situation.ts";
+import type { HandoverRequest } from "./situation.ts";
 import type { CoreOf } from "../api/core.ts";
 
 /** Receives the new leader, or the reason why nobody took over. Called once. */
@@ -14,7 +14,7 @@ type UsedComponents = ComponentsWith<"network" | "leadership", CoreOf<"leadershi
 
 /** The wait for the voters' health reports, from which `chooseLeader` picks a successor. */
 interface Asking {
-  readonly wish: Wish;
+  readonly request: HandoverRequest;
   readonly since: number;
   readonly timer: Timer;
   isOverdue: boolean;
@@ -76,17 +76,17 @@ export class Handover {
     return this.#attempt !== undefined;
   }
 
-  /** Asks the voters for health reports, waits at most `patienceMs` for them, and then lets `chooseLeader` choose. */
-  ask(wish: Wish, patienceMs: number): void {
+  /** Asks the voters for health reports, waits at most `timeoutMs` for them, and then lets `chooseLeader` choose. */
+  ask(request: HandoverRequest, timeoutMs: number): void {
     const { clock, loop } = this.#components;
     this.#asking?.timer.cancel();
-    const timer = loop.after(patienceMs, () => {
+    const timer = loop.after(timeoutMs, () => {
       asking.isOverdue = true;
       this.review();
     });
-    const asking: Asking = { wish, since: clock.now(), timer, isOverdue: false };
+    const asking: Asking = { request, since: clock.now(), timer, isOverdue: false };
     this.#asking = asking;
-    this.#evaluation.askAll(wish.reason === "placement");
+    this.#evaluation.askAll(request.reason === "placement");
     loop.wake();
   }
 
@@ -107,7 +107,7 @@ export class Handover {
   onTicks(count: Ticks): void {
     if (!this.#leads) return;
     if (this.#attempt !== undefined) this.#attempt.ticks += count;
-    this.#evaluation.askAll(this.#asking?.wish.reason === "placement");
+    this.#evaluation.askAll(this.#asking?.request.reason === "placement");
     this.review();
   }
 
@@ -150,15 +150,15 @@ export class Handover {
     return role === "leader" && term === this.term;
   }
 
-  #choose({ wish, since, isOverdue }: Asking): void {
-    const situation = this.#evaluation.situation({ wish }, since);
+  #choose({ request, since, isOverdue }: Asking): void {
+    const situation = this.#evaluation.situation({ request }, since);
     const { successors = [], isFinal = false } = chooseLeader(situation) ?? {};
     const isAnswerDue = situation.followers.some(
       ({ id, role, isResponsive, reportAgeMs }) =>
         successors.includes(id) && role === "voter" && isResponsive && reportAgeMs === undefined,
     );
     // A later report may show that the voter which a placement names is healthy after all.
-    const mayChange = successors.length === 0 && wish.reason === "placement";
+    const mayChange = successors.length === 0 && request.reason === "placement";
     if (((isAnswerDue && !isFinal) || mayChange) && !isOverdue) return;
     if (successors.length === 0) this.end(failed("no voter can take over now"));
     else this.begin(successors);

@@ -35,12 +35,12 @@ test("a member that has handed over for slowness is held back for as long as the
   const history = new LeadershipHistory(clock);
   for (const term of [1, 3, 5]) {
     history.onAttempt({ from: 1, to: 2, term, reason: "slow" });
-    history.onBlamed(1);
+    history.onReplacedAsSlow(1);
   }
   clock.advance(19 * 60_000);
-  expect([history.isBlamed(1), history.isBlamed(2)]).toEqual([true, false]);
+  expect([history.isBarred(1), history.isBarred(2)]).toEqual([true, false]);
   clock.advance(60_000);
-  expect(history.isBlamed(1)).toBe(false);
+  expect(history.isBarred(1)).toBe(false);
 });
 
 test("neither a return by priority nor a cut link makes the group wait", () => {
@@ -74,5 +74,5 @@ test("a handover that was given up does not replace its successor's own", () => 
   history.onNotice(before);
   history.onAttempt({ from: 2, to: 3, term: 2, reason: "requested" });
   history.onLeading(2, 2);
-  expect(history.wasChosen(3, 3)).toBe(true);
+  expect(history.wasNamedLeader(3, 3)).toBe(true);
 });

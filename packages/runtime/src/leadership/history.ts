@@ -9,7 +9,7 @@ import { type NodeId, none, type Term } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import type { HandoverNews, HandoverReason, SlowMember } from "../api/slowness.ts";
 import { periodMs } from "../health/gauge.ts";
-import type { Notice } from "../health/messages.ts";
+import type { HistoryNotice } from "../health/messages.ts";
 import { leadershipWaits } from "../health/waits.ts";
 import { backoffMs } from "../time/backoff.ts";
 
@@ -17,7 +17,7 @@ import { backoffMs } from "../time/backoff.ts";
  * So many milliseconds after a handover, it can be judged. A health report covers three periods of measurement,
  * and by then all three have begun under the new leader.
  */
-const trialMs = 4 * periodMs;
+const settlingMs = 4 * periodMs;
 
 /** For how many milliseconds a status shows the slow members without newer reports. The value is empirical. */
 const shownMs = 180_000;
@@ -37,7 +37,7 @@ interface Handovers {
 }
 
 const noHandovers: Handovers = { last: undefined, futileCount: 0, futileAt: 0 };
-const nobodyBlamed: readonly NodeId[] = [];
+const noIds: readonly NodeId[] = [];
 const nobody: readonly SlowMember[] = [];
 
 /** What a group remembers beyond a term: its slow members, and whether its handovers have helped. */
@@ -49,7 +49,7 @@ export class LeadershipHistory {
   #slowAt = 0;
   #handovers = noHandovers;
   /** The members that have handed over for slowness in the present run of futile handovers. */
-  #blamed: readonly NodeId[] = nobodyBlamed;
+  #replacedAsSlow: readonly NodeId[] = noIds;
   /** The record to restore if the handover that this leader has begun fails. */
   #before: Handovers | undefined;
   /** The record from before a leader gave up its handover, and when this node heard of that. See `onLeading`. */
@@ -86,22 +86,22 @@ export class LeadershipHistory {
   }
 
   /** Whether the latest handover for slowness is long enough ago for its effect to show in the health reports. */
-  get isTrialOver(): boolean {
-    return this.#futileAgoMs >= trialMs;
+  get canJudgeHandover(): boolean {
+    return this.#futileAgoMs >= settlingMs;
   }
 
   /**
    * Whether `id` must not lead again yet: it was replaced for its slowness, and the group could not replace it
    * again while it is backing off.
    */
-  isBlamed(id: NodeId): boolean {
-    return this.#blamed.includes(id) && this.isBackingOff;
+  isBarred(id: NodeId): boolean {
+    return this.#replacedAsSlow.includes(id) && this.isBackingOff;
   }
 
   /** `id` has handed over for its slowness. */
-  onBlamed(id: NodeId): void {
-    const earlier = this.#handovers.futileCount > 1 ? this.#blamed : nobodyBlamed;
-    this.#blamed = [...earlier.filter((other) => other !== id), id];
+  onReplacedAsSlow(id: NodeId): void {
+    const earlier = this.#handovers.futileCount > 1 ? this.#replacedAsSlow : noIds;
+    this.#replacedAsSlow = [...earlier.filter((other) => other !== id), id];
   }
 
   isSlow(id: NodeId): boolean {
@@ -109,26 +109,26 @@ export class LeadershipHistory {
   }
 
   /** The handover for slowness that has led to `term`, unless it is already known to have helped. */
-  unprovenIn(term: Term): HandoverNews | undefined {
-    const last = this.#lastHopeful;
+  unverifiedHandoverIn(term: Term): HandoverNews | undefined {
+    const last = this.#lastForSlowness;
     return this.#handovers.futileCount > 0 && last?.term === term - 1 ? last : undefined;
   }
 
   /** Whether a call of `transferLeadership` has made `id` the leader of `term`. */
-  wasChosen(id: NodeId, term: Term): boolean {
+  wasNamedLeader(id: NodeId, term: Term): boolean {
     const { last } = this.#handovers;
     return last?.reason === "requested" && last.to === id && last.term === term - 1;
   }
 
   /** What the leader of `term`, which is this node, tells its voters. */
-  noticeOf(term: Term): Notice {
+  noticeOf(term: Term): HistoryNotice {
     const { last: handover, futileCount } = this.#handovers;
     const futileAgoMs = futileCount === 0 ? 0 : Math.round(this.#futileAgoMs);
     return { term, slow: this.#slow, handover, futileCount, futileAgoMs };
   }
 
   /** Adopts the history that the leader of `term` has sent, unless that of a later leader is known. */
-  onNotice({ term, slow, handover, futileCount, futileAgoMs }: Notice): void {
+  onNotice({ term, slow, handover, futileCount, futileAgoMs }: HistoryNotice): void {
     if (term < this.#term) return;
     if (this.#handovers.last?.term === term && handover?.term !== term) {
       this.#abandoned = { handovers: this.#handovers, at: this.#clock.now() };
@@ -178,7 +178,7 @@ export class LeadershipHistory {
     this.#handovers = { ...noHandovers, last: this.#handovers.last };
   }
 
-  get #lastHopeful(): HandoverNews | undefined {
+  get #lastForSlowness(): HandoverNews | undefined {
     const { last } = this.#handovers;
     return last !== undefined && slownessReasons.includes(last.reason) ? last : undefined;
   }

@@ -20,7 +20,7 @@ import { failed, Handover, type TransferReply } from "./handover.ts";
 import { LeadershipHistory, slownessReasons } from "./history.ts";
 import { Evaluation, type Triggers } from "./evaluation.ts";
 import { chooseLeader, type Decision } from "./rule.ts";
-import type { Wish } from "./situation.ts";
+import type { HandoverRequest } from "./situation.ts";
 import type { CoreOf } from "../api/core.ts";
 
 type UsedComponents = ComponentsWith<
@@ -143,7 +143,7 @@ export class Leadership {
       );
     }
     if (to === id) {
-      evaluation.onChosen();
+      evaluation.onNamedLeader();
       const offer = this.#handover?.reason === "placement" ? this.#handover : undefined;
       if (offer?.hasBegun === false) offer.end(failed("this node was asked to lead"));
       reply(to);
@@ -155,8 +155,8 @@ export class Leadership {
         leader: target,
       });
     }
-    const wish = { reason: "requested" } as const;
-    const successors = to === none ? successorsFor(evaluation, wish) : [to];
+    const request = { reason: "requested" } as const;
+    const successors = to === none ? successorsFor(evaluation, request) : [to];
     // Without a successor the core would choose one, and it might choose a witness.
     if (
       successors.length === 0 &&
@@ -164,8 +164,8 @@ export class Leadership {
     ) {
       throw failed("no other voter with state can take over now");
     }
-    const handover = new Handover(wish.reason, this.#components, evaluation);
-    if (successors.length > 1) handover.ask(wish, askingShare * this.#timeoutMs);
+    const handover = new Handover(request.reason, this.#components, evaluation);
+    if (successors.length > 1) handover.ask(request, askingShare * this.#timeoutMs);
     else handover.begin(successors);
     this.#keep(handover);
     handover.replies.add(reply);
@@ -189,17 +189,18 @@ export class Leadership {
   handOver(timeoutMs: number): Promise<void> | undefined {
     const evaluation = this.#leading();
     if (timeoutMs === 0 || evaluation === undefined) return undefined;
-    const wish = { reason: "shutting-down" } as const;
-    const successors = successorsFor(evaluation, wish);
+    const request = { reason: "shutting-down" } as const;
+    const successors = successorsFor(evaluation, request);
     const running = this.#isHandingOver ? this.#handover : undefined;
     if (running?.hasBegun !== true && successors.length === 0) return undefined;
-    const handover = running ?? this.#keep(new Handover(wish.reason, this.#components, evaluation));
-    handover.reason = wish.reason;
+    const handover =
+      running ?? this.#keep(new Handover(request.reason, this.#components, evaluation));
+    handover.reason = request.reason;
     if (handover.hasBegun) {
-      this.#reason = wish.reason;
+      this.#reason = request.reason;
       handover.fallBackOn(successors);
     } else if (successors.length === 1) handover.begin(successors);
-    else handover.ask(wish, askingShare * Math.min(timeoutMs, this.#timeoutMs));
+    else handover.ask(request, askingShare * Math.min(timeoutMs, this.#timeoutMs));
     return this.#awaitEnd(handover, timeoutMs);
   }
 
@@ -263,10 +264,10 @@ export class Leadership {
     if (this.#isHandingOver) this.#handover?.onTicks(count);
     this.#leadsTicks += count;
     const settledTicks = leadershipWaits.afterElectionTimeouts * options.electionTimeoutTicks;
-    const isPriorityDue = this.#leadsTicks > settledTicks && this.#isOutranked;
-    const hasCause = isPriorityDue || apply !== undefined || this.health.isBlocked;
+    const mayYieldToPriority = this.#leadsTicks > settledTicks && this.#isOutranked;
+    const hasCause = mayYieldToPriority || apply !== undefined || this.health.isBlocked;
     evaluation.onTicks(count, hasCause);
-    if (hasCause || evaluation.isProbing) this.#considerHandover({ apply, isPriorityDue });
+    if (hasCause || evaluation.isProbing) this.#considerHandover({ apply, mayYieldToPriority });
   }
 
   /** The core may have changed. Call this before reporting a new role. See also `isSettled`. */
@@ -400,7 +401,7 @@ export class Leadership {
    */
   #onNewLeader(): void {
     const { options, node, clock } = this.#components;
-    const { waits } = this.health.process;
+    const { failback } = this.health.process;
     const former = this.#leader;
     this.#leader = { id: node.leader, term: node.term, since: clock.now() };
     if (former === undefined || former.id === node.leader) return;
@@ -413,10 +414,10 @@ export class Leadership {
     const loss = lossOf(reason);
     // A leader that a change of members has removed steps down without a handover, but has not failed.
     if (loss === undefined || !node.confState.voters.includes(former.id)) return;
-    if (loss === "slowness") this.history.onBlamed(former.id);
+    if (loss === "slowness") this.history.onReplacedAsSlow(former.id);
     // A host's failback delays apply to all its groups, whereas a state machine belongs to one.
     if (reason === "state-machine" && options.hostHealth !== undefined) return;
-    waits.onLoss(former.id, loss, former.since);
+    failback.onLoss(former.id, loss, former.since);
   }
 
   /** Asks the rule whether this leader should hand over, and does so. */
@@ -464,8 +465,8 @@ export class Leadership {
   }
 }
 
-function successorsFor(evaluation: Evaluation, wish: Wish): readonly NodeId[] {
-  return chooseLeader(evaluation.situation({ wish }))?.successors ?? [];
+function successorsFor(evaluation: Evaluation, request: HandoverRequest): readonly NodeId[] {
+  return chooseLeader(evaluation.situation({ request }))?.successors ?? [];
 }
 
 /** The kind of loss for a leader that has handed over for `reason`, or was replaced without a handover. */

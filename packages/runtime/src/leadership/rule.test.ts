@@ -83,7 +83,7 @@ function situationOf({ size = 3, nodes = {}, links = {}, ...rest }: Scene): Situ
   return {
     voters: { leader: at(all, 0), responsive, count: voters.length },
     followers: all.slice(1),
-    wish: undefined,
+    request: undefined,
     slow: [],
     commitIndex: 7,
     recentIndex: 7,
@@ -91,10 +91,10 @@ function situationOf({ size = 3, nodes = {}, links = {}, ...rest }: Scene): Situ
     apply: undefined,
     loadedMs: undefined,
     isLoadExemptionUnlimited: false,
-    wasChosen: false,
+    wasNamedLeader: false,
     isChangingMembers: false,
     isBackingOff: false,
-    isPriorityDue: true,
+    mayYieldToPriority: true,
     handOverWhenSlow: true,
     electionTimeoutMs: 1000,
     unreachableAfterMs: 3000,
@@ -179,9 +179,9 @@ test.each<Row>([
     "stays",
   ],
   ["a load does not explain its disk", { ...badDisk, loadedMs: 0 }, "slow 2,3"],
-  ["it is far away and chosen", { ...distant, wasChosen: true }, "stays"],
+  ["it is far away and chosen", { ...distant, wasNamedLeader: true }, "stays"],
   ["it is far away and preferred", { ...distant, nodes: { 1: { priority: 1 } } }, "stays"],
-  ["it is chosen but loses packets", { links: { 1: lossy }, wasChosen: true }, "slow 2,3"],
+  ["it is chosen but loses packets", { links: { 1: lossy }, wasNamedLeader: true }, "slow 2,3"],
 ])("a leader's speed, when %s", expectDecision);
 
 const missing = (links: Record<string, Link>, size = 3): Scene => ({
@@ -221,7 +221,7 @@ const applying = (isStalled: boolean, wasAhead: boolean, entryMs: number): Scene
   apply: {
     isStalled,
     isOverloaded: !isStalled,
-    mayComeWithRole: false,
+    mayRecurAtSuccessor: false,
     entryMs,
     ahead: [{ id: 3, wasAhead, entryMs: 1 }],
   },
@@ -250,7 +250,7 @@ const preferred = (node: Partial<HealthReport & Follower>, rest: Scene = {}): Sc
   nodes: { 2: { priority: 1, ...node } },
   ...rest,
 });
-const placed = { wish: { reason: "placement", to: 2 } } as const;
+const placed = { request: { reason: "placement", to: 2 } } as const;
 
 test.each<Row>([
   ["has the highest priority", { nodes: { 2: { priority: 1 }, 3: { priority: 2 } } }, "priority 3"],
@@ -269,7 +269,7 @@ test.each<Row>([
     preferred({}, { isBackingOff: true }),
     "priority 2",
   ],
-  ["is not due", preferred({}, { isPriorityDue: false }), "stays"],
+  ["is not due", preferred({}, { mayYieldToPriority: false }), "stays"],
   ["would end a change", preferred({}, { isChangingMembers: true }), "stays"],
   ["is no voter", preferred(learner), "stays"],
   ["is probed or not connected", preferred({ isReplicating: false }), "stays"],
@@ -301,18 +301,22 @@ test.each<[string, Partial<HealthReport & Follower>]>([
   ["is being removed", { role: "outgoing" }],
   ["has a shorter log", { matchIndex: 6 }],
 ])("a leader that shuts down asks a voter last that %s", (name, node) => {
-  expectDecision(name, preferred(node, { wish: { reason: "shutting-down" } }), "shutting-down 3,2");
+  expectDecision(
+    name,
+    preferred(node, { request: { reason: "shutting-down" } }),
+    "shutting-down 3,2",
+  );
 });
 
 test.each<Row>([
   [
     "a short wait to a short log",
-    { wish: { reason: "requested" }, nodes: { 2: { matchIndex: 6 }, 3: { applyWaitMs: 100 } } },
+    { request: { reason: "requested" }, nodes: { 2: { matchIndex: 6 }, 3: { applyWaitMs: 100 } } },
     "requested 3,2",
   ],
   [
     "the core's choice to a silent voter",
-    { wish: { reason: "removed" }, nodes: { 2: { applyWaitMs: 300 }, 3: mute } },
+    { request: { reason: "removed" }, nodes: { 2: { applyWaitMs: 300 }, 3: mute } },
     "stays",
   ],
 ])("a leader that must go prefers %s", expectDecision);

@@ -25,7 +25,7 @@ import {
   writeTimesOf,
 } from "../health/compare.ts";
 import { isMuchLess } from "../health/stalls.ts";
-import type { Follower, Situation, Wish } from "./situation.ts";
+import type { Follower, Situation, HandoverRequest } from "./situation.ts";
 
 /** An event loop lags if it was late this often. A single delay may be a pause that does not recur. */
 const lagCount = 3;
@@ -37,7 +37,7 @@ const fasterFactor = 4;
  * For how many election timeouts a leader waits for a query or a `pin`, once handovers have not helped. The
  * value is empirical.
  */
-const patientTimeouts = 120;
+const graceTimeouts = 120;
 
 /**
  * A state machine is behind once an entry has waited for this share of an election timeout. The value is
@@ -74,8 +74,9 @@ const reasons: readonly (readonly [HandoverReason, (situation: Situation) => Fol
 
 /** Says who should lead instead of the present leader. Returns undefined if nobody should, or can. */
 export function chooseLeader(situation: Situation): Decision | undefined {
-  const { wish } = situation;
-  if (wish !== undefined) return decide(situation, wish.reason, wishedFor(situation, wish));
+  const { request } = situation;
+  if (request !== undefined)
+    return decide(situation, request.reason, forRequest(situation, request));
   if (situation.witnessIndex !== undefined) {
     return decide(situation, "priority", withWholeLog(situation, situation.witnessIndex));
   }
@@ -100,9 +101,9 @@ export function hasHelped(situation: Situation, former: Follower): boolean {
 
 // The reasons. Each function returns the followers that qualify as successors for its reason.
 
-function wishedFor(situation: Situation, wish: Wish): Followers {
+function forRequest(situation: Situation, request: HandoverRequest): Followers {
   const all = candidatesOf(situation);
-  switch (wish.reason) {
+  switch (request.reason) {
     case "requested":
     case "shutting-down":
       return all;
@@ -119,7 +120,9 @@ function wishedFor(situation: Situation, wish: Wish): Followers {
       return fit.length === 0 && hasWitness ? all : fit;
     }
     case "placement":
-      return all.filter((one) => one.id === wish.to && mayBePreferred(situation, one, "nothing"));
+      return all.filter(
+        (one) => one.id === request.to && mayBePreferred(situation, one, "nothing"),
+      );
   }
 }
 
@@ -149,8 +152,8 @@ function withPunctualLoop(situation: Situation): Followers {
 function withBetterStateMachine(situation: Situation): Followers {
   const { apply, followers, voters, isBackingOff } = situation;
   const waitMs = voters.leader.health?.applyWaitMs ?? 0;
-  const isPatient = isBackingOff && waitMs < patientTimeouts * situation.electionTimeoutMs;
-  if (apply === undefined || (apply.mayComeWithRole && isPatient)) return [];
+  const isInGrace = isBackingOff && waitMs < graceTimeouts * situation.electionTimeoutMs;
+  if (apply === undefined || (apply.mayRecurAtSuccessor && isInGrace)) return [];
   return apply.ahead.flatMap(({ id, wasAhead, entryMs }) =>
     followers.filter((one) => {
       if (one.id !== id) return false;
@@ -184,12 +187,12 @@ function withWiderReach(situation: Situation): Followers {
 
 /** The voters under which writes would be much faster, even with each exemption that the leader has. */
 function withFasterWrites(situation: Situation): Followers {
-  const { voters, wasChosen, loadedMs, isLoadExemptionUnlimited, isBackingOff } = situation;
+  const { voters, wasNamedLeader, loadedMs, isLoadExemptionUnlimited, isBackingOff } = situation;
   if (isBackingOff) return [];
   const { leader } = voters;
   return alternativesOf(situation).filter((one) => {
     const exemptions: Exemption[] = ["nothing"];
-    if (wasChosen || leader.priority > one.priority) exemptions.push("distance");
+    if (wasNamedLeader || leader.priority > one.priority) exemptions.push("distance");
     if (loadedMs !== undefined && (loadedMs < loadExemptionMs || isLoadExemptionUnlimited)) {
       exemptions.push("load");
     }
@@ -211,8 +214,8 @@ function withFreeLink(situation: Situation): Followers {
 }
 
 function withHigherPriority(situation: Situation): Followers {
-  const { voters, recentIndex, isPriorityDue } = situation;
-  if (!isPriorityDue) return [];
+  const { voters, recentIndex, mayYieldToPriority } = situation;
+  if (!mayYieldToPriority) return [];
   // A voter that has yet to report, or to measure its links, is not passed over for a lower priority.
   const isAwaited = (one: Follower): boolean =>
     one.isResponsive && (one.reportAgeMs === undefined || one.health?.links.length === 0);

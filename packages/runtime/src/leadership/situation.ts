@@ -31,7 +31,7 @@ export interface Follower extends Voter {
 }
 
 /** A request for a handover, as opposed to a handover that the leader's measurements cause. */
-export type Wish =
+export type HandoverRequest =
   | { readonly reason: "requested" | "shutting-down" | "removed" }
   | { readonly reason: "placement"; readonly to: NodeId };
 
@@ -43,7 +43,7 @@ export interface ApplyProgress {
    * Whether that entry waits behind a query, or behind the `pin` that begins a snapshot. The next leader would
    * get those calls too, so a handover may not help.
    */
-  readonly mayComeWithRole: boolean;
+  readonly mayRecurAtSuccessor: boolean;
   /** Whether the leader's state machine has long been the cause of backpressure on commands. */
   readonly isOverloaded: boolean;
   /** The leader's time for an entry. NaN, which compares as false, if it has applied none. */
@@ -63,7 +63,7 @@ export interface Situation {
   /** Among equals, the first is chosen. */
   readonly followers: readonly Follower[];
   /** If present, the rule answers only this request, and looks for no other reason to hand over. */
-  readonly wish: Wish | undefined;
+  readonly request: HandoverRequest | undefined;
   /** The members that were found to be slow, and that newer reports have not shown to have recovered. */
   readonly slow: readonly NodeId[];
   readonly commitIndex: LogIndex;
@@ -91,12 +91,12 @@ export interface Situation {
    */
   readonly isLoadExemptionUnlimited: boolean;
   /** Whether `transferLeadership` has named this node. Its distance from the others then causes no handover. */
-  readonly wasChosen: boolean;
+  readonly wasNamedLeader: boolean;
   readonly isChangingMembers: boolean;
   /** Whether handovers for slowness are suspended, because the last ones have not helped. */
   readonly isBackingOff: boolean;
   /** Whether a connected voter has a higher priority, and the leader has led long enough to make way for it. */
-  readonly isPriorityDue: boolean;
+  readonly mayYieldToPriority: boolean;
   /** The option of that name. */
   readonly handOverWhenSlow: boolean;
   readonly electionTimeoutMs: number;
