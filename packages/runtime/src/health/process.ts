@@ -39,7 +39,7 @@ const drainMs = 2000;
 const loadMemoryMs = 2 * periodMs + drainMs;
 
 /** How many groups of a process may hand over in one tick for a cause that they share. The value is empirical. */
-const turnCountMax = 8;
+const handoverCountMax = 8;
 
 /** Multiples of the golden ratio spread evenly over a tick, so the samples do not alias with any periodic delay. */
 const goldenShare = (Math.sqrt(5) - 1) / 2;
@@ -66,7 +66,7 @@ export class ProcessHealth {
   readonly #links = new Map<number, Link>();
   #loadedSince = -Infinity;
   #loadedAt = -Infinity;
-  #turns = { since: -Infinity, count: 0 };
+  #rateWindow = { since: -Infinity, count: 0 };
   #handoverCount = 0;
   /** The share of a tick after which the event loop was last sampled, and the next sample. */
   #sampleShare = 0;
@@ -87,7 +87,7 @@ export class ProcessHealth {
     return isLoaded ? this.#loadedAt - this.#loadedSince : undefined;
   }
 
-  /** How many handovers `takeTurn` has allowed. Leaders rotate among equal successors by this count. */
+  /** How many handovers `admitHandover` has allowed. Leaders rotate among equal successors by this count. */
   get handoverCount(): number {
     return this.#handoverCount;
   }
@@ -103,11 +103,12 @@ export class ProcessHealth {
    * A rate limiter with a fixed window of one tick. Returns whether another group may hand over, and if so
    * counts it.
    */
-  takeTurn(): boolean {
+  admitHandover(): boolean {
     const now = this.#clock.now();
-    if (now - this.#turns.since >= this.#timing.tickMs) this.#turns = { since: now, count: 0 };
-    if (this.#turns.count === turnCountMax) return false;
-    this.#turns.count++;
+    if (now - this.#rateWindow.since >= this.#timing.tickMs)
+      this.#rateWindow = { since: now, count: 0 };
+    if (this.#rateWindow.count === handoverCountMax) return false;
+    this.#rateWindow.count++;
     this.#handoverCount++;
     return true;
   }

@@ -35,7 +35,7 @@ const turnTicks = 2;
  * Against starvation: if no copy has had a turn for this many times the allowed latency of a write, one gets
  * its turn in spite of the limit. The value is empirical.
  */
-const patienceFactor = 16;
+const starvationFactor = 16;
 
 /**
  * Lets the copies of a host start their elections in turn, and no faster than its disk finishes them.
@@ -70,7 +70,7 @@ export class ElectionQueue {
   take(copy: Campaigner): boolean {
     this.#endTurns();
     if (this.#turns.has(copy)) return true;
-    if (!this.#hasRoom()) return false;
+    if (!this.#hasCapacity()) return false;
     // Copies that have found a leader may be idle by now, and then no tick has taken them out of the queue.
     for (const other of this.#waiting) {
       if (other === copy) continue;
@@ -97,7 +97,7 @@ export class ElectionQueue {
     if (this.#waiting.size === 0) return;
     this.#endTurns();
     for (const copy of this.#waiting) {
-      if (!this.#hasRoom()) return;
+      if (!this.#hasCapacity()) return;
       this.#waiting.delete(copy);
       if (copy.onTurn()) this.#give(copy);
     }
@@ -132,10 +132,10 @@ export class ElectionQueue {
     return Math.max(this.#delayMs, 2 * this.#baseLatencyMs);
   }
 
-  #hasRoom(): boolean {
+  #hasCapacity(): boolean {
     if (this.#electionWriteCount + this.#turns.size + 1 <= this.#electionWriteCountMax) return true;
     // Otherwise a few writes that hang, or the candidates of other hosts, could stop all elections here.
-    return this.#clock.now() - this.#lastTurnAt >= patienceFactor * this.#allowedMs();
+    return this.#clock.now() - this.#lastTurnAt >= starvationFactor * this.#allowedMs();
   }
 
   #give(copy: Campaigner): void {

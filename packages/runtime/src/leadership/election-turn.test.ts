@@ -5,7 +5,7 @@ import { ManualClock } from "../testing/manual-clock.ts";
 import { ElectionQueue } from "./election-queue.ts";
 import { ElectionTurn } from "./election-turn.ts";
 
-/** Node 1 of three on a host that has no capacity for elections until `makeRoom` is called. */
+/** Node 1 of three on a host that has no capacity for elections until `makeCapacity` is called. */
 function newCopy(raft: RaftOptions, areOthersAway = false) {
   const clock = new ManualClock();
   const queue = new ElectionQueue(clock, { tickMs: 100, electionTimeoutTicks: 10 });
@@ -37,12 +37,12 @@ function newCopy(raft: RaftOptions, areOthersAway = false) {
       if (!turn.holdsTick()) node.tick();
       return pump();
     });
-  const makeRoom = (): void => {
+  const makeCapacity = (): void => {
     clock.advance(200);
     queue.advance();
   };
   fill();
-  return { clock, node, turn, fill, pump, timeOut, makeRoom };
+  return { clock, node, turn, fill, pump, timeOut, makeCapacity };
 }
 
 const request = { from: 2, to: 1, term: 1, last: { term: 0, index: 0 } } as const;
@@ -51,10 +51,10 @@ test.each([
   [true, "pre-vote"],
   [false, "request-vote"],
 ])("with preVote %s, a copy uses its turn however late its process is", (preVote, kind) => {
-  const { clock, turn, fill, timeOut, makeRoom } = newCopy({ preVote });
+  const { clock, turn, fill, timeOut, makeCapacity } = newCopy({ preVote });
   expect(timeOut()).toEqual([]);
   expect(turn.isWaiting).toBe(true);
-  makeRoom();
+  makeCapacity();
   clock.advance(1000);
   fill();
   expect(turn.isWaiting).toBe(false);
@@ -66,12 +66,12 @@ test.each([
   [true, "pre-vote"],
   [false, "request-vote"],
 ] as const)("with preVote %s, a waiting copy answers a rival, and lets it win", (preVote, kind) => {
-  const { node, turn, pump, timeOut, makeRoom } = newCopy({ preVote });
+  const { node, turn, pump, timeOut, makeCapacity } = newCopy({ preVote });
   timeOut();
   node.step({ kind, ...request });
   expect(pump()).toEqual([`${kind}-response`]);
   expect(turn.isWaiting).toBe(false);
-  makeRoom();
+  makeCapacity();
   expect(pump()).toEqual([]);
   expect(timeOut()).toContain(kind);
 });
@@ -81,10 +81,10 @@ test("a pre-vote that cannot reach a majority needs no turn", () => {
 });
 
 test("without preVote, a copy that cannot reach a majority only takes a turn that is spare", () => {
-  const { turn, timeOut, makeRoom } = newCopy({ preVote: false }, true);
+  const { turn, timeOut, makeCapacity } = newCopy({ preVote: false }, true);
   expect(timeOut()).toEqual([]);
   expect(turn.isWaiting).toBe(false);
-  makeRoom();
+  makeCapacity();
   expect(timeOut()).toContain("request-vote");
 });
 
@@ -101,7 +101,7 @@ test("without preVote, a copy that waits does not stay loyal to a leader that is
 test.each([true, false])(
   "with preVote %s, a waiting copy that votes in its present term lets its turn pass",
   (preVote) => {
-    const { node, turn, pump, timeOut, makeRoom } = newCopy({ preVote });
+    const { node, turn, pump, timeOut, makeCapacity } = newCopy({ preVote });
     node.step({ kind: "pre-vote-response", from: 3, to: 1, term: 1, granted: false });
     pump();
     timeOut();
@@ -109,14 +109,14 @@ test.each([true, false])(
     node.step({ kind: "request-vote", ...request });
     expect(turn.isWaiting).toBe(false);
     expect(pump()).toEqual(["request-vote-response"]);
-    makeRoom();
+    makeCapacity();
     expect(pump()).toEqual([]);
     expect(timeOut()).toContain(preVote ? "pre-vote" : "request-vote");
   },
 );
 
 test("without preVote, a waiting copy whose timeout has grown lets its turn pass", () => {
-  const { node, turn, fill, pump, timeOut, makeRoom } = newCopy({ preVote: false });
+  const { node, turn, fill, pump, timeOut, makeCapacity } = newCopy({ preVote: false });
   node.campaign();
   pump();
   fill();
@@ -126,6 +126,6 @@ test("without preVote, a waiting copy whose timeout has grown lets its turn pass
   node.step({ kind: "request-vote-response", from: 2, to: 1, term: 1, granted: false });
   node.step({ kind: "request-vote", ...request, last: { term: 1, index: 1 } });
   pump();
-  makeRoom();
+  makeCapacity();
   expect(pump()).toEqual([]);
 });

@@ -3,7 +3,7 @@ import type { CoreOf } from "../api/core.ts";
 import { spareVoters } from "../base/majority.ts";
 import type { ComponentsWith } from "../base/components.ts";
 import type { Campaigner, ElectionQueue } from "./election-queue.ts";
-import { isPromise } from "./fast-failover.ts";
+import { grantsPreVote } from "./fast-failover.ts";
 
 type UsedComponents = ComponentsWith<"network" | "disk" | "leadership", CoreOf<"leadership">>;
 
@@ -76,7 +76,7 @@ export class ElectionTurn implements Campaigner {
   onSent(messages: readonly Message[]): void {
     if (this.#hasTurn && messages.some(({ kind }) => kind === "pre-vote")) this.#hasTurn = false;
     // A copy that has granted a pre-vote lets its turn pass, or it might split the vote with that candidate.
-    if (this.#held !== undefined && messages.some(isPromise)) this.#held = undefined;
+    if (this.#held !== undefined && messages.some(grantsPreVote)) this.#held = undefined;
   }
 
   /** An election writes terms and votes, and then the first entry of its leader. */

@@ -97,7 +97,7 @@ export class FastFailover {
 
   onSent(messages: readonly Message[]): void {
     const leaderless = this.#leaderless;
-    if (leaderless === undefined || !messages.some(isPromise)) return;
+    if (leaderless === undefined || !messages.some(grantsPreVote)) return;
     leaderless.timer.cancel();
     const doubledMs = 2 * Math.max(leaderless.waitMs, this.#tookMs(leaderless));
     leaderless.waitMs = Math.min(doubledMs, this.#timeoutMs);
@@ -156,6 +156,6 @@ export class FastFailover {
 }
 
 /** Whether `message` grants a pre-vote. */
-export function isPromise(message: Message): boolean {
+export function grantsPreVote(message: Message): boolean {
   return message.kind === "pre-vote-response" && message.granted;
 }

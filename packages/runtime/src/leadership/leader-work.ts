@@ -21,7 +21,7 @@ import { Scope } from "../time/scope.ts";
 const restarts: Backoff = { firstMs: 1000, longestMs: 30_000 };
 
 /** The pause between checks whether a new leader is ready. Most are ready within a round trip. */
-const looks: Backoff = { firstMs: 1, longestMs: 100 };
+const readinessPolls: Backoff = { firstMs: 1, longestMs: 100 };
 
 /**
  * Work that goes on for this many milliseconds after its signal has aborted causes a warning. The value is
@@ -57,7 +57,7 @@ interface Tenure {
   /** Whether the work has returned. */
   isDone: boolean;
   failureCount: number;
-  lookCount: number;
+  pollCount: number;
 }
 
 /** One call of `whileLeader`. One loop starts every run, so the runs of that call cannot overlap. */
@@ -104,24 +104,24 @@ export class LeaderWork<Signal> {
   }
 
   readonly #onChange = (): void => {
-    this.#look();
+    this.#refresh();
     this.#scope.wake();
   };
 
   async #loop(): Promise<void> {
     const scope = this.#scope;
     while (scope.isRunning) {
-      const { appliedIndex } = this.#look();
+      const { appliedIndex } = this.#refresh();
       const tenure = this.#tenure;
       if (tenure === undefined || tenure.isDone) await scope.idle(Infinity);
       else if (appliedIndex < tenure.readyIndex || this.#life?.isRejoining === true) {
-        await scope.sleep(backoffMs(++tenure.lookCount, looks), { keepAlive: false });
+        await scope.sleep(backoffMs(++tenure.pollCount, readinessPolls), { keepAlive: false });
       } else await this.#run(tenure);
     }
   }
 
   /** Brings the tenure up to date, and aborts a run that has outlasted it. Returns the status. */
-  #look(): ReplicaStatus {
+  #refresh(): ReplicaStatus {
     const status = this.#replica.status();
     const { state, role, term, last } = status;
     const { originCount, isHeldBack = false } = this.#life ?? {};
@@ -137,7 +137,7 @@ export class LeaderWork<Signal> {
         readyIndex,
         isDone: false,
         failureCount: 0,
-        lookCount: 0,
+        pollCount: 0,
       };
     }
     if (before !== undefined && this.#tenure !== before) {
@@ -166,7 +166,7 @@ export class LeaderWork<Signal> {
     }
     running.stop();
     // A command can learn of the end of a leadership a moment before the listeners do.
-    this.#look();
+    this.#refresh();
     if (this.#abortRun === undefined) return;
     tenure.isDone = failure === undefined;
     if (failure === undefined) return;

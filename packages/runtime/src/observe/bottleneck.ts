@@ -14,7 +14,7 @@ const answerMsMax = 3000;
 const tickWeight = 0.1;
 
 /** A command needs about this many iterations of event loops. */
-const turnCount = 10;
+const iterationCount = 10;
 
 type UsedComponents = ComponentsWith<"peers" | "calls">;
 
@@ -42,7 +42,7 @@ export class BottleneckMonitor {
     if (this.#average === undefined) return undefined;
     const { network, disk, apply, lateMs } = this.#average;
     if (apply > Math.max(network, disk)) return "state-machine";
-    if (turnCount * lateMs > this.#delayMs) return "processor";
+    if (iterationCount * lateMs > this.#delayMs) return "processor";
     return disk > network ? "disk" : "network";
   }
 
