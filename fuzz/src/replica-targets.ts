@@ -16,7 +16,7 @@ import {
   decodeQuestion,
   decodeHealthQuestion,
   decodeHealthReport,
-  decodeRoom,
+  decodeOfferedBytes,
   decodeNode,
   encodeApplyReport,
   encodeChangeMembers,
@@ -27,7 +27,7 @@ import {
   encodeEntriesRequest,
   encodeQuestion,
   encodeHealth,
-  encodeRoom,
+  encodeOfferedBytes,
   encodeNode,
   encodeSessions,
   readSessions,
@@ -131,9 +131,13 @@ const decoders: Readonly<Record<DecoderOf<typeof replica>, Target>> = {
     [encodeQuestion({ droppableIndex: 70_000, pausesAfterIndex: 9 })],
     { encode: encodeQuestion },
   ),
-  decodeRoom: target(decodeRoom, [encodeRoom(2 ** 33), encodeRoom(undefined)], {
-    encode: encodeRoom,
-  }),
+  decodeOfferedBytes: target(
+    decodeOfferedBytes,
+    [encodeOfferedBytes(2 ** 33), encodeOfferedBytes(undefined)],
+    {
+      encode: encodeOfferedBytes,
+    },
+  ),
   decodeHealthQuestion: target(decodeHealthQuestion, [
     encodeHealth({ suspect: 2 }),
     encodeHealth({

@@ -189,7 +189,12 @@ export { Overtaking } from "./network/overtaking.ts";
 export { PieceReader } from "./network/piece-reader.ts";
 export { type OutgoingFrame, PieceQueue } from "./network/piece-queue.ts";
 export { SendWindow } from "./network/window.ts";
-export { decodeQuestion, decodeRoom, encodeQuestion, encodeRoom } from "./witness/messages.ts";
+export {
+  decodeQuestion,
+  decodeOfferedBytes,
+  encodeQuestion,
+  encodeOfferedBytes,
+} from "./witness/messages.ts";
 export { type FlightGlance, FlightReplay, type FlightStep } from "./flight/replay.ts";
 export { onceKeyBytesMax } from "./sessions/limits.ts";
 export { pipeBackup } from "./disk/piped-backup.ts";

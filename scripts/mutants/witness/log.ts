@@ -198,7 +198,7 @@ export const witnessLogMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/keeper.ts`,
-        find: "offer !== undefined && volume + addedBytes <= offer.volumeMax",
+        find: "offer !== undefined && bytePosition + addedBytes <= offer.bytePositionMax",
         replace: "offer !== undefined",
       },
     ],

@@ -2,7 +2,7 @@ import { type LogIndex, type NodeId, none, type Ticks } from "@quorate/core";
 import type { WitnessTrouble } from "../api/status.ts";
 import type { ComponentsWith } from "../base/components.ts";
 import type { GroupView } from "./group-view.ts";
-import { aheadBytesOf, type Offer, smallBytes } from "./offers.ts";
+import { headroomBytesOf, type Offer, smallBacklogBytes } from "./offers.ts";
 
 /** A witness is no longer reported as behind once it has kept up for this many periods. The value is empirical. */
 const calmPeriodCount = 3;
@@ -44,7 +44,7 @@ export class WitnessFeed {
    * keeper sets this if the offer is so small that backpressure would throttle a group that commits without the
    * witness. A larger offer, or the loss of the connection, clears it.
    */
-  lacksRoom = false;
+  isBackpressureLifted = false;
   readonly #components: ComponentsWith<"snapshots">;
   readonly #view: GroupView;
   /** The skip that the witness has yet to acknowledge: its last index, and the ticks since its sending ended. */
@@ -90,7 +90,7 @@ export class WitnessFeed {
   /** Records the witness's new offer, or undefined if its connection was lost or its answer had no offer. */
   onOffer(offer: Offer | undefined): void {
     this.offer = offer;
-    this.lacksRoom &&= offer !== undefined && aheadBytesOf(offer) < smallBytes;
+    this.isBackpressureLifted &&= offer !== undefined && headroomBytesOf(offer) < smallBacklogBytes;
   }
 
   /** Whether appends with entries must be dropped instead of sent. The core treats them as lost messages. */
@@ -106,7 +106,7 @@ export class WitnessFeed {
   /**
    * Starts a skip if the witness lags or its offer is used up. It lags if it lacks `dueIndex`, the commit index of
    * one to two periods ago. It skips at most once per period, unless it is urgent or awaited: then it skips at once,
-   * and also if it lacks more than `smallBytes` of applied entries.
+   * and also if it lacks more than `smallBacklogBytes` of applied entries.
    *
    * Returns true if the offer is outdated, so that the keeper asks for a new one. That is so after a skip, and if the
    * offer was requested before the leader knew the witness's match index.
@@ -126,7 +126,7 @@ export class WitnessFeed {
     // The offer from before a skip says nothing about the next one.
     if (hasSkipped && !this.isUrgent) return true;
     const isSoonNeeded = this.isUrgent || this.isAwaited;
-    const isFar = isSoonNeeded && view.appliedBytesAfter(reach) > smallBytes;
+    const isFar = isSoonNeeded && view.appliedBytesAfter(reach) > smallBacklogBytes;
     const isDue = reach < dueIndex || isFar || this.#isOverOffer();
     if (isDue && (isNewPeriod || isSoonNeeded) && view.isHeard(this.id)) this.#beginSkip();
     return hasSkipped || (this.offer?.matchIndex === none && this.#matchIndex() > none);
@@ -161,20 +161,20 @@ export class WitnessFeed {
 
   /**
    * Whether the entries that the witness lacks may exceed its offer. Both sides of the comparison are positions in
-   * the leader's log, counted in bytes. A witness without an offer is assumed to take `smallBytes` of applied
+   * the leader's log, counted in bytes. A witness without an offer is assumed to take `smallBacklogBytes` of applied
    * entries.
    */
   #isOverOffer(): boolean {
     const view = this.#view;
-    if (this.offer !== undefined) return view.volume() > this.offer.volumeMax;
-    return view.appliedBytesAfter(view.reachOf(this.id)) > smallBytes;
+    if (this.offer !== undefined) return view.bytePosition() > this.offer.bytePositionMax;
+    return view.appliedBytesAfter(view.reachOf(this.id)) > smallBacklogBytes;
   }
 
   #noteBlocked(reach: LogIndex): void {
     const { node, clock } = this.#components;
     const view = this.#view;
     const isFar = (): boolean =>
-      reach < node.firstIndex - 1 || view.appliedBytesAfter(reach) > smallBytes;
+      reach < node.firstIndex - 1 || view.appliedBytesAfter(reach) > smallBacklogBytes;
     const isBlocked =
       this.isUrgent &&
       view.isHeard(this.id) &&
@@ -187,16 +187,18 @@ export class WitnessFeed {
   #noteLag(isLate: boolean): void {
     const { offer } = this;
     // Besides its offer, the witness must have headroom for what the leader appends ahead of the voters with state.
-    // Less than `smallBytes` of that counts as a lack of space.
-    const isShort =
+    // Less than `smallBacklogBytes` of that counts as a lack of space.
+    const isLowOnSpace =
       offer !== undefined &&
-      (this.lacksRoom || aheadBytesOf(offer) < smallBytes || this.#isOverOffer());
+      (this.isBackpressureLifted ||
+        headroomBytesOf(offer) < smallBacklogBytes ||
+        this.#isOverOffer());
     const lag = this.#lag;
     if (!this.#view.isHeard(this.id) || this.isNeeded) this.#lag = undefined;
-    else if (isShort || isLate) {
+    else if (isLowOnSpace || isLate) {
       const { since = this.#components.clock.now(), count = 0 } = lag ?? {};
       // A backlog that a single skip removes also uses up an offer, so a first late period is not blamed on the disk.
-      const cause = isShort && (count > 0 || !isLate) ? "room" : "rate";
+      const cause = isLowOnSpace && (count > 0 || !isLate) ? "room" : "rate";
       this.#lag = { since, cause, count: count + 1, calmCount: 0 };
     } else if (lag !== undefined && ++lag.calmCount >= calmPeriodCount) this.#lag = undefined;
   }

@@ -149,7 +149,7 @@ export class GroupView {
    * The *byte position* of the end of the log: a counter that grows by the disk space of each new entry, as a TCP
    * sequence number grows by each byte. Only differences between positions mean anything.
    */
-  volume(): number {
+  bytePosition(): number {
     const { calls, node } = this.#components;
     return calls.proposals.appendedBytes + entryOverheadBytes * node.lastIndex;
   }

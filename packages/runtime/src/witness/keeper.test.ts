@@ -18,7 +18,7 @@ import { PeerRequests } from "../calls/peer-requests.ts";
 import { ManualClock, SeededRandom } from "../testing.ts";
 import { Deadlines } from "../time/deadlines.ts";
 import { WitnessKeeper } from "./keeper.ts";
-import { decodeQuestion, encodeRoom } from "./messages.ts";
+import { decodeQuestion, encodeOfferedBytes } from "./messages.ts";
 import { PausingTerms } from "./pausing-terms.ts";
 
 const electionTimeoutTicks = 10;
@@ -102,7 +102,7 @@ function kept(voters: readonly NodeId[], matched: Record<NodeId, LogIndex> = {})
     isAsked: (id: NodeId) => calls.has(id),
     answer(id: NodeId, roomBytes?: number): void {
       const asked = calls.get(id)?.requestId ?? 0;
-      requests.onResult(id, { requestId: asked, ok: true, result: encodeRoom(roomBytes) });
+      requests.onResult(id, { requestId: asked, ok: true, result: encodeOfferedBytes(roomBytes) });
     },
     /** Lets `count` rounds pass, and returns how far node 9 was last allowed to drop. */
     toldAfter(count: number): LogIndex {

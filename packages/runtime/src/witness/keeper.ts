@@ -15,8 +15,14 @@ import type { ComponentsWith } from "../base/components.ts";
 import { methods } from "../calls/calls.ts";
 import { WitnessFeed } from "./feed.ts";
 import { GroupView } from "./group-view.ts";
-import { decodeRoom, encodeQuestion } from "./messages.ts";
-import { aheadBytesOf, entryOverheadBytes, LogTail, type Offer, smallBytes } from "./offers.ts";
+import { decodeOfferedBytes, encodeQuestion } from "./messages.ts";
+import {
+  headroomBytesOf,
+  entryOverheadBytes,
+  LogTail,
+  type Offer,
+  smallBacklogBytes,
+} from "./offers.ts";
 import type { PausingTerms } from "./pausing-terms.ts";
 import { VoterChanges } from "./voter-changes.ts";
 
@@ -77,7 +83,9 @@ export class WitnessKeeper {
    * Present while a lagging voter with state keeps the droppable index from advancing, so that the witness's log
    * grows. It has the time, the commit index and the log's byte position at which that began.
    */
-  #stall: { readonly since: number; readonly index: LogIndex; readonly volume: number } | undefined;
+  #stall:
+    | { readonly since: number; readonly index: LogIndex; readonly bytePosition: number }
+    | undefined;
   /** When a command was last refused because the witness lacks disk space. */
   #refusedAt = -Infinity;
 
@@ -87,7 +95,7 @@ export class WitnessKeeper {
     this.#changes = new VoterChanges(components, this.#view);
     this.term = components.node.term;
     pausingTerms.add({ term: this.term, index: this.#view.startIndex });
-    this.#tail.reset(components.node.lastIndex, this.#view.volume());
+    this.#tail.reset(components.node.lastIndex, this.#view.bytePosition());
     this.#noteNeeded();
     this.#askOthers();
     this.#askWitnesses(false);
@@ -105,7 +113,7 @@ export class WitnessKeeper {
     const behind = this.#votes(id) ? feed.behind : undefined;
     const now = clock.now();
     if (this.#stall === undefined) return behind && { id, behind };
-    const { since, index, volume } = this.#stall;
+    const { since, index, bytePosition } = this.#stall;
     const holdings = this.#view.holdings();
     const lacking = membersOf(node.confState).filter(
       (voter) =>
@@ -115,7 +123,7 @@ export class WitnessKeeper {
       lacking,
       forMs: now - since,
       entryCount: node.commitIndex - index,
-      bytesPerMs: (this.#view.volume() - volume) / Math.max(1, now - since),
+      bytesPerMs: (this.#view.bytePosition() - bytePosition) / Math.max(1, now - since),
       roomBytes: feed.offer?.bytes,
       refusedAgoMs: this.#refusedAt === -Infinity ? undefined : now - this.#refusedAt,
     };
@@ -166,12 +174,12 @@ export class WitnessKeeper {
    */
   checkCommand(bytes: number): RaftError | "wait" | undefined {
     if (this.#changes.holdsCommands() || this.#awaitsOffer()) return "wait";
-    const volume = this.#view.volume();
-    this.#tail.extend(this.#components.node.lastIndex, volume);
+    const bytePosition = this.#view.bytePosition();
+    this.#tail.extend(this.#components.node.lastIndex, bytePosition);
     const addedBytes = entryOverheadBytes + bytes;
     for (const feed of this.#feeds) {
       const offer = this.#offerOf(feed);
-      const isOffered = offer !== undefined && volume + addedBytes <= offer.volumeMax;
+      const isOffered = offer !== undefined && bytePosition + addedBytes <= offer.bytePositionMax;
       const verdict = isOffered ? undefined : this.#checkBeyondOffer(feed, offer, addedBytes);
       if (verdict !== undefined) return verdict;
     }
@@ -205,28 +213,28 @@ export class WitnessKeeper {
     offer: Offer | undefined,
     bytes: number,
   ): RaftError | "wait" | undefined {
-    if (!this.#votes(feed.id) || (feed.lacksRoom && !feed.isNeeded)) return undefined;
+    if (!this.#votes(feed.id) || (feed.isBackpressureLifted && !feed.isNeeded)) return undefined;
     if (offer === undefined) {
       // An absent witness causes no backpressure. But in the first period, its first offer may just be on its way.
       const isAwaited = this.#periodIndex === none && this.#view.isHeard(feed.id);
-      return isAwaited && !this.#hasRoomAhead(bytes, smallBytes) ? "wait" : undefined;
+      return isAwaited && !this.#tailFits(bytes, smallBacklogBytes) ? "wait" : undefined;
     }
     // This much may follow the droppable index. It comes out of the free space that the witness has not offered.
-    const aheadBytes = aheadBytesOf(offer);
-    const isShort = aheadBytes < smallBytes;
+    const headroomBytes = headroomBytesOf(offer);
+    const isLowOnSpace = headroomBytes < smallBacklogBytes;
     // An urgent witness helps to commit, and cannot skip such entries. So only its offer counts.
-    if (!feed.isUrgent && !isShort && this.#hasRoomAhead(bytes, aheadBytes)) return undefined;
+    if (!feed.isUrgent && !isLowOnSpace && this.#tailFits(bytes, headroomBytes)) return undefined;
     this.#noteNeeded();
-    if (feed.isNeeded) return this.#refusalForRoom(feed, offer) ?? "wait";
+    if (feed.isNeeded) return this.#diskFullRefusal(feed, offer) ?? "wait";
     // A command that does not fit passes only once the whole log is droppable. If the headroom is so small that this
     // would throttle the group, the backpressure is lifted.
-    if (!this.#hasRoomAhead(0, 0)) return "wait";
-    feed.lacksRoom = isShort;
+    if (!this.#tailFits(0, 0)) return "wait";
+    feed.isBackpressureLifted = isLowOnSpace;
     return undefined;
   }
 
   /** Whether the entries after the droppable index, plus `bytes`, take at most `bytesMax`. */
-  #hasRoomAhead(bytes: number, bytesMax: number): boolean {
+  #tailFits(bytes: number, bytesMax: number): boolean {
     const fits = (): boolean => this.#tail.bytesAfter(this.#droppableIndex) + bytes <= bytesMax;
     if (fits()) return true;
     this.#droppableIndex = this.#view.droppableIndex();
@@ -237,7 +245,7 @@ export class WitnessKeeper {
    * The error for a command that exceeds `offer`. It is undefined if a later offer may be larger, because the witness
    * made this one before it could drop all that is droppable.
    */
-  #refusalForRoom({ id }: WitnessFeed, offer: Offer): RaftError | undefined {
+  #diskFullRefusal({ id }: WitnessFeed, offer: Offer): RaftError | undefined {
     const index = this.#view.droppableIndex();
     if (offer.matchIndex === none || Math.min(offer.toldIndex, offer.matchIndex) < index) {
       return undefined;
@@ -293,11 +301,11 @@ export class WitnessKeeper {
     // Until this leader has committed in its term, a change that its log lacks could still be committed.
     if (this.#view.mayMissChange()) return;
     const index = (this.#droppableIndex = this.#view.droppableIndex());
-    const volume = this.#view.volume();
+    const bytePosition = this.#view.bytePosition();
     const isStalled = index < commitIndex && index <= this.#nextIndex;
-    const stall = this.#stall ?? { since: clock.now(), index: commitIndex, volume };
+    const stall = this.#stall ?? { since: clock.now(), index: commitIndex, bytePosition };
     this.#stall = isStalled ? stall : undefined;
-    if (isStalled) this.#tail.reset(node.lastIndex, volume);
+    if (isStalled) this.#tail.reset(node.lastIndex, bytePosition);
     else this.#tail.forget(index);
     this.#toldIndex = Math.max(this.#toldIndex, Math.min(this.#nextIndex, index));
     this.#nextIndex = index;
@@ -376,11 +384,11 @@ export class WitnessKeeper {
     const { options, peers } = this.#components;
     const matchIndex = this.#view.holdings().matchIndexOf(id);
     // The offer counts from the byte position of the last entry that the witness is known to have.
-    const volume = this.#view.volume() - this.#view.bytesAfter(matchIndex);
+    const bytePosition = this.#view.bytePosition() - this.#view.bytesAfter(matchIndex);
     const toldIndex = this.#toldIndex;
     const offerOf = (bytes: number): Offer => ({
       bytes,
-      volumeMax: volume + bytes,
+      bytePositionMax: bytePosition + bytes,
       matchIndex,
       toldIndex,
     });
@@ -401,7 +409,7 @@ export class WitnessKeeper {
     const { node } = this.#components;
     if (node.role !== "leader" || node.term !== this.term) return;
     const knowsWitnesses = !(answer instanceof RaftError);
-    const bytes = knowsWitnesses ? decodeRoom(answer) : undefined;
+    const bytes = knowsWitnesses ? decodeOfferedBytes(answer) : undefined;
     this.#answers.set(from, knowsWitnesses);
     const feed = this.#feedOf(from);
     if (feed === undefined) this.#askWitnesses(false);

@@ -27,11 +27,11 @@ export function decodeQuestion(payload: Uint8Array): WitnessQuestion {
 }
 
 /** Encodes the result: how many more bytes of entries a witness can store. Any other member gives no number. */
-export function encodeRoom(bytes: number | undefined): Uint8Array {
+export function encodeOfferedBytes(bytes: number | undefined): Uint8Array {
   return joinChunks(encodeRecord([bytes]));
 }
 
 /** Throws `malformed`. */
-export function decodeRoom(result: Uint8Array): number | undefined {
+export function decodeOfferedBytes(result: Uint8Array): number | undefined {
   return decodeRecord(result, ["number"])[0];
 }

@@ -17,14 +17,14 @@ export const entryOverheadBytes = 128;
  * A backlog of this size is negligible: any link soon carries it, and it fits into the disk space that a witness
  * keeps in reserve. The exact value is empirical.
  */
-export const smallBytes: number = 64 * 1024;
+export const smallBacklogBytes: number = 64 * 1024;
 
 /** How much more a witness can store, with what the leader knew when it asked. */
 export interface Offer {
   /** The bytes of entries that fit into half of the witness's free space, less its reserve. */
   readonly bytes: number;
   /** The byte position at which the offer is used up: that of the entry at `matchIndex`, plus `bytes`. */
-  readonly volumeMax: number;
+  readonly bytePositionMax: number;
   /** The witness's match index when it was asked. */
   readonly matchIndex: LogIndex;
   /** The index up to which the question allowed the witness to drop its log. */
@@ -37,33 +37,33 @@ export interface Offer {
  * offer is used up and the witness drops nothing, so they come out of the half of its free space that it has not
  * offered.
  */
-export function aheadBytesOf(offer: Offer): number {
+export function headroomBytesOf(offer: Offer): number {
   return offer.bytes / 2;
 }
 
 /**
  * Measures the end of a leader's log in bytes: what a witness would have to store if a voter with state failed now.
- * To save memory, it records a position only about every quarter of `smallBytes`.
+ * To save memory, it records a position only about every quarter of `smallBacklogBytes`.
  */
 export class LogTail {
-  readonly #meter = new LogMeter(smallBytes / 4, none);
+  readonly #meter = new LogMeter(smallBacklogBytes / 4, none);
   #firstIndex: LogIndex = none;
   #lastIndex: LogIndex = none;
-  #volume = 0;
+  #bytePosition = 0;
 
-  /** Forgets the entries so far. The log ends at `index`, whose byte position is `volume`. */
-  reset(index: LogIndex, volume: number): void {
+  /** Forgets the entries so far. The log ends at `index`, whose byte position is `bytePosition`. */
+  reset(index: LogIndex, bytePosition: number): void {
     this.#meter.reset(index);
     this.#firstIndex = this.#lastIndex = index;
-    this.#volume = volume;
+    this.#bytePosition = bytePosition;
   }
 
-  /** Records that the log has grown to `index`, whose byte position is `volume`. */
-  extend(index: LogIndex, volume: number): void {
+  /** Records that the log has grown to `index`, whose byte position is `bytePosition`. */
+  extend(index: LogIndex, bytePosition: number): void {
     if (index === this.#lastIndex) return;
-    this.#meter.add(index, volume - this.#volume);
+    this.#meter.add(index, bytePosition - this.#bytePosition);
     this.#lastIndex = index;
-    this.#volume = volume;
+    this.#bytePosition = bytePosition;
   }
 
   /** The bytes after `index`, or slightly more; infinite if some of those entries are forgotten. */

@@ -4,7 +4,7 @@ import type { ComponentsWith } from "../base/components.ts";
 import type { CoreOf } from "../api/core.ts";
 import type { WitnessTrouble } from "../api/status.ts";
 import { WitnessKeeper } from "./keeper.ts";
-import { decodeQuestion, encodeRoom } from "./messages.ts";
+import { decodeQuestion, encodeOfferedBytes } from "./messages.ts";
 import { PausingTerms } from "./pausing-terms.ts";
 import { Witness } from "./witness.ts";
 
@@ -71,6 +71,6 @@ export class WitnessParts {
     const { term, payload, requestId } = call;
     const index = decodeQuestion(payload).pausesAfterIndex;
     if (term !== undefined && index !== undefined) this.#pausingTerms.add({ term, index });
-    this.#components.peers.requests.answer(from, requestId, encodeRoom(undefined));
+    this.#components.peers.requests.answer(from, requestId, encodeOfferedBytes(undefined));
   }
 }

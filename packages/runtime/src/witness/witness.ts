@@ -14,7 +14,7 @@ import { contentShare } from "@quorate/wal";
 import type { Call } from "@quorate/wire";
 import type { ComponentsWith } from "../base/components.ts";
 import type { CoreOf } from "../api/core.ts";
-import { decodeQuestion, encodeRoom } from "./messages.ts";
+import { decodeQuestion, encodeOfferedBytes } from "./messages.ts";
 
 /**
  * A witness campaigns after this many election timeouts without a leader. By then, the randomized election timer of
@@ -212,7 +212,7 @@ export class Witness {
       const entryBytes = Math.floor(contentShare * (usableBytes - reserveBytes));
       const offered = components.loop.isDiskFull() ? 0 : entryBytes;
       const bytes = Math.min(Math.max(0, offered), Number.MAX_SAFE_INTEGER);
-      components.peers.requests.answer(leader, requestId, encodeRoom(bytes));
+      components.peers.requests.answer(leader, requestId, encodeOfferedBytes(bytes));
     });
   }
 }

@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import { decodeRoom, methods, type ReplicaStatus } from "@quorate/runtime";
+import { decodeOfferedBytes, methods, type ReplicaStatus } from "@quorate/runtime";
 import { decodeCall, decodeCallResult, type Frame } from "@quorate/wire";
 import type { Link } from "../ports/network-deps.ts";
 
@@ -33,7 +33,7 @@ export class OfferMonitor {
     } else if (type === "call-result" && this.#isWitness(from)) {
       const answer = decodeCallResult(payload);
       if (!this.#questions.delete(`${to} ${from} ${answer.requestId}`) || !answer.ok) return;
-      this.#answers.set(`${from} ${to} ${number}`, decodeRoom(answer.result) ?? Infinity);
+      this.#answers.set(`${from} ${to} ${number}`, decodeOfferedBytes(answer.result) ?? Infinity);
     }
   }
 
