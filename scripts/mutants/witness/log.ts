@@ -10,7 +10,7 @@ export const witnessLogMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/rules.ts`,
-        find: "Math.min(commitIndex, ...halves.map((voters) => heldIndex(voters, holdings)))",
+        find: "Math.min(commitIndex, ...halves.map((voters) => heldIndex(voters, matches)))",
         replace: "commitIndex",
       },
     ],

@@ -184,7 +184,7 @@ export const witnessRoleMutants: readonly Mutant[] = [
     patches: [
       {
         file: `${runtime}/witness/keeper.ts`,
-        find: "!mustWait || this.#periodIndex > none",
+        find: "!mustWait || this.#periodCommitIndex > none",
         replace: "true",
       },
     ],

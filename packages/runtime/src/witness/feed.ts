@@ -5,7 +5,7 @@ import type { GroupView } from "./group-view.ts";
 import { headroomBytesOf, type Offer, smallBacklogBytes } from "./offers.ts";
 
 /** A witness is no longer reported as behind once it has kept up for this many periods. The value is empirical. */
-const calmPeriodCount = 3;
+const healthyPeriodCountMin = 3;
 
 /**
  * The leader's flow control towards one *witness*: a member that stores the log, but has no state machine. The other
@@ -50,10 +50,10 @@ export class WitnessFeed {
   /** The skip that the witness has yet to acknowledge: its last index, and the ticks since its sending ended. */
   #skip: { readonly index: LogIndex; ticks: Ticks } | undefined;
   /**
-   * Present while the witness lags. `count` is the number of periods in which it has lagged, and `calmCount` the
+   * Present while the witness lags. `count` is the number of periods in which it has lagged, and `healthyCount` the
    * number since the last of those. The cause "room" is a lack of disk space, and "rate" a lack of throughput.
    */
-  #lag: { since: number; cause: "rate" | "room"; count: number; calmCount: number } | undefined;
+  #lag: { since: number; cause: "rate" | "room"; count: number; healthyCount: number } | undefined;
   /** Since when the witness has been urgent and far behind, while a skip would be unsafe. */
   #blockedSince: number | undefined;
 
@@ -83,7 +83,7 @@ export class WitnessFeed {
     const { node, clock } = this.#components;
     const awaited = this.#view.awaitedForSkip(this.id, node.appliedIndex);
     if (awaited.length === 0) return undefined;
-    const isCompacted = this.#view.reachOf(this.id) < node.firstIndex - 1;
+    const isCompacted = this.#view.assumedMatchIndexOf(this.id) < node.firstIndex - 1;
     return { awaited, isCompacted, forMs: clock.now() - this.#blockedSince };
   }
 
@@ -104,19 +104,19 @@ export class WitnessFeed {
   }
 
   /**
-   * Starts a skip if the witness lags or its offer is used up. It lags if it lacks `dueIndex`, the commit index of
+   * Starts a skip if the witness lags or its offer is used up. It lags if it lacks `keepUpIndex`, the commit index of
    * one to two periods ago. It skips at most once per period, unless it is urgent or awaited: then it skips at once,
    * and also if it lacks more than `smallBacklogBytes` of applied entries.
    *
    * Returns true if the offer is outdated, so that the keeper asks for a new one. That is so after a skip, and if the
    * offer was requested before the leader knew the witness's match index.
    */
-  onTicks(count: Ticks, dueIndex: LogIndex, isNewPeriod: boolean): boolean {
+  onTicks(count: Ticks, keepUpIndex: LogIndex, isNewPeriod: boolean): boolean {
     const view = this.#view;
     // This is the match index, or `nextIndex - 1` while the leader still probes the witness's log.
-    const reach = view.reachOf(this.id);
-    if (isNewPeriod) this.#noteLag(reach < dueIndex);
-    this.#noteBlocked(reach);
+    const assumedMatchIndex = view.assumedMatchIndexOf(this.id);
+    if (isNewPeriod) this.#noteLag(assumedMatchIndex < keepUpIndex);
+    this.#noteBlocked(assumedMatchIndex);
     if (this.#skip !== undefined && !this.#components.snapshots.sender.isSending(this.id)) {
       this.#skip.ticks += count;
     }
@@ -126,9 +126,9 @@ export class WitnessFeed {
     // The offer from before a skip says nothing about the next one.
     if (hasSkipped && !this.isUrgent) return true;
     const isSoonNeeded = this.isUrgent || this.isAwaited;
-    const isFar = isSoonNeeded && view.appliedBytesAfter(reach) > smallBacklogBytes;
-    const isDue = reach < dueIndex || isFar || this.#isOverOffer();
-    if (isDue && (isNewPeriod || isSoonNeeded) && view.isHeard(this.id)) this.#beginSkip();
+    const isFar = isSoonNeeded && view.appliedBytesAfter(assumedMatchIndex) > smallBacklogBytes;
+    const isDue = assumedMatchIndex < keepUpIndex || isFar || this.#isOverOffer();
+    if (isDue && (isNewPeriod || isSoonNeeded) && view.isRecentlyHeard(this.id)) this.#beginSkip();
     return hasSkipped || (this.offer?.matchIndex === none && this.#matchIndex() > none);
   }
 
@@ -143,7 +143,7 @@ export class WitnessFeed {
 
   /** Whether the witness seems to lack the committed entry at `index`, and a skip up to that entry is safe. */
   #wouldSkip(index: LogIndex): boolean {
-    return this.#view.reachOf(this.id) < index && this.#view.maySkip(this.id, index);
+    return this.#view.assumedMatchIndexOf(this.id) < index && this.#view.maySkip(this.id, index);
   }
 
   /**
@@ -167,17 +167,18 @@ export class WitnessFeed {
   #isOverOffer(): boolean {
     const view = this.#view;
     if (this.offer !== undefined) return view.bytePosition() > this.offer.bytePositionMax;
-    return view.appliedBytesAfter(view.reachOf(this.id)) > smallBacklogBytes;
+    return view.appliedBytesAfter(view.assumedMatchIndexOf(this.id)) > smallBacklogBytes;
   }
 
-  #noteBlocked(reach: LogIndex): void {
+  #noteBlocked(assumedMatchIndex: LogIndex): void {
     const { node, clock } = this.#components;
     const view = this.#view;
     const isFar = (): boolean =>
-      reach < node.firstIndex - 1 || view.appliedBytesAfter(reach) > smallBacklogBytes;
+      assumedMatchIndex < node.firstIndex - 1 ||
+      view.appliedBytesAfter(assumedMatchIndex) > smallBacklogBytes;
     const isBlocked =
       this.isUrgent &&
-      view.isHeard(this.id) &&
+      view.isRecentlyHeard(this.id) &&
       isFar() &&
       !view.maySkip(this.id, node.appliedIndex);
     this.#blockedSince = isBlocked ? (this.#blockedSince ?? clock.now()) : undefined;
@@ -194,16 +195,17 @@ export class WitnessFeed {
         headroomBytesOf(offer) < smallBacklogBytes ||
         this.#isOverOffer());
     const lag = this.#lag;
-    if (!this.#view.isHeard(this.id) || this.isNeeded) this.#lag = undefined;
+    if (!this.#view.isRecentlyHeard(this.id) || this.isNeeded) this.#lag = undefined;
     else if (isLowOnSpace || isLate) {
       const { since = this.#components.clock.now(), count = 0 } = lag ?? {};
       // A backlog that a single skip removes also uses up an offer, so a first late period is not blamed on the disk.
       const cause = isLowOnSpace && (count > 0 || !isLate) ? "room" : "rate";
-      this.#lag = { since, cause, count: count + 1, calmCount: 0 };
-    } else if (lag !== undefined && ++lag.calmCount >= calmPeriodCount) this.#lag = undefined;
+      this.#lag = { since, cause, count: count + 1, healthyCount: 0 };
+    } else if (lag !== undefined && ++lag.healthyCount >= healthyPeriodCountMin)
+      this.#lag = undefined;
   }
 
   #matchIndex(): LogIndex {
-    return this.#view.holdings().matchIndexOf(this.id);
+    return this.#view.matches().matchIndexOf(this.id);
   }
 }

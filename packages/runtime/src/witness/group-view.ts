@@ -14,7 +14,7 @@ import {
   awaitedInJoint,
   awaitedUnderAnyChange,
   droppableIndex,
-  type Holdings,
+  type MatchIndexes,
   needsWitness,
 } from "./rules.ts";
 
@@ -54,22 +54,22 @@ export class GroupView {
   }
 
   /** Whether anything has arrived from `id` within an election timeout. */
-  isHeard(id: NodeId): boolean {
+  isRecentlyHeard(id: NodeId): boolean {
     const { options, network } = this.#components;
     return network.contacts.silentMs(id) < options.electionTimeoutMs;
   }
 
   /**
    * Whether commits need a witness, because the voters with state that keep up are no majority. A follower keeps up
-   * if it was recently heard from, is in the progress state `replicate`, and has `dueIndex`.
+   * if it was recently heard from, is in the progress state `replicate`, and has `keepUpIndex`.
    */
-  needsWitness(dueIndex: LogIndex): boolean {
+  needsWitness(keepUpIndex: LogIndex): boolean {
     const { id: own, confState, progress } = this.#components.node.status();
     const keepsUp = (id: NodeId): boolean =>
       id === own ||
-      (this.isHeard(id) &&
+      (this.isRecentlyHeard(id) &&
         progress.some(
-          (peer) => peer.id === id && peer.kind === "replicate" && peer.matchIndex >= dueIndex,
+          (peer) => peer.id === id && peer.kind === "replicate" && peer.matchIndex >= keepUpIndex,
         ));
     return needsWitness(confState, keepsUp, this);
   }
@@ -79,7 +79,7 @@ export class GroupView {
     return droppableIndex(
       this.#configurations(),
       this.#components.node.commitIndex,
-      this.holdings(),
+      this.matches(),
     );
   }
 
@@ -94,13 +94,13 @@ export class GroupView {
    *   is any joint change that its log may lack.
    */
   awaitedForSkip(id: NodeId, index: LogIndex): NodeId[] {
-    const holdings = this.holdings();
+    const matches = this.matches();
     const { confState } = this.#components.node;
-    const inJoint = (joint: ConfState): NodeId[] => awaitedInJoint(joint, id, index, holdings);
+    const inJoint = (joint: ConfState): NodeId[] => awaitedInJoint(joint, id, index, matches);
     if (this.#haveLaterChangesWaited()) return isJoint(confState) ? inJoint(confState) : [];
     const awaited = this.#configurations().flatMap((each) => {
       if (isJoint(each)) return inJoint(each);
-      return this.mayMissChange() ? awaitedUnderAnyChange(each, id, index, holdings) : [];
+      return this.mayMissChange() ? awaitedUnderAnyChange(each, id, index, matches) : [];
     });
     return [...new Set(awaited)];
   }
@@ -127,7 +127,7 @@ export class GroupView {
   }
 
   /** The match indexes of all members at this moment. The leader's own is the end of its durable log. */
-  holdings(): Holdings {
+  matches(): MatchIndexes {
     const { id: own, persistedIndex, progress } = this.#components.node.status();
     return {
       isWitness: this.isWitness,
@@ -140,7 +140,7 @@ export class GroupView {
    * The match index of `id`, or an optimistic guess while the leader probes its log: a new leader assumes that a
    * follower has every entry, until the follower rejects an append. No rule of safety uses this.
    */
-  reachOf(id: NodeId): LogIndex {
+  assumedMatchIndexOf(id: NodeId): LogIndex {
     const peer = this.#components.node.status().progress.find((each) => each.id === id);
     return peer?.kind === "probe" ? peer.nextIndex - 1 : (peer?.matchIndex ?? none);
   }

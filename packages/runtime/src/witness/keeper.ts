@@ -70,15 +70,15 @@ export class WitnessKeeper {
   /** The index up to which the witnesses are told that they may drop their logs. */
   #toldIndex: LogIndex = none;
   /** The droppable index when this period began. The witnesses are told no more than this in the next period. */
-  #nextIndex: LogIndex = none;
+  #periodDroppableIndex: LogIndex = none;
   /** The commit index when this period began; `none` in the keeper's first period. */
-  #periodIndex: LogIndex = none;
+  #periodCommitIndex: LogIndex = none;
   /** The commit index when the previous period began. A voter *keeps up* only if it has this entry. */
-  #dueIndex: LogIndex = none;
+  #keepUpIndex: LogIndex = none;
   /** The last index of the log when this period began. */
-  #appendedIndex: LogIndex = none;
+  #periodLastIndex: LogIndex = none;
   /** The last index when the previous period began. If it is still uncommitted, commits may need the witness. */
-  #overdueIndex: LogIndex = none;
+  #commitDueIndex: LogIndex = none;
   /**
    * Present while a lagging voter with state keeps the droppable index from advancing, so that the witness's log
    * grows. It has the time, the commit index and the log's byte position at which that began.
@@ -114,10 +114,10 @@ export class WitnessKeeper {
     const now = clock.now();
     if (this.#stall === undefined) return behind && { id, behind };
     const { since, index, bytePosition } = this.#stall;
-    const holdings = this.#view.holdings();
+    const matches = this.#view.matches();
     const lacking = membersOf(node.confState).filter(
       (voter) =>
-        this.#votes(voter) && !holdings.isWitness(voter) && holdings.matchIndexOf(voter) <= index,
+        this.#votes(voter) && !matches.isWitness(voter) && matches.matchIndexOf(voter) <= index,
     );
     const growth = {
       lacking,
@@ -140,7 +140,7 @@ export class WitnessKeeper {
     this.#askWitnesses(isNewPeriod);
     for (const feed of this.#feeds) {
       if (!this.#isAdmitted(feed)) continue;
-      if (feed.onTicks(count, this.#dueIndex, isNewPeriod) && !isNewPeriod) this.#ask(feed.id);
+      if (feed.onTicks(count, this.#keepUpIndex, isNewPeriod) && !isNewPeriod) this.#ask(feed.id);
     }
   }
 
@@ -216,7 +216,7 @@ export class WitnessKeeper {
     if (!this.#votes(feed.id) || (feed.isBackpressureLifted && !feed.isNeeded)) return undefined;
     if (offer === undefined) {
       // An absent witness causes no backpressure. But in the first period, its first offer may just be on its way.
-      const isAwaited = this.#periodIndex === none && this.#view.isHeard(feed.id);
+      const isAwaited = this.#periodCommitIndex === none && this.#view.isRecentlyHeard(feed.id);
       return isAwaited && !this.#tailFits(bytes, smallBacklogBytes) ? "wait" : undefined;
     }
     // This much may follow the droppable index. It comes out of the free space that the witness has not offered.
@@ -273,7 +273,7 @@ export class WitnessKeeper {
     }
     const feed = this.#feedOf(witness);
     const change = { voters, witness, offer: feed && this.#offerOf(feed) };
-    return this.#changes.check(change, Math.max(this.#dueIndex, this.#view.startIndex));
+    return this.#changes.check(change, Math.max(this.#keepUpIndex, this.#view.startIndex));
   }
 
   /** A change of members was appended. */
@@ -296,30 +296,30 @@ export class WitnessKeeper {
     const { node, clock } = this.#components;
     const { commitIndex } = node;
     this.#ticks = 0;
-    [this.#dueIndex, this.#periodIndex] = [this.#periodIndex, commitIndex];
-    [this.#overdueIndex, this.#appendedIndex] = [this.#appendedIndex, node.lastIndex];
+    [this.#keepUpIndex, this.#periodCommitIndex] = [this.#periodCommitIndex, commitIndex];
+    [this.#commitDueIndex, this.#periodLastIndex] = [this.#periodLastIndex, node.lastIndex];
     // Until this leader has committed in its term, a change that its log lacks could still be committed.
     if (this.#view.mayMissChange()) return;
     const index = (this.#droppableIndex = this.#view.droppableIndex());
     const bytePosition = this.#view.bytePosition();
-    const isStalled = index < commitIndex && index <= this.#nextIndex;
+    const isStalled = index < commitIndex && index <= this.#periodDroppableIndex;
     const stall = this.#stall ?? { since: clock.now(), index: commitIndex, bytePosition };
     this.#stall = isStalled ? stall : undefined;
     if (isStalled) this.#tail.reset(node.lastIndex, bytePosition);
     else this.#tail.forget(index);
-    this.#toldIndex = Math.max(this.#toldIndex, Math.min(this.#nextIndex, index));
-    this.#nextIndex = index;
+    this.#toldIndex = Math.max(this.#toldIndex, Math.min(this.#periodDroppableIndex, index));
+    this.#periodDroppableIndex = index;
   }
 
   /** Brings the feeds up to date: which witnesses there are, and whether the group needs them. */
   #noteNeeded(): void {
     const view = this.#view;
-    const isNeeded = view.needsWitness(this.#dueIndex);
+    const isNeeded = view.needsWitness(this.#keepUpIndex);
     this.#feeds = view
       .witnesses()
       .map((id) => this.#feedOf(id) ?? new WitnessFeed(this.#components, view, id));
     // A voter whose disk is stuck seems to keep up: nothing more is committed while the witness is sent nothing.
-    const isStuck = this.#components.node.commitIndex < this.#overdueIndex;
+    const isStuck = this.#components.node.commitIndex < this.#commitDueIndex;
     for (const feed of this.#feeds) {
       feed.isAwaited = this.#changes.isPaused;
       feed.isNeeded = isNeeded && this.#votes(feed.id);
@@ -345,7 +345,7 @@ export class WitnessKeeper {
    * since it would still have to store whatever is appended until it returns.
    */
   #offerOf({ id, offer }: WitnessFeed): Offer | undefined {
-    return this.#view.isHeard(id) ? offer : undefined;
+    return this.#view.isRecentlyHeard(id) ? offer : undefined;
   }
 
   /** The connected members that have yet to answer on this connection. */
@@ -367,9 +367,11 @@ export class WitnessKeeper {
   #askWitnesses(isNewPeriod: boolean): void {
     const { contacts } = this.#components.network;
     const unanswered = this.#unanswered();
-    const mustWait = unanswered.some((id) => !this.#view.isWitness(id) && this.#view.isHeard(id));
+    const mustWait = unanswered.some(
+      (id) => !this.#view.isWitness(id) && this.#view.isRecentlyHeard(id),
+    );
     for (const id of this.#view.witnesses()) {
-      const mayBeFirst = !mustWait || this.#periodIndex > none || this.#takesEntries(id);
+      const mayBeFirst = !mustWait || this.#periodCommitIndex > none || this.#takesEntries(id);
       const isDue = unanswered.includes(id) ? mayBeFirst : isNewPeriod;
       if (isDue && contacts.isConnected(id) && this.#refusalOf(id) === undefined) this.#ask(id);
     }
@@ -377,12 +379,12 @@ export class WitnessKeeper {
 
   /** Whether the witness `id` has answered an append, which it does only once some leader has admitted it. */
   #takesEntries(id: NodeId): boolean {
-    return this.#rejecting.has(id) || this.#view.holdings().matchIndexOf(id) > none;
+    return this.#rejecting.has(id) || this.#view.matches().matchIndexOf(id) > none;
   }
 
   #ask(id: NodeId): void {
     const { options, peers } = this.#components;
-    const matchIndex = this.#view.holdings().matchIndexOf(id);
+    const matchIndex = this.#view.matches().matchIndexOf(id);
     // The offer counts from the byte position of the last entry that the witness is known to have.
     const bytePosition = this.#view.bytePosition() - this.#view.bytesAfter(matchIndex);
     const toldIndex = this.#toldIndex;

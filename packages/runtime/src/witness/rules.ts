@@ -7,7 +7,7 @@
 import { type ConfState, type LogIndex, type NodeId, none, quorum } from "@quorate/core";
 
 /** What a leader knows of the members: which are witnesses, and how far the log is replicated to each. */
-export interface Holdings {
+export interface MatchIndexes {
   isWitness(id: NodeId): boolean;
   /** The index up to which the log of `id` is known to be durable. */
   matchIndexOf(id: NodeId): LogIndex;
@@ -20,18 +20,18 @@ export interface Holdings {
 export function droppableIndex(
   configurations: readonly ConfState[],
   commitIndex: LogIndex,
-  holdings: Holdings,
+  matches: MatchIndexes,
 ): LogIndex {
   const halves = configurations.flatMap((each) => [each.voters, each.votersOutgoing]);
-  return Math.min(commitIndex, ...halves.map((voters) => heldIndex(voters, holdings)));
+  return Math.min(commitIndex, ...halves.map((voters) => heldIndex(voters, matches)));
 }
 
 /** The last index for which `votersLacking` is empty. */
-function heldIndex(voters: readonly NodeId[], holdings: Holdings): LogIndex {
-  const withState = voters.filter((id) => !holdings.isWitness(id));
+function heldIndex(voters: readonly NodeId[], matches: MatchIndexes): LogIndex {
+  const withState = voters.filter((id) => !matches.isWitness(id));
   const witnessCount = voters.length - withState.length;
   if (witnessCount === 0) return Infinity;
-  const matchIndexes = withState.map((id) => holdings.matchIndexOf(id)).sort((a, b) => a - b);
+  const matchIndexes = withState.map((id) => matches.matchIndexOf(id)).sort((a, b) => a - b);
   const lackingCountMax = Math.max(0, quorum(voters.length) - witnessCount - 1);
   return matchIndexes[lackingCountMax] ?? none;
 }
@@ -43,10 +43,10 @@ function heldIndex(voters: readonly NodeId[], holdings: Holdings): LogIndex {
 export function votersLacking(
   voters: readonly NodeId[],
   index: LogIndex,
-  holdings: Holdings,
+  matches: MatchIndexes,
 ): NodeId[] {
-  const withState = voters.filter((id) => !holdings.isWitness(id));
-  const lacking = withState.filter((id) => holdings.matchIndexOf(id) < index);
+  const withState = voters.filter((id) => !matches.isWitness(id));
+  const lacking = withState.filter((id) => matches.matchIndexOf(id) < index);
   const witnessCount = voters.length - withState.length;
   return witnessCount > 0 && lacking.length + witnessCount >= quorum(voters.length) ? lacking : [];
 }
@@ -62,10 +62,10 @@ export function awaitedInJoint(
   { voters, votersOutgoing }: ConfState,
   witness: NodeId,
   index: LogIndex,
-  holdings: Holdings,
+  matches: MatchIndexes,
 ): NodeId[] {
   if (!voters.includes(witness)) return [];
-  const lacking = votersLacking(voters, index, holdings);
+  const lacking = votersLacking(voters, index, matches);
   if (!votersOutgoing.includes(witness)) return lacking;
   const oldCount = lacking.filter((id) => votersOutgoing.includes(id)).length;
   // So at most this many old voters lack the entry: a majority, less the witness and one voter that holds it.
@@ -83,12 +83,12 @@ export function awaitedUnderAnyChange(
   { voters, learners }: ConfState,
   witness: NodeId,
   index: LogIndex,
-  holdings: Holdings,
+  matches: MatchIndexes,
 ): NodeId[] {
   // Among up to four voters, nothing is committed without the witness unless all the others have it.
   const allHold = voters.includes(witness) && voters.length - 1 <= quorum(voters.length);
   return (allHold ? learners : [...voters, ...learners]).filter(
-    (id) => !holdings.isWitness(id) && holdings.matchIndexOf(id) < index,
+    (id) => !matches.isWitness(id) && matches.matchIndexOf(id) < index,
   );
 }
 
@@ -96,7 +96,7 @@ export function awaitedUnderAnyChange(
 export function needsWitness(
   { voters, votersOutgoing }: ConfState,
   keepsUp: (id: NodeId) => boolean,
-  { isWitness }: Pick<Holdings, "isWitness">,
+  { isWitness }: Pick<MatchIndexes, "isWitness">,
 ): boolean {
   return [voters, votersOutgoing].some(
     (half) =>

@@ -56,15 +56,15 @@ export class VoterChanges {
 
   /**
    * Returns why `change` must not be proposed now, or undefined if it may be. Commands are paused only if that can
-   * help: enough of the new voters must be reachable, and so nearly caught up that they have `closeIndex`. Call this
+   * help: enough of the new voters must be reachable, and so nearly caught up that they have `keepUpIndex`. Call this
    * at least once in each tick for as long as the change is wanted.
    */
-  check(change: VoterChange, closeIndex: LogIndex): RaftError | undefined {
-    const obstacle = this.#checkWitness(change) ?? this.#checkMembers(change, closeIndex);
+  check(change: VoterChange, keepUpIndex: LogIndex): RaftError | undefined {
+    const obstacle = this.#checkWitness(change) ?? this.#checkMembers(change, keepUpIndex);
     if (obstacle !== undefined) return new RaftError("unavailable", obstacle);
     this.#pause.request();
     const { voters, witness } = change;
-    const [lacking] = votersLacking(voters, this.#components.node.lastIndex, this.#view.holdings());
+    const [lacking] = votersLacking(voters, this.#components.node.lastIndex, this.#view.matches());
     const awaited = lacking ?? (this.#awaitsWitness(change) ? witness : undefined);
     if (awaited === undefined) return undefined;
     // A change that is `unavailable` can be displaced by another. Every change under load needs a pause, so it gets
@@ -100,16 +100,16 @@ export class VoterChanges {
   }
 
   /** Why no pause would let enough voters with state get the whole log. */
-  #checkMembers({ voters, witness }: VoterChange, closeIndex: LogIndex): string | undefined {
+  #checkMembers({ voters, witness }: VoterChange, keepUpIndex: LogIndex): string | undefined {
     const { id: own, lastIndex } = this.#components.node;
-    const holdings = this.#view.holdings();
+    const matches = this.#view.matches();
     const expectedIndexOf = (id: NodeId): LogIndex => {
-      const matchIndex = holdings.matchIndexOf(id);
-      return matchIndex >= closeIndex && (id === own || this.#isPresent(id))
+      const matchIndex = matches.matchIndexOf(id);
+      return matchIndex >= keepUpIndex && (id === own || this.#isPresent(id))
         ? lastIndex
         : matchIndex;
     };
-    const [far] = votersLacking(voters, lastIndex, { ...holdings, matchIndexOf: expectedIndexOf });
+    const [far] = votersLacking(voters, lastIndex, { ...matches, matchIndexOf: expectedIndexOf });
     if (far === undefined) return undefined;
     return (
       `node ${far} lacks entries that the witness, node ${witness}, may not have, so the change would ` +
@@ -123,8 +123,7 @@ export class VoterChanges {
    * already must not block the change, so it is awaited only while it offers space and the pause lasts.
    */
   #awaitsWitness({ witness, offer }: VoterChange): boolean {
-    if (this.#view.holdings().matchIndexOf(witness) >= this.#components.node.lastIndex)
-      return false;
+    if (this.#view.matches().matchIndexOf(witness) >= this.#components.node.lastIndex) return false;
     if (!this.#votesAlready(witness)) return true;
     return offer !== undefined && offer.bytes > 0 && !this.#pause.isEnding;
   }
@@ -134,6 +133,6 @@ export class VoterChanges {
   }
 
   #isPresent(id: NodeId): boolean {
-    return this.#view.isHeard(id) && this.#components.network.contacts.isConnected(id);
+    return this.#view.isRecentlyHeard(id) && this.#components.network.contacts.isConnected(id);
   }
 }

@@ -20,7 +20,7 @@ import { decodeQuestion, encodeOfferedBytes } from "./messages.ts";
  * A witness campaigns after this many election timeouts without a leader. By then, the randomized election timer of
  * every voter with state has fired.
  */
-const patienceTimeouts = 2;
+const leaderlessTimeouts = 2;
 
 /**
  * For how many election timeouts a candidate's request is remembered. A voter without a leader asks for votes at
@@ -32,7 +32,7 @@ const rivalTimeouts = 3;
  * A witness steps down once no follower's match index has grown for this many election timeouts. The value is
  * empirical.
  */
-const fruitlessTimeouts = 10;
+const noProgressTimeouts = 10;
 
 /**
  * The share of the free disk space that the witness offers, and which a leader may fill before the next answer. The
@@ -102,7 +102,7 @@ export class Witness {
   withholds({ kind }: Message): boolean {
     if (kind !== "pre-vote") return false;
     const hasWaited =
-      this.#leaderlessTicks >= patienceTimeouts * this.#components.options.electionTimeoutTicks;
+      this.#leaderlessTicks >= leaderlessTimeouts * this.#components.options.electionTimeoutTicks;
     return this.#components.node.lastIndex === none || !(hasWaited || this.#outranksRival());
   }
 
@@ -163,7 +163,7 @@ export class Witness {
     const sum = node.status().progress.reduce((total, peer) => total + peer.matchIndex, 0);
     const idleTicks = sum > this.#progress.sum ? 0 : this.#progress.idleTicks + count;
     this.#progress = { sum, idleTicks };
-    if (idleTicks >= fruitlessTimeouts * options.electionTimeoutTicks) node.stepDown();
+    if (idleTicks >= noProgressTimeouts * options.electionTimeoutTicks) node.stepDown();
   }
 
   /** Why a command or a change of members that another member has sent here is not taken. */
