@@ -42,5 +42,5 @@ interface Inputs {
     | "stepDown";
 }
 
-/** The core as `Room` gets it, so that the compiler refuses any other input. */
-export type CoreOf<Room extends keyof Inputs> = CoreView & Pick<RaftNode, Inputs[Room]>;
+/** The core as `Module` gets it, so that the compiler refuses any other input. */
+export type CoreOf<Module extends keyof Inputs> = CoreView & Pick<RaftNode, Inputs[Module]>;

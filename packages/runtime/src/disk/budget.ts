@@ -12,7 +12,7 @@ const worthShare = 1 / 16;
 /** The reserve frees this much ahead of a snapshot's writes. If it freed all, others could take the space. */
 const aheadBytes = 8 * 1024 * 1024;
 /** With this much free space, the reserve is not needed soon. */
-const roomyBytes = 1024 * 1024 * 1024;
+const ampleBytes = 1024 * 1024 * 1024;
 
 /**
  * Divides a small disk among the log, the reserve and the next snapshot, so that none of them is refused. The
@@ -39,7 +39,7 @@ export class DiskBudget {
   #triedBytes = 0;
   #isTight = false;
   #isSpent = false;
-  #isRoomy = false;
+  #hasAmpleSpace = false;
 
   /** `freeBytes` is `Disk.freeBytes`. */
   constructor(components: UsedComponents, freeBytes: () => Promise<number>) {
@@ -70,8 +70,8 @@ export class DiskBudget {
   }
 
   /** Whether the disk is known to be far from full. */
-  get isRoomy(): boolean {
-    return this.#isRoomy;
+  get hasAmpleSpace(): boolean {
+    return this.#hasAmpleSpace;
   }
 
   get needsAttention(): boolean {
@@ -95,17 +95,18 @@ export class DiskBudget {
     const writtenBytes = store.unfinishedBytes;
     this.#seen = { logBytes: log.bytes, storedBytes: store.bytes, writtenBytes, isBusy };
     const freeBytes = await this.#freeBytes().catch(orElse(Infinity));
-    const room = freeBytes + reserve.looseBytes;
-    const usable = room * (1 - marginShare);
+    const availableBytes = freeBytes + reserve.looseBytes;
+    const usable = availableBytes * (1 - marginShare);
     // If the snapshot cannot fit anyway, the reserve does not shrink for it, and writes do not wait for it.
-    const mayFit = room >= stateBytes - writtenBytes;
-    const isShort = room < stateBytes + 2 * log.bytes || freeBytes < 2 * segmentShare * room;
+    const mayFit = availableBytes >= stateBytes - writtenBytes;
+    const isShort =
+      availableBytes < stateBytes + 2 * log.bytes || freeBytes < 2 * segmentShare * availableBytes;
     const isWorthIt = log.bytes >= worthShare * stateBytes && log.bytes !== this.#triedBytes;
     const dueBytes = Math.max(0, this.#snapshotBytes - writtenBytes);
     const besideSnapshot = usable - Math.min(dueBytes, aheadBytes);
 
-    log.limitSegments(room * segmentShare);
-    this.#isRoomy = freeBytes >= roomyBytes && freeBytes < Infinity && !isShort;
+    log.limitSegments(availableBytes * segmentShare);
+    this.#hasAmpleSpace = freeBytes >= ampleBytes && freeBytes < Infinity && !isShort;
     this.#isTight = mayFit && !isBusy && isShort && isWorthIt;
     this.#isSpent = mayFit && usable < dueBytes;
     if (mayFit && isBusy) {

@@ -99,7 +99,7 @@ export class DiskGuard {
     this.#scope = new Scope(components.clock);
     this.#retryMs = components.options.diskFullRetryMs;
     this.#pause = new GrowthPause(components.clock, () =>
-      components.loop.resume(() => this.#keepRoom()),
+      components.loop.resume(() => this.#keepSpaceFree()),
     );
     this.#isFull = !components.reserve.isWhole;
     components.reserve.onGivenUp = () => components.loop.resume(() => this.#enter());
@@ -111,8 +111,8 @@ export class DiskGuard {
   }
 
   /** Whether the disk is far from full, or does not tell. */
-  get isRoomy(): boolean {
-    return !this.#isFull && this.#budget?.isRoomy !== false;
+  get hasAmpleSpace(): boolean {
+    return !this.#isFull && this.#budget?.hasAmpleSpace !== false;
   }
 
   /** Whether this replica should leave leadership to others. */
@@ -299,11 +299,11 @@ export class DiskGuard {
     this.#isWaiting = false;
     if (this.#isFull) this.#tryRecovery();
     else if (this.#components.log.isShortOfRoom) this.#work(() => this.#relieve());
-    else this.#keepRoom();
+    else this.#keepSpaceFree();
   }
 
   /** Does what keeps the disk from becoming full. */
-  #keepRoom(): void {
+  #keepSpaceFree(): void {
     if (this.#isStopped || this.#isFull) return;
     if (this.#budget?.isStale === true || this.#measuring !== undefined) this.#measure();
     else this.#compactOrGrow();
@@ -314,7 +314,7 @@ export class DiskGuard {
     const budget = this.#budget;
     if (budget?.isTight === true && !reserve.isOutgrown) this.#work(() => this.#relieve());
     else if (!this.#isStoring()) this.#work(() => this.#growReserve());
-    else if (budget?.isRoomy === true && reserve.isOutgrown) this.#pause.start();
+    else if (budget?.hasAmpleSpace === true && reserve.isOutgrown) this.#pause.start();
   }
 
   /** Updates the budget if that is due, and acts on it. */
@@ -326,7 +326,7 @@ export class DiskGuard {
       .catch((error: unknown) => this.#fail(error))
       .finally(() => {
         this.#measuring = undefined;
-        this.#components.loop.resume(() => this.#keepRoom());
+        this.#components.loop.resume(() => this.#keepSpaceFree());
       });
   }
 
@@ -400,10 +400,10 @@ export class DiskGuard {
   async #growReserve(): Promise<void> {
     const { reserve } = this.#components;
     const budget = this.#budget;
-    const isRoomy = budget?.isRoomy === true;
-    if (isRoomy && (this.#pause.isRunning || !reserve.isOutgrown)) return;
+    const hasAmpleSpace = budget?.hasAmpleSpace === true;
+    if (hasAmpleSpace && (this.#pause.isRunning || !reserve.isOutgrown)) return;
     const beganMs = this.#components.clock.now();
-    if (isRoomy && (await reserve.growSlightly())) {
+    if (hasAmpleSpace && (await reserve.growSlightly())) {
       // Even a reserve that has caught up pauses, since a busy log outgrows it again at once.
       if (!this.#isStopped) this.#pause.start(this.#components.clock.now() - beganMs);
     } else if (!(await reserve.grow())) await this.#compactInTime("all");

@@ -226,8 +226,8 @@ function appendEntries(batch: Batch, entries: readonly Entry[]): void {
 
 function hold(batch: Batch, messages: readonly Message[]): void {
   if (messages.length === 0) return;
-  const room = heldMessageCountMax - batch.messages.length;
-  const held = room >= messages.length ? messages : messages.slice(0, room);
+  const freeCount = heldMessageCountMax - batch.messages.length;
+  const held = freeCount >= messages.length ? messages : messages.slice(0, freeCount);
   batch.messages = joined(batch.messages, held);
 }
 

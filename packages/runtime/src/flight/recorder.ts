@@ -86,18 +86,18 @@ export class FlightRecorder {
   }
 
   plain(code: number): void {
-    this.#room()?.number(code);
+    this.#writerForInput()?.number(code);
   }
 
   numbered(code: number, value: number): void {
-    const stream = this.#room();
+    const stream = this.#writerForInput();
     stream?.number(code);
     stream?.number(value);
   }
 
   /** Records a command of `length` bytes. Consecutive commands of equal length form one input. */
   propose(length: number): void {
-    const stream = this.#room();
+    const stream = this.#writerForInput();
     if (stream === undefined) return;
     if (
       stream.offset === this.#runEnd &&
@@ -125,7 +125,7 @@ export class FlightRecorder {
   }
 
   reportSnapshot(peer: NodeId, ok: boolean): void {
-    const stream = this.#room();
+    const stream = this.#writerForInput();
     stream?.number(codes.reportSnapshot);
     stream?.number(peer);
     stream?.flag(ok);
@@ -183,7 +183,7 @@ export class FlightRecorder {
   }
 
   /** Where the next short input goes; undefined if nothing is being recorded at present. */
-  #room(): FlightWriter | undefined {
+  #writerForInput(): FlightWriter | undefined {
     const stream = this.#current?.stream;
     if (stream !== undefined && stream.offset + shortBytesMax <= this.#halfBytes) return stream;
     return this.#turn();
@@ -191,7 +191,7 @@ export class FlightRecorder {
 
   /** Records an input whose size is known only once it is written. */
   #long<T>(write: (stream: FlightWriter, value: T) => void, value: T): void {
-    let stream = this.#room();
+    let stream = this.#writerForInput();
     for (let attempt = 1; stream !== undefined; attempt++) {
       const start = stream.offset;
       write(stream, value);

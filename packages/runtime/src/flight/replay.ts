@@ -304,8 +304,8 @@ export class FlightReplay {
     const node = this.#node.copy();
     this.#moments.keep({ position, node, ready, task: this.#task, verdict, entryCount });
     // Copies of a long log take long, so no more are made than can be kept.
-    const roomCount = Math.max(2, momentEntryCountMax / entryCount - 1);
-    while (this.stepCount / this.#everyCount > roomCount) this.#everyCount *= 2;
+    const keptCountMax = Math.max(2, momentEntryCountMax / entryCount - 1);
+    while (this.stepCount / this.#everyCount > keptCountMax) this.#everyCount *= 2;
   }
 
   /** Goes to the latest kept moment at or before `position`, unless the present one is nearer. */

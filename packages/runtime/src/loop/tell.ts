@@ -86,7 +86,7 @@ export async function stopComponents(
   // can finish.
   const { bootstrap, digests, snapshots, backups, disk, state } = components;
   await Promise.all(
-    [bootstrap, digests, snapshots, backups, disk, state].map((room) => room.stop()),
+    [bootstrap, digests, snapshots, backups, disk, state].map((component) => component.stop()),
   );
 }
 

@@ -34,7 +34,7 @@ export class LogCompactor {
   /** The index up to which to compact the log on disk next. */
   #nextIndex: LogIndex | undefined;
   /** Whether that is to free disk space, so that the log keeps no file. */
-  #needsRoom = false;
+  #mustFreeSpace = false;
   /** Runs while the log has kept files. */
   #keptTimer: Timer | undefined;
   /**
@@ -101,7 +101,7 @@ export class LogCompactor {
       keepsNeeded ? this.unneededIndex(index) : index,
       this.#nextIndex ?? none,
     );
-    this.#needsRoom = true;
+    this.#mustFreeSpace = true;
     this.#working ??= this.#compactDisk();
     await this.#working;
   }
@@ -155,7 +155,7 @@ export class LogCompactor {
     const { snapshots, disk } = this.#components;
     const needed = snapshots.sender.neededIndex;
     // The log may grow with the snapshot that was sent to a follower only if the disk has space for that.
-    const sentBytes = disk.guard.isRoomy ? snapshots.sender.sentBytes : 0;
+    const sentBytes = disk.guard.hasAmpleSpace ? snapshots.sender.sentBytes : 0;
     const extraBytes = this.#options.snapshotKeepPerStateByte * sentBytes;
     return Math.min(index, Math.max(this.#boundIndex(index, extraBytes), needed));
   }
@@ -200,12 +200,16 @@ export class LogCompactor {
         const { appliedIndex, evictedIndex } = node;
         const index = evictedIndex > appliedIndex ? Math.min(committed, appliedIndex) : committed;
         const { keptBytes } = log;
-        const needsRoom = this.#needsRoom;
+        const mustFreeSpace = this.#mustFreeSpace;
         this.#nextIndex = undefined;
-        this.#needsRoom = false;
-        await task.watch("the disk", limitMs, needsRoom ? this.#free(index) : log.recycle(index));
+        this.#mustFreeSpace = false;
+        await task.watch(
+          "the disk",
+          limitMs,
+          mustFreeSpace ? this.#free(index) : log.recycle(index),
+        );
         if (this.#keptTimer === undefined || log.keptBytes !== keptBytes) this.#watchKept();
-        if (!needsRoom) await task.watch("the disk", limitMs, store.prune());
+        if (!mustFreeSpace) await task.watch("the disk", limitMs, store.prune());
       }
       task.clear();
     } catch (error) {
