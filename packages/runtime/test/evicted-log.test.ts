@@ -3,7 +3,7 @@ import type { Disk, DiskFile } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { pieceCountMax } from "../src/disk/log-reader.ts";
+import { sliceCountMax } from "../src/disk/log-reader.ts";
 import { Cluster, type ClusterOptions, type Member } from "./cluster.ts";
 import { LastCommand } from "./last-command.ts";
 
@@ -51,7 +51,7 @@ longTest(
   "a follower catches up on several pieces, and applies them again after a crash",
   async () => {
     const { cluster, leader, bringBack } = await withFollowerBehind();
-    const many = Array.from({ length: 3 * pieceCountMax }, (_, number) => `${number}`);
+    const many = Array.from({ length: 3 * sliceCountMax }, (_, number) => `${number}`);
     await cluster.done(Promise.all(many.map((text) => leader.replica.propose(text))));
     const behind = await bringBack();
     expect(await cluster.read(behind)).toEqual([...texts, ...many]);

@@ -23,7 +23,7 @@ interface HeldState extends Capture {
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- No state machine or caller ever sees it.
 export const noQuery: never = Symbol("no query") as never;
 const timeoutMsDefault = 3_600_000;
-const pieceBytes = 256 * 1024;
+const sliceBytes = 256 * 1024;
 
 /** Writes the state of a running replica to another disk, as a snapshot with content, one at a time. */
 export class Backups {
@@ -158,7 +158,7 @@ export class Backups {
       const { snapshot, contentBytes } = await writeSnapshot(
         target,
         held,
-        pieceBytes,
+        sliceBytes,
         pause,
         (_, step) => step,
       );

@@ -11,7 +11,7 @@ import {
 import { expect, test } from "vitest";
 import { fakeComponents } from "../../test/fake-components.ts";
 import { promiseJobsDone } from "../../test/promise-jobs.ts";
-import { fetchCountMax, LogReader, pieceCountMax } from "./log-reader.ts";
+import { fetchCountMax, LogReader, sliceCountMax } from "./log-reader.ts";
 
 const stored = Array.from({ length: 20 }, (_, offset) =>
   newEntry({ term: 1, index: offset + 1 }, "command", Uint8Array.of(offset + 1)),
@@ -137,11 +137,11 @@ test("committed entries keep their order, unless a snapshot replaces them", asyn
 });
 
 test("many entries are sent and applied in pieces, each of which continues the one before", async () => {
-  const count = 2 * pieceCountMax + 1;
+  const count = 2 * sliceCountMax + 1;
   const data = Uint8Array.of(7);
   // Each slice has a term of its own.
   const log = Array.from({ length: count }, (_, offset) =>
-    newEntry({ term: 1 + Math.floor(offset / pieceCountMax), index: offset + 1 }, "command", data),
+    newEntry({ term: 1 + Math.floor(offset / sliceCountMax), index: offset + 1 }, "command", data),
   );
   const outline = new Outline(1);
   for (const entry of log) outline.push(entry);
@@ -164,11 +164,11 @@ test("many entries are sent and applied in pieces, each of which continues the o
   reader.holdsCommitted(hollow);
   await promiseJobsDone();
   expect(sent.map(({ prev }) => prev)).toEqual(
-    [0, 1, 2].map((term) => ({ term, index: term * pieceCountMax })),
+    [0, 1, 2].map((term) => ({ term, index: term * sliceCountMax })),
   );
-  for (const pieces of [sent.map(({ entries }) => entries), applied]) {
-    expect(pieces.map(({ length }) => length)).toEqual([pieceCountMax, pieceCountMax, 1]);
-    expect(pieces.flat().findIndex((entry, offset) => entry !== log[offset])).toBe(-1);
+  for (const slices of [sent.map(({ entries }) => entries), applied]) {
+    expect(slices.map(({ length }) => length)).toEqual([sliceCountMax, sliceCountMax, 1]);
+    expect(slices.flat().findIndex((entry, offset) => entry !== log[offset])).toBe(-1);
   }
 });
 

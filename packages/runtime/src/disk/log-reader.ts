@@ -49,7 +49,7 @@ const stepShare = 1 / 4;
  * How many entries from the disk are sent or applied at once. The core hands out tens of thousands of short
  * ones together, and the garbage collector would copy each of them while it waits for the rest to be read.
  */
-export const pieceCountMax = 4096;
+export const sliceCountMax = 4096;
 /** How many calls of `fetch` may wait for the disk. */
 export const fetchCountMax = 8;
 
@@ -145,7 +145,7 @@ export class LogReader {
     const { waiting } = this.#applying;
     if (entries.length === 0 || (waiting.length === 0 && !this.#hasHollow(entries))) return false;
     const wasIdle = waiting.length === 0;
-    for (const piece of piecesOf(entries)) waiting.push(piece);
+    for (const slice of slicesOf(entries)) waiting.push(slice);
     if (wasIdle) this.#applyNext(this.#applying);
     return true;
   }
@@ -353,19 +353,19 @@ function newLane<Work>(): Lane<Work> {
   return { waiting: [], ahead: nothing, wasUsed: false };
 }
 
-function piecesOf(entries: readonly Entry[]): Entry[][] {
-  const pieces: Entry[][] = [];
-  for (let start = 0; start < entries.length; start += pieceCountMax) {
-    pieces.push(entries.slice(start, start + pieceCountMax));
+function slicesOf(entries: readonly Entry[]): Entry[][] {
+  const slices: Entry[][] = [];
+  for (let start = 0; start < entries.length; start += sliceCountMax) {
+    slices.push(entries.slice(start, start + sliceCountMax));
   }
-  return pieces;
+  return slices;
 }
 
 /** Successive appends that together carry the entries of `append`. */
 function shortAppendsOf(append: AppendEntries): AppendEntries[] {
   const appends: AppendEntries[] = [];
   let { prev } = append;
-  for (const entries of piecesOf(append.entries)) {
+  for (const entries of slicesOf(append.entries)) {
     appends.push({ ...append, prev, entries });
     prev = idOf(at(entries, entries.length - 1));
   }

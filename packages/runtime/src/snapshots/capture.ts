@@ -48,25 +48,25 @@ function failed(detail: string): RaftError {
 }
 
 /**
- * Stores a snapshot with the content `chunks`, in slices of `pieceBytes`, of which only one is held at a
+ * Stores a snapshot with the content `chunks`, in slices of `sliceBytes`, of which only one is held at a
  * time, and with a `pause` between two slices. It is durable when this resolves. If anything rejects, all
  * that was written is removed.
  */
 export async function writeSnapshot(
   store: SnapshotStore,
   { metadata, chunks }: Capture,
-  pieceBytes: number,
+  sliceBytes: number,
   pause: () => Promise<void>,
   watch: Watch,
 ): Promise<StoredSnapshot> {
   const content = new SnapshotContent(chunks);
   const writer = await watch("the disk", store.create(metadata));
   try {
-    const memory = new Uint8Array(pieceBytes);
+    const memory = new Uint8Array(sliceBytes);
     for (;;) {
-      const piece = await watch("the next chunk of `save`", content.readInto(memory));
-      if (piece.length > 0) await watch("the disk", writer.write(piece));
-      if (piece.length < pieceBytes) break;
+      const slice = await watch("the next chunk of `save`", content.readInto(memory));
+      if (slice.length > 0) await watch("the disk", writer.write(slice));
+      if (slice.length < sliceBytes) break;
       await pause();
     }
     return await watch("the disk", writer.commit());

@@ -20,20 +20,20 @@ export class SnapshotContent {
   }
 
   /**
-   * Fills `piece` with the next bytes, and returns it; only its beginning if fewer remain. Rejects with
+   * Fills `slice` with the next bytes, and returns it; only its beginning if fewer remain. Rejects with
    * `snapshot_failed` if the state machine throws, or returns anything but bytes.
    */
-  async readInto(piece: Uint8Array): Promise<Uint8Array> {
-    const { length } = piece;
+  async readInto(slice: Uint8Array): Promise<Uint8Array> {
+    const { length } = slice;
     let filled = 0;
     while (filled < length) {
       if (this.#takenBytes === this.#chunk.length && !(await this.#next())) break;
       const part = this.#chunk.subarray(this.#takenBytes, this.#takenBytes + length - filled);
-      piece.set(part, filled);
+      slice.set(part, filled);
       filled += part.length;
       this.#takenBytes += part.length;
     }
-    return piece.subarray(0, filled);
+    return slice.subarray(0, filled);
   }
 
   /** Stops reading, and lets the state machine know. Rejects with `snapshot_failed`. */

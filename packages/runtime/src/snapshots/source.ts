@@ -138,10 +138,10 @@ export class PinnedSource implements SnapshotSource {
   }
 
   async #take(content: SnapshotContent, into: Uint8Array): Promise<Uint8Array> {
-    const piece = await this.#watch("the next of the pinned `chunks`", content.readInto(into));
-    this.#position += piece.length;
-    this.#checksum = crc32c(piece, this.#checksum);
-    return piece;
+    const slice = await this.#watch("the next of the pinned `chunks`", content.readInto(into));
+    this.#position += slice.length;
+    this.#checksum = crc32c(slice, this.#checksum);
+    return slice;
   }
 }
 

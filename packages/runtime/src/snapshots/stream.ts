@@ -47,7 +47,7 @@ type Phase =
   | "over";
 
 /** The data of a chunk, and the memory that it may be in. */
-interface Piece {
+interface OutgoingChunk {
   readonly data: Uint8Array;
   readonly spare: Uint8Array;
 }
@@ -227,20 +227,20 @@ export class SnapshotStream {
     );
   }
 
-  #onRead(source: SnapshotSource, piece: Piece, pass: number): void {
+  #onRead(source: SnapshotSource, outgoing: OutgoingChunk, pass: number): void {
     this.#isReading = false;
     if (pass !== this.#passCount) {
       this.#pump();
       return;
     }
     const { throttle } = this.#owner;
-    if (throttle.tryTake(piece.data.length)) {
-      this.#send(source, piece);
+    if (throttle.tryTake(outgoing.data.length)) {
+      this.#send(source, outgoing);
       return;
     }
-    this.#ticket = throttle.wait(piece.data.length, () => {
+    this.#ticket = throttle.wait(outgoing.data.length, () => {
       this.#ticket = undefined;
-      this.#send(source, piece);
+      this.#send(source, outgoing);
     });
   }
 
@@ -249,8 +249,8 @@ export class SnapshotStream {
     if (this.#phase !== "over") this.#giveUp(error);
   }
 
-  #send(source: SnapshotSource, piece: Piece): void {
-    const { data, spare } = piece;
+  #send(source: SnapshotSource, outgoing: OutgoingChunk): void {
+    const { data, spare } = outgoing;
     const { peer, streamId } = this.purpose;
     const offset = this.#sentBytes;
     const last = data.length < this.#components.options.snapshotChunkBytes;
@@ -261,7 +261,7 @@ export class SnapshotStream {
     if (!this.#components.options.network.send(peer, frame, () => this.#spares.push(spare))) {
       this.#blockedTimer = this.#components.loop.after(blockedMs, () => {
         this.#blockedTimer = undefined;
-        this.#send(source, piece);
+        this.#send(source, outgoing);
       });
       return;
     }
