@@ -19,7 +19,14 @@ export function fakeComponents(given: Partly<Components>): Components {
   const run = (work: () => void): void => work();
   const after = (ms: number, work: () => void): Timer =>
     clock.setTimer(ms, () => loop.resume(work));
-  const loop = { wake() {}, stir() {}, resume: run, resumeAtOnce: run, after, ...given.loop };
+  const loop = {
+    wake() {},
+    resumeTicks() {},
+    resume: run,
+    resumeAtOnce: run,
+    after,
+    ...given.loop,
+  };
   const { tickMs = 100, electionTimeoutTicks = 10 } = given.options ?? {};
   const options = { clock, electionTimeoutMs: tickMs * electionTimeoutTicks, ...given.options };
   return { background: new BackgroundTasks(clock), ...given, options, clock, loop } as Components;

@@ -282,7 +282,7 @@ export class Proposals {
   #keep(command: Uint8Array, overtakes: boolean, isImmutable: boolean): Uint8Array | RaftError {
     const { loop, sessions, gate } = this.#components;
     // Every new command passes here, and needs ticks even if it is refused.
-    loop.stir();
+    loop.resumeTicks();
     const refusal = sessions.refusalOf(command);
     if (refusal !== undefined) return gate?.ownRefusalOf(command) ?? refusal;
     return (

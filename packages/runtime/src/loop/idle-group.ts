@@ -80,7 +80,7 @@ export class IdleGroup implements TickSchedule {
   }
 
   /** Resumes the ticks, because something has happened that the next tick must look at. */
-  stir(): void {
+  resumeTicks(): void {
     if (!this.#isHolding) return;
     this.#isHolding = false;
     this.#components.loop.wake();

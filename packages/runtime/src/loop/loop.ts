@@ -412,12 +412,12 @@ export class ReplicaLoop {
     const isWithdrawn = this.#state.kind === "withdrawn";
     this.#state = isWithdrawn ? { kind: "withdrawn", isDiskFull: kind === "full" } : { kind };
     this.components.events.emit({ kind: kind === "full" ? "disk-full" : "disk-recovered" });
-    this.stir();
+    this.resumeTicks();
   }
 
   /** Resumes the ticks of an idle group, which holds them to save timers and heartbeats (see `IdleGroup`). */
-  stir(): void {
-    this.#ticks.idleGroup?.stir();
+  resumeTicks(): void {
+    this.#ticks.idleGroup?.resumeTicks();
   }
 
   // The state of the replica, from its start to its end.

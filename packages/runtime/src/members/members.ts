@@ -274,7 +274,7 @@ export class Members {
    * refusal.
    */
   perform(payload: Uint8Array, reply: CallReply, extend: ExtendCall): CallBody {
-    this.#components.loop.stir();
+    this.#components.loop.resumeTicks();
     const refusal = this.#components.witnesses.own?.refusal();
     if (refusal !== undefined) throw refusal;
     const asked = decodeChangeMembers(payload);

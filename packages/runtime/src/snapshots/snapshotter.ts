@@ -459,7 +459,7 @@ export class Snapshotter {
       const { snapshot, contentBytes: bytes } = stored;
       const ms = clock.now() - this.#beganAt;
       // Wake an idle group, because only a tick measures how much memory the snapshot has freed.
-      loop.stir();
+      loop.resumeTicks();
       events.emit({ kind: "snapshot-taken", index: snapshot.index, bytes, ms });
       // On a full disk, the tail goes too, and its removal must not queue behind the usual compaction.
       if (this.#components.disk.guard.isFull) void this.compactor.compactAll();
