@@ -13,7 +13,7 @@ import { rightTo, waitForTarget } from "./rules/claim.ts";
 import { isOrderedIn, type Loss, withCommand } from "./rules/loss.ts";
 import { claimedOriginId, isClaimedAfter, newOriginId } from "./rules/origin.ts";
 import { objectionTo, type Seeker } from "./rules/seeker.ts";
-import type { Standing } from "./rules/standing.ts";
+import type { ClaimHistory } from "./rules/claim-history.ts";
 import { type Founding, membersIn, stallAdvice, type Wait, waitFor } from "./rules/view.ts";
 
 /** How long the user's `mayFound` may take, and how often a waiting proposer polls, in milliseconds. */
@@ -141,7 +141,7 @@ export async function begin<Query, Reply>(
   parts: InstanceParts<Query, Reply>,
   founding: Founding,
   past: Past = pastOf(parts),
-  standing?: Standing,
+  standing?: ClaimHistory,
 ): Promise<void> {
   const { options, folder, replicas, prober, notices, own } = parts;
   const id = founding.founders.findIndex(({ token }) => token === own.token) + 1;

@@ -6,7 +6,7 @@ import type { Member } from "./member.ts";
 import type { Answer, Question } from "./messages.ts";
 import { formatsOf } from "./options.ts";
 import type { InstanceParts } from "./parts.ts";
-import { givesWay, mayGiveUpFor, staysApart } from "./rules/standing.ts";
+import { givesWay, mayGiveUpFor, staysApart } from "./rules/claim-history.ts";
 import {
   isOneGroup,
   type Join,

@@ -28,10 +28,10 @@ import {
   confirmShape,
   type Grant,
   grantShape,
-  standingShape,
+  claimHistoryShape,
 } from "./lease/messages.ts";
 import { instanceCountMax } from "./rules/limits.ts";
-import type { ClaimId, Standing } from "./rules/standing.ts";
+import type { ClaimId, ClaimHistory } from "./rules/claim-history.ts";
 import type { Announcement, Founding, InstanceMembership, Watch } from "./rules/view.ts";
 
 /**
@@ -131,7 +131,7 @@ export interface Surroundings {
 export interface NextGroup {
   readonly origin?: string | undefined;
   /** The claim history with which the group begins. */
-  readonly standing?: Standing | undefined;
+  readonly standing?: ClaimHistory | undefined;
 }
 
 /** The content of an instance's state file. `Folder` describes the transitions. */
@@ -184,7 +184,7 @@ const membership = objectOf<InstanceMembership>({
   last: objectOf({ term: whole, index: whole }),
   leader: optional(text),
   leaderlessMs: whole,
-  standing: optional(standingShape),
+  standing: optional(claimHistoryShape),
   isServing: optional(flag),
   hasLease: optional(flag),
   isReplaced: optional(flag),
@@ -335,7 +335,7 @@ const folderState = kindOf<FolderState>({
     promisedRound: optional(whole),
     waivedRound: optional(whole),
     targetSetting: optional(whole),
-    standing: optional(standingShape),
+    standing: optional(claimHistoryShape),
     lostClaim: optional(claimIdShape),
     isReplaced: optional(flag),
   }),
@@ -343,12 +343,12 @@ const folderState = kindOf<FolderState>({
     kind: oneOf("retiring"),
     reason: oneOf("removed", "yielded", "continued"),
     origin: optional(origin),
-    standing: optional(standingShape),
+    standing: optional(claimHistoryShape),
   }),
   continuing: objectOf({
     kind: oneOf("continuing"),
     origin: optional(origin),
-    standing: optional(standingShape),
+    standing: optional(claimHistoryShape),
   }),
 });
 

@@ -11,7 +11,7 @@ import { stepOfMember } from "./rules/member.ts";
 import { mayTakeFreeLog, poolStepOfMember } from "./rules/pool.ts";
 import { stepOfSeeker } from "./rules/seeker.ts";
 import { mismatchOf } from "./rules/service.ts";
-import { areStrangers, hasReplaced } from "./rules/standing.ts";
+import { areStrangers, hasReplaced } from "./rules/claim-history.ts";
 import {
   type Announcement,
   announcementsIn,
@@ -136,10 +136,10 @@ export class Reconciler<Query, Reply> {
     const { prober, folder } = this.#parts;
     if (member?.isInTouch !== true) {
       const founders = folder.state.kind === "accepted" ? folder.state.founding.founders : [];
-      const fellows = folder.hasLog
+      const knownAddresses = folder.hasLog
         ? this.#returning?.voters
         : founders.map(({ address }) => address);
-      const also = member?.network.addresses ?? fellows ?? [];
+      const also = member?.network.addresses ?? knownAddresses ?? [];
       prober.poll({ also, except: [], everyMs, isGradual: !folder.hasLog });
     } else if (member.isLeader) {
       const except = member.connected.flatMap((id) => member.network.addressOf(id) ?? []);

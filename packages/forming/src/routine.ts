@@ -41,11 +41,11 @@ function unshared(difference: string): Wait {
 /** Tells `member` where its peers are, which of them have ended, and whether its group has a successor. */
 export function noteProbes<Query, Reply>(member: Member<Query, Reply>, view: View): void {
   const { network, connected, lease } = member;
-  for (const { address, member: fellow } of membersIn(view)) {
-    if (fellow.origin === network.origin) lease.onFellow(fellow.standing);
+  for (const { address, member: seen } of membersIn(view)) {
+    if (seen.origin === network.origin) lease.onAnnouncedHistory(seen.standing);
     // An answer may be older than the connection, and from an address that the peer has left.
-    if (connected.includes(fellow.id)) continue;
-    if (fellow.origin === network.origin) network.seenAt(fellow.id, address);
+    if (connected.includes(seen.id)) continue;
+    if (seen.origin === network.origin) network.seenAt(seen.id, address);
   }
   lease.succession.onTaken(membersIn(view).flatMap((other) => other.member.standing?.taken ?? []));
   for (const id of member.isLeader ? membersOf(member.replica.members.list().confState) : []) {

@@ -9,7 +9,7 @@ import type { NextGroup } from "./messages.ts";
 import type { InstanceParts } from "./parts.ts";
 import { waitForTarget } from "./rules/claim.ts";
 import { isOrderedIn, type TakeOver } from "./rules/loss.ts";
-import { standingAfterOrder } from "./rules/standing.ts";
+import { claimHistoryAfterOrder } from "./rules/claim-history.ts";
 import { membersIn, type Wait, waitFor } from "./rules/view.ts";
 
 /** How the group `origin` uses the backup target in order to begin. */
@@ -108,7 +108,7 @@ async function continueLog<Query, Reply>(
   const { replicas, folder, own, prober } = parts;
   const outOfTouchMs = replicas.member?.outOfTouchMs;
   const next = claimed ?? {
-    standing: replicas.member && standingAfterOrder(replicas.member.membership),
+    standing: replicas.member && claimHistoryAfterOrder(replicas.member.membership),
   };
   replicas.member?.gate.onMoving();
   await replicas.replace();

@@ -89,7 +89,7 @@ export const targetGuards: Guards = {
     "trials",
     "dataKept",
     "A group with a later confirmed claim is not replaced",
-    "rules/standing.ts lastClaimIn",
+    "rules/claim-history.ts lastClaimIn",
   ],
   durableStanding: [
     "trials",

@@ -32,7 +32,7 @@ export const confusionMutants: readonly Mutant[] = [
     id: "F33-copy-opened-at-once",
     property: "DUR",
     ...catchers,
-    patches: [patch("rules/returner", "hasMoved && !hasFellow ?", "false ?")],
+    patches: [patch("rules/returner", "hasMoved && !seesOwnGroup ?", "false ?")],
     why: "The copy of an older group's directory replaces the data of the running group.",
   },
   {

@@ -13,7 +13,7 @@ export const successionMutants: readonly Mutant[] = [
     id: "F46-copied-claim-counts",
     property: "DUR",
     ...inMemory,
-    patches: [patch("rules/standing", " && !isLater(standing?.confirmed, claim)", "")],
+    patches: [patch("rules/claim-history", " && !isLater(standing?.confirmed, claim)", "")],
     why: "A trial in a copy of the target replaces the group that moves there.",
   },
   {
@@ -27,21 +27,21 @@ export const successionMutants: readonly Mutant[] = [
     id: "F46-strangers-merge",
     property: "DUR",
     ...inMemory,
-    patches: [patch("rules/standing", "hasHadClaims(one) &&", "false &&")],
+    patches: [patch("rules/claim-history", "hasHadClaims(one) &&", "false &&")],
     why: "A group gives way to one that was seeded from its backup.",
   },
   {
     id: "F46-yields-to-paused-group",
     property: "DUR",
     ...inMemory,
-    patches: [patch("rules/standing", "isServing && ", "")],
+    patches: [patch("rules/claim-history", "isServing && ", "")],
     why: "A continued group gives up its writes for a group that cannot serve.",
   },
   {
     id: "F46-no-bid",
     property: "AVAIL",
     ...inMemory,
-    patches: [patch("rules/standing", "[...parents, { origin, ...confirmed }]", "parents")],
+    patches: [patch("rules/claim-history", "[...parents, { origin, ...confirmed }]", "parents")],
     why: "A group that was continued by an order never gets its target back.",
   },
   {

@@ -17,8 +17,8 @@ import {
   type ClaimId,
   type ClaimPlace,
   predecessorCountMax,
-  type Standing,
-} from "../rules/standing.ts";
+  type ClaimHistory,
+} from "../rules/claim-history.ts";
 import {
   type Claim,
   claimBytesMax,
@@ -71,7 +71,7 @@ export interface Wish {
 /** A claim that has been written. */
 export interface Written {
   /** The group's claim history, with this claim as its latest. */
-  readonly standing: Standing & { readonly confirmed: ClaimPlace };
+  readonly standing: ClaimHistory & { readonly confirmed: ClaimPlace };
   /** Whether the target is known to have conditional writes. The test may have followed this claim. */
   readonly isTested: boolean;
 }
@@ -163,7 +163,7 @@ export class Claims {
       if (isCreated === true) this.#deps.warn(unconditional());
     }
     wish.onWritten?.({
-      standing: standingOf(claim, number),
+      standing: claimHistoryOf(claim, number),
       isTested: this.#isConditional ?? isTested,
     });
     this.#warnOfKept(survey, wish);
@@ -285,7 +285,7 @@ function givenUpBy({ origin, isFromBackup, isRestore }: Wish, survey: Survey): n
 }
 
 /** Returns the claim history of a group that has written `claim` under `number`. */
-export function standingOf(claim: Claim | undefined, number: number): Written["standing"] {
+export function claimHistoryOf(claim: Claim | undefined, number: number): Written["standing"] {
   return {
     confirmed: { round: claim?.lease?.round ?? none, number },
     taken: takenBefore(claim),

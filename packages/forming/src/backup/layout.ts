@@ -15,7 +15,7 @@ import {
   whole,
 } from "@quorate/wire";
 import type { TakeoverRights } from "../rules/lease.ts";
-import type { ClaimId } from "../rules/standing.ts";
+import type { ClaimId } from "../rules/claim-history.ts";
 import type { ListedFile } from "./target.ts";
 
 /** Says which group may write to the target. Of all claims, the one with the highest number counts. */

@@ -3,9 +3,9 @@ import type { Clock } from "@quorate/runtime";
 import { openSnapshotIn, type SnapshotReader } from "@quorate/wal";
 import type { NewestBackup } from "../rules/claim.ts";
 import type { Policy } from "../rules/policy.ts";
-import type { Standing } from "../rules/standing.ts";
+import type { ClaimHistory } from "../rules/claim-history.ts";
 import type { Watch } from "../rules/view.ts";
-import { type Claims, standingOf } from "./claims.ts";
+import { type Claims, claimHistoryOf } from "./claims.ts";
 import { type BackupFile, lastNumberIn, type SavedState } from "./layout.ts";
 import { backupTimes } from "./limits.ts";
 import { foreignIn, type Service, type Survey } from "./rights.ts";
@@ -122,7 +122,7 @@ export class Restorer {
    * Takes the target for the group `origin`, which begins from `log`, or else as the plan says. Rejects with
    * `busy` if the target has changed since the plan was made, and otherwise as `GuardedTarget` does.
    */
-  async claim(beginning: Beginning, origin: string, log?: SavedState): Promise<Standing> {
+  async claim(beginning: Beginning, origin: string, log?: SavedState): Promise<ClaimHistory> {
     const { survey, damages, source } = beginning;
     const { claims, policy } = this.#deps;
     const voterCount = survey.claim?.lease?.voterCount ?? policy.expect;
@@ -151,7 +151,7 @@ export class Restorer {
       const reason = `the newest backup is damaged, so the group begins from ${source.name}`;
       this.#deps.warn(new RaftError("corrupt", `${reason}: ${damage}`));
     }
-    return standingOf(written.claim, lastNumberIn(written));
+    return claimHistoryOf(written.claim, lastNumberIn(written));
   }
 
   /** Records that no group `origin` will run under the claim that follows `beginning`. */

@@ -11,7 +11,7 @@ import { RaftError, shown } from "@quorate/core";
 import { shortOrigin } from "@quorate/runtime";
 import { isContinuationOf } from "../rules/origin.ts";
 import { isOneService } from "../rules/service.ts";
-import { type ClaimId, type ClaimPlace, type Group, isLater } from "../rules/standing.ts";
+import { type ClaimId, type ClaimPlace, type Group, isLater } from "../rules/claim-history.ts";
 import { type BackupFile, type Claim, lastNumberIn, type TargetFiles } from "./layout.ts";
 
 /** The result of one scan of a target: the listing of its files, and the content of its newest claim. */

@@ -45,7 +45,7 @@ import { times } from "../rules/limits.ts";
 import { randomHex } from "../rules/origin.ts";
 import { type Grounds, type Permit, permitOf } from "../rules/permit.ts";
 import type { Policy } from "../rules/policy.ts";
-import { type ClaimPlace, isLater } from "../rules/standing.ts";
+import { type ClaimPlace, isLater } from "../rules/claim-history.ts";
 import { needsLeaver, type SeenMember } from "../rules/voters.ts";
 import type { Gate } from "./gate.ts";
 import { decodeConfirmation, encodeLeaseMessage, type Grant, sentPermitOf } from "./messages.ts";

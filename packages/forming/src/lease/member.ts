@@ -21,7 +21,7 @@ import type { Wish } from "../backup/claims.ts";
 import { type Access, hasClaim, type Survey } from "../backup/rights.ts";
 import { type Claimant, stillSaving } from "../backup/writer.ts";
 import { emptyRecord, knows, type LeaseRecord, markOf } from "../rules/lease.ts";
-import type { Standing } from "../rules/standing.ts";
+import type { ClaimHistory } from "../rules/claim-history.ts";
 import type { SeenMember } from "../rules/voters.ts";
 import { type HolderDeps, LeaseHolder, outdated } from "./holder.ts";
 import {
@@ -192,7 +192,7 @@ export class MemberLease implements Claimant {
    * Merges the claim history that another member of the group announces. A history with a round beyond this log
    * is ignored, since it may date from before a rollback, unless this member considers its group replaced.
    */
-  onFellow(standing: Standing | undefined): void {
+  onAnnouncedHistory(standing: ClaimHistory | undefined): void {
     const { gate, link } = this.#deps;
     if (gate.isReplaced || (standing?.confirmed?.round ?? none) <= link.node.lastIndex) {
       this.succession.learn(standing);

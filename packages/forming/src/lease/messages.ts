@@ -24,7 +24,7 @@ import {
 import { claimIdShape } from "../backup/layout.ts";
 import type { LeaseRecord } from "../rules/lease.ts";
 import { denials, type Permit } from "../rules/permit.ts";
-import type { ClaimId, ClaimPlace, Standing } from "../rules/standing.ts";
+import type { ClaimId, ClaimPlace, ClaimHistory } from "../rules/claim-history.ts";
 
 /** A permit as a leader sends it, with durations in the place of times. A `free` permit is sent as no permit. */
 export type SentPermit =
@@ -50,7 +50,7 @@ export interface Grant {
   /** The member must apply its log up to the last restore before it uses the permit. */
   readonly restoredIndex: LogIndex;
   /** The group's claim history. Version 0.5.0 sends neither this field nor the next. */
-  readonly standing?: Standing | undefined;
+  readonly standing?: ClaimHistory | undefined;
   /** The claim that another group has taken, if the permit says that this one was replaced. */
   readonly lostClaim?: ClaimId | undefined;
 }
@@ -80,8 +80,8 @@ export interface Confirmation {
 const ids = listOf(whole);
 const place = objectOf<ClaimPlace>({ round: whole, number: whole });
 
-/** The shape of a `Standing`. */
-export const standingShape: Shape<Standing> = objectOf<Standing>({
+/** The shape of a `ClaimHistory`. */
+export const claimHistoryShape: Shape<ClaimHistory> = objectOf<ClaimHistory>({
   confirmed: optional(place),
   taken: listOf(claimIdShape),
   parents: listOf(claimIdShape),
@@ -102,7 +102,7 @@ export const grantShape: Shape<Grant> = objectOf<Grant>({
   }),
   writtenRound: whole,
   restoredIndex: whole,
-  standing: optional(standingShape),
+  standing: optional(claimHistoryShape),
   lostClaim: optional(claimIdShape),
 });
 

@@ -2,7 +2,7 @@ import { expected, type NodeId, RaftError } from "@quorate/core";
 import type { Clock, InnerHost } from "@quorate/runtime";
 import { backupTimes } from "../backup/limits.ts";
 import { times } from "../rules/limits.ts";
-import type { ClaimPlace } from "../rules/standing.ts";
+import type { ClaimPlace } from "../rules/claim-history.ts";
 import type { SeenMember } from "../rules/voters.ts";
 import { decodeConfirmation, encodeLeaseMessage } from "./messages.ts";
 

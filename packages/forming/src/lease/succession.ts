@@ -1,7 +1,7 @@
 // Tracks whether another group has *replaced* a member's group, and stops the member from serving if so. A
 // group holds a lease through *claims*, which are numbered files in its backup target. A new group replaces it
 // by *taking* its latest claim, that is, by writing the next one. A member learns of that from the target or
-// from other instances. It compares the taken claim with its group's *claim history* (see rules/standing.ts):
+// from other instances. It compares the taken claim with its group's *claim history* (see rules/claim-history.ts):
 // if the group has written a later claim, the takeover happened in a clone of the target, and does not count.
 //
 // The file also has the *bid*. A group that an operator has forced to continue without the target is a *child*
@@ -24,15 +24,15 @@ import {
   isLater,
   lastClaimIn,
   merged,
-  noStanding,
-  type Standing,
-} from "../rules/standing.ts";
+  emptyClaimHistory,
+  type ClaimHistory,
+} from "../rules/claim-history.ts";
 import type { Gate } from "./gate.ts";
 
 /** What a member keeps in its state file about its group's predecessors and successor. */
 export interface StoredSuccession {
   /** The group's claim history. */
-  readonly standing?: Standing | undefined;
+  readonly standing?: ClaimHistory | undefined;
   /** Whether the member knows that another group has taken the place of its own. */
   readonly isReplaced?: boolean | undefined;
   /** The claim that the other group has taken. Version 0.5.0 has not stored it. */
@@ -52,14 +52,14 @@ export interface SuccessionDeps {
 /** Keeps the claim history of a member's group, and decides from it whether the group was replaced. */
 export class Succession implements Group {
   /** The group's claim history, under the name that it has in messages and in the state file. */
-  standing: Standing;
+  standing: ClaimHistory;
   /** The claim of this group that its successor has taken. Undefined if the group was not replaced. */
   lostClaim: ClaimId | undefined;
   /** The members whose latest report backs the bid. */
   readonly bidders: Set<NodeId> = new Set();
   readonly #deps: SuccessionDeps;
   /** The claim history that is known to be on the disk. */
-  #stored: Standing;
+  #stored: ClaimHistory;
   /** The claim for which this leader bids, when it last read that, and for how long it has watched it. */
   #watched = { number: 0, at: 0, forMs: 0 };
   /** False after `stop`, and in a local group, where file locks and not the target decide which group may serve. */
@@ -67,7 +67,7 @@ export class Succession implements Group {
 
   constructor(deps: SuccessionDeps) {
     this.#deps = deps;
-    this.standing = deps.stored.standing ?? noStanding;
+    this.standing = deps.stored.standing ?? emptyClaimHistory;
     this.#stored = this.standing;
     this.lostClaim = deps.stored.lostClaim;
     this.#isActive = deps.policy.kind !== "folders";
@@ -90,7 +90,7 @@ export class Succession implements Group {
    * Merges the claim history that another member of the group has. A later claim in it shows that the takeover
    * of `lostClaim` happened in a clone of the target, and the member may then serve again.
    */
-  learn(told: Standing | undefined): void {
+  learn(told: ClaimHistory | undefined): void {
     const standing = merged(this.standing, told ?? this.standing);
     if (!this.#isActive || standing === this.#stored) return;
     this.standing = standing;
@@ -171,7 +171,7 @@ export class Succession implements Group {
     return forMs;
   }
 
-  async #store(standing: Standing): Promise<void> {
+  async #store(standing: ClaimHistory): Promise<void> {
     if (await this.#deps.store({ standing })) this.#stored = standing;
   }
 }

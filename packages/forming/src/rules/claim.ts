@@ -17,7 +17,7 @@ import { shortOrigin } from "@quorate/runtime";
 import type { TakeoverRights } from "./lease.ts";
 import { driftFactor, renewalCount, times } from "./limits.ts";
 import type { Policy } from "./policy.ts";
-import type { ClaimId } from "./standing.ts";
+import type { ClaimId } from "./claim-history.ts";
 import {
   type Announcement,
   announcementsIn,

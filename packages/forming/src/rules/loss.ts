@@ -15,7 +15,7 @@ import {
 import { times } from "./limits.ts";
 import { isOlder } from "./origin.ts";
 import type { Policy } from "./policy.ts";
-import { lastClaimIn, mayGiveUpFor, staysApart } from "./standing.ts";
+import { lastClaimIn, mayGiveUpFor, staysApart } from "./claim-history.ts";
 import {
   failureAt,
   type Announcement,

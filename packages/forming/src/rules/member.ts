@@ -1,7 +1,7 @@
 import { none } from "@quorate/core";
 import { times } from "./limits.ts";
 import { type Loss, type LossStep, stepAfterLoss } from "./loss.ts";
-import { givesWay, hasContinued, mayGiveUpFor, staysApart } from "./standing.ts";
+import { givesWay, hasContinued, mayGiveUpFor, staysApart } from "./claim-history.ts";
 import {
   awaitsFounder,
   foundingOf,

@@ -24,7 +24,7 @@
 import { shortOrigin } from "@quorate/runtime";
 import { times } from "./limits.ts";
 import { isOrderedIn, withCommand } from "./loss.ts";
-import { givesWay, hasContinued, mayGiveUpFor, staysApart } from "./standing.ts";
+import { givesWay, hasContinued, mayGiveUpFor, staysApart } from "./claim-history.ts";
 import {
   isOneGroup,
   type Join,
@@ -88,10 +88,10 @@ export function stepOfReturner(returner: Returner, view: View): ReturnerStep {
     member,
     hasMoved: hasMovedToo = member.confState === undefined,
   }: MemberAnnouncement): boolean => lasts || joins.length === 0 || !hasMovedToo;
-  const hasFellow = membersIn(view).some(
+  const seesOwnGroup = membersIn(view).some(
     (other) => isOneGroup(other.member.origin, origin) && other.member.id !== id && vouches(other),
   );
-  const step = hasMoved && !hasFellow ? stepOfLoner(returner, view) : undefined;
+  const step = hasMoved && !seesOwnGroup ? stepOfLoner(returner, view) : undefined;
   if (step !== undefined) return step;
   if (twin !== undefined) {
     const reason = `${twin.address} has a copy of this data directory, and their group has no leader`;

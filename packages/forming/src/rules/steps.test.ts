@@ -346,12 +346,12 @@ test.each<[string, Loss, View]>([
 });
 
 const moved = { hasMoved: true, waitedMs: times.returning };
-const [fellow, twin] = [member("x", { id: 2 }), member("x")];
+const [peer, twin] = [member("x", { id: 2 }), member("x")];
 const leader = member("y", { id: 3, leader: "y" });
 const follower = member("x", { id: 2, leader: "y" });
 
 test.each<[string, Partial<Returner>, View]>([
-  ["stay", {}, viewOf([refused, fellow, led("y", younger)])],
+  ["stay", {}, viewOf([refused, peer, led("y", younger)])],
   ["stay", { lasts: true }, viewOf([led("x", continued), leader, silent("z", 0)])],
   ["join y", {}, viewOf([led("x", continued), leader])],
   ["stay", { isConfirmed: true }, viewOf([led("x", continued), leader])],
@@ -373,8 +373,8 @@ test.each<[string, Partial<Returner>, View]>([
   ["stay", moved, viewOf([member("z", { confState: undefined })])],
   ["join y", moved, viewOf([led("y", younger)])],
   ["wait: beside", { ...moved, lasts: true }, viewOf([led("y", younger)])],
-  ["stay", moved, viewOf([fellow, led("y", younger)])],
-  ["join y", moved, viewOf([{ ...fellow, hasMoved: true }, led("y", younger)])],
+  ["stay", moved, viewOf([peer, led("y", younger)])],
+  ["join y", moved, viewOf([{ ...peer, hasMoved: true }, led("y", younger)])],
   ["stay", {}, viewOf([{ ...member("a", { confState: undefined }), hasMoved: true }])],
   [
     "join x",

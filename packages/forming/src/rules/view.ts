@@ -10,7 +10,7 @@ import {
 import { blockedPeerHint, namesBlockedPeer, shortOrigin } from "@quorate/runtime";
 import { times } from "./limits.ts";
 import { prevails } from "./origin.ts";
-import type { Group } from "./standing.ts";
+import type { Group } from "./claim-history.ts";
 
 /** What an instance says about itself in every question and answer. Only holders of the secret receive it. */
 export interface Announcement {
@@ -213,8 +213,8 @@ export function isOneGroup(one: string, other: string): boolean {
 /** Whether a member and the members in sight make up a majority of its voters, and so can elect a leader. */
 export function hasMajority({ origin, id, confState }: InstanceMembership, view: View): boolean {
   if (confState === undefined) return false;
-  const fellows = membersIn(view).filter(({ member }) => isOneGroup(member.origin, origin));
-  const present = [id, ...fellows.map(({ member }) => member.id)];
+  const ofOwnGroup = membersIn(view).filter(({ member }) => isOneGroup(member.origin, origin));
+  const present = [id, ...ofOwnGroup.map(({ member }) => member.id)];
   const suffice = (voters: readonly NodeId[]): boolean =>
     voters.filter((voter) => present.includes(voter)).length >= quorum(voters.length);
   const { voters, votersOutgoing } = confState;

@@ -39,7 +39,7 @@ export interface ClaimId {
  * What a member knows of its group's claims. It may be out of date, but is never wrong. In messages and in the
  * state file its key is `standing`, so the fields and variables that hold it have that name too.
  */
-export interface Standing {
+export interface ClaimHistory {
   /** The latest claim that a leader of the group is known to have written. */
   readonly confirmed?: ClaimPlace | undefined;
   /** The claims that the group and its predecessors have taken over, the latest last. */
@@ -54,14 +54,14 @@ export interface Standing {
 export interface Group {
   readonly origin: string;
   /** The group's claim history. */
-  readonly standing?: Standing | undefined;
+  readonly standing?: ClaimHistory | undefined;
   /** Whether the member may acknowledge now, and whether the group's claim holds. */
   readonly isServing?: boolean | undefined;
   readonly hasLease?: boolean | undefined;
 }
 
 /** The claim history of a group that has never used a target. */
-export const noStanding: Standing = { taken: [], parents: [] };
+export const emptyClaimHistory: ClaimHistory = { taken: [], parents: [] };
 
 /** How many predecessors a group remembers. It takes any earlier one for a stranger. The value is empirical. */
 export const predecessorCountMax = 64;
@@ -92,7 +92,7 @@ export function hasReplaced(later: Group, earlier: Group): boolean {
 }
 
 /** Whether `child` has no claim yet, and the other group is its parent, or a child or successor of that parent. */
-export function isKinOf(child: Group, { origin, standing = noStanding }: Group): boolean {
+export function isKinOf(child: Group, { origin, standing = emptyClaimHistory }: Group): boolean {
   return (child.standing?.parents ?? []).some(
     (parent) =>
       parent.origin === origin ||
@@ -143,7 +143,7 @@ export function mayGiveUpFor(own: Group, { isServing = true, hasLease = true }: 
  * Merges the claim history that another member of the group has `told` into a member's `own`. Returns `own`
  * itself if nothing is new.
  */
-export function merged(own: Standing, told: Standing): Standing {
+export function merged(own: ClaimHistory, told: ClaimHistory): ClaimHistory {
   if (own.confirmed !== undefined) return isLater(told.confirmed, own.confirmed) ? told : own;
   const isNews =
     told.confirmed !== undefined ||
@@ -153,12 +153,15 @@ export function merged(own: Standing, told: Standing): Standing {
 }
 
 /** Returns the claim history of a group that continues `parent` without a claim. */
-export function standingAfterOrder({ origin, standing = noStanding }: Group): Standing {
+export function claimHistoryAfterOrder({
+  origin,
+  standing = emptyClaimHistory,
+}: Group): ClaimHistory {
   const { confirmed, taken, parents } = standing;
   return { taken, parents: [...parents, { origin, ...confirmed }].slice(-predecessorCountMax) };
 }
 
-function hasHadClaims({ origin, standing = noStanding }: Group): boolean {
+function hasHadClaims({ origin, standing = emptyClaimHistory }: Group): boolean {
   const isInherited = standing.parents.some(({ number }) => number !== undefined);
   return standing.confirmed !== undefined || isInherited || isClaimed(origin);
 }
