@@ -5,7 +5,7 @@ import { crc32c, encodeUtf8 } from "@quorate/wire";
 import { Claims, toRead } from "./backup/claims.ts";
 import { backupTimes } from "./backup/limits.ts";
 import { Restorer } from "./backup/restorer.ts";
-import type { Service, Survey } from "./backup/rights.ts";
+import type { Service, TargetScan } from "./backup/rights.ts";
 import { type BackupReport, Saver, type SaverDeps, type SavingMember } from "./backup/saver.ts";
 import { type BackupTarget, GuardedTarget, isOutage } from "./backup/target.ts";
 import { WatchFile } from "./backup/watch-file.ts";
@@ -50,7 +50,7 @@ export class Backups<Query, Answer> {
   /** The checksum of the instance's setting for the target. */
   readonly setting: number;
   /** Lists the target, and reads its newest claim. */
-  readonly survey: () => Promise<Survey>;
+  readonly scan: () => Promise<TargetScan>;
   readonly #options: InstanceOptions<Query, Answer>;
   readonly #deps: BackupsDeps<Query, Answer>;
   readonly #saving: SaverDeps;
@@ -91,7 +91,7 @@ export class Backups<Query, Answer> {
     this.setting = crc32c(encodeUtf8(options.backupSetting ?? "", Infinity));
     const file = (this.watchFile = new WatchFile(disk, this.setting, deps));
     this.watcher = new Watcher({ clock, claims, restorer: this.restorer, policy, file });
-    this.survey = () => claims.survey();
+    this.scan = () => claims.scan();
     this.#options = options;
     this.#deps = deps;
     this.#loop = new Scope(clock, deps.signal);
@@ -111,7 +111,7 @@ export class Backups<Query, Answer> {
   async run(): Promise<void> {
     const { clock } = this.#options;
     // Most instances find a leader at once, and never have to read the target.
-    let watchAt = clock.now() + backupTimes.survey;
+    let watchAt = clock.now() + backupTimes.scan;
     for (let pauseMs = calmMs; this.#loop.isRunning; await this.#loop.idle(pauseMs)) {
       const member = this.#deps.member();
       pauseMs = this.#isLeaving ? leavingMs : member?.isLeader === true ? leaderMs : calmMs;
@@ -216,7 +216,7 @@ export class Backups<Query, Answer> {
     if (result instanceof RaftError || member === undefined || member !== this.#deps.member()) {
       return;
     }
-    member.lease.succession.onSurvey(result.survey);
+    member.lease.succession.onScan(result.scan);
     if (member.isReplaced) await this.#putAside(member).catch(expected);
   }
 

@@ -55,7 +55,7 @@ export function originAfter<Query, Reply>(
   beginning: Beginning | undefined,
   earlier: string | undefined,
 ): string {
-  const claim = beginning?.survey.claim;
+  const claim = beginning?.scan.claim;
   const holder = claim?.origin;
   if (holder === undefined) return earlier ?? newOriginId(random, clock.wall());
   // An earlier attempt may have left a claim, under which no leader has written.
@@ -185,7 +185,7 @@ async function claimAndBegin<Query, Reply>(
   const { origin } = founding;
   const standing = await backups.restorer.claim(beginning, origin).catch(expected);
   if (standing instanceof RaftError) return parts.isRunning() ? waitForTarget(standing) : undefined;
-  const { claim, claims } = beginning.survey;
+  const { claim, claims } = beginning.scan;
   // An earlier attempt at this very founding may have left a claim.
   const isOwn = claim?.origin === origin && claim.replaced.length === 0;
   await begin(

@@ -8,7 +8,7 @@ import { saved } from "./backed-up.ts";
 import { kindsOf, type Process } from "./world.ts";
 
 /** An instance first reads the target after 2 s. One and a half periods of renewal are 3 s. */
-const [surveyMs, againMs] = [2000, 3000];
+const [scanMs, againMs] = [2000, 3000];
 
 /** All voters are dead. A newcomer has watched their claim for `ms`, but may not take it alone. */
 async function watched(ms = lossWaitMs + 1000) {
@@ -16,7 +16,7 @@ async function watched(ms = lossWaitMs + 1000) {
   await saved(world, target, leader);
   for (const { pid } of all) world.kill(pid);
   const first = add();
-  await world.run(surveyMs + ms);
+  await world.run(scanMs + ms);
   const { address, disk } = first;
   const restart = (more: Parameters<typeof add>[0] = {}): Process =>
     add({ address, disk: world.kill(first.pid).main, expect: 1, ...more });
@@ -24,7 +24,7 @@ async function watched(ms = lossWaitMs + 1000) {
   const waitOf = async (one: Process): Promise<number> => {
     const beganAt = world.clock.now();
     await world.until(() => kindsOf(one).includes("founded"), 100);
-    return world.clock.now() - beganAt - surveyMs;
+    return world.clock.now() - beganAt - scanMs;
   };
   return { world, target, add, wayOf, first, address, disk, restart, waitOf };
 }
@@ -80,7 +80,7 @@ describe("the wait for a claim, across restarts", () => {
   longTest("it begins anew if the target refuses a write after the restart", async () => {
     const { world, wayOf, restart, waitOf } = await watched();
     const next = restart();
-    const repairAt = world.clock.now() + surveyMs + 1500;
+    const repairAt = world.clock.now() + scanMs + 1500;
     wayOf(next).before = (method) => {
       if (method === "create" && world.clock.now() < repairAt) throw new Error("read only");
     };

@@ -103,7 +103,7 @@ export const backupGuards: Guards = {
     "backups",
     "dataKept",
     "A member saves no backup on top of a successor's claim",
-    "lease/member.ts MemberLease.onSurvey",
+    "lease/member.ts MemberLease.onScan",
   ],
   indexOrder: [
     "backups",
@@ -184,7 +184,7 @@ export const backupGuards: Guards = {
     "pastTakeover",
     "majorityServes",
     "A group from the past writes on top of a later round",
-    "lease/holder.ts LeaseHolder.onSurvey",
+    "lease/holder.ts LeaseHolder.onScan",
     "lease/holder.ts LeaseHolder.#poll",
   ],
   noFuturePromise: [

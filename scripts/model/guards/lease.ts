@@ -25,14 +25,14 @@ export const leaseGuards: Guards = {
     "leaders",
     "oneGroup",
     "A leader never writes on top of a later round",
-    "lease/holder.ts LeaseHolder.onSurvey",
+    "lease/holder.ts LeaseHolder.onScan",
     "lease/holder.ts LeaseHolder.#isOutdated",
   ],
   yieldToSuccessor: [
     "rounds",
     "oneGroup",
     "A leader never writes on top of a successor's claim",
-    "lease/member.ts MemberLease.onSurvey",
+    "lease/member.ts MemberLease.onScan",
   ],
   commitBeforeClaim: [
     "rounds",

@@ -74,7 +74,7 @@ export const meetingGuards: Guards = {
     "threeGroups",
     "oneRemains",
     "A group whose own claim was taken does not bid again",
-    "lease/member.ts MemberLease.onSurvey",
+    "lease/member.ts MemberLease.onScan",
   ],
   claimEndsBid: [
     "threeGroups",

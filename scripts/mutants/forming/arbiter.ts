@@ -69,7 +69,7 @@ export const arbiterMutants: readonly Mutant[] = [
     id: "F36-watch-of-any-claim",
     property: "LIN",
     ...restarted,
-    patches: [patch("backup/watch-file", " && line === this.#lineOf(survey, forMs)", "")],
+    patches: [patch("backup/watch-file", " && line === this.#lineOf(scan, forMs)", "")],
     why: "The wait for one claim counts for another, whose lease still holds.",
   },
   {

@@ -32,7 +32,7 @@ import {
   type TargetFiles,
 } from "./layout.ts";
 import { Pruner } from "./pruner.ts";
-import { chainOf, keptIn, type Service, type Survey, takenBefore } from "./rights.ts";
+import { chainOf, keptIn, type Service, type TargetScan, takenBefore } from "./rights.ts";
 import type { BackupTarget } from "./target.ts";
 
 /** What reading and writing claims needs. */
@@ -90,7 +90,7 @@ const holdMsMax = renewalCount * times.renewalMax;
 const keptBackupCountMax = 32;
 
 /** Returns how long the newest claim holds, in milliseconds. */
-export function holdMsOf({ claim, isDamaged }: Pick<Survey, "claim" | "isDamaged">): number {
+export function holdMsOf({ claim, isDamaged }: Pick<TargetScan, "claim" | "isDamaged">): number {
   return isDamaged ? holdMsMax : Math.min(claim?.holdMs ?? 0, holdMsMax);
 }
 
@@ -118,13 +118,13 @@ export class Claims {
    * Lists the target, and reads its newest claim. Rejects with `unavailable` if the target fails, with `closed`
    * once the instance has stopped, and with `unsupported_version`.
    */
-  async survey(): Promise<Survey> {
+  async scan(): Promise<TargetScan> {
     const files = filesIn(await this.#deps.target.list());
     for (const [place, file] of files.claims.slice(0, keptCount).entries()) {
       const claim = await this.#read(file);
-      if (claim !== undefined) return this.#surveyOf(files, claim, place > 0);
+      if (claim !== undefined) return this.#scanOf(files, claim, place > 0);
     }
-    return this.#surveyOf(files, undefined, files.claims.length > 0);
+    return this.#scanOf(files, undefined, files.claims.length > 0);
   }
 
   /**
@@ -137,19 +137,19 @@ export class Claims {
   }
 
   /**
-   * Writes the claim that follows `survey`, and returns the target as it is then. Rejects with `busy` if
+   * Writes the claim that follows `scan`, and returns the target as it is then. Rejects with `busy` if
    * another instance has written one since, and otherwise with `unavailable` or `closed`.
    */
-  async write(survey: Survey, wish: Wish): Promise<Survey> {
+  async write(scan: TargetScan, wish: Wish): Promise<TargetScan> {
     const { target } = this.#deps;
-    const number = lastNumberIn(survey) + 1;
-    const claim = this.#claimAfter(survey, wish);
+    const number = lastNumberIn(scan) + 1;
+    const claim = this.#claimAfter(scan, wish);
     const bytes = encodeClaim(claim);
     const create = (): Promise<boolean> =>
       target.create(claimNameOf(number), only(bytes), bytes.length);
     // A write that fails may arrive all the same, and the target would then no longer look new.
-    this.#warnOfUnrestored(survey, wish);
-    this.#warnOfEmptied(survey, wish);
+    this.#warnOfUnrestored(scan, wish);
+    this.#warnOfEmptied(scan, wish);
     if (!(await create())) throw overtaken();
     const files = filesIn(await target.list());
     // The name was also free if its claim has been removed, because many later ones exist.
@@ -157,7 +157,7 @@ export class Claims {
     if (lastNumberIn(files) < number) throw unlisted();
     const isTested = claim.lease?.isTested === true;
     // Tests the target's conditional write: creating the same file again must be refused.
-    if (this.#isConditional === undefined && (!isTested || survey.claim?.origin !== claim.origin)) {
+    if (this.#isConditional === undefined && (!isTested || scan.claim?.origin !== claim.origin)) {
       const isCreated = await create().catch(expected);
       if (typeof isCreated === "boolean") this.#isConditional = !isCreated;
       if (isCreated === true) this.#deps.warn(unconditional());
@@ -166,19 +166,19 @@ export class Claims {
       standing: claimHistoryOf(claim, number),
       isTested: this.#isConditional ?? isTested,
     });
-    this.#warnOfKept(survey, wish);
+    this.#warnOfKept(scan, wish);
     await this.#pruner.prune(files.claims.slice(keptCount));
-    return this.#surveyOf(files, claim, false);
+    return this.#scanOf(files, claim, false);
   }
 
-  #claimAfter(survey: Survey, wish: Wish): Claim {
+  #claimAfter(scan: TargetScan, wish: Wish): Claim {
     const { clock, service, policy } = this.#deps;
-    const { claim, backups } = survey;
+    const { claim, backups } = scan;
     const { origin, index = none, isReleased = false, isRestore = false } = wish;
     const isOwn = claim?.origin === origin;
     // A leader with other options may still count on the rest of a longer lease.
-    const holdMs = Math.max(policy.holdMs, isOwn ? Math.ceil(holdMsOf(survey) - survey.seenMs) : 0);
-    const taken = takenBy(wish, survey);
+    const holdMs = Math.max(policy.holdMs, isOwn ? Math.ceil(holdMsOf(scan) - scan.seenMs) : 0);
+    const taken = takenBy(wish, scan);
     return {
       clusterId: service.clusterId,
       names: service.names,
@@ -191,7 +191,7 @@ export class Claims {
       hasBackups: backups.length > 0 || claim?.hasBackups === true,
       lease: { ...wish.lease, isTested: this.#isConditional ?? claim?.lease?.isTested === true },
       source: wish.source ?? (isOwn ? claim.source : undefined),
-      kept: [...new Set([...(claim?.kept ?? []), ...givenUpBy(wish, survey)])].slice(
+      kept: [...new Set([...(claim?.kept ?? []), ...givenUpBy(wish, scan)])].slice(
         -keptBackupCountMax,
       ),
     };
@@ -201,14 +201,14 @@ export class Claims {
    * Warns if a group with data finds snapshots but no claims. An operator has put them there, probably in order
    * to go back to one.
    */
-  #warnOfUnrestored({ claims, backups, seeds }: Survey, { isFromBackup }: Wish): void {
+  #warnOfUnrestored({ claims, backups, seeds }: TargetScan, { isFromBackup }: Wish): void {
     const file = backups[0] ?? seeds[0];
     if (file === undefined || claims.length > 0 || isFromBackup === true) return;
     if (!this.#hasWarnedOfUnrestored) this.#deps.warn(unrestored(file.name));
     this.#hasWarnedOfUnrestored = true;
   }
 
-  #warnOfEmptied({ claims, backups }: Survey, { origin, isFromBackup }: Wish): void {
+  #warnOfEmptied({ claims, backups }: TargetScan, { origin, isFromBackup }: Wish): void {
     const before = this.#before;
     // A restore's scan may be older than the claim of its own earlier attempt, whose answer was lost.
     if (before?.origin !== origin || backups.length > 0 || isFromBackup === true) return;
@@ -218,9 +218,9 @@ export class Claims {
   }
 
   /** Says where the backups are whose data the group does not have. */
-  #warnOfKept(survey: Survey, wish: Wish): void {
+  #warnOfKept(scan: TargetScan, wish: Wish): void {
     const { source, isRestore = false } = wish;
-    const last = keptIn(survey.backups, givenUpBy(wish, survey)).at(-1);
+    const last = keptIn(scan.backups, givenUpBy(wish, scan)).at(-1);
     if (isRestore) {
       const reason =
         "the data directories are older than the backup target, as after their restore from a snapshot of " +
@@ -246,7 +246,7 @@ export class Claims {
     }
   }
 
-  #surveyOf(files: TargetFiles, claim: Claim | undefined, isDamaged: boolean): Survey {
+  #scanOf(files: TargetFiles, claim: Claim | undefined, isDamaged: boolean): TargetScan {
     const { clock } = this.#deps;
     const number = lastNumberIn(files);
     if (this.#seen?.number !== number) this.#seen = { number, at: clock.now() };
@@ -273,9 +273,9 @@ export const toRead: string =
  * Returns the numbers that a claim adds to `kept`, which exempts from pruning the backups whose data the group
  * may lack. The last number also covers a backup that is still being uploaded.
  */
-function givenUpBy({ origin, isFromBackup, isRestore }: Wish, survey: Survey): number[] {
-  const { claim, backups } = survey;
-  const last = lastNumberIn(survey);
+function givenUpBy({ origin, isFromBackup, isRestore }: Wish, scan: TargetScan): number[] {
+  const { claim, backups } = scan;
+  const last = lastNumberIn(scan);
   if (isRestore === true) {
     const own = backups.filter((backup) => backup.origin === origin);
     return [...own.map(({ number }) => number).toReversed(), last];
@@ -293,9 +293,9 @@ export function claimHistoryOf(claim: Claim | undefined, number: number): Writte
   };
 }
 
-/** Returns the claims that the requesting group will have taken over once its claim follows `survey`. */
-function takenBy({ origin, taken = [] }: Wish, survey: Survey): ClaimId[] {
-  const here = chainOf(survey);
+/** Returns the claims that the requesting group will have taken over once its claim follows `scan`. */
+function takenBy({ origin, taken = [] }: Wish, scan: TargetScan): ClaimId[] {
+  const here = chainOf(scan);
   const elsewhere = taken.filter((one) => here.every((other) => other.origin !== one.origin));
   return [...elsewhere, ...here].filter((one) => one.origin !== origin).slice(-predecessorCountMax);
 }

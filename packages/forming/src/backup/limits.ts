@@ -4,7 +4,7 @@ export const backupTimes = {
   call: 10_000,
   mebibyte: 500,
   /** How long an instance seeks its group before its first scan of the target. */
-  survey: 2000,
+  scan: 2000,
   /** How long a backup that was found to be damaged is not read again. */
   damaged: 60_000,
   /** How long a pass of removing old files lasts, and how long a claim or a backup waits for it. */

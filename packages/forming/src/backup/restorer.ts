@@ -8,7 +8,7 @@ import type { Watch } from "../rules/view.ts";
 import { type Claims, claimHistoryOf } from "./claims.ts";
 import { type BackupFile, lastNumberIn, type SavedState } from "./layout.ts";
 import { backupTimes } from "./limits.ts";
-import { foreignIn, type Service, type Survey } from "./rights.ts";
+import { foreignIn, type Service, type TargetScan } from "./rights.ts";
 import type { GuardedTarget, ListedFile } from "./target.ts";
 
 /** What a founder needs in order to read its target. */
@@ -31,7 +31,7 @@ export type Source = ListedFile & NewestBackup;
 
 /** What a group would begin with if it were founded now. */
 export interface Beginning {
-  readonly survey: Survey;
+  readonly scan: TargetScan;
   /** The newest backup that is not known to be damaged, if there is one. */
   readonly source: Source | undefined;
   /** What is wrong with each newer one. */
@@ -62,12 +62,12 @@ export class Restorer {
 
   /** Reads the target, and returns what a group would begin with. Rejects if none may use the target. */
   async plan(): Promise<Beginning> {
-    const survey = await this.#deps.claims.survey();
-    const { claim, backups, seeds } = survey;
+    const scan = await this.#deps.claims.scan();
+    const { claim, backups, seeds } = scan;
     const foreign = foreignIn(this.#deps.service, claim);
     if (foreign !== undefined) throw foreign;
     const damages: string[] = [];
-    const nothing = { survey, source: undefined, damages };
+    const nothing = { scan, source: undefined, damages };
     if (backups.length === 0 && seeds.length > 1) {
       return { damage: tooManySeeds(seeds), ...nothing };
     }
@@ -78,7 +78,7 @@ export class Restorer {
     }
     for (const file of files) {
       const source = await this.#sourceOf(file);
-      if (!(source instanceof RaftError)) return { survey, source, damages };
+      if (!(source instanceof RaftError)) return { scan, source, damages };
       // An older backup would lose writes that the right version or configuration can have.
       if (hasCode(source, "unsupported_version")) throw this.#stuck(ofLaterVersion(source));
       if (hasCode(source, "wrong_identity")) throw this.#stuck(source);
@@ -123,23 +123,23 @@ export class Restorer {
    * `busy` if the target has changed since the plan was made, and otherwise as `GuardedTarget` does.
    */
   async claim(beginning: Beginning, origin: string, log?: SavedState): Promise<ClaimHistory> {
-    const { survey, damages, source } = beginning;
+    const { scan, damages, source } = beginning;
     const { claims, policy } = this.#deps;
-    const voterCount = survey.claim?.lease?.voterCount ?? policy.expect;
+    const voterCount = scan.claim?.lease?.voterCount ?? policy.expect;
     const lease = { round: none, voters: [], voterCount, waits: policy.waits };
     // An earlier attempt may have had the same number and origin, and this one may succeed.
     this.#unused = this.#unused.filter(
-      (one) => one.origin !== origin || one.number <= lastNumberIn(survey),
+      (one) => one.origin !== origin || one.number <= lastNumberIn(scan),
     );
     const backup =
       source?.origin === undefined
         ? undefined
         : { origin: source.origin, index: source.last.index };
     const wish = { origin, lease, source: log ?? backup, isFromBackup: log === undefined };
-    let written: Survey;
+    let written: TargetScan;
     try {
-      written = await claims.write(survey, wish);
-      if ((written.backups[0]?.number ?? 0) > (survey.backups[0]?.number ?? 0)) {
+      written = await claims.write(scan, wish);
+      if ((written.backups[0]?.number ?? 0) > (scan.backups[0]?.number ?? 0)) {
         throw new RaftError("busy", "a newer backup has appeared in the target");
       }
     } catch (error) {
@@ -155,10 +155,10 @@ export class Restorer {
   }
 
   /** Records that no group `origin` will run under the claim that follows `beginning`. */
-  giveUp({ survey }: Beginning, origin: string): void {
+  giveUp({ scan }: Beginning, origin: string): void {
     this.#unused = [
       ...this.#unused.slice(1 - unusedCountMax),
-      { number: lastNumberIn(survey) + 1, origin },
+      { number: lastNumberIn(scan) + 1, origin },
     ];
   }
 

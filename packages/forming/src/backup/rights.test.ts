@@ -54,7 +54,7 @@ test.each<[string, Partial<typeof usual>, string | undefined]>([
     index: 1,
     hasBackups: true,
   };
-  const survey = {
+  const scan = {
     claim,
     heldMs,
     seenMs: 0,
@@ -64,7 +64,7 @@ test.each<[string, Partial<typeof usual>, string | undefined]>([
     seeds: [],
     backups: [backupOf(owner)],
   };
-  expect(refusalOf(service, origin, survey)?.code).toBe(code);
+  expect(refusalOf(service, origin, scan)?.code).toBe(code);
 });
 
 test("the three newest backups stay, and the first of the last two hours and days", () => {

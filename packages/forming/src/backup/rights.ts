@@ -15,7 +15,7 @@ import { type ClaimId, type ClaimPlace, type Group, isLater } from "../rules/cla
 import { type BackupFile, type Claim, lastNumberIn, type TargetFiles } from "./layout.ts";
 
 /** The result of one scan of a target: the listing of its files, and the content of its newest claim. */
-export interface Survey extends TargetFiles {
+export interface TargetScan extends TargetFiles {
   /** The newest claim that can be read. */
   readonly claim: Claim | undefined;
   /** Whether the newest claim cannot be read, so that `claim` is an earlier one. */
@@ -64,10 +64,10 @@ export function foreignIn(own: Service, other: Service | undefined): RaftError |
 }
 
 /** Identifies the newest claim, if there is one. */
-function claimIdOf(survey: Survey): ClaimId | undefined {
-  const { claim, isDamaged } = survey;
+function claimIdOf(scan: TargetScan): ClaimId | undefined {
+  const { claim, isDamaged } = scan;
   const round = isDamaged ? undefined : claim?.lease?.round;
-  return claim && { origin: claim.origin, round, number: lastNumberIn(survey) };
+  return claim && { origin: claim.origin, round, number: lastNumberIn(scan) };
 }
 
 /** Returns the claims that were taken over before `claim`, the latest last. */
@@ -78,24 +78,24 @@ export function takenBefore(claim: Claim | undefined): ClaimId[] {
 }
 
 /** Returns the claims that were taken over before the newest one, followed by the newest one. */
-export function chainOf(survey: Survey): ClaimId[] {
-  const newest = claimIdOf(survey);
-  return newest === undefined ? [] : [...takenBefore(survey.claim), newest];
+export function chainOf(scan: TargetScan): ClaimId[] {
+  const newest = claimIdOf(scan);
+  return newest === undefined ? [] : [...takenBefore(scan.claim), newest];
 }
 
 /**
  * Returns the group that has the target. A claim of 0.4.0 does not count, since that version could take the
  * target from a group that was running well.
  */
-export function holderOf({ claim }: Survey): Group | undefined {
+export function holderOf({ claim }: TargetScan): Group | undefined {
   return (
     claim?.lease && { origin: claim.origin, standing: { taken: takenBefore(claim), parents: [] } }
   );
 }
 
 /** Whether the newest claim is the one at `place` of the group `origin`, or a later one of that group. */
-export function hasClaim(survey: Survey, origin: string, place: ClaimPlace | undefined): boolean {
-  const id = claimIdOf(survey);
+export function hasClaim(scan: TargetScan, origin: string, place: ClaimPlace | undefined): boolean {
+  const id = claimIdOf(scan);
   return id?.origin === origin && !isLater(place, id);
 }
 
@@ -118,12 +118,12 @@ export class BidPending extends RaftError {}
 export function refusalOf(
   service: Service,
   origin: string,
-  survey: Survey,
+  scan: TargetScan,
   access: Access = "by-lineage",
 ): RaftError | undefined {
-  const { claim, heldMs } = survey;
+  const { claim, heldMs } = scan;
   // A claim that seems damaged may be a successor's that is still being copied.
-  if (survey.isDamaged && heldMs > 0) return stillHeld(undefined);
+  if (scan.isDamaged && heldMs > 0) return stillHeld(undefined);
   if (claim?.origin === origin) return undefined;
   const foreign = foreignIn(service, claim);
   if (foreign !== undefined) return foreign;
@@ -132,7 +132,7 @@ export function refusalOf(
   if (access === "never") return ofStranger(holder, origin);
   if (access === "later") return new BidPending("unavailable", stillHeld(claim).reason);
   if (heldMs > 0) return stillHeld(claim);
-  const owner = survey.backups[0]?.origin;
+  const owner = scan.backups[0]?.origin;
   const isReplaced = claim?.replaced.includes(origin) === true;
   const succeeds = (other: string): boolean => !isReplaced && isContinuationOf(origin, other);
   // A group that has ended before its first backup has left nothing to protect.

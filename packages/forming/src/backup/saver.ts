@@ -199,7 +199,7 @@ export class Saver {
 
   async #renew(claimant: Claimant): Promise<void> {
     const { writer, clock } = this.#deps;
-    const before = writer.survey;
+    const before = writer.scan;
     try {
       await writer.renew(claimant);
       const backup = this.#backup;
@@ -208,7 +208,7 @@ export class Saver {
       if (this.#renewal.failure !== undefined) backup.dueAt = clock.now();
       else if (isMissing) backup.dueAt = Math.min(backup.dueAt, clock.now());
     } finally {
-      this.#isInformed ||= writer.survey !== before;
+      this.#isInformed ||= writer.scan !== before;
     }
   }
 

@@ -3,7 +3,7 @@ import type { AbortSignalLike } from "@quorate/runtime";
 import { type Disk, SerialQueue } from "@quorate/wal";
 import { crc32c, encodeUtf8 } from "@quorate/wire";
 import { lastNumberIn } from "./layout.ts";
-import type { Survey } from "./rights.ts";
+import type { TargetScan } from "./rights.ts";
 
 /** The name of the file. A directory that has only this file counts as empty. */
 export const watchFileName = "instance.watched";
@@ -40,21 +40,21 @@ export class WatchFile {
   }
 
   /**
-   * Resolves with the milliseconds that an earlier process has noted for the newest claim of `survey`. That
+   * Resolves with the milliseconds that an earlier process has noted for the newest claim of `scan`. That
    * is 0 once this process has called `write` or `clear`.
    */
-  async read(survey: Survey): Promise<number> {
+  async read(scan: TargetScan): Promise<number> {
     if (this.#line !== undefined || this.#deps.signal.aborted) return 0;
-    const { length } = this.#lineOf(survey, 0);
+    const { length } = this.#lineOf(scan, 0);
     const line = await this.#turns.take(() => this.#load(length)).catch(expected);
     if (typeof line !== "string") return 0;
     const forMs = Number(line.slice(0, digitCount));
-    return forMs > 0 && line === this.#lineOf(survey, forMs) ? forMs : 0;
+    return forMs > 0 && line === this.#lineOf(scan, forMs) ? forMs : 0;
   }
 
-  /** Notes that the newest claim of `survey` has been watched for `forMs`. Does not wait for the disk. */
-  write(survey: Survey, forMs: number): void {
-    this.#set(forMs > 0 ? this.#lineOf(survey, forMs) : "");
+  /** Notes that the newest claim of `scan` has been watched for `forMs`. Does not wait for the disk. */
+  write(scan: TargetScan, forMs: number): void {
+    this.#set(forMs > 0 ? this.#lineOf(scan, forMs) : "");
   }
 
   /** Removes the file. Does not wait for the disk. */
@@ -68,9 +68,9 @@ export class WatchFile {
   }
 
   /** The checksum covers the whole claim, since a target that was emptied or put back uses numbers again. */
-  #lineOf(survey: Survey, forMs: number): string {
-    const numbers = [Math.floor(forMs), lastNumberIn(survey), survey.claim?.writtenAt ?? 0];
-    const covered = JSON.stringify([numbers, this.#setting, survey.isDamaged, survey.claim]);
+  #lineOf(scan: TargetScan, forMs: number): string {
+    const numbers = [Math.floor(forMs), lastNumberIn(scan), scan.claim?.writtenAt ?? 0];
+    const covered = JSON.stringify([numbers, this.#setting, scan.isDamaged, scan.claim]);
     const fields = [...numbers, crc32c(encodeUtf8(covered, Infinity))];
     return `${fields.map((field) => String(field).padStart(digitCount, "0")).join(" ")}\n`;
   }

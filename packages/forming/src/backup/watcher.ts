@@ -19,7 +19,7 @@ import { type Claims, holdMsOf } from "./claims.ts";
 import { lastNumberIn } from "./layout.ts";
 import { backupTimes } from "./limits.ts";
 import type { Beginning, Restorer } from "./restorer.ts";
-import { chainOf, type Survey } from "./rights.ts";
+import { chainOf, type TargetScan } from "./rights.ts";
 import type { WatchFile } from "./watch-file.ts";
 
 /** What a watcher needs. */
@@ -93,13 +93,13 @@ export class Watcher {
     if (result instanceof RaftError) {
       return { kind: "failing", error: result, forMs: this.#deps.clock.now() - this.#failingSince };
     }
-    const { survey, source, damage, damages } = result;
-    const [{ watch }, lease] = [this, survey.claim?.lease];
+    const { scan, source, damage, damages } = result;
+    const [{ watch }, lease] = [this, scan.claim?.lease];
     const claim: WatchedClaim | undefined = watch && {
       ...watch,
-      chain: chainOf(survey),
-      holdMs: holdMsOf(survey),
-      lease: lease && survey.isDamaged ? { ...lease, voters: [] } : lease,
+      chain: chainOf(scan),
+      holdMs: holdMsOf(scan),
+      lease: lease && scan.isDamaged ? { ...lease, voters: [] } : lease,
     };
     return { kind: "read", claim, backup: source, damage, newestDamage: damages[0] };
   }
@@ -139,13 +139,13 @@ export class Watcher {
   /** Records `result`. Rejects if the target turns out not to accept writes. */
   async #count(result: Beginning): Promise<undefined> {
     const { clock, file } = this.#deps;
-    const { survey } = result;
-    this.#backupName = (survey.backups[0] ?? survey.seeds[0])?.name ?? "";
-    const carriedMs = this.#carried(survey, await file.read(survey));
-    if (this.#isReadOnly || carriedMs > 0) await this.#probe(lastNumberIn(survey));
-    const [number, origin, now] = [lastNumberIn(survey), survey.claim?.origin ?? "", clock.now()];
+    const { scan } = result;
+    this.#backupName = (scan.backups[0] ?? scan.seeds[0])?.name ?? "";
+    const carriedMs = this.#carried(scan, await file.read(scan));
+    if (this.#isReadOnly || carriedMs > 0) await this.#probe(lastNumberIn(scan));
+    const [number, origin, now] = [lastNumberIn(scan), scan.claim?.origin ?? "", clock.now()];
     const [watched, hasWorked] = [this.#watched, this.beginning !== undefined];
-    const round = survey.claim?.lease?.round ?? none;
+    const round = scan.claim?.lease?.round ?? none;
     this.#result = result;
     if (watched?.number !== number || watched.origin !== origin || watched.round !== round) {
       const fresh = {
@@ -157,25 +157,25 @@ export class Watcher {
         promisedSince: undefined,
         isUnused: false,
       };
-      this.#watched = survey.claims.length === 0 ? undefined : fresh;
-      file.write(survey, carriedMs);
+      this.#watched = scan.claims.length === 0 ? undefined : fresh;
+      file.write(scan, carriedMs);
       return undefined;
     }
     // In a longer step, this process was paused, and does not know whether the target has worked.
     const forMs =
       watched.forMs + (hasWorked ? Math.min(now - watched.countedAt, backupTimes.call) : 0);
     watched.countedAt = now;
-    const holdMs = holdMsOf(survey);
+    const holdMs = holdMsOf(scan);
     if (watched.forMs < holdMs && forMs >= holdMs) await this.#probe(number);
     watched.forMs = Math.max(watched.forMs, forMs);
-    file.write(survey, this.#carried(survey, watched.forMs));
+    file.write(scan, this.#carried(scan, watched.forMs));
     return undefined;
   }
 
   /** Returns how much of `forMs` counts after a restart. Nothing does if no claim can be read. */
-  #carried(survey: Survey, forMs: number): number {
-    if (survey.claim === undefined) return 0;
-    return Math.min(forMs, carriedMsMax(holdMsOf(survey), this.#deps.policy));
+  #carried(scan: TargetScan, forMs: number): number {
+    if (scan.claim === undefined) return 0;
+    return Math.min(forMs, carriedMsMax(holdMsOf(scan), this.#deps.policy));
   }
 
   async #probe(number: number): Promise<void> {

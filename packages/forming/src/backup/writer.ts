@@ -24,7 +24,7 @@ import {
   refusalOf,
   type Service,
   surplusOf,
-  type Survey,
+  type TargetScan,
 } from "./rights.ts";
 
 /** What writing to a target needs. */
@@ -41,14 +41,14 @@ export interface WriterDeps extends PrunerDeps {
 export interface Claimant {
   readonly origin: string;
   /** Called whenever the target has been read. Returns when the group may take it, if another has it. */
-  onSurvey(survey: Survey): Access;
-  /** Returns the request for the claim that is to follow `survey`. Throws a `RaftError` if none may. */
-  wish(survey: Survey): Wish;
+  onScan(scan: TargetScan): Access;
+  /** Returns the request for the claim that is to follow `scan`. Throws a `RaftError` if none may. */
+  wish(scan: TargetScan): Wish;
   /**
    * Returns the request for the claim by which the member says that it has ended, if it may write one. Throws
    * likewise.
    */
-  ending(survey: Survey): Wish | undefined;
+  ending(scan: TargetScan): Wish | undefined;
 }
 
 /** The group whose state is saved. */
@@ -67,7 +67,7 @@ const pieceBytes = 256 * 1024;
  */
 export class BackupWriter {
   /** What the target held when this instance last read it. */
-  survey: Survey | undefined;
+  scan: TargetScan | undefined;
   readonly #deps: WriterDeps;
   readonly #pruner: Pruner;
   /** A renewal must not overtake the claim of a backup. At most one of each kind waits here. */
@@ -80,20 +80,20 @@ export class BackupWriter {
 
   /** Returns the newest backup as of the last scan, if the group `origin` has saved it. */
   newestOf(origin: string): BackupFile | undefined {
-    const [newest] = this.survey?.backups ?? [];
+    const [newest] = this.scan?.backups ?? [];
     // A backup that is kept is of a history that the group has given up.
-    const isGivenUp = this.survey?.claim?.kept?.some((number) => number >= (newest?.number ?? 0));
+    const isGivenUp = this.scan?.claim?.kept?.some((number) => number >= (newest?.number ?? 0));
     return newest?.origin === origin && isGivenUp !== true ? newest : undefined;
   }
 
   /** Reads the target, and rejects if the group may not write there. */
-  check(claimant: Claimant): Promise<Survey> {
-    return this.#turns.take(async () => this.#checked(claimant, await this.#deps.claims.survey()));
+  check(claimant: Claimant): Promise<TargetScan> {
+    return this.#turns.take(async () => this.#checked(claimant, await this.#deps.claims.scan()));
   }
 
   /** Shows that the group runs, and takes the target over if that is its right. */
   async renew(claimant: Claimant): Promise<void> {
-    await this.#claim(claimant, (survey) => claimant.wish(survey));
+    await this.#claim(claimant, (scan) => claimant.wish(scan));
   }
 
   /**
@@ -101,8 +101,8 @@ export class BackupWriter {
    * target has that state.
    */
   async end(claimant: Claimant, index: LogIndex): Promise<void> {
-    await this.#claim(claimant, (survey) => {
-      if ((this.newestOf(claimant.origin)?.index ?? 0) >= index) return claimant.ending(survey);
+    await this.#claim(claimant, (scan) => {
+      if ((this.newestOf(claimant.origin)?.index ?? 0) >= index) return claimant.ending(scan);
       throw stillSaving();
     });
   }
@@ -121,7 +121,7 @@ export class BackupWriter {
 
   /** Whether `state` is safe without this instance: the next group has begun from it, or it was put aside. */
   async has({ origin, index }: SavedState): Promise<boolean> {
-    const { claim, abandoned } = await this.#deps.claims.survey();
+    const { claim, abandoned } = await this.#deps.claims.scan();
     const foreign = foreignIn(this.#deps.service, claim);
     if (foreign !== undefined) throw foreign;
     return [claim?.source, ...abandoned].some(
@@ -166,31 +166,29 @@ export class BackupWriter {
   }
 
   /** Reads the target, and writes the claim that `decide` returns, if any. */
-  #claim(claimant: Claimant, decide: (survey: Survey) => Wish | undefined): Promise<Survey> {
+  #claim(claimant: Claimant, decide: (scan: TargetScan) => Wish | undefined): Promise<TargetScan> {
     return this.#turns.take(async () => {
-      const survey = await this.#deps.claims.survey();
+      const scan = await this.#deps.claims.scan();
       // The claimant must not change between seeing the scan and deciding, so nothing is awaited here.
-      const wish = decide(this.#checked(claimant, survey));
-      return wish === undefined
-        ? survey
-        : (this.survey = await this.#deps.claims.write(survey, wish));
+      const wish = decide(this.#checked(claimant, scan));
+      return wish === undefined ? scan : (this.scan = await this.#deps.claims.write(scan, wish));
     });
   }
 
-  #checked(claimant: Claimant, survey: Survey): Survey {
-    this.survey = survey;
-    const access = claimant.onSurvey(survey);
-    const refusal = refusalOf(this.#deps.service, claimant.origin, survey, access);
+  #checked(claimant: Claimant, scan: TargetScan): TargetScan {
+    this.scan = scan;
+    const access = claimant.onScan(scan);
+    const refusal = refusalOf(this.#deps.service, claimant.origin, scan, access);
     if (refusal !== undefined) throw refusal;
-    return survey;
+    return scan;
   }
 
   /** Writes the claim whose number puts the backup at `index` in order with all others. */
   async #announce(claimant: Claimant, index: LogIndex): Promise<number> {
-    const written = await this.#claim(claimant, (survey) => {
-      const { claim } = survey;
+    const written = await this.#claim(claimant, (scan) => {
+      const { claim } = scan;
       if (claim?.origin !== claimant.origin || claim.index <= index) {
-        return { index, ...claimant.wish(survey) };
+        return { index, ...claimant.wish(scan) };
       }
       const reason = `the group has saved its state at index ${claim.index}, and this member is at ${index}`;
       throw new RaftError("log_lost", reason);
@@ -211,10 +209,10 @@ export class BackupWriter {
           "is full",
       );
     }
-    this.survey &&= { ...this.survey, backups };
+    this.scan &&= { ...this.scan, backups };
     // Backups with higher numbers may be a successor's, and are not this group's to count or to remove.
     const upToOwn = backups.filter(({ number }) => number <= stored.number);
-    await this.#pruner.prune(surplusOf(upToOwn, this.survey?.claim?.kept));
+    await this.#pruner.prune(surplusOf(upToOwn, this.scan?.claim?.kept));
   }
 }
 

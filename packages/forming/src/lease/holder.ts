@@ -30,7 +30,7 @@ import { expected, type NodeId, none, RaftError } from "@quorate/core";
 import { type Clock, type InnerHost, type Random, Scope } from "@quorate/runtime";
 import type { Wish, Written } from "../backup/claims.ts";
 import { lastNumberIn } from "../backup/layout.ts";
-import { hasClaim, type Survey } from "../backup/rights.ts";
+import { hasClaim, type TargetScan } from "../backup/rights.ts";
 import {
   differenceIn,
   knows,
@@ -62,7 +62,7 @@ export interface HolderDeps {
   /** The group's origin, which is its unique id, and what the member knows of its past claims. */
   readonly succession: Succession;
   /** The instance's backup target, if it has one. `setting` is the checksum of its path or URL. */
-  readonly target: { readonly setting: number; survey(): Promise<Survey> } | undefined;
+  readonly target: { readonly setting: number; scan(): Promise<TargetScan> } | undefined;
   /** Whether the member's setting for the target is unchanged since it last found or wrote a claim there. */
   readonly hasKeptTarget: boolean;
   /** Called when this leader has written a claim. */
@@ -289,11 +289,11 @@ export class LeaseHolder {
   }
 
   /** Compares the newest claim in a scan of the target with the group's log. Call this only if `mayClaim`. */
-  onSurvey(survey: Survey): void {
+  onScan(scan: TargetScan): void {
     const { origin, standing } = this.#deps.succession;
     // A local group only keeps backups in its target. File locks are its arbiter.
-    if (this.#deps.policy.obeysTarget) this.#recognize(survey);
-    const [record, { claim, seenMs }, number] = [this.#deps.record(), survey, lastNumberIn(survey)];
+    if (this.#deps.policy.obeysTarget) this.#recognize(scan);
+    const [record, { claim, seenMs }, number] = [this.#deps.record(), scan, lastNumberIn(scan)];
     const { round = none, mark } = claim?.lease ?? {};
     // A target that the group left long ago has a claim of a term that the record no longer lists. Such a claim
     // is older than the group's latest, and so is no sign of a rollback.
@@ -320,10 +320,10 @@ export class LeaseHolder {
   }
 
   /**
-   * Returns the request for the claim that is to follow the one last given to `onSurvey`. Throws `unavailable`
+   * Returns the request for the claim that is to follow the one last given to `onScan`. Throws `unavailable`
    * if the leader may not write a claim yet.
    */
-  wish({ claim }: Survey): Pick<Wish, "lease" | "isRestore" | "onWritten"> {
+  wish({ claim }: TargetScan): Pick<Wish, "lease" | "isRestore" | "onWritten"> {
     const deps = this.#deps;
     const [record, { node }] = [deps.record(), deps.link];
     if (this.#isOutdated) throw outdated();
@@ -370,18 +370,18 @@ export class LeaseHolder {
   }
 
   /**
-   * Notes whether `survey` shows the target in which the needed members were named (the record's `home`), with
+   * Notes whether `scan` shows the target in which the needed members were named (the record's `home`), with
    * the group's latest claims. It may instead show another target, an emptied one, or an outdated clone.
    */
-  #recognize(survey: Survey): void {
+  #recognize(scan: TargetScan): void {
     const { succession, target } = this.#deps;
     const { origin, standing } = succession;
     const { home } = this.#deps.record();
     const isHome =
       home === undefined ||
       (home.settings.includes(target?.setting ?? 0) &&
-        hasClaim(survey, origin, { round: home.round, number: 0 }));
-    this.#isElsewhere = !isHome || !hasClaim(survey, origin, standing.confirmed);
+        hasClaim(scan, origin, { round: home.round, number: 0 }));
+    this.#isElsewhere = !isHome || !hasClaim(scan, origin, standing.confirmed);
     if (!this.#isElsewhere) return;
     this.#written = undefined;
     this.#sharing.reset();

@@ -1,7 +1,7 @@
 import type { InstanceView } from "@quorate/runtime";
 import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
-import type { Survey } from "../backup/rights.ts";
+import type { TargetScan } from "../backup/rights.ts";
 import { type Closing, emptyRecord } from "../rules/lease.ts";
 import { MemberLease, type MemberLeaseDeps } from "./member.ts";
 import { encodeLeaseMessage } from "./messages.ts";
@@ -25,12 +25,12 @@ function voter(closing?: Closing): MemberLease {
 /** A target with a backup at index 20. Without a `lease`, its newest claim is of 0.4.0. */
 function target(
   claim: { holdMs?: number; index?: number; lease?: { round: number } } = {},
-): Survey {
+): TargetScan {
   return {
     claim: { origin, index: 20, holdMs: 6000, ...claim },
     claims: [{ number: 5 }],
     backups: [{ number: 5, index: 20 }],
-  } as unknown as Survey;
+  } as unknown as TargetScan;
 }
 
 test("a voter releases the claim alone only beside 0.4.0, and once no backup is under way", () => {

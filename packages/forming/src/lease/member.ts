@@ -18,7 +18,7 @@
 import { type NodeId, none, RaftError } from "@quorate/core";
 import type { InstanceView } from "@quorate/runtime";
 import type { Wish } from "../backup/claims.ts";
-import { type Access, hasClaim, type Survey } from "../backup/rights.ts";
+import { type Access, hasClaim, type TargetScan } from "../backup/rights.ts";
 import { type Claimant, stillSaving } from "../backup/writer.ts";
 import { emptyRecord, knows, type LeaseRecord, markOf } from "../rules/lease.ts";
 import type { ClaimHistory } from "../rules/claim-history.ts";
@@ -205,8 +205,8 @@ export class MemberLease implements Claimant {
    */
   async answer(request: ConfirmRequest): Promise<Confirmation> {
     if (request.reads === undefined) return this.right.confirm(request);
-    const survey = await this.#deps.target?.survey();
-    const hasFound = survey && hasClaim(survey, this.origin, request.reads);
+    const scan = await this.#deps.target?.scan();
+    const hasFound = scan && hasClaim(scan, this.origin, request.reads);
     if (hasFound === true) await this.#keepTarget();
     return { hasWaived: false, hasFound, setting: this.#deps.target?.setting };
   }
@@ -221,21 +221,21 @@ export class MemberLease implements Claimant {
    * Learns from a scan of the target, and returns when the group may write there if another group holds it.
    * Throws `wrong_identity` if another group has replaced this one.
    */
-  onSurvey(survey: Survey): Access {
+  onScan(scan: TargetScan): Access {
     const { holder, succession } = this;
     const { gate, link } = this.#deps;
-    succession.onSurvey(survey);
+    succession.onScan(scan);
     if (gate.isReplaced || succession.lostClaim !== undefined) {
       throw new RaftError("wrong_identity", "another group has taken the place of this one");
     }
-    if (holder?.mayClaim === true) holder.onSurvey(survey);
-    return succession.accessTo(survey, holder && link.node.confState);
+    if (holder?.mayClaim === true) holder.onScan(scan);
+    return succession.accessTo(scan, holder && link.node.confState);
   }
 
-  /** Returns the request for the claim that is to follow `survey`. Throws `unavailable` if none may be written. */
-  wish(survey: Survey): Wish {
+  /** Returns the request for the claim that is to follow `scan`. Throws `unavailable` if none may be written. */
+  wish(scan: TargetScan): Wish {
     const { holder, origin, succession } = this;
-    const content = holder?.mayClaim === true ? holder.wish(survey) : this.#copyOf(survey);
+    const content = holder?.mayClaim === true ? holder.wish(scan) : this.#copyOf(scan);
     return { origin, taken: succession.standing.taken, ...content };
   }
 
@@ -243,17 +243,17 @@ export class MemberLease implements Claimant {
    * Returns the request for the claim that adds this voter to those that have ended in a closing. It releases
    * the claim if this voter is the last. Returns undefined if there is nothing to write.
    */
-  ending(survey: Survey): Wish | undefined {
-    if (survey.claim?.origin !== this.origin) return undefined;
+  ending(scan: TargetScan): Wish | undefined {
+    if (scan.claim?.origin !== this.origin) return undefined;
     const { closing, round } = this.record;
-    const { lease, isReleased = false } = this.#copyOf(survey);
+    const { lease, isReleased = false } = this.#copyOf(scan);
     const isSame = closing !== undefined && lease.closing?.id === closing.id;
     // A claim of a later round may be the one by which a leader calls the closing off.
     if (!this.isClosing || (lease.round > round && !isSame)) return undefined;
     // A member of 0.4.0 adds no id, drops those of the others, and releases the claim without waiting for
     // anybody. So the list could never be completed, and would protect nothing.
     if (closing === undefined || closing.isMixed === true || this.#endsWithEarlierLeader) {
-      if (survey.claim.index > (survey.backups[0]?.index ?? none)) throw stillSaving();
+      if (scan.claim.index > (scan.backups[0]?.index ?? none)) throw stillSaving();
       return isReleased ? undefined : { origin: this.origin, lease, isReleased: true };
     }
     const before = (isSame && lease.closing?.ended) || [];
@@ -283,13 +283,13 @@ export class MemberLease implements Claimant {
    * which is the writer's position in the log, may advance. Throws `unavailable` if the mark is not in this
    * log's history.
    */
-  #copyOf(survey: Survey): Pick<Wish, "lease" | "isReleased"> {
+  #copyOf(scan: TargetScan): Pick<Wish, "lease" | "isReleased"> {
     const { record } = this;
     const { policy, link } = this.#deps;
-    const [{ claim }, { confirmed }] = [survey, this.succession.standing];
+    const [{ claim }, { confirmed }] = [scan, this.succession.standing];
     // A claim in another target than the group's must not pass for one of the leader's, nor invite a
     // takeover.
-    const isElsewhere = confirmed !== undefined && !hasClaim(survey, this.origin, confirmed);
+    const isElsewhere = confirmed !== undefined && !hasClaim(scan, this.origin, confirmed);
     const voterCount = link.node.confState.voters.length;
     const bare = { round: none, voters: [], voterCount, waits: policy.waits || isElsewhere };
     if (isElsewhere || claim?.origin !== this.origin) return { lease: bare };

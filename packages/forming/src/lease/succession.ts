@@ -14,7 +14,7 @@ import { type ConfState, isJoint, type NodeId, quorum } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { holdMsOf } from "../backup/claims.ts";
 import { lastNumberIn } from "../backup/layout.ts";
-import { type Access, holderOf, type Survey } from "../backup/rights.ts";
+import { type Access, holderOf, type TargetScan } from "../backup/rights.ts";
 import { driftFactor } from "../rules/limits.ts";
 import type { Policy } from "../rules/policy.ts";
 import {
@@ -129,22 +129,22 @@ export class Succession implements Group {
   }
 
   /** Learns from a scan of the target which claims its present holder has taken. */
-  onSurvey(survey: Survey): void {
-    this.onTaken(holderOf(survey)?.standing?.taken ?? []);
+  onScan(scan: TargetScan): void {
+    this.onTaken(holderOf(scan)?.standing?.taken ?? []);
   }
 
   /**
    * Returns when the group may write to a target that another group holds. `led` is its configuration if this
    * member leads it. A leader that finds the claim of a parent begins to bid for it.
    */
-  accessTo(survey: Survey, led: ConfState | undefined): Access {
+  accessTo(scan: TargetScan, led: ConfState | undefined): Access {
     const { policy } = this.#deps;
-    const holder = holderOf(survey);
+    const holder = holderOf(scan);
     if (!policy.obeysTarget || holder === undefined) return "by-lineage";
     if (!isKinOf(this, holder)) return "never";
     if (led === undefined) return "later";
     this.learn({ ...this.standing, isBidding: true });
-    const [watchedMs, holdMs] = [this.#watch(lastNumberIn(survey)), holdMsOf(survey)];
+    const [watchedMs, holdMs] = [this.#watch(lastNumberIn(scan)), holdMsOf(scan)];
     // While the lease may hold, a member that has backed the bid can still give way.
     if (watchedMs <= holdMs) this.bidders.clear();
     const count = led.voters.filter((id) => this.bidders.has(id)).length;
