@@ -66,7 +66,7 @@ export const backupGuards: Guards = {
     "oneGroup",
     "Ids count only for their own closing",
     "lease/member.ts MemberLease.ending",
-    "lease/holder.ts LeaseHolder.wish",
+    "lease/holder.ts LeaseHolder.claimRequest",
   ],
   noIdOnLaterRound: [
     "closing",
@@ -90,7 +90,7 @@ export const backupGuards: Guards = {
     "closing",
     "oneGroup",
     "A leader's claim on top of a released one is not released",
-    "lease/holder.ts LeaseHolder.wish",
+    "lease/holder.ts LeaseHolder.claimRequest",
     "backup/claims.ts Claims.#claimAfter",
   ],
   memberCopiesRound: [

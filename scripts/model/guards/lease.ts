@@ -12,7 +12,7 @@ export const leaseGuards: Guards = {
     "rounds",
     "oneGroup",
     "The lease is counted from the sending of the claim",
-    "lease/holder.ts LeaseHolder.wish",
+    "lease/holder.ts LeaseHolder.claimRequest",
     "lease/holder.ts LeaseHolder.#onWritten",
   ],
   leaseAfterAnswer: [
@@ -38,7 +38,7 @@ export const leaseGuards: Guards = {
     "rounds",
     "oneGroup",
     "A name is committed before it is written",
-    "lease/holder.ts LeaseHolder.wish",
+    "lease/holder.ts LeaseHolder.claimRequest",
   ],
   recordAfterApplying: [
     "leaders",

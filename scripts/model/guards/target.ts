@@ -7,14 +7,14 @@ export const targetGuards: Guards = {
     "oneGroup",
     "While voters are needed, a leader with another setting writes no claim",
     "lease/holder.ts LeaseHolder.#recognize",
-    "lease/holder.ts LeaseHolder.wish",
+    "lease/holder.ts LeaseHolder.claimRequest",
   ],
   homeClaim: [
     "emptied",
     "oneGroup",
     "Nor does a leader whose target has lost claims",
     "lease/holder.ts LeaseHolder.#recognize",
-    "lease/holder.ts LeaseHolder.wish",
+    "lease/holder.ts LeaseHolder.claimRequest",
   ],
   roundOfHome: [
     "mounts",

@@ -18,9 +18,7 @@ export const arbiterMutants: readonly Mutant[] = [
     id: "F36-only-named-confirm",
     property: "LIN",
     ...simulated,
-    patches: [
-      patch("rules/permit", "...needed.map(endOf))", "...grounds.record.named.map(endOf))"),
-    ],
+    patches: [patch("rules/permit", "...needed.map(endOf))", "...facts.record.named.map(endOf))")],
     why: "A leader without a lease serves although a voter that may take over does not confirm it.",
   },
   {
@@ -161,7 +159,7 @@ export const arbiterMutants: readonly Mutant[] = [
     id: "F45-serves-after-release",
     property: "LIN",
     ...simulated,
-    patches: [patch("rules/permit", "closing !== undefined && !grounds.mayDrain", "false")],
+    patches: [patch("rules/permit", "closing !== undefined && !facts.mayDrain", "false")],
     why: "A group restarts from its directories, and serves beside the one that has restored it.",
   },
   {

@@ -45,7 +45,7 @@ export interface ClaimsDeps {
 }
 
 /** What a caller wants the next claim to say. The other fields follow from the claim before it. */
-export interface Wish {
+export interface ClaimRequest {
   readonly origin: string;
   /** The index of the backup that is about to be saved. */
   readonly index?: LogIndex;
@@ -140,16 +140,16 @@ export class Claims {
    * Writes the claim that follows `scan`, and returns the target as it is then. Rejects with `busy` if
    * another instance has written one since, and otherwise with `unavailable` or `closed`.
    */
-  async write(scan: TargetScan, wish: Wish): Promise<TargetScan> {
+  async write(scan: TargetScan, claimRequest: ClaimRequest): Promise<TargetScan> {
     const { target } = this.#deps;
     const number = lastNumberIn(scan) + 1;
-    const claim = this.#claimAfter(scan, wish);
+    const claim = this.#claimAfter(scan, claimRequest);
     const bytes = encodeClaim(claim);
     const create = (): Promise<boolean> =>
       target.create(claimNameOf(number), only(bytes), bytes.length);
     // A write that fails may arrive all the same, and the target would then no longer look new.
-    this.#warnOfUnrestored(scan, wish);
-    this.#warnOfEmptied(scan, wish);
+    this.#warnOfUnrestored(scan, claimRequest);
+    this.#warnOfEmptied(scan, claimRequest);
     if (!(await create())) throw overtaken();
     const files = filesIn(await target.list());
     // The name was also free if its claim has been removed, because many later ones exist.
@@ -162,23 +162,23 @@ export class Claims {
       if (typeof isCreated === "boolean") this.#isConditional = !isCreated;
       if (isCreated === true) this.#deps.warn(unconditional());
     }
-    wish.onWritten?.({
+    claimRequest.onWritten?.({
       standing: claimHistoryOf(claim, number),
       isTested: this.#isConditional ?? isTested,
     });
-    this.#warnOfKept(scan, wish);
+    this.#warnOfKept(scan, claimRequest);
     await this.#pruner.prune(files.claims.slice(keptCount));
     return this.#scanOf(files, claim, false);
   }
 
-  #claimAfter(scan: TargetScan, wish: Wish): Claim {
+  #claimAfter(scan: TargetScan, claimRequest: ClaimRequest): Claim {
     const { clock, service, policy } = this.#deps;
     const { claim, backups } = scan;
-    const { origin, index = none, isReleased = false, isRestore = false } = wish;
+    const { origin, index = none, isReleased = false, isRestore = false } = claimRequest;
     const isOwn = claim?.origin === origin;
     // A leader with other options may still count on the rest of a longer lease.
     const holdMs = Math.max(policy.holdMs, isOwn ? Math.ceil(holdMsOf(scan) - scan.seenMs) : 0);
-    const taken = takenBy(wish, scan);
+    const taken = takenBy(claimRequest, scan);
     return {
       clusterId: service.clusterId,
       names: service.names,
@@ -189,9 +189,12 @@ export class Claims {
       writtenAt: Math.max(0, Math.floor(clock.wall())),
       holdMs: isReleased ? 0 : holdMs,
       hasBackups: backups.length > 0 || claim?.hasBackups === true,
-      lease: { ...wish.lease, isTested: this.#isConditional ?? claim?.lease?.isTested === true },
-      source: wish.source ?? (isOwn ? claim.source : undefined),
-      kept: [...new Set([...(claim?.kept ?? []), ...givenUpBy(wish, scan)])].slice(
+      lease: {
+        ...claimRequest.lease,
+        isTested: this.#isConditional ?? claim?.lease?.isTested === true,
+      },
+      source: claimRequest.source ?? (isOwn ? claim.source : undefined),
+      kept: [...new Set([...(claim?.kept ?? []), ...givenUpBy(claimRequest, scan)])].slice(
         -keptBackupCountMax,
       ),
     };
@@ -201,14 +204,14 @@ export class Claims {
    * Warns if a group with data finds snapshots but no claims. An operator has put them there, probably in order
    * to go back to one.
    */
-  #warnOfUnrestored({ claims, backups, seeds }: TargetScan, { isFromBackup }: Wish): void {
+  #warnOfUnrestored({ claims, backups, seeds }: TargetScan, { isFromBackup }: ClaimRequest): void {
     const file = backups[0] ?? seeds[0];
     if (file === undefined || claims.length > 0 || isFromBackup === true) return;
     if (!this.#hasWarnedOfUnrestored) this.#deps.warn(unrestored(file.name));
     this.#hasWarnedOfUnrestored = true;
   }
 
-  #warnOfEmptied({ claims, backups }: TargetScan, { origin, isFromBackup }: Wish): void {
+  #warnOfEmptied({ claims, backups }: TargetScan, { origin, isFromBackup }: ClaimRequest): void {
     const before = this.#before;
     // A restore's scan may be older than the claim of its own earlier attempt, whose answer was lost.
     if (before?.origin !== origin || backups.length > 0 || isFromBackup === true) return;
@@ -218,9 +221,9 @@ export class Claims {
   }
 
   /** Says where the backups are whose data the group does not have. */
-  #warnOfKept(scan: TargetScan, wish: Wish): void {
-    const { source, isRestore = false } = wish;
-    const last = keptIn(scan.backups, givenUpBy(wish, scan)).at(-1);
+  #warnOfKept(scan: TargetScan, claimRequest: ClaimRequest): void {
+    const { source, isRestore = false } = claimRequest;
+    const last = keptIn(scan.backups, givenUpBy(claimRequest, scan)).at(-1);
     if (isRestore) {
       const reason =
         "the data directories are older than the backup target, as after their restore from a snapshot of " +
@@ -273,7 +276,7 @@ export const toRead: string =
  * Returns the numbers that a claim adds to `kept`, which exempts from pruning the backups whose data the group
  * may lack. The last number also covers a backup that is still being uploaded.
  */
-function givenUpBy({ origin, isFromBackup, isRestore }: Wish, scan: TargetScan): number[] {
+function givenUpBy({ origin, isFromBackup, isRestore }: ClaimRequest, scan: TargetScan): number[] {
   const { claim, backups } = scan;
   const last = lastNumberIn(scan);
   if (isRestore === true) {
@@ -294,7 +297,7 @@ export function claimHistoryOf(claim: Claim | undefined, number: number): Writte
 }
 
 /** Returns the claims that the requesting group will have taken over once its claim follows `scan`. */
-function takenBy({ origin, taken = [] }: Wish, scan: TargetScan): ClaimId[] {
+function takenBy({ origin, taken = [] }: ClaimRequest, scan: TargetScan): ClaimId[] {
   const here = chainOf(scan);
   const elsewhere = taken.filter((one) => here.every((other) => other.origin !== one.origin));
   return [...elsewhere, ...here].filter((one) => one.origin !== origin).slice(-predecessorCountMax);

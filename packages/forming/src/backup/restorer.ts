@@ -135,10 +135,10 @@ export class Restorer {
       source?.origin === undefined
         ? undefined
         : { origin: source.origin, index: source.last.index };
-    const wish = { origin, lease, source: log ?? backup, isFromBackup: log === undefined };
+    const claimRequest = { origin, lease, source: log ?? backup, isFromBackup: log === undefined };
     let written: TargetScan;
     try {
-      written = await claims.write(scan, wish);
+      written = await claims.write(scan, claimRequest);
       if ((written.backups[0]?.number ?? 0) > (scan.backups[0]?.number ?? 0)) {
         throw new RaftError("busy", "a newer backup has appeared in the target");
       }

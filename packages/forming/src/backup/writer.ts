@@ -7,7 +7,7 @@ import {
   SerialQueue,
 } from "@quorate/wal";
 import { decodeMembers } from "@quorate/wire";
-import type { Claims, Wish } from "./claims.ts";
+import type { Claims, ClaimRequest } from "./claims.ts";
 import {
   abandonedNameOf,
   type BackupFile,
@@ -43,12 +43,12 @@ export interface Claimant {
   /** Called whenever the target has been read. Returns when the group may take it, if another has it. */
   onScan(scan: TargetScan): Access;
   /** Returns the request for the claim that is to follow `scan`. Throws a `RaftError` if none may. */
-  wish(scan: TargetScan): Wish;
+  claimRequest(scan: TargetScan): ClaimRequest;
   /**
    * Returns the request for the claim by which the member says that it has ended, if it may write one. Throws
    * likewise.
    */
-  ending(scan: TargetScan): Wish | undefined;
+  ending(scan: TargetScan): ClaimRequest | undefined;
 }
 
 /** The group whose state is saved. */
@@ -93,7 +93,7 @@ export class BackupWriter {
 
   /** Shows that the group runs, and takes the target over if that is its right. */
   async renew(claimant: Claimant): Promise<void> {
-    await this.#claim(claimant, (scan) => claimant.wish(scan));
+    await this.#claim(claimant, (scan) => claimant.claimRequest(scan));
   }
 
   /**
@@ -166,12 +166,17 @@ export class BackupWriter {
   }
 
   /** Reads the target, and writes the claim that `decide` returns, if any. */
-  #claim(claimant: Claimant, decide: (scan: TargetScan) => Wish | undefined): Promise<TargetScan> {
+  #claim(
+    claimant: Claimant,
+    decide: (scan: TargetScan) => ClaimRequest | undefined,
+  ): Promise<TargetScan> {
     return this.#turns.take(async () => {
       const scan = await this.#deps.claims.scan();
       // The claimant must not change between seeing the scan and deciding, so nothing is awaited here.
-      const wish = decide(this.#checked(claimant, scan));
-      return wish === undefined ? scan : (this.scan = await this.#deps.claims.write(scan, wish));
+      const claimRequest = decide(this.#checked(claimant, scan));
+      return claimRequest === undefined
+        ? scan
+        : (this.scan = await this.#deps.claims.write(scan, claimRequest));
     });
   }
 
@@ -188,7 +193,7 @@ export class BackupWriter {
     const written = await this.#claim(claimant, (scan) => {
       const { claim } = scan;
       if (claim?.origin !== claimant.origin || claim.index <= index) {
-        return { index, ...claimant.wish(scan) };
+        return { index, ...claimant.claimRequest(scan) };
       }
       const reason = `the group has saved its state at index ${claim.index}, and this member is at ${index}`;
       throw new RaftError("log_lost", reason);

@@ -28,7 +28,7 @@
 // takeover by new instances while no named voter can be reached.
 import { expected, type NodeId, none, RaftError } from "@quorate/core";
 import { type Clock, type InnerHost, type Random, Scope } from "@quorate/runtime";
-import type { Wish, Written } from "../backup/claims.ts";
+import type { ClaimRequest, Written } from "../backup/claims.ts";
 import { lastNumberIn } from "../backup/layout.ts";
 import { hasClaim, type TargetScan } from "../backup/rights.ts";
 import {
@@ -43,7 +43,7 @@ import {
 } from "../rules/lease.ts";
 import { times } from "../rules/limits.ts";
 import { randomHex } from "../rules/origin.ts";
-import { type Grounds, type Permit, permitOf } from "../rules/permit.ts";
+import { type PermitFacts, type Permit, permitOf } from "../rules/permit.ts";
 import type { Policy } from "../rules/policy.ts";
 import { type ClaimPlace, isLater } from "../rules/claim-history.ts";
 import { needsLeaver, type SeenMember } from "../rules/voters.ts";
@@ -93,7 +93,7 @@ export interface HolderDeps {
  * store raise its revisions and fencing tokens. The group goes on with the data of its directories. The newer
  * writes are lost to it, but the backups that have them are exempted from pruning.
  */
-type Finding =
+type ClaimComparison =
   // The leader has yet to read the target, or has no reason to think that the target is ahead of its log.
   | { readonly kind: "unread" | "known" }
   /** The log does not know the claim `number`. Once its lease `hasRunOut`, the log is to be marked as restored. */
@@ -139,7 +139,7 @@ export class LeaseHolder {
    * is false if the group has just started with an unchanged setting, as it would on rolled-back directories.
    */
   readonly #mayHaveMoved: boolean;
-  #finding: Finding;
+  #comparison: ClaimComparison;
   /** When the lease expires. This time, like those of confirmations, is by the gate's clock. */
   #leaseUntil: number;
   /**
@@ -174,7 +174,7 @@ export class LeaseHolder {
       from: lastIndex,
     };
     this.#startedAt = this.#dueAt = deps.clock.now();
-    this.#finding = { kind: permit.kind === "denied" ? "unread" : "known" };
+    this.#comparison = { kind: permit.kind === "denied" ? "unread" : "known" };
     this.#mayHaveMoved = permit.kind !== "denied" || !deps.hasKeptTarget;
     this.#leaseUntil = permit.kind === "timed" ? permit.leaseUntil : -Infinity;
   }
@@ -200,7 +200,9 @@ export class LeaseHolder {
    * That claim is due at once, since each new leader would otherwise pause the group and restore it again.
    */
   get restoredRound(): number | undefined {
-    return this.#finding.kind === "restored" && !this.#isOutdated ? this.#finding.round : undefined;
+    return this.#comparison.kind === "restored" && !this.#isOutdated
+      ? this.#comparison.round
+      : undefined;
   }
 
   /**
@@ -305,7 +307,7 @@ export class LeaseHolder {
       claim?.origin === origin &&
       (Math.max(claim.index, round) > this.#deps.link.node.appliedIndex ||
         (mark !== undefined && !isForgotten && !knows(record, mark)));
-    const before = this.#finding;
+    const before = this.#comparison;
     // A claim stays unknown once it was. Without a mark, it would pass as soon as the log grew beyond its
     // index.
     const isSame = "number" in before && before.number === number;
@@ -313,17 +315,17 @@ export class LeaseHolder {
     // This instance has seen the claim for `seenMs`, so its writer's lease of `holdMs` began at least that long
     // ago.
     const hasRunOut = seenMs >= (claim?.holdMs ?? 0);
-    this.#finding =
+    this.#comparison =
       isUnknown || isSame ? { kind: "unknown", number, hasRunOut } : { kind: "known" };
     this.#refresh();
-    if (this.#finding.kind === "unknown") this.wake();
+    if (this.#comparison.kind === "unknown") this.wake();
   }
 
   /**
    * Returns the request for the claim that is to follow the one last given to `onScan`. Throws `unavailable`
    * if the leader may not write a claim yet.
    */
-  wish({ claim }: TargetScan): Pick<Wish, "lease" | "isRestore" | "onWritten"> {
+  claimRequest({ claim }: TargetScan): Pick<ClaimRequest, "lease" | "isRestore" | "onWritten"> {
     const deps = this.#deps;
     const [record, { node }] = [deps.record(), deps.link];
     if (this.#isOutdated) throw outdated();
@@ -345,15 +347,15 @@ export class LeaseHolder {
       onConfirmed(written.standing.confirmed);
       this.#onWritten(written, sentAt);
     };
-    return { lease, isRestore: this.#finding.kind === "restored", onWritten };
+    return { lease, isRestore: this.#comparison.kind === "restored", onWritten };
   }
 
-  /** Records that a claim which `wish` has requested is the newest in the target, and extends the lease. */
+  /** Records that a claim which `claimRequest` has requested is the newest in the target, and extends the lease. */
   #onWritten({ standing, isTested }: Written, sentAt: number): void {
     const { clock, policy, succession } = this.#deps;
     this.#written = { isTested, ...standing.confirmed };
     succession.learn(standing);
-    this.#finding = { kind: "known" };
+    this.#comparison = { kind: "known" };
     this.#dueAt = clock.now() + policy.renewalMs;
     this.#isElsewhere = false;
     this.#leaseUntil = Math.max(this.#leaseUntil, sentAt + policy.holdMs);
@@ -413,9 +415,9 @@ export class LeaseHolder {
 
   /** Whether the target has a claim that the log does not know, and the restore has yet to be committed. */
   get #isOutdated(): boolean {
-    const finding = this.#finding;
-    if (finding.kind !== "restored") return finding.kind === "unknown";
-    return this.#deps.record().round < finding.round;
+    const comparison = this.#comparison;
+    if (comparison.kind !== "restored") return comparison.kind === "unknown";
+    return this.#deps.record().round < comparison.round;
   }
 
   /** Whether the node still leads in this term. The member learns of a change only a moment later. */
@@ -429,7 +431,7 @@ export class LeaseHolder {
     const deps = this.#deps;
     if (!this.#isLeading || deps.gate.isReplaced) return false;
     if (!this.#isCurrent) return true;
-    const [record, facts, finding] = [deps.record(), this.#facts(), this.#finding];
+    const [record, facts, comparison] = [deps.record(), this.#facts(), this.#comparison];
     const { round } = facts;
     this.noArbiter = noArbiterIn(facts);
     this.difference = differenceIn(facts);
@@ -439,13 +441,13 @@ export class LeaseHolder {
       this.#dueAt = Math.min(this.#dueAt, deps.clock.now());
       deps.onClaimDue();
     }
-    const restores = finding.kind === "unknown" && finding.hasRunOut;
+    const restores = comparison.kind === "unknown" && comparison.hasRunOut;
     const next = restores || this.#needsRound ? { ...record, round } : nextRecord(record, facts);
-    if (next === undefined) return finding.kind === "restored" && this.#isOutdated;
+    if (next === undefined) return comparison.kind === "restored" && this.#isOutdated;
     if (!deps.link.proposeLease(encodeLeaseMessage(next), restores ? round : undefined)) {
       return true;
     }
-    if (restores) this.#finding = { kind: "restored", number: finding.number, round };
+    if (restores) this.#comparison = { kind: "restored", number: comparison.number, round };
     if (record.closing !== undefined && next.closing !== record.closing) {
       deps.onReopening(record.closing.id);
     }
@@ -537,10 +539,10 @@ export class LeaseHolder {
   }
 
   /** Returns why no permit may be given. A group that starts without its target serves after `times.target`. */
-  #denial(now: number): Grounds["denial"] {
+  #denial(now: number): PermitFacts["denial"] {
     if (this.#deps.gate.isReplaced) return "replaced";
     if (this.#isOutdated) return "outdated";
-    return this.#finding.kind === "unread" && now - this.#startedAt < times.target
+    return this.#comparison.kind === "unread" && now - this.#startedAt < times.target
       ? "unread"
       : undefined;
   }

@@ -54,7 +54,7 @@ test("a member that a leader of 0.4.0 has let go releases the claim, unless the 
 });
 
 test("the claim of a last backup keeps a release by 0.4.0, and the group's round", () => {
-  expect(voter().wish(target({ holdMs: 0 }))).toMatchObject({
+  expect(voter().claimRequest(target({ holdMs: 0 }))).toMatchObject({
     isReleased: true,
     lease: { round: 10, voters: [], waits: false },
   });

@@ -17,7 +17,7 @@
 // gives anybody a right of which the leader does not know.
 import { type NodeId, none, RaftError } from "@quorate/core";
 import type { InstanceView } from "@quorate/runtime";
-import type { Wish } from "../backup/claims.ts";
+import type { ClaimRequest } from "../backup/claims.ts";
 import { type Access, hasClaim, type TargetScan } from "../backup/rights.ts";
 import { type Claimant, stillSaving } from "../backup/writer.ts";
 import { emptyRecord, knows, type LeaseRecord, markOf } from "../rules/lease.ts";
@@ -233,9 +233,9 @@ export class MemberLease implements Claimant {
   }
 
   /** Returns the request for the claim that is to follow `scan`. Throws `unavailable` if none may be written. */
-  wish(scan: TargetScan): Wish {
+  claimRequest(scan: TargetScan): ClaimRequest {
     const { holder, origin, succession } = this;
-    const content = holder?.mayClaim === true ? holder.wish(scan) : this.#copyOf(scan);
+    const content = holder?.mayClaim === true ? holder.claimRequest(scan) : this.#copyOf(scan);
     return { origin, taken: succession.standing.taken, ...content };
   }
 
@@ -243,7 +243,7 @@ export class MemberLease implements Claimant {
    * Returns the request for the claim that adds this voter to those that have ended in a closing. It releases
    * the claim if this voter is the last. Returns undefined if there is nothing to write.
    */
-  ending(scan: TargetScan): Wish | undefined {
+  ending(scan: TargetScan): ClaimRequest | undefined {
     if (scan.claim?.origin !== this.origin) return undefined;
     const { closing, round } = this.record;
     const { lease, isReleased = false } = this.#copyOf(scan);
@@ -283,7 +283,7 @@ export class MemberLease implements Claimant {
    * which is the writer's position in the log, may advance. Throws `unavailable` if the mark is not in this
    * log's history.
    */
-  #copyOf(scan: TargetScan): Pick<Wish, "lease" | "isReleased"> {
+  #copyOf(scan: TargetScan): Pick<ClaimRequest, "lease" | "isReleased"> {
     const { record } = this;
     const { policy, link } = this.#deps;
     const [{ claim }, { confirmed }] = [scan, this.succession.standing];
@@ -295,7 +295,7 @@ export class MemberLease implements Claimant {
     if (isElsewhere || claim?.origin !== this.origin) return { lease: bare };
     // A claim of 0.4.0 has no round, and the one after it must not seem older than the group's earlier ones.
     const round = Math.max(record.round, confirmed?.round ?? none);
-    const lease: Wish["lease"] = claim.lease ?? { ...bare, round };
+    const lease: ClaimRequest["lease"] = claim.lease ?? { ...bare, round };
     const [before, own] = [lease.mark, markOf(record, link.node)];
     const isKnown = before !== undefined && knows(record, before);
     // A voter that has ended misses the terms in which the others finish the same closing.

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { knows, type LeaderFacts, type LeaseRecord, nextRecord } from "./lease.ts";
-import { type Grounds, mayAcknowledge, permitOf } from "./permit.ts";
+import { type PermitFacts, mayAcknowledge, permitOf } from "./permit.ts";
 import { policyOf } from "./policy.ts";
 import type { SeenMember } from "./voters.ts";
 
@@ -152,7 +152,7 @@ test("a log knows its last claim after any number of elections without the targe
 
 const confirmed = (...ids: number[]) => ({ confirmedAt: new Map(ids.map((id) => [id, -id])) });
 
-test.each<[string, Partial<Grounds>, number]>([
+test.each<[string, Partial<PermitFacts>, number]>([
   ["the lease", { leaseUntil: 9000 }, 9000],
   ["the oldest confirmation", confirmed(1, 2, 3), 5997],
   ["only a majority", confirmed(1, 2), 0],

@@ -53,7 +53,7 @@ export function mayAcknowledge(permit: Permit, term: Term, time: number): boolea
 }
 
 /** What a leader knows when it gives out a permit. */
-export interface Grounds {
+export interface PermitFacts {
   readonly policy: Policy;
   readonly now: number;
   readonly term: Term;
@@ -73,19 +73,19 @@ export interface Grounds {
 }
 
 /** Returns the permit that a leader gives to a member, or to itself. */
-export function permitOf(grounds: Grounds): Permit {
-  const { policy, now, term, leaseUntil, confirmedAt, denial } = grounds;
-  const { round, needed, closing } = grounds.record;
+export function permitOf(facts: PermitFacts): Permit {
+  const { policy, now, term, leaseUntil, confirmedAt, denial } = facts;
+  const { round, needed, closing } = facts.record;
   if (denial === "replaced") return { kind: "denied", cause: denial };
-  const needsNobody = needed.length === 0 && (grounds.isCurrent || round === none);
+  const needsNobody = needed.length === 0 && (facts.isCurrent || round === none);
   if (policy.kind === "folders" || (!policy.hasTarget && needsNobody)) return { kind: "free" };
   if (denial !== undefined) return { kind: "denied", cause: denial };
-  if (closing !== undefined && !grounds.mayDrain) return { kind: "denied", cause: "released" };
+  if (closing !== undefined && !facts.mayDrain) return { kind: "denied", cause: "released" };
   const endOf = (id: NodeId): number => (confirmedAt.get(id) ?? -Infinity) + times.confirmation;
   // If this leader may name more voters, the permit must end before a claim that names them can be taken over.
   const latest = policy.kind === "target" ? now + policy.holdMs : Infinity;
   const confirmedUntil = Math.min(latest, ...needed.map(endOf));
-  if (!grounds.isCurrent) {
+  if (!facts.isCurrent) {
     return { kind: "timed", term, until: -Infinity, leaseUntil, unconfirmed: [] };
   }
   const unconfirmed = leaseUntil > now ? [] : needed.filter((id) => endOf(id) <= now);
