@@ -35,7 +35,7 @@ export interface AutopilotDeps
  * How often the leader polls its members, in milliseconds: usually, in a calm group, and in a large calm
  * one.
  */
-const turnMs = 250;
+const pollMs = 250;
 const calmMs = 1000;
 const largeMs = 2000;
 /**
@@ -106,14 +106,14 @@ export class Autopilot {
 
   /** Runs passes over the members, and keeps the lease, until `stop` is called. It then resolves. */
   async run(): Promise<void> {
-    await Promise.all([this.#takeTurns(), this.#holder.run()]);
+    await Promise.all([this.#runPasses(), this.#holder.run()]);
   }
 
-  async #takeTurns(): Promise<void> {
+  async #runPasses(): Promise<void> {
     const { clock, node } = this.#deps;
     const task = this.#deps.replica.background?.task("change-members");
     while (this.#scope.isRunning) {
-      const isUnderWay = await this.#turn().catch(expected);
+      const isUnderWay = await this.#pass().catch(expected);
       // The passes do not back off, since they also watch the health of the members.
       if (isUnderWay instanceof RaftError) task?.fail(isUnderWay);
       else task?.clear();
@@ -121,7 +121,7 @@ export class Autopilot {
       this.#isSwapping = false;
       this.#answerHeld();
       const idleMs = isLarge(node.confState) ? largeMs : calmMs;
-      const pauseMs = isUnderWay === true ? 10 : this.#isCalm ? idleMs : turnMs;
+      const pauseMs = isUnderWay === true ? 10 : this.#isCalm ? idleMs : pollMs;
       const asleepAt = clock.now();
       await this.#scope.idle(pauseMs);
       if (clock.now() - asleepAt > pauseMs + 1000) this.#health.restart(clock.now());
@@ -177,9 +177,9 @@ export class Autopilot {
     if (!isLeaving || asksAgain) this.#released.delete(id);
     if (isLeaving && !this.#released.has(id) && this.#scope.isRunning) {
       this.#held.get(id)?.();
-      const turn = new Promise<void>((resolve) => void this.#held.set(id, resolve));
+      const pass = new Promise<void>((resolve) => void this.#held.set(id, resolve));
       this.#scope.wake();
-      await turn;
+      await pass;
       // If the leader itself is leaving, the other members must receive their receipts before it ends.
       if (id === node.id) await this.#deps.memberScope.sleep(gatherMs);
     }
@@ -224,7 +224,7 @@ export class Autopilot {
    * Runs one pass, which makes at most one configuration change. Returns whether there will be more to do in a
    * moment.
    */
-  async #turn(): Promise<boolean> {
+  async #pass(): Promise<boolean> {
     const { replica, clock } = this.#deps;
     if (this.#held.size > 0) await this.#holder.prepareLeaving();
     const status = replica.status();

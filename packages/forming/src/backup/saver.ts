@@ -115,9 +115,9 @@ export class Saver {
       this.#restoredRound = member.restoredRound;
       if (member.restoredRound !== undefined) renewal.dueAt = clock.now();
     }
-    const isHurried =
+    const isUrgent =
       member.owesClaim && renewal.attempt === undefined && renewal.failure === undefined;
-    if (isHurried || (this.#isDue(renewal) && (member.isLeader || backup.attempt !== undefined))) {
+    if (isUrgent || (this.#isDue(renewal) && (member.isLeader || backup.attempt !== undefined))) {
       void this.#run(renewal, renewalMs, () => this.#renew(member.claimant));
     }
     if (!this.#isInformed || renewal.failure !== undefined || !this.#isDue(backup)) return;

@@ -59,7 +59,7 @@ export interface SavedGroup {
 }
 
 /** How much of a file is read and handed to the target at once, in bytes. */
-const pieceBytes = 256 * 1024;
+const chunkBytes = 256 * 1024;
 
 /**
  * Writes the claims and backups of a running group to its target. Every write begins by finding out whether
@@ -157,7 +157,7 @@ export class BackupWriter {
       const index = await verifiedIndexOf(file, local, origin);
       return await use({ origin, index }, async (name) => {
         const bytes = await file.size();
-        await target.create(name, piecesOf(file, bytes), bytes);
+        await target.create(name, chunksOf(file, bytes), bytes);
         return bytes;
       });
     } finally {
@@ -248,8 +248,8 @@ async function verifiedIndexOf(file: DiskFile, name: string, origin: string): Pr
   return snapshot.index;
 }
 
-async function* piecesOf(file: DiskFile, bytes: number): AsyncGenerator<Uint8Array> {
-  for (let offset = 0; offset < bytes; offset += pieceBytes) {
-    yield await file.read(offset, Math.min(pieceBytes, bytes - offset));
+async function* chunksOf(file: DiskFile, bytes: number): AsyncGenerator<Uint8Array> {
+  for (let offset = 0; offset < bytes; offset += chunkBytes) {
+    yield await file.read(offset, Math.min(chunkBytes, bytes - offset));
   }
 }

@@ -95,8 +95,8 @@ export class ControlSocket {
     this.#connections.add(socket);
     socket.once("close", () => this.#connections.delete(socket));
     let line = "";
-    const onData = (piece: string): void => {
-      line += piece;
+    const onData = (chunk: string): void => {
+      line += chunk;
       if (line.length > requestLengthMax) return hangUp();
       if (!line.endsWith("\n")) return;
       socket.setTimeout(0).off("data", onData);
@@ -141,12 +141,12 @@ export async function askInDirectory(
 ): Promise<ControlReport> {
   const { socket, pid } = await connectInDirectory(directory, "control");
   const received = new Promise<string>((done) => {
-    let pieces = "";
-    socket.setEncoding("utf8").on("data", (piece: string) => {
-      pieces += piece;
-      if (pieces.length > answerLengthMax) socket.destroy();
+    let answerText = "";
+    socket.setEncoding("utf8").on("data", (chunk: string) => {
+      answerText += chunk;
+      if (answerText.length > answerLengthMax) socket.destroy();
     });
-    socket.once("close", () => done(pieces)).write(`${request}\n`);
+    socket.once("close", () => done(answerText)).write(`${request}\n`);
   });
   const json = await new Scope(new UnfakedClock()).within(timeoutMs, received);
   socket.destroy();
