@@ -1,7 +1,7 @@
 import { expected, isTransient, none, type Term } from "@quorate/core";
 import { allEnded, type Scope } from "@quorate/runtime";
 import type { Step } from "../format/command.ts";
-import { ChoreRunner } from "../group/chore.ts";
+import { BackgroundTaskRunner } from "../group/background-task-runner.ts";
 import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import type { LeaseId } from "../model/keys.ts";
@@ -70,7 +70,7 @@ export interface CheckpointParts {
 export class Checkpoints {
   readonly #parts: CheckpointParts;
   readonly #leadership: Leadership;
-  readonly #runner: ChoreRunner;
+  readonly #runner: BackgroundTaskRunner;
   readonly #slicer: TimeSlicer;
   readonly #new = new Set<Timing>();
   readonly #unheld: LeaseId[] = [];
@@ -102,7 +102,7 @@ export class Checkpoints {
     this.#parts = parts;
     this.#slicer = new TimeSlicer(2000, parts.group.clock);
     this.#leadership = new Leadership(parts.group, parts.untilBumped);
-    this.#runner = new ChoreRunner(parts.group, {
+    this.#runner = new BackgroundTaskRunner(parts.group, {
       name: "record-leases",
       dueAt: () => this.#passAt(),
       pass: () => this.#pass(),

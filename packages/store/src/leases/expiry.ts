@@ -1,5 +1,5 @@
 import { type LogIndex, none, type Term } from "@quorate/core";
-import { ChoreRunner } from "../group/chore.ts";
+import { BackgroundTaskRunner } from "../group/background-task-runner.ts";
 import type { Answers, Group } from "../group/group.ts";
 import { Leadership } from "./leadership.ts";
 import { lastRenewedAt, type LeaseTimes, provenAt, type Timing } from "./times.ts";
@@ -19,7 +19,7 @@ export class Expiry {
   readonly #group: Group;
   readonly #times: LeaseTimes;
   readonly #leadership: Leadership;
-  readonly #runner: ChoreRunner;
+  readonly #runner: BackgroundTaskRunner;
   /**
    * The log index of the current configuration, which this member has had since `#confSince`.
    * Renewals before that time may be known only to a majority of an earlier configuration.
@@ -32,7 +32,7 @@ export class Expiry {
     this.#group = group;
     this.#times = times;
     this.#leadership = new Leadership(group, untilBumped);
-    this.#runner = new ChoreRunner(group, {
+    this.#runner = new BackgroundTaskRunner(group, {
       name: "expire-leases",
       dueAt: () => (group.ledTerm === none ? Infinity : Math.max(times.dueAt, this.#restsUntil)),
       pass: () => this.#pass(),

@@ -1,7 +1,7 @@
 import { expected, none, RaftError } from "@quorate/core";
 import { Alerts, type Scope, WaitQueue } from "@quorate/runtime";
 import type { Step } from "../format/command.ts";
-import { ChoreRunner } from "../group/chore.ts";
+import { BackgroundTaskRunner } from "../group/background-task-runner.ts";
 import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import { singleKeyCountMax } from "../model/limits.ts";
@@ -48,7 +48,7 @@ export class KeyExpiry {
   readonly #alerts: Alerts<"budget">;
   /** Those who wait until leases are dated. Nothing is put off while there are any. */
   readonly #waiters = new WaitQueue();
-  readonly #runner: ChoreRunner;
+  readonly #runner: BackgroundTaskRunner;
   /** When to look at the time of day again, if no pass comes first. */
   #lookAt = 0;
   /** No pass begins before this time, unless somebody waits for it. */
@@ -61,7 +61,7 @@ export class KeyExpiry {
   constructor(parts: KeyExpiryParts) {
     this.#parts = parts;
     this.#alerts = new Alerts({ clearsAfterMs: calmMs }, parts.group.clock);
-    this.#runner = new ChoreRunner(parts.group, {
+    this.#runner = new BackgroundTaskRunner(parts.group, {
       name: "expire-keys",
       dueAt: () => Math.min(this.dueAt, this.#isNeeded() ? this.#lookAt : Infinity),
       pass: () => this.#pass(),

@@ -1,7 +1,7 @@
 import { expected, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
 import { type CallOptions, Scope } from "@quorate/runtime";
 import { restoreOf, settledIndexOf, skipOf } from "../admin/restore.ts";
-import { ChoreRunner } from "../group/chore.ts";
+import { BackgroundTaskRunner } from "../group/background-task-runner.ts";
 import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import type { Revision } from "../model/keys.ts";
@@ -38,7 +38,7 @@ export class Bumper {
   readonly #group: Group;
   readonly #machine: StoreMachine;
   readonly #formats: FormatUpgrader;
-  readonly #runner: ChoreRunner;
+  readonly #runner: BackgroundTaskRunner;
   readonly #onDone: () => void;
   /** The log index of the last restore that is known to need no further bump. */
   #settledIndex: LogIndex = none;
@@ -73,7 +73,7 @@ export class Bumper {
     this.#group = group;
     this.#machine = machine;
     this.#formats = formats;
-    this.#runner = new ChoreRunner(group, {
+    this.#runner = new BackgroundTaskRunner(group, {
       name: "raise-revision",
       dueAt: () => (this.#canWork() ? -Infinity : Infinity),
       pass: () => this.#pass(),

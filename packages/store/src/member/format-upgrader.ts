@@ -1,6 +1,6 @@
 import { expected, type NodeId, none, RaftError, type Term } from "@quorate/core";
 import { Alerts, type FormatStatus, type MemberView } from "@quorate/runtime";
-import { ChoreRunner } from "../group/chore.ts";
+import { BackgroundTaskRunner } from "../group/background-task-runner.ts";
 import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import { historyDefault, type HistoryLimits } from "../model/limits.ts";
@@ -27,7 +27,7 @@ export class FormatUpgrader {
   readonly #group: Group;
   readonly #machine: StoreMachine;
   readonly #options: CompleteMemberOptions;
-  readonly #runner: ChoreRunner;
+  readonly #runner: BackgroundTaskRunner;
   readonly #alerts = new Alerts<"refusal">();
   #waitsFor: FormatStatus["waitsFor"] = [];
   /**
@@ -50,7 +50,7 @@ export class FormatUpgrader {
     this.#group = group;
     this.#machine = machine;
     this.#options = options;
-    this.#runner = new ChoreRunner(group, {
+    this.#runner = new BackgroundTaskRunner(group, {
       name: "upgrade-format",
       dueAt: () => (this.#isBehind() || this.#owesLimits() ? -Infinity : Infinity),
       pass: () => this.#pass(),

@@ -12,7 +12,7 @@ const delayMsMax = 3_600_000;
  * A background task of a store's member, such as expiring leases or upgrading the format. One execution of the
  * task is a *pass*.
  */
-interface Chore {
+interface BackgroundTaskDefinition {
   /** The name under which the replica's status lists the task if it keeps failing. */
   readonly name: TaskName;
   /** When the next pass is due, on the member's clock: `-Infinity` for now, and `Infinity` for never. */
@@ -36,17 +36,17 @@ interface Chore {
  * next due, and is asked again after each pass and at each `plan`. So a redundant call of `plan` does no harm.
  * Passes never overlap, and never run inside the call of `plan`.
  */
-export class ChoreRunner {
+export class BackgroundTaskRunner {
   readonly #group: Group;
-  readonly #chore: Chore;
+  readonly #definition: BackgroundTaskDefinition;
   #timer: Timer | undefined;
   /** When the timer fires, or `Infinity` if none is set. None is set while passes are running. */
   #timerAt = Infinity;
   #isWorking = false;
 
-  constructor(group: Group, chore: Chore) {
+  constructor(group: Group, definition: BackgroundTaskDefinition) {
     this.#group = group;
-    this.#chore = chore;
+    this.#definition = definition;
   }
 
   /** Call this when the time of the next pass may have changed. */
@@ -71,7 +71,7 @@ export class ChoreRunner {
   }
 
   #dueAt(): number {
-    return this.#group.end === undefined ? this.#chore.dueAt() : Infinity;
+    return this.#group.end === undefined ? this.#definition.dueAt() : Infinity;
   }
 
   #clearTimer(): void {
@@ -85,10 +85,10 @@ export class ChoreRunner {
     // Yield first, so that the work does not run inside the state machine or an event of the replica.
     await Promise.resolve();
     while (this.#dueAt() <= this.#group.clock.now()) {
-      const task = this.#group.replica.background?.task(this.#chore.name);
-      let pauseMs = this.#chore.retryMs;
+      const task = this.#group.replica.background?.task(this.#definition.name);
+      let pauseMs = this.#definition.retryMs;
       try {
-        const isDone = (await this.#chore.pass()) !== false;
+        const isDone = (await this.#definition.pass()) !== false;
         task?.clear();
         if (isDone) continue;
       } catch (error) {
