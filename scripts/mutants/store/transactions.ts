@@ -20,7 +20,11 @@ export const transactionMutants: readonly Mutant[] = [
     property: "LIN",
     ...simulated,
     patches: [
-      { file: rules, find: "totalOf(inner, room - longest)", replace: "totalOf(inner, room)" },
+      {
+        file: rules,
+        find: "totalOf(inner, lengthMax - longest)",
+        replace: "totalOf(inner, lengthMax)",
+      },
     ],
     why: "A nested transaction may have as many operations as the outermost.",
   },

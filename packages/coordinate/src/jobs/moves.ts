@@ -143,14 +143,14 @@ function recover(state: JobState, here: SchedulerView): JobMove | undefined {
  */
 function startRequested(state: JobState, here: SchedulerView): JobMove | undefined {
   const [slot, ...rest] = state.requested ?? [];
-  if (slot === undefined || !hasRoom(state, here.job)) return undefined;
+  if (slot === undefined || !mayStartAnother(state, here.job)) return undefined;
   if (state.nextSlot <= Math.min(slot, here.time)) return undefined;
   const claim: SlotClaim = { ...claimOf(here, slot, 1), isManual: true };
   const requested = rest.length > 0 ? rest : undefined;
   return { state: { ...state, requested, open: [...state.open, claim] } };
 }
 
-function hasRoom({ open }: JobState, { overlap }: JobSettings): boolean {
+function mayStartAnother({ open }: JobState, { overlap }: JobSettings): boolean {
   return open.length < (overlap === "allow" ? openCountMax : 1);
 }
 
@@ -188,7 +188,7 @@ function start(state: JobState, here: SchedulerView, reached: number): JobMove |
   const { slotAfter, overlap } = here.job;
   const slot = state.nextSlot;
   if (reached < slot || isMissed(here.job, slot, here.time)) return undefined;
-  const isFree = hasRoom(state, here.job);
+  const isFree = mayStartAnother(state, here.job);
   if (!isFree && overlap !== "skip") return undefined;
   const spent = spend(slotAfter, state.spent, slot);
   const passed = { ...state, spent, nextSlot: freeSlotAfter(slotAfter, spent, slot) };

@@ -152,22 +152,22 @@ export class Counters {
     throw new RaftError("malformed", reason);
   }
 
-  #mayBeFull(key: ByteString, room: number): boolean {
+  #mayBeFull(key: ByteString, valueMax: number): boolean {
     const window = this.#windows.get(key);
-    if (window === undefined || window.value <= room) return false;
+    if (window === undefined || window.value <= valueMax) return false;
     return window.asking !== undefined || window.endMs > this.#connection.platform.clock.now();
   }
 
   /** A window that was full is only read, so that a flood of refused calls writes nothing to the log. */
   async #refusal(
     key: ByteString,
-    room: number,
+    valueMax: number,
     scope: CallScope,
   ): Promise<{ result: Incremented; revision: Revision } | undefined> {
     const { entries, revision } = await this.#connection.raw.range({ key }, scope.next);
     const [entry] = entries;
     const value = entry && counterIn(entry.value);
-    if (entry === undefined || value === undefined || value <= room) return undefined;
+    if (entry === undefined || value === undefined || value <= valueMax) return undefined;
     return { revision, result: { succeeded: false, value, lease: entry.lease, isNewLease: false } };
   }
 

@@ -76,9 +76,9 @@ export class LocalLimiter {
       return mayRefuse ? answerTo(call, false, tally.value, leftMs) : undefined;
     }
     const count = tally.value + tally.unsent + tally.sending + cost;
-    const room = share.of(call);
+    const uncountedMax = share.of(call);
     const uncounted = tally.uncounted(nowMs);
-    if (count > limit || uncounted + cost > room) return undefined;
+    if (count > limit || uncounted + cost > uncountedMax) return undefined;
     // If a key's limit changes, its earlier calls must go on filling the share that has allowed them.
     if (uncounted > 0 && tally.kind !== share.kind) return undefined;
     if (tally.unsent === 0 && this.#sender.isFull) return undefined;
@@ -86,7 +86,7 @@ export class LocalLimiter {
     tally.unsent += cost;
     tally.excess = call.excess;
     tally.kind = share.kind;
-    this.#sender.schedule(tally, delayOf(tally, room, nowMs));
+    this.#sender.schedule(tally, delayOf(tally, uncountedMax, nowMs));
     return answerTo(call, true, count, leftMs);
   }
 

@@ -81,12 +81,12 @@ export class Tally {
   }
 
   /**
-   * Whether a `value` above `room` may refuse a call. The group itself must have said that the window is so
+   * Whether a `value` above `valueMax` may refuse a call. The group itself must have said that the window is so
    * full. Either that answer is recent, or `value` has all that was counted until the recent moment `seen`.
    */
-  mayRefuse(room: number, seen: Moment, now: Moment): boolean {
+  mayRefuse(valueMax: number, seen: Moment, now: Moment): boolean {
     const told = this.#told;
-    if (told === undefined || told.value <= room) return false;
+    if (told === undefined || told.value <= valueMax) return false;
     const ageMs = msBetween(told.asked, now);
     return ageMs < told.leftMs - edgeMs && Math.min(ageMs, msBetween(seen, now)) < refusingMs;
   }

@@ -225,7 +225,7 @@ export class Link {
   }
 
   /** Calls `then` once the answers that wait have left, and the flow-control window is no longer full. */
-  whenRoom(then: () => void): void {
+  whenWindowOpen(then: () => void): void {
     this.#window.whenOpen(then);
   }
 
@@ -291,7 +291,7 @@ export class Link {
         throw new RaftError("busy", `${callCountMax} calls are under way: wait for some of them`);
       }
       const madeAt = this.#clock.now();
-      if (this.#window.isFull && isLargerThan(smallBytesMax, args)) this.#awaitRoom();
+      if (this.#window.isFull && isLargerThan(smallBytesMax, args)) this.#blockUntilRead();
       const signal = given && this.#sentSignals.use(given);
       const id = this.#pending.nextId();
       const isWatched = kind === kinds.call;
@@ -309,7 +309,7 @@ export class Link {
    * Blocks until the other side has read what was sent, if this side can block. A queue would save no
    * memory, since it would need copies of the arguments. Throws `busy`.
    */
-  #awaitRoom(): void {
+  #blockUntilRead(): void {
     if (this.#channel.awaitReply === undefined) return;
     try {
       const { sentBytes } = this.#window;
@@ -417,9 +417,9 @@ export class Link {
   /** An answer waits unpacked, so that it still shares its large values with the member's state. */
   #answer(outcome: number, id: number, value: unknown): void {
     try {
-      const hasRoom = !this.#window.isFull && !this.#isAbandoned;
-      if (hasRoom || !isLargerThan(smallBytesMax, value)) this.#post([outcome, id, value]);
-      else if (!this.#isAbandoned) this.whenRoom(() => this.#answer(outcome, id, value));
+      const isWindowOpen = !this.#window.isFull && !this.#isAbandoned;
+      if (isWindowOpen || !isLargerThan(smallBytesMax, value)) this.#post([outcome, id, value]);
+      else if (!this.#isAbandoned) this.whenWindowOpen(() => this.#answer(outcome, id, value));
     } catch (error) {
       this.#post([kinds.failure, id, asError(error)]);
     }

@@ -67,23 +67,23 @@ const itemBytes = 8;
 
 /** Whether the plain data in `value` has more than about `bytes`. It looks no further than that. */
 export function isLargerThan(bytes: number, value: unknown): boolean {
-  return roomAfter(value, bytes, 0) < 0;
+  return bytesLeftAfter(value, bytes, 0) < 0;
 }
 
 /** Returns about how many bytes the plain data in `value` has. It looks no further than `bytesMax`. */
 export function sizeOf(value: unknown, bytesMax: number): number {
-  return bytesMax - roomAfter(value, bytesMax, 0);
+  return bytesMax - bytesLeftAfter(value, bytesMax, 0);
 }
 
-function roomAfter(value: unknown, bytes: number, depth: number): number {
-  let room = bytes - itemBytes;
-  if (typeof value === "string") return room - value.length;
-  if (typeof value !== "object" || value === null || depth > depthMax) return room;
-  if (value instanceof Uint8Array) return room - value.length;
+function bytesLeftAfter(value: unknown, bytes: number, depth: number): number {
+  let leftBytes = bytes - itemBytes;
+  if (typeof value === "string") return leftBytes - value.length;
+  if (typeof value !== "object" || value === null || depth > depthMax) return leftBytes;
+  if (value instanceof Uint8Array) return leftBytes - value.length;
   for (const inner of Array.isArray(value) ? value : Object.values(value)) {
-    if ((room = roomAfter(inner, room, depth + 1)) < 0) break;
+    if ((leftBytes = bytesLeftAfter(inner, leftBytes, depth + 1)) < 0) break;
   }
-  return room;
+  return leftBytes;
 }
 
 /** Returns `value` as the other side of a link would get it. Throws as `Packer.add` does. */

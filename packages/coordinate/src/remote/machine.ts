@@ -15,7 +15,7 @@ import type { MachineFigures, MemberProtocol } from "./protocol.ts";
 /** The methods that need no state of their own, and so work as they are. */
 type Stateless = "commandFlaw" | "frees" | "mayGoBack";
 /** What only the member's own thread uses. None of these is published. */
-type Admission = "budget" | "fitsWhenFull" | "mayUseReserve" | "needsRoom";
+type Admission = "budget" | "fitsWhenFull" | "mayUseReserve" | "addsMemory";
 type Upkeep = "needsPruning" | "prune" | "prunesAtOnce" | "rewind" | "verify";
 type InnerState = "hasGranted" | "implicit" | "isChanging" | "revision" | "windowBytes";
 

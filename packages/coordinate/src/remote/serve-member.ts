@@ -25,7 +25,7 @@ import { StoreServer } from "./serve-store.ts";
 export function serveCalls(link: Link, running: RunningMember): () => Facts {
   const { member, replica, callTimeoutMs } = running;
   const { machine } = member;
-  serveOtherThread(member, (then) => link.whenRoom(then));
+  serveOtherThread(member, (then) => link.whenWindowOpen(then));
   const store = new StoreServer(
     link,
     (who) => (who === undefined ? member : member.as(who)),

@@ -101,7 +101,7 @@ export class MemberServer<Request> {
       },
       part: async () => {
         // The member refuses the earlier calls of this batch by promises, whose answers must leave first.
-        await new Promise<void>((resolve) => clock.defer(() => link.whenRoom(resolve)));
+        await new Promise<void>((resolve) => clock.defer(() => link.whenWindowOpen(resolve)));
         assert(this.#running !== undefined, "only a member that has run says that it has ended");
         return this.#running.facts();
       },

@@ -42,11 +42,11 @@ export function writeOperation(writer: Writer, operation: Operation): void {
   }
 }
 
-/** The next operation in a command of `format`. `room` limits its lists, and so how deep it is nested. */
+/** The next operation in a command of `format`. `lengthMax` limits its lists, and so how deep it is nested. */
 export function operationFrom(
   reader: Reader,
   format: number,
-  room: number = operationCountMax,
+  lengthMax: number = operationCountMax,
 ): Operation {
   const kind = reader.choice(kinds);
   switch (kind) {
@@ -77,9 +77,9 @@ export function operationFrom(
     case "transaction":
       return {
         kind,
-        comparisons: reader.list(() => comparisonFrom(reader), room),
-        success: reader.list(() => operationFrom(reader, format, room - 1), room),
-        failure: reader.list(() => operationFrom(reader, format, room - 1), room),
+        comparisons: reader.list(() => comparisonFrom(reader), lengthMax),
+        success: reader.list(() => operationFrom(reader, format, lengthMax - 1), lengthMax),
+        failure: reader.list(() => operationFrom(reader, format, lengthMax - 1), lengthMax),
       };
   }
 }
@@ -122,7 +122,7 @@ export function writeOperationResult(writer: Writer, result: OperationResult): v
 /** The next result of an operation. */
 export function operationResultFrom(
   reader: Reader,
-  room: number = operationCountMax,
+  lengthMax: number = operationCountMax,
 ): OperationResult {
   const kind = reader.choice(kinds);
   switch (kind) {
@@ -145,7 +145,7 @@ export function operationResultFrom(
       return {
         kind,
         succeeded: reader.flag(),
-        results: reader.list(() => operationResultFrom(reader, room - 1), room),
+        results: reader.list(() => operationResultFrom(reader, lengthMax - 1), lengthMax),
       };
   }
 }

@@ -121,7 +121,7 @@ interface Demand<Step> {
   /** Whether the step makes some state larger. An alarm for space refuses such a step. */
   mayGrow(step: Step): boolean;
   /** Whether a step that may grow adds memory to the state of `growth`. A full store then refuses it. */
-  needsRoom(step: Step, growth: Growth, canDropWindows: boolean): boolean;
+  addsMemory(step: Step, growth: Growth, canDropWindows: boolean): boolean;
   /** Whether the step concerns only locks, leaders or jobs, which may use the reserve. */
   isReserved?(step: Step): boolean;
   /** Whether the step never counts on memory that another write frees, and so need not wait for others. */
@@ -139,7 +139,7 @@ interface Rules<Step> {
 
 type Definition<Step> = Rules<Step> & Codec<Step>;
 
-const noMemory: Demand<Action> = { mayGrow: () => false, needsRoom: () => false };
+const noMemory: Demand<Action> = { mayGrow: () => false, addsMemory: () => false };
 
 /** The rules of a step that maintains the store: it needs `root`, and adds no data. */
 function upkeep({ code, format }: Pick<Rules<Action>, "code" | "format">): Rules<Action> {
@@ -159,7 +159,7 @@ const steps: { readonly [Kind in Action["kind"]]: Definition<Of<Kind>> } = {
     },
     demand: {
       mayGrow: ({ operation }) => mayPut(operation),
-      needsRoom: ({ operation }, growth) => growth.mayAdd(operation),
+      addsMemory: ({ operation }, growth) => growth.mayAdd(operation),
       isReserved: ({ operation }) => isReservedOperation(operation),
     },
   },
@@ -180,7 +180,7 @@ const steps: { readonly [Kind in Action["kind"]]: Definition<Of<Kind>> } = {
     },
     demand: {
       mayGrow: () => true,
-      needsRoom(step, growth, canDropWindows) {
+      addsMemory(step, growth, canDropWindows) {
         const isWindow = step.ttlMs !== undefined && step.max !== undefined;
         return !(isWindow && canDropWindows) && growth.mayCreate(step);
       },
@@ -197,7 +197,7 @@ const steps: { readonly [Kind in Action["kind"]]: Definition<Of<Kind>> } = {
     rights: { checkUser: checkCaller },
     demand: {
       mayGrow: () => true,
-      needsRoom: () => true,
+      addsMemory: () => true,
       isReserved: ({ id }) => isReservedLease(id),
     },
   },

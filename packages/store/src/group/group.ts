@@ -128,7 +128,7 @@ export class Group {
    * is part of every snapshot, and a full disk recovers only if a snapshot fits into that reserve. The
    * fractions, and the 256 KiB that even a small reserve allows, are empirical.
    */
-  get historyRoom(): number {
+  get affordableHistoryBytes(): number {
     const { reserveBytes } = this.#deps;
     const diskBytes = reserveBytes === 0 ? Infinity : Math.max(256 * 1024, reserveBytes / 4);
     return Math.floor(Math.min(this.memoryBytesMax / 16, diskBytes));

@@ -15,7 +15,7 @@ import type { State } from "../state/state.ts";
 /** How much memory a member allows its state, in bytes. */
 export interface MemoryBudget {
   /** How much the state may still grow. This is negative if the state is above its limit. */
-  roomBytes(): number;
+  headroomBytes(): number;
   /** How much locks, leaders and jobs may take together, however full the memory is. */
   reserveBytes(): number;
   /** How much the windows of rate limits may take before the leader drops some. */
@@ -24,7 +24,7 @@ export interface MemoryBudget {
 
 /** The budget of a state machine that belongs to no member of a store, so that nobody drops windows. */
 export const noBudget: MemoryBudget = {
-  roomBytes: () => 0,
+  headroomBytes: () => 0,
   reserveBytes: () => 0,
   windowBytesMax: () => 0,
 };
@@ -49,7 +49,7 @@ export function fitsWhenFull(
   const command = decodeStoreCommand(bytes, "views");
   // Writes that are judged apart may count on the same memory, as when several replace one key by others.
   // That risk is taken only while the state is near its limit.
-  const overdraftBytes = 2 * (pendingBytes + bytes.length) - budget.roomBytes();
+  const overdraftBytes = 2 * (pendingBytes + bytes.length) - budget.headroomBytes();
   const isStrict = overdraftBytes > overdraftReserves * budget.reserveBytes();
   const together = new Growth(state);
   const fits =
@@ -57,7 +57,7 @@ export function fitsWhenFull(
       ? !together.mayAdd({ kind: "put", key: byteStringOf(command.key), value: command.value })
       : command.kind === "steps" &&
         !command.steps.some((one) =>
-          needsRoom(state, budget, one, isStrict ? together : undefined),
+          addsMemory(state, budget, one, isStrict ? together : undefined),
         );
   if (!fits) return false;
   // Windows are dropped only after they have exceeded their budget, and may arrive faster than they go.
@@ -73,12 +73,12 @@ export function fitsWhenFull(
 }
 
 /** Whether `step` may add memory to `state`, other than a window, for which others can be dropped. */
-export function needsRoom(
+export function addsMemory(
   state: State,
   budget: MemoryBudget,
   step: Step,
   growth: Growth = new Growth(state),
 ): boolean {
   const canDropWindows = state.format > 3 && budget !== noBudget;
-  return mayGrow(step) && definitionOf(step).demand.needsRoom(step, growth, canDropWindows);
+  return mayGrow(step) && definitionOf(step).demand.addsMemory(step, growth, canDropWindows);
 }

@@ -13,7 +13,7 @@ import { State } from "../state/state.ts";
 import type { Version } from "../state/version.ts";
 import { currentOf, type View } from "../state/view.ts";
 import { atOnce, TimeSlicer, type Work } from "../tree/work.ts";
-import { fitsReserve, fitsWhenFull, type MemoryBudget, needsRoom, noBudget } from "./admission.ts";
+import { fitsReserve, fitsWhenFull, type MemoryBudget, addsMemory, noBudget } from "./admission.ts";
 import { Applier } from "./applier.ts";
 import { type MachineObserver, nobody } from "./observer.ts";
 
@@ -252,8 +252,8 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
   }
 
   /** Whether a leader with this state would refuse `step` if its memory were full. @internal */
-  needsRoom(step: Step): boolean {
-    return needsRoom(this.#applier.state, this.budget, step);
+  addsMemory(step: Step): boolean {
+    return addsMemory(this.#applier.state, this.budget, step);
   }
 
   digest(): Uint8Array {

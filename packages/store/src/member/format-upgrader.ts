@@ -147,7 +147,7 @@ export class FormatUpgrader {
     const format = Math.min(formatMax, ofMajority, ...said.values());
     const isSame = group.ledTerm === ledTerm && group.replica.members.list().index === index;
     if (ledTerm === none || !isSame || format <= this.#machine.format) return false;
-    const bytesMax = Math.min(historyDefault.bytesMax, group.historyRoom);
+    const bytesMax = Math.min(historyDefault.bytesMax, group.affordableHistoryBytes);
     const limits = this.#target({ ...historyDefault, bytesMax });
     await group.propose([{ kind: "upgrade", limits, format }]);
     return true;

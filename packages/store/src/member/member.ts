@@ -137,15 +137,18 @@ export function untilBumped(store: object, options: CallOptions): Promise<void> 
 
 /**
  * Prepares `member` for callers on another thread, which do not share its event loop. Long reads go on only
- * when `whenRoom` calls back, and a watch keeps a backlog while the member is faster than its reader.
+ * when `whenWindowOpen` calls back, and a watch keeps a backlog while the member is faster than its reader.
  */
-export function serveOtherThread(member: StoreMember, whenRoom: (then: () => void) => void): void {
+export function serveOtherThread(
+  member: StoreMember,
+  whenWindowOpen: (then: () => void) => void,
+): void {
   const context = contexts.get(member);
   assert(
     context?.parts !== undefined,
     "a member that serves another thread has started on this one",
   );
-  context.pace.gate = whenRoom;
+  context.pace.gate = whenWindowOpen;
   context.watches.backlogClock = context.options.clock;
 }
 

@@ -190,14 +190,14 @@ function budgetOf(
 ): MemoryBudget {
   const { objectBytesMax } = options;
   const limitBytes = (): number => Math.min(group.memoryBytesMax, objectBytesMax);
-  const roomBytes = (): number =>
+  const headroomBytes = (): number =>
     Math.min(group.memoryBytesMax - machine.memoryBytes(), objectBytesMax - machine.objectBytes);
   const reserveBytes = (): number =>
     Math.min(Math.max(limitBytes() * reserveShare, reserveBytesMin), reserveBytesMax);
   const windowBytesMax = (): number => {
     // Windows get what other keys have left, and a reserve of their own.
-    const leftBytes = Math.max(0, roomBytes() + machine.windowBytes) + reserveBytes();
+    const leftBytes = Math.max(0, headroomBytes() + machine.windowBytes) + reserveBytes();
     return options.windowBytesMax ?? Math.floor(Math.min(limitBytes() * windowShare, leftBytes));
   };
-  return { roomBytes, reserveBytes, windowBytesMax };
+  return { headroomBytes, reserveBytes, windowBytesMax };
 }

@@ -220,8 +220,8 @@ export class Writes {
     if (!mayGrow(step)) return "none";
     // While enough memory is free, telling these kinds apart would only cost lookups and entries.
     const { budget } = this.#machine;
-    const isTight = this.#wasRefused || budget.roomBytes() < budget.reserveBytes();
-    return isTight && !this.#machine.needsRoom(step) ? "neutral" : "ordinary";
+    const isTight = this.#wasRefused || budget.headroomBytes() < budget.reserveBytes();
+    return isTight && !this.#machine.addsMemory(step) ? "neutral" : "ordinary";
   }
 
   #flush(): void {

@@ -153,18 +153,18 @@ export function checkChoice(name: string, value: string, choices: readonly strin
   throw invalid(`${name} must be one of ${choices.join(", ")}: got ${shown(value)}`);
 }
 
-/** How many comparisons and operations there are within `operation`. No list may be longer than `room`. */
-function totalOf(operation: Operation, room: number): number {
+/** How many comparisons and operations there are within `operation`. No list may be longer than `lengthMax`. */
+function totalOf(operation: Operation, lengthMax: number): number {
   if (operation?.kind !== "transaction") return 0;
   const { comparisons, success, failure } = operation;
   if (!isList(comparisons) || !isList(success) || !isList(failure)) {
     throw invalid("a transaction has three arrays: comparisons, success and failure");
   }
   const longest = Math.max(comparisons.length, success.length, failure.length);
-  if (longest > room) throw tooMany();
+  if (longest > lengthMax) throw tooMany();
   let total = comparisons.length;
   for (const branch of [success, failure]) {
-    for (const inner of branch) total += 1 + totalOf(inner, room - longest);
+    for (const inner of branch) total += 1 + totalOf(inner, lengthMax - longest);
   }
   return total;
 }

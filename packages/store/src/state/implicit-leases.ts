@@ -123,7 +123,7 @@ export class ImplicitLeases<Item extends Keyed> {
 
   /** Adds a lease with a greater number than all others, and returns its id. `attach` gives it its key. */
   add(number: number, ttlMs: number, isWindow: boolean, endsAt: number): LeaseId {
-    const chunk = this.#own(this.#placeWithRoom());
+    const chunk = this.#own(this.#placeWithFreeSlot());
     chunk.fields.push(number, 2 * ttlMs + (isWindow ? 1 : 0), endsAt);
     const slot = chunk.items.push(unattached) - 1;
     chunk.count += 1;
@@ -315,7 +315,7 @@ export class ImplicitLeases<Item extends Keyed> {
     return low - 1;
   }
 
-  #placeWithRoom(): number {
+  #placeWithFreeSlot(): number {
     const last = lastOf(this.#chunks);
     if (last !== undefined && last.items.length < slotCountMax) return this.#chunks.length - 1;
     const chunks = this.#ownChunks();

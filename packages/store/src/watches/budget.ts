@@ -70,7 +70,7 @@ export class WatchBudget {
   }
 
   /** Evicts unread queues until the rest fits. Returns whether it does. */
-  makeRoom(): boolean {
+  evictUntilFits(): boolean {
     if (!this.isExceeded) return true;
     for (const queue of this.unread) {
       queue.evict();

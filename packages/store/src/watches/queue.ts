@@ -97,8 +97,8 @@ export class WatchQueue {
       if (this.#lastBytes >= sharedBytesMin) this.#share();
     }
     // A queue that nobody waits for stops growing instead, so a burst does not evict readers that keep going.
-    const needsRoom = this.#isAwaited || this.#lastBytes >= sharedBytesMin;
-    if (!needsRoom || budget.makeRoom() || this.#count === 0) return undefined;
+    const mayEvict = this.#isAwaited || this.#lastBytes >= sharedBytesMin;
+    if (!mayEvict || budget.evictUntilFits() || this.#count === 0) return undefined;
     if (this.#lastCount <= grantedCountMax && this.#lastBytes <= batchBytesMax) return undefined;
     const item = this.#lastItem();
     if (item !== undefined && isShared(item) && budget.isLargest(item)) return undefined;
