@@ -1,6 +1,6 @@
 // What waits between an application and its member, when one of them is faster than the other.
 import { Session } from "node:inspector/promises";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { expected } from "@quorate/core";
 import { openReplica } from "@quorate/runtime";
 import type { KeyValue, Operation, RawWatch } from "@quorate/store";
@@ -126,12 +126,12 @@ longTest("neither side keeps the last page of a list that waits for its next", a
   for (const spy of [copy, decode]) spy.mockRestore();
   pair.toMember.stall();
   for (let count = 0; count < 200; count++) void list.next();
-  await nextTurn();
+  await nextIteration();
   const inspector = new Session();
   inspector.connect();
   await inspector.post("HeapProfiler.collectGarbage");
   // To disconnect inside the callback of that call can block the process.
-  await nextTurn();
+  await nextIteration();
   inspector.disconnect();
   expect(copies.filter((entry) => entry.deref() !== undefined)).toHaveLength(0);
 });

@@ -98,13 +98,13 @@ describe.for([false, true])("the writes of a store (with a thread: %s)", (hasThr
     const { group, other, put, expectAllInOrder } = await open(hasThread);
     group.clockOf(other.far.replica.id).setWall(group.clock.wall() + 7_200_000);
     await group.done(other.store.put("later", 1));
-    const putInEachTurn = async (): Promise<void> => {
+    const putInEachIteration = async (): Promise<void> => {
       for (let count = 0; count < 40; count++) {
         put();
         await new Promise<void>((resolve) => group.clock.defer(resolve));
       }
     };
-    await group.done(putInEachTurn());
+    await group.done(putInEachIteration());
     await expectAllInOrder();
   });
 

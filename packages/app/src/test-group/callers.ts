@@ -18,7 +18,7 @@ interface Flow extends Work {
  * Tracks when a call waits for the group. A call such as `update` alternates between that and running a
  * function of the user's.
  */
-interface Turns {
+interface GroupWait {
   /** Notes that the call now waits for the group, unless the call has settled. */
   begin(): void;
   end(): void;
@@ -73,32 +73,36 @@ export class Callers {
     }
     const timeoutMs = propertyOf(given.at(-1), "timeoutMs");
     const isLock = name === "lock" || name === "withLock";
-    const turns = this.#turns(process, {
+    const groupWait = this.#newGroupWait(process, {
       // These may wait for ever, by design.
       isEndless: name === "lead" || (isLock && timeoutMs === Infinity),
       lockTimeoutMs: isLock ? (typeof timeoutMs === "number" ? timeoutMs : Infinity) : undefined,
     });
     if (!isMethod(second) || !(name === "lead" || name === "withLock" || name === "update")) {
-      return this.#follow(process, turns, invoke(given), name !== "watch");
+      return this.#follow(process, groupWait, invoke(given), name !== "watch");
     }
     const subject = `the function of ${name}(${shown(first)})`;
     const work = this.#asWork(process, subject, name, second);
-    const inTurn: Method = async (...all) => {
-      turns.end();
+    const outsideGroupWait: Method = async (...all) => {
+      groupWait.end();
       try {
         return await work(...all);
       } finally {
-        turns.begin();
+        groupWait.begin();
       }
     };
-    return this.#settle(process, turns, Promise.resolve(invoke(given.with(1, inTurn))));
+    return this.#settle(
+      process,
+      groupWait,
+      Promise.resolve(invoke(given.with(1, outsideGroupWait))),
+    );
   }
 
   /** Returns `result`, or if that is a promise, one that may move the time. */
-  #follow(process: TestProcess, turns: Turns, result: unknown, mayEnd = true): unknown {
+  #follow(process: TestProcess, groupWait: GroupWait, result: unknown, mayEnd = true): unknown {
     if (!isPromise(result)) return this.#adopt(process, result, mayEnd);
     const adopted = result.then((value) => this.#adopt(process, value));
-    const settled = this.#settle(process, turns, adopted);
+    const settled = this.#settle(process, groupWait, adopted);
     // That of `members` has a method, whose caller need not await it.
     const watch = propertyOf(result, "watch");
     if (watch === undefined) return settled;
@@ -106,10 +110,10 @@ export class Callers {
     return Object.assign(settled, { watch });
   }
 
-  #settle(process: TestProcess, turns: Turns, call: Promise<unknown>): Promise<unknown> {
-    turns.begin();
-    const settled: Promise<unknown> = Promise.race([call, turns.stuck]).finally(() => {
-      turns.onSettled();
+  #settle(process: TestProcess, groupWait: GroupWait, call: Promise<unknown>): Promise<unknown> {
+    groupWait.begin();
+    const settled: Promise<unknown> = Promise.race([call, groupWait.stuck]).finally(() => {
+      groupWait.onSettled();
       // A process that has crashed has no unhandled rejections.
       if (process.hasCrashed) settled.catch(ignoreError);
     });
@@ -123,24 +127,27 @@ export class Callers {
     );
     if (!isHandle || typeof handle !== "object" || handle === null) return handle;
     const ready = propertyOf(handle, "ready");
-    if (isPromise(ready)) this.#settle(process, this.#turns(process), ready).catch(ignoreError);
+    if (isPromise(ready))
+      this.#settle(process, this.#newGroupWait(process), ready).catch(ignoreError);
     const isListing = mayEnd && !isMethod(propertyOf(handle, Symbol.asyncDispose));
     for (const name of [...handleMethods, ...(isListing ? [Symbol.asyncIterator, "next"] : [])]) {
       const method = propertyOf(handle, name);
       if (!isMethod(method)) continue;
       const value: Method = (...given) => {
         const result = method.apply(handle, given);
-        return result === handle ? result : this.#follow(process, this.#turns(process), result);
+        return result === handle
+          ? result
+          : this.#follow(process, this.#newGroupWait(process), result);
       };
       Reflect.defineProperty(handle, name, { value, writable: true, configurable: true });
     }
     return handle;
   }
 
-  #turns(
+  #newGroupWait(
     process: TestProcess,
     { isEndless, lockTimeoutMs }: { isEndless?: boolean; lockTimeoutMs?: number | undefined } = {},
-  ): Turns {
+  ): GroupWait {
     const flow = this.#storage.getStore();
     const movesTime = isEndless !== true && flow?.isBackground !== true;
     let onStuck: (() => void) | undefined;

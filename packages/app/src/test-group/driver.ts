@@ -13,8 +13,8 @@ const callMsMax = 3_600_000;
  * Numbers of iterations of the event loop: more than the group needs to deal with a fault, and more than it
  * ever needs while its time stands still.
  */
-const faultTurnCountMax = 500;
-const busyTurnCountMax = 10_000;
+const faultIterationCountMax = 500;
+const busyIterationCountMax = 10_000;
 
 /** Code of the user's that takes none of the group's time, so that the clock waits for it. */
 export interface Work {
@@ -67,7 +67,7 @@ export class Driver {
    * Since when, and for how many iterations of the event loop, there has always been something to do while time
    * was to pass.
    */
-  #busy: { readonly realAt: number; turnCount: number } | undefined;
+  #busy: { readonly realAt: number; iterationCount: number } | undefined;
   /** The real time at which a call or work last began or ended, as when a lock has changed hands. */
   #stirredAt = 0;
   #resume: (() => void) | undefined;
@@ -201,9 +201,9 @@ export class Driver {
   /** Calls take no time, so a loop of them would stop the clock for good. Throws `deadline_exceeded`. */
   #checkBusy(): void {
     if (this.#goals.size === 0) return void (this.#busy = undefined);
-    const busy = (this.#busy ??= { realAt: this.#real.now(), turnCount: 0 });
-    if (++busy.turnCount % faultTurnCountMax === 0) this.#resolve(undefined);
-    if (busy.turnCount < busyTurnCountMax || this.#goals.size === 0) return;
+    const busy = (this.#busy ??= { realAt: this.#real.now(), iterationCount: 0 });
+    if (++busy.iterationCount % faultIterationCountMax === 0) this.#resolve(undefined);
+    if (busy.iterationCount < busyIterationCountMax || this.#goals.size === 0) return;
     if (this.#real.now() - busy.realAt < this.#settings.workWaitMs) return;
     this.#busy = undefined;
     const message =

@@ -37,7 +37,7 @@ export interface MemberStart {
  * How long the announcement of a commit waits for an iteration of the application's event loop, in
  * milliseconds.
  */
-const turnMsMax = 5;
+const iterationMsMax = 5;
 
 /** How long an exiting process waits for its last calls and for a handover, in milliseconds. */
 const lastCallsMs = 3000;
@@ -58,7 +58,7 @@ export class MemberServer<Request> {
   #outline: Outline | undefined;
   #admin: Admin = blankAdmin;
   #memberCount = 0;
-  #isAwaitingTurn = false;
+  #isAwaitingIteration = false;
   #ending: Promise<void> | undefined;
   /** Undefined until the process exits. */
   #exit: { stageCount: number; readonly warnings: Error[] } | undefined;
@@ -80,7 +80,7 @@ export class MemberServer<Request> {
           signal,
           warn: (warning: unknown) => this.#warn(asError(warning)),
           onInstance,
-          afterProposers: (then: () => void) => this.#afterTurn(then),
+          afterProposers: (then: () => void) => this.#afterIteration(then),
         };
         return this.#serve(await start(request, offered).finally(() => onInstance()));
       },
@@ -152,14 +152,16 @@ export class MemberServer<Request> {
     else this.#remote.notify("onEvent", [event]);
   }
 
-  #afterTurn(then: () => void): void {
-    if (!this.#link.isAnswering || this.#isAwaitingTurn) return then();
-    this.#isAwaitingTurn = true;
-    const turn = this.#remote
+  #afterIteration(then: () => void): void {
+    if (!this.#link.isAnswering || this.#isAwaitingIteration) return then();
+    this.#isAwaitingIteration = true;
+    const iteration = this.#remote
       .waitFor("takeTurn", [])
-      .then(() => (this.#isAwaitingTurn = false), ignoreError);
+      .then(() => (this.#isAwaitingIteration = false), ignoreError);
     // The writes that come with the answer reach the replica within this iteration of the event loop.
-    void new Scope(this.#clock).within(turnMsMax, turn).then(() => this.#clock.defer(then));
+    void new Scope(this.#clock)
+      .within(iterationMsMax, iteration)
+      .then(() => this.#clock.defer(then));
   }
 
   #warn(warning: Error): void {
