@@ -13,14 +13,14 @@ import type { CallScope, Connection } from "./connection.ts";
  * An update asks for a turn of twice the time that its function and one call to the group have taken, plus this
  * margin for delays, in milliseconds. The value is empirical.
  */
-const spareMs = 250;
+const turnMarginMs = 250;
 /**
  * An update whose function takes longer than this many milliseconds asks for no turn, since all other updates
  * would have to wait for that function. The value is empirical.
  */
 const functionMsMax = 1000;
 /** The longest backoff of an update that has no place in a queue, in milliseconds. The value is empirical. */
-const pauseMsMax = 1000;
+const backoffMsMax = 1000;
 
 /**
  * Decides when one call of `store.update` tries to write, so that no process starves on a contended key. An
@@ -102,7 +102,7 @@ export class Contender {
       if (this.#isClosing) throw new RaftError("closed", "the store was closed");
       this.#state = turn;
       this.#turnEndsAt = turn === "own" ? platform.clock.now() + this.#turnMs : Infinity;
-      if (turn !== "waiting" || scope.leftMs <= Math.max(spareMs, this.#turnMs)) {
+      if (turn !== "waiting" || scope.leftMs <= Math.max(turnMarginMs, this.#turnMs)) {
         return entries[0];
       }
     }
@@ -136,7 +136,7 @@ export class Contender {
     const current = await this.read();
     if (this.#state !== undefined) return current;
     // The member is too old to keep a queue, or the update has no place there.
-    const boundMs = Math.min(Math.max(1, writeMs) * this.#lossCount, pauseMsMax);
+    const boundMs = Math.min(Math.max(1, writeMs) * this.#lossCount, backoffMsMax);
     const pauseMs = (boundMs * random.uint32()) / 2 ** 32;
     await this.#connection.pause(this.#scope, "a turn to update the key", pauseMs);
     return this.read();
@@ -148,7 +148,7 @@ export class Contender {
     const request = bareTurnRequest({ key: this.#key, id: this.#id, turnMs: 0 });
     // A store that closes waits for this write, so its timeout is about the turn that it saves the others.
     await this.#connection.raw
-      .write(request, { timeoutMs: spareMs + Math.ceil(2 * this.#callMs) })
+      .write(request, { timeoutMs: turnMarginMs + Math.ceil(2 * this.#callMs) })
       .catch(ignoreError);
   }
 
@@ -172,6 +172,6 @@ export class Contender {
   /** How long a turn the update asks for, in milliseconds, or 0 if it asks for none. */
   get #turnMs(): number {
     if (this.functionMs > functionMsMax) return 0;
-    return Math.min(Math.ceil(spareMs + 2 * (this.functionMs + this.#callMs)), turnMsMax);
+    return Math.min(Math.ceil(turnMarginMs + 2 * (this.functionMs + this.#callMs)), turnMsMax);
   }
 }

@@ -9,7 +9,7 @@
 import { RaftError } from "@quorate/core";
 import { type Clock, Refusals } from "@quorate/runtime";
 import type { ByteString } from "@quorate/store";
-import type { Series, SeriesTerms } from "./update-series.ts";
+import type { Series, SeriesConstraints } from "./update-series.ts";
 
 /** The most updates of one key that a store has in progress. Further ones are refused. The value is empirical. */
 const updateCountMax = 10_000;
@@ -24,19 +24,19 @@ const aloneMs = 10_000;
  * Otherwise it is invited to add its value to the `series` of the first update. It must then call `answer`,
  * with whether the updates behind it may be invited too.
  */
-export type Turn = "first" | { readonly series: Series; answer(mayOthersFollow: boolean): void };
+export type LocalTurn = "first" | { readonly series: Series; answer(mayOthersJoin: boolean): void };
 
 /** An update in the queue of its key. */
 export class QueuedUpdate {
-  readonly terms: SeriesTerms;
+  readonly constraints: SeriesConstraints;
   /** Whether the update may join a series, in which its function gets a value that is not written yet. */
-  mayFollow: boolean;
-  #turn: Turn | undefined;
+  mayJoinSeries: boolean;
+  #turn: LocalTurn | undefined;
   #wake: (() => void) | undefined;
 
-  constructor(terms: SeriesTerms, mayFollow: boolean) {
-    this.terms = terms;
-    this.mayFollow = mayFollow;
+  constructor(constraints: SeriesConstraints, mayJoinSeries: boolean) {
+    this.constraints = constraints;
+    this.mayJoinSeries = mayJoinSeries;
   }
 
   /** Resolves once `give` has been called, so that `take` returns a turn. */
@@ -47,13 +47,13 @@ export class QueuedUpdate {
     });
   }
 
-  take(): Turn | undefined {
+  take(): LocalTurn | undefined {
     const turn = this.#turn;
     this.#turn = undefined;
     return turn;
   }
 
-  give(turn: Turn): void {
+  give(turn: LocalTurn): void {
     this.#turn = turn;
     this.#wake?.();
   }
@@ -128,7 +128,7 @@ export class UpdateQueue {
     const updates = this.#updates.values();
     updates.next();
     for (const update of updates) {
-      if (!update.mayFollow || !series.admits(update.terms)) return;
+      if (!update.mayJoinSeries || !series.admits(update.constraints)) return;
       if (!(await new Promise((answer) => update.give({ series, answer })))) return;
     }
   }

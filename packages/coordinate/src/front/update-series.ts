@@ -25,7 +25,7 @@ import { ifUnchanged } from "./writes.ts";
 const seriesBytesMax = 256 * 1024;
 
 /** The options and the deadline of an update, which decide whether it can share a write with another. */
-export interface SeriesTerms {
+export interface SeriesConstraints {
   readonly ttlMs: number | undefined;
   readonly timeoutMs: number | undefined;
   readonly scope: CallScope;
@@ -52,7 +52,7 @@ export type SeriesOutcome = readonly KeyValue[] | { readonly doubt: unknown } | 
  * The result of a compare-and-set: the key after the first value of the series, or, if the comparison has
  * failed, the key as another writer has left it.
  */
-export type Tried =
+export type CompareAndSetResult =
   | { readonly isWritten: true; readonly entry: KeyValue }
   | { readonly isWritten: false; readonly entry: KeyValue | undefined };
 
@@ -73,7 +73,7 @@ export class Series {
   readonly outcome: Promise<SeriesOutcome>;
   readonly #key: ByteString;
   readonly #current: KeyValue | undefined;
-  readonly #terms: SeriesTerms;
+  readonly #constraints: SeriesConstraints;
   readonly #lease: SeriesLease | undefined;
   readonly #values: Bytes[] = [];
   #bytes = 0;
@@ -81,18 +81,18 @@ export class Series {
   #settle: ((outcome: SeriesOutcome) => void) | undefined;
 
   /**
-   * `current` is the key as the first update has read it. `terms` are those of that update, whose deadline the
+   * `current` is the key as the first update has read it. `constraints` are those of that update, whose deadline the
    * write has.
    */
   constructor(
     key: ByteString,
     current: KeyValue | undefined,
-    terms: SeriesTerms,
+    constraints: SeriesConstraints,
     lease: SeriesLease | undefined,
   ) {
     this.#key = key;
     this.#current = current;
-    this.#terms = terms;
+    this.#constraints = constraints;
     this.#lease = lease;
     this.outcome = new Promise((resolve) => (this.#settle = resolve));
   }
@@ -112,8 +112,8 @@ export class Series {
    * options must be equal, a shared lease must not have been asked for before the update was called, and the
    * deadline must leave the update at least half of its remaining time.
    */
-  admits({ ttlMs, timeoutMs, scope, calledAt }: SeriesTerms): boolean {
-    const first = this.#terms;
+  admits({ ttlMs, timeoutMs, scope, calledAt }: SeriesConstraints): boolean {
+    const first = this.#constraints;
     if (++this.#count >= operationCountMax || this.#bytes >= seriesBytesMax) return false;
     if (ttlMs !== first.ttlMs || calledAt > (this.#lease?.askedAt ?? Infinity)) return false;
     if (timeoutMs !== first.timeoutMs) return false;
@@ -138,7 +138,7 @@ export class Series {
     connection: Connection,
     request: TurnRequest | undefined,
     options: CallOptions,
-  ): Promise<Tried> {
+  ): Promise<CompareAndSetResult> {
     try {
       const { result, ...written } = await connection.write(this.#operation(request), options);
       assertKind(result, "transaction");
@@ -157,8 +157,8 @@ export class Series {
 
   #operation(request: TurnRequest | undefined): TransactionOperation {
     const lease = this.#lease?.id;
-    const ttlMs = lease === undefined ? this.#terms.ttlMs : undefined;
-    const keepLease = this.#terms.ttlMs === undefined && this.#current !== undefined;
+    const ttlMs = lease === undefined ? this.#constraints.ttlMs : undefined;
+    const keepLease = this.#constraints.ttlMs === undefined && this.#current !== undefined;
     const puts = this.#values.map(
       (value) => ({ kind: "put", key: this.#key, value, lease, ttlMs, keepLease }) as const,
     );

@@ -7,8 +7,13 @@ import type { Entries, StoreEntry } from "./entries.ts";
 import type { NoteOwnError } from "./hooks.ts";
 import { keyOf, type StoreKey } from "./keys.ts";
 import { Contender } from "./update-contender.ts";
-import { QueuedUpdate, type Turn, UpdateQueue, type Updates } from "./update-queue.ts";
-import { Series, type SeriesLease, type SeriesTerms, type Tried } from "./update-series.ts";
+import { QueuedUpdate, type LocalTurn, UpdateQueue, type Updates } from "./update-queue.ts";
+import {
+  Series,
+  type SeriesLease,
+  type SeriesConstraints,
+  type CompareAndSetResult,
+} from "./update-series.ts";
 import { withoutLease } from "./writes.ts";
 
 /** Options of `update`. */
@@ -83,7 +88,7 @@ class Update {
   readonly #key: ByteString;
   readonly #change: Change;
   readonly #scope: CallScope;
-  readonly #terms: SeriesTerms;
+  readonly #constraints: SeriesConstraints;
   readonly #queue: UpdateQueue;
   readonly #queued: QueuedUpdate;
   readonly #isAsync: boolean;
@@ -91,14 +96,14 @@ class Update {
    * Whether this update invites others into its series. False once its function has returned a promise without
    * being `async`, since the functions behind it may do the same.
    */
-  #mayLead = true;
+  #mayGather = true;
   #lease: SeriesLease | undefined;
   /**
    * A result of the function that could not join a series, because it was a promise or did not fit. It was
    * computed from the value at `revision`, so the function is not called again if the key is still at that
    * revision.
    */
-  #begun: { readonly revision: Revision; readonly changed: unknown } | undefined;
+  #precomputed: { readonly revision: Revision; readonly changed: unknown } | undefined;
 
   constructor(
     { connection, updates }: UpdateDeps,
@@ -114,11 +119,11 @@ class Update {
     this.#key = key;
     this.#change = change;
     this.#scope = new CallScope(platform, options);
-    this.#terms = { ttlMs, timeoutMs, scope: this.#scope, calledAt: platform.clock.now() };
+    this.#constraints = { ttlMs, timeoutMs, scope: this.#scope, calledAt: platform.clock.now() };
     this.#queue = UpdateQueue.of(updates, key);
     // An `async` function may act on the value that it gets, so it gets only values that were written.
     this.#isAsync = Reflect.get(change, Symbol.toStringTag) === "AsyncFunction";
-    this.#queued = new QueuedUpdate(this.#terms, !this.#isAsync);
+    this.#queued = new QueuedUpdate(this.#constraints, !this.#isAsync);
   }
 
   async run(): Promise<KeyValue> {
@@ -131,7 +136,7 @@ class Update {
         await this.#scope.wait(() => `earlier updates of ${shownKey()}`, this.#queued.untilTurn());
         const turn = this.#queued.take();
         assert(turn !== undefined, "it has its turn");
-        const written = await (turn === "first" ? this.#compareAndSet() : this.#follow(turn));
+        const written = await (turn === "first" ? this.#compareAndSet() : this.#joinSeries(turn));
         if (written !== undefined) return written;
       }
     } finally {
@@ -147,7 +152,7 @@ class Update {
    * Adds this update's value to the series of the first update, and waits for that write. Resolves with
    * undefined if this update has not been written, and must wait in the queue again.
    */
-  async #follow(turn: Exclude<Turn, "first">): Promise<KeyValue | undefined> {
+  async #joinSeries(turn: Exclude<LocalTurn, "first">): Promise<KeyValue | undefined> {
     const { series } = turn;
     const place = series.length;
     let changed: unknown;
@@ -163,7 +168,7 @@ class Update {
       failure = { error };
     }
     const isAdded = series.length > place;
-    if (!isAdded && failure === undefined) this.#queued.mayFollow = false;
+    if (!isAdded && failure === undefined) this.#queued.mayJoinSeries = false;
     turn.answer(isAdded || failure !== undefined);
     const outcome = await this.#unlessAborted(series.outcome, isAdded ? "unknown" : "not-applied");
     if (outcome === undefined) return undefined;
@@ -174,7 +179,7 @@ class Update {
     if (isAdded) return at(outcome, place);
     // Only now is it certain that the key has had the value at which the function has thrown.
     if (failure !== undefined) throw failure.error;
-    this.#begun = { revision: at(outcome, place - 1).modRevision, changed };
+    this.#precomputed = { revision: at(outcome, place - 1).modRevision, changed };
     return undefined;
   }
 
@@ -217,11 +222,14 @@ class Update {
   }
 
   async #valueAfter(current: KeyValue | undefined): Promise<Bytes> {
-    const begun = this.#begun?.revision === current?.modRevision ? this.#begun : undefined;
-    this.#begun = undefined;
-    const changed = begun ? begun.changed : this.#change(current && this.#entries.decode(current));
+    const precomputed =
+      this.#precomputed?.revision === current?.modRevision ? this.#precomputed : undefined;
+    this.#precomputed = undefined;
+    const changed = precomputed
+      ? precomputed.changed
+      : this.#change(current && this.#entries.decode(current));
     if (!isPromiseLike(changed)) return this.#encoded(changed);
-    this.#mayLead = this.#isAsync;
+    this.#mayGather = this.#isAsync;
     const what = "the function of update";
     return this.#encoded(await this.#connection.whileOpen(this.#scope, what, changed));
   }
@@ -236,20 +244,20 @@ class Update {
     current: KeyValue | undefined,
     value: Bytes,
     request: TurnRequest | undefined,
-  ): Promise<Tried> {
+  ): Promise<CompareAndSetResult> {
     const { platform, implicitLeases } = this.#connection;
     const { clock } = platform;
     const isLeaseOld = this.#lease !== undefined;
-    if (this.#terms.ttlMs !== undefined && !implicitLeases.isLikely(this.#key)) {
+    if (this.#constraints.ttlMs !== undefined && !implicitLeases.isLikely(this.#key)) {
       this.#lease ??= await this.#grant();
     }
-    const isImplicit = this.#lease === undefined && this.#terms.ttlMs !== undefined;
+    const isImplicit = this.#lease === undefined && this.#constraints.ttlMs !== undefined;
     // This throws if the time is over. It comes before other updates join the series, since they would wait for
     // it.
     const { signal } = this.#scope.nextWrite();
-    const series = new Series(this.#key, current, this.#terms, this.#lease);
+    const series = new Series(this.#key, current, this.#constraints, this.#lease);
     series.add(value);
-    if (this.#mayLead && !this.#isAborted) await this.#queue.gather(series, clock.now());
+    if (this.#mayGather && !this.#isAborted) await this.#queue.gather(series, clock.now());
     // The signal of this call must not abort the other updates of the series.
     const options = { ...this.#scope.next, signal: undefined };
     const isShared = series.length > 1;
@@ -267,7 +275,7 @@ class Update {
   }
 
   async #grant(): Promise<SeriesLease | undefined> {
-    const { ttlMs } = this.#terms;
+    const { ttlMs } = this.#constraints;
     if (ttlMs === undefined) return undefined;
     const { raw, platform, leaseIds } = this.#connection;
     const lease = { id: leaseIds.next(), askedAt: platform.clock.now() };

@@ -20,7 +20,7 @@ interface Queue {
   /** When the current turn began, by this member's clock. */
   beganAt: number;
   /** The reads of the key that `untilTurn` is delaying on this member. Each removal of a request wakes them. */
-  readonly readers: WaitQueue;
+  readonly delayedReads: WaitQueue;
 }
 
 /**
@@ -90,7 +90,9 @@ export class TurnQueues {
       const [queue, now] = [this.#queues.get(key), this.#clock.now()];
       if (queue === undefined || now >= lastAt) return;
       const ms = Math.max(1, Math.ceil(Math.min(lastAt, endOfTurn(queue)) - now));
-      await scope.within(ms, (resolve, reject) => queue.readers.add(() => true, resolve, reject));
+      await scope.within(ms, (resolve, reject) =>
+        queue.delayedReads.add(() => true, resolve, reject),
+      );
     }
   }
 
@@ -107,7 +109,7 @@ export class TurnQueues {
     const queue = this.#queues.get(key);
     if (queue === undefined) {
       const beganAt = this.#clock.now();
-      this.#queues.set(key, { key, requests: [request], beganAt, readers: new WaitQueue() });
+      this.#queues.set(key, { key, requests: [request], beganAt, delayedReads: new WaitQueue() });
     } else queue.requests.push(request);
   }
 
@@ -136,7 +138,7 @@ export class TurnQueues {
     this.#requestCount -= queue.requests.splice(place, count).length;
     if (place === 0) queue.beganAt = endedAt;
     if (queue.requests.length === 0) this.#queues.delete(queue.key);
-    queue.readers.notify();
+    queue.delayedReads.notify();
   }
 }
 
