@@ -61,7 +61,7 @@ export const deployMutants: readonly Mutant[] = [
     patches: [
       {
         file: "packages/store/src/group/departure.ts",
-        find: "if (needy.length === 0 || !this.#isDecisive) break;",
+        find: "if (needingMajority.length === 0 || !this.#isDecisive) break;",
         replace: "break;",
       },
     ],

@@ -309,19 +309,19 @@ export class MemberConnection<Request> {
   }
 
   /** Ends the connection, if it has not ended yet. New calls then fail with `refusal`. */
-  #end(refusal: RaftError, canPart: boolean): Promise<void> {
+  #end(refusal: RaftError, isThreadRunning: boolean): Promise<void> {
     // The directory is released in a later iteration of the event loop, and so after the leases have ended.
-    this.#ending ??= this.#release(refusal, canPart);
+    this.#ending ??= this.#release(refusal, isThreadRunning);
     this.#stop();
     return this.#ending;
   }
 
   /**
-   * Ends the link, and releases the member. With `canPart`, the member's thread still runs, and gets a last
+   * Ends the link, and releases the member. With `isThreadRunning`, the member's thread still runs, and gets a last
    * call first. Its answer has the final facts, and follows the answers to all calls that are under way.
    */
-  async #release(refusal: RaftError, canPart: boolean): Promise<void> {
-    const parting = canPart ? this.#remote.call("part", []).catch(ignoreError) : undefined;
+  async #release(refusal: RaftError, isThreadRunning: boolean): Promise<void> {
+    const parting = isThreadRunning ? this.#remote.call("part", []).catch(ignoreError) : undefined;
     this.#link.refuse(refusal);
     const facts = await parting;
     if (facts !== undefined) this.#open?.facts.settle(() => facts);

@@ -9,7 +9,7 @@ export interface FieldSink {
 }
 
 /** Gives all of `admin` to `sink`, in the order of FORMAT.md. */
-export function pourAdmin({ access, alarms, notes }: Admin, sink: FieldSink): void {
+export function emitAdmin({ access, alarms, notes }: Admin, sink: FieldSink): void {
   sink.number(access.isEnabled ? 1 : 0);
   sink.number(access.revision);
   sink.bytes(access.secret);
@@ -26,7 +26,7 @@ export function pourAdmin({ access, alarms, notes }: Admin, sink: FieldSink): vo
   for (const [name, permissions] of access.roles) {
     sink.bytes(name);
     sink.number(permissions.length);
-    for (const permission of permissions) pourPermission(permission, sink);
+    for (const permission of permissions) emitPermission(permission, sink);
   }
   sink.number(alarms.length);
   for (const { kind, member } of alarms) {
@@ -38,13 +38,13 @@ export function pourAdmin({ access, alarms, notes }: Admin, sink: FieldSink): vo
 }
 
 /** Gives a permission to `sink`. */
-export function pourPermission(permission: Permission, sink: FieldSink): void {
-  pourRange(permission, sink);
+export function emitPermission(permission: Permission, sink: FieldSink): void {
+  emitRange(permission, sink);
   sink.number(rights.indexOf(permission.may));
 }
 
 /** Gives a range to `sink`. */
-export function pourRange({ key, end }: KeyRange, sink: FieldSink): void {
+export function emitRange({ key, end }: KeyRange, sink: FieldSink): void {
   sink.bytes(key);
   if (end === undefined) sink.number(0);
   else if (end === endOfKeys) sink.number(1);
@@ -57,7 +57,7 @@ export function pourRange({ key, end }: KeyRange, sink: FieldSink): void {
 /** What `admin` counts towards its limit: no less than it takes in a snapshot. */
 export function adminBytes(admin: Admin): number {
   let total = 0;
-  pourAdmin(admin, { number: () => (total += 8), bytes: ({ length }) => (total += 3 + length) });
+  emitAdmin(admin, { number: () => (total += 8), bytes: ({ length }) => (total += 3 + length) });
   return total;
 }
 

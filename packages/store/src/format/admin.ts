@@ -1,4 +1,4 @@
-import { pourPermission, pourRange } from "../admin/fields.ts";
+import { emitPermission, emitRange } from "../admin/fields.ts";
 import {
   type Admin,
   type AdminChange,
@@ -62,10 +62,10 @@ export function writeAdminChange(writer: Writer, change: AdminChange): void {
       writer.bytes(change.role);
       break;
     case "permit":
-      pourPermission(change.permission, writer.bytes(change.role));
+      emitPermission(change.permission, writer.bytes(change.role));
       break;
     case "forbid":
-      pourRange(change.range, writer.bytes(change.role));
+      emitRange(change.range, writer.bytes(change.role));
       break;
     case "raise":
     case "clear":
@@ -116,7 +116,7 @@ export function adminChangeFrom(reader: Reader): AdminChange {
   }
 }
 
-/** The next `Admin`, as `pourAdmin` gives it to a writer. */
+/** The next `Admin`, as `emitAdmin` gives it to a writer. */
 export function adminFrom(reader: Reader): Admin {
   const named = <Item>(next: (reader: Reader) => Item): Map<ByteString, Item> =>
     new Map(reader.list(() => [stringFrom(reader), next(reader)] as const));

@@ -1,6 +1,6 @@
 import { type LogIndex, RaftError } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
-import { adminBytes, isBlankAdmin, pourAdmin } from "../admin/fields.ts";
+import { adminBytes, isBlankAdmin, emitAdmin } from "../admin/fields.ts";
 import { checkAdminChange } from "../admin/checks.ts";
 import { type AccessRules, blankAdmin } from "../model/admin.ts";
 import { endOfKeys, type KeyValue, type LeaseId, type Revision } from "../model/keys.ts";
@@ -113,7 +113,7 @@ export async function* encodeContents(
   const writer = new Writer().number(2).number(revision).number(compactedRevision);
   writer.number(grantCount).number(limits.countMax).number(limits.bytesMax);
   const admin = { ...blankAdmin, access };
-  if (!isBlankAdmin(admin)) pourAdmin(admin, writer.number(tags.admin));
+  if (!isBlankAdmin(admin)) emitAdmin(admin, writer.number(tags.admin));
   let serial = 0;
   for await (const some of contents.leases()) {
     for (const { id, ttlMs } of some) {

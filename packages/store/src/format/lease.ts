@@ -4,7 +4,7 @@ import {
   type Checkpoint,
   type ReplicatedLease,
   newLease,
-  pourCheckpoint,
+  emitCheckpoint,
   type View,
 } from "../state/view.ts";
 import { leaseIdFrom, type Reader } from "./reader.ts";
@@ -16,7 +16,7 @@ export function writeLease(writer: Writer, lease: ReplicatedLease, format: numbe
   writer.lease(key).number(ttlMs).number(serial);
   if (format < 3) return;
   writer.flag(isUnheld).flag(checkpoint !== undefined);
-  if (checkpoint !== undefined) pourCheckpoint(checkpoint, writer);
+  if (checkpoint !== undefined) emitCheckpoint(checkpoint, writer);
 }
 
 /** Reads a lease in a snapshot of `format`, in which there were `grantCount` grants. Throws `malformed`. */
@@ -41,7 +41,7 @@ export function writeImplicitHead(writer: Writer, { implicit, droppedCount, cloc
     .number(implicit.lastNumber)
     .number(droppedCount)
     .flag(clock !== undefined);
-  if (clock !== undefined) pourCheckpoint(clock, writer);
+  if (clock !== undefined) emitCheckpoint(clock, writer);
 }
 
 /** Reads that part of the head. Throws `malformed`. */

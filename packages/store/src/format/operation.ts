@@ -1,4 +1,4 @@
-import { pourRange } from "../admin/fields.ts";
+import { emitRange } from "../admin/fields.ts";
 import { endOfKeys, type KeyRange, noLease } from "../model/keys.ts";
 import { numberedLeaseId, numberOfLease } from "../model/lease-id.ts";
 import { operationCountMax } from "../model/limits.ts";
@@ -151,7 +151,7 @@ export function operationResultFrom(
 }
 
 function writeRange(writer: Writer, range: KeyRange): Writer {
-  pourRange(range, writer);
+  emitRange(range, writer);
   return writer;
 }
 

@@ -1,4 +1,4 @@
-import { isBlankAdmin, pourAdmin } from "../admin/fields.ts";
+import { isBlankAdmin, emitAdmin } from "../admin/fields.ts";
 import { endOfKeys } from "../model/keys.ts";
 import type { View } from "../state/view.ts";
 import { writeImplicitHead, writeImplicitLease, writeLease } from "./lease.ts";
@@ -58,7 +58,7 @@ function* writeVersioned(writer: Writer, view: View): Generator<unknown, undefin
   writer.number(view.revision).number(compactedRevision).number(view.grantCount);
   writer.number(limits.countMax).number(limits.bytesMax);
   if (view.format > 3) writeImplicitHead(writer, view);
-  if (!isBlankAdmin(view.admin)) pourAdmin(view.admin, writer.number(tags.admin));
+  if (!isBlankAdmin(view.admin)) emitAdmin(view.admin, writer.number(tags.admin));
   for (const some of view.granted.walk(all)) {
     for (const lease of some) yield writeLease(writer.number(tags.lease), lease, view.format);
   }

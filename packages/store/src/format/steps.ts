@@ -25,7 +25,7 @@ import {
 } from "../model/rules.ts";
 import type { Growth } from "../state/growth.ts";
 import { guardLease, guardOperation } from "../state/guard.ts";
-import { type Checkpoint, pourCheckpoint, type View } from "../state/view.ts";
+import { type Checkpoint, emitCheckpoint, type View } from "../state/view.ts";
 import type { TimeSlicer, Work } from "../tree/work.ts";
 import { adminChangeFrom, writeAdminChange } from "./admin.ts";
 import { checkpointFrom } from "./lease.ts";
@@ -243,7 +243,7 @@ const steps: { readonly [Kind in Action["kind"]]: Definition<Of<Kind>> } = {
     ...upkeep({ code: 0x0c, format: 3 }),
     check: ({ id }) => checkLeaseId(id),
     write: (writer, { id, serial, term, checkpoint }) =>
-      pourCheckpoint(checkpoint, writer.lease(id).number(serial).number(term)),
+      emitCheckpoint(checkpoint, writer.lease(id).number(serial).number(term)),
     read: (reader) => ({
       kind: "checkpoint",
       ...grantFrom(reader),
@@ -265,7 +265,7 @@ const steps: { readonly [Kind in Action["kind"]]: Definition<Of<Kind>> } = {
     ...upkeep({ code: 0x14, format: 4 }),
     check: ({ checkpoint }) => checkWhole("the time", checkpoint.ageMs, 0, groupTimeMsMax),
     write: (writer, { term, epoch, checkpoint }) =>
-      pourCheckpoint(checkpoint, writer.number(term).number(epoch)),
+      emitCheckpoint(checkpoint, writer.number(term).number(epoch)),
     read: (reader) => ({
       kind: "clock",
       term: reader.number(),

@@ -123,14 +123,14 @@ export class Departure {
     const leaving = group.leave();
     if (leaving !== undefined) await leaving;
     const since = (this.#since = group.clock.now());
-    while (group.end === undefined && this.#isVoter && this.#meet(since)) {
+    while (group.end === undefined && this.#isVoter && this.#refreshPeers(since)) {
       const pause = group.sleep(pollMs);
       const asked = [...this.#peers].map(([id, peer]) => this.#ask(id, peer));
       await Promise.race([pause, Promise.all(asked)]);
-      const needy = this.#needy(since);
-      if (needy.length === 0 || !this.#isDecisive) break;
+      const needingMajority = this.#needingMajority(since);
+      if (needingMajority.length === 0 || !this.#isDecisive) break;
       if (group.clock.now() - since >= stayMsMax) {
-        this.#process.warn?.(overstayed(group.node.id, needy));
+        this.#process.warn?.(overstayed(group.node.id, needingMajority));
         break;
       }
       await pause;
@@ -139,7 +139,7 @@ export class Departure {
   }
 
   /** Brings `#peers` up to date with the configuration. Returns whether the group has other members. */
-  #meet(since: number): boolean {
+  #refreshPeers(since: number): boolean {
     const { id: own, confState } = this.#group.node;
     const ids = new Set([...confState.voters, ...confState.votersOutgoing, ...confState.learners]);
     ids.delete(own);
@@ -173,7 +173,7 @@ export class Departure {
   }
 
   /** The members that need a majority, or soon may. */
-  #needy(since: number): NodeId[] {
+  #needingMajority(since: number): NodeId[] {
     const now = this.#group.clock.now();
     const own = this.#process.application?.id;
     const needs = (peer: Peer): boolean => {
@@ -181,11 +181,11 @@ export class Departure {
       if (state === "gone" || state === "leaving") return false;
       // Another process may have got the same signal, and be about to stop too. That does not hold for a member
       // in this process, since a program closes its members in its own order.
-      const mayFollow = state === "silent" || (application !== 0 && application !== own);
+      const mayStopToo = state === "silent" || (application !== 0 && application !== own);
       // A peer that still begins new work after `skewMs` is not about to stop.
-      const finishes = mayFollow && state === "working" && workingSince < since + skewMs;
+      const finishes = mayStopToo && state === "working" && workingSince < since + skewMs;
       if (finishes || state === "stopping") peer.needsUntil = now + skewMs;
-      return now < peer.needsUntil || (mayFollow && now < since + skewMs);
+      return now < peer.needsUntil || (mayStopToo && now < since + skewMs);
     };
     return [...this.#peers].filter(([, peer]) => needs(peer)).map(([id]) => id);
   }
@@ -209,12 +209,12 @@ export class Departure {
   }
 }
 
-function overstayed(own: NodeId, needy: readonly NodeId[]): RaftError {
+function overstayed(own: NodeId, needingMajority: readonly NodeId[]): RaftError {
   return inSection(
     "an-instance-does-not-shut-down-gracefully",
     new RaftError(
       "deadline_exceeded",
-      `node ${own} has waited ${stayMsMax / 1000} s for the work of node ${needy.join(" and ")}, and ` +
+      `node ${own} has waited ${stayMsMax / 1000} s for the work of node ${needingMajority.join(" and ")}, and ` +
         "now leaves: without a majority, that work is cut short. Keep a majority running, end work " +
         "sooner, or use store.lead instead of a lock that is never released",
     ),

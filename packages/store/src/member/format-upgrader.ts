@@ -10,7 +10,7 @@ import type { CompleteMemberOptions } from "./options.ts";
  * How long to wait before asking the members again, in milliseconds. An event in the group ends the
  * wait early.
  */
-const surveyMs = 500;
+const pollMs = 500;
 
 /**
  * Upgrades the group to the newest format that all its members understand, and sets the limits of
@@ -44,7 +44,7 @@ export class FormatUpgrader {
    * How long to wait for an answer, in milliseconds. The time is short at first, because an answer
    * is lost if its sender has not yet connected back to this member.
    */
-  #answerMs = surveyMs;
+  #answerMs = pollMs;
 
   constructor(group: Group, machine: StoreMachine, options: CompleteMemberOptions) {
     this.#group = group;
@@ -54,7 +54,7 @@ export class FormatUpgrader {
       name: "upgrade-format",
       dueAt: () => (this.#isBehind() || this.#owesLimits() ? -Infinity : Infinity),
       pass: () => this.#pass(),
-      retryMs: surveyMs,
+      retryMs: pollMs,
     });
   }
 

@@ -3,12 +3,12 @@ import type { StoreMachine } from "../machine/machine.ts";
 import type { Revision } from "../model/keys.ts";
 
 /** The effort of one slice of the work, in about microseconds: on an idle member, and on the busiest. */
-const pieceEffortMin = 250;
-const pieceEffortMax = 1000;
+const sliceEffortMin = 250;
+const sliceEffortMax = 1000;
 /** The effort that each new revision adds to a slice, so that keys leave faster than new ones come. */
 const effortPerRevision = 2;
 /** The most revisions that add to one slice. The others add to the following slices. */
-const revisionCountMax = (pieceEffortMax - pieceEffortMin) / effortPerRevision;
+const revisionCountMax = (sliceEffortMax - sliceEffortMin) / effortPerRevision;
 const pauseMs = 4;
 
 /**
@@ -51,7 +51,7 @@ export class Pruner {
     if (machine.isChanging) return;
     const counted = Math.min(this.#countedRevision ?? Infinity, machine.revision);
     const count = Math.min(machine.revision - counted, revisionCountMax);
-    const hasMore = machine.prune(pieceEffortMin + effortPerRevision * count);
+    const hasMore = machine.prune(sliceEffortMin + effortPerRevision * count);
     this.#countedRevision = hasMore ? counted + count : undefined;
     if (hasMore) this.#plan();
   }

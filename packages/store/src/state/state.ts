@@ -1,5 +1,5 @@
 import { assert, at, type LogIndex } from "@quorate/core";
-import { isBlankAdmin, pourAdmin } from "../admin/fields.ts";
+import { isBlankAdmin, emitAdmin } from "../admin/fields.ts";
 import { type Admin, blankAdmin } from "../model/admin.ts";
 import type { ByteString } from "../model/bytes.ts";
 import { type KeyValue, type LeaseId, noLease, type Revision } from "../model/keys.ts";
@@ -17,7 +17,7 @@ import { KeyTotals, overhead } from "./key-totals.ts";
 import { heapBytesOf, Values } from "./values.ts";
 import { type Change, hashOf, live, type RepeatedChange, tombstone, Version } from "./version.ts";
 import { type KeyBounds, Versions } from "./versions.ts";
-import { type Checkpoint, type ReplicatedLease, pourCheckpoint, type View } from "./view.ts";
+import { type Checkpoint, type ReplicatedLease, emitCheckpoint, type View } from "./view.ts";
 
 const measure: Measure<Version> = {
   weightOf: ({ version }) => (version === 0 ? 0 : 1),
@@ -322,7 +322,7 @@ export class State implements View {
       .word(hashes.secondHash)
       .number(lastNumber)
       .number(this.droppedCount);
-    if (this.clock !== undefined) pourCheckpoint(this.clock, hash);
+    if (this.clock !== undefined) emitCheckpoint(this.clock, hash);
   }
 
   #isOverLimits(): boolean {
@@ -402,7 +402,7 @@ export class State implements View {
   #countAdmin(sign: number): void {
     if (isBlankAdmin(this.#admin)) return;
     const hash = new Hash();
-    pourAdmin(this.#admin, {
+    emitAdmin(this.#admin, {
       number: (number) => hash.number(number),
       bytes: (bytes) => hash.word(bytes.length).bytes(bytes),
     });
@@ -412,7 +412,7 @@ export class State implements View {
   #countLease({ key, ttlMs, serial, isUnheld, checkpoint }: ReplicatedLease, sign: number): void {
     const hash = new Hash().bytes(key).number(ttlMs).number(serial);
     if (isUnheld === true) hash.word(1);
-    if (checkpoint !== undefined) pourCheckpoint(checkpoint, hash);
+    if (checkpoint !== undefined) emitCheckpoint(checkpoint, hash);
     const bytes = overhead.lease + (checkpoint === undefined ? 0 : checkpointBytes);
     this.#leaseBytes += sign * bytes;
     if (isReservedLease(key)) this.#reservedLeaseBytes += sign * bytes;

@@ -57,7 +57,7 @@ export interface Checkpoint {
 }
 
 /** Gives the fields of `checkpoint` to a writer or a hash, in the order of the format. */
-export function pourCheckpoint(
+export function emitCheckpoint(
   { ageMs, wallMs, boot, uptimeMs }: Checkpoint,
   into: { number(value: number): unknown },
 ): void {

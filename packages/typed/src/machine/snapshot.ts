@@ -50,12 +50,12 @@ export async function readSaved(
   let decoder = format.newDecoder();
   let part: "head" | "length" | "block" = "head";
   let lackCount = headBytes;
-  let pieces: Uint8Array[] = [];
+  let partialChunks: Uint8Array[] = [];
   for await (let chunk of chunks) {
     while (chunk.length >= lackCount) {
-      const bytes = joinChunks([...pieces, chunk.subarray(0, lackCount)]);
+      const bytes = joinChunks([...partialChunks, chunk.subarray(0, lackCount)]);
       chunk = chunk.subarray(lackCount);
-      pieces = [];
+      partialChunks = [];
       if (part === "head") {
         format = formats.of("snapshot", bytes);
         decoder = format.newDecoder();
@@ -63,7 +63,7 @@ export async function readSaved(
       lackCount = part === "length" ? new DataView(bytes.buffer).getUint32(0, true) : lengthBytes;
       part = part === "length" ? "block" : "length";
     }
-    pieces.push(new Uint8Array(chunk));
+    partialChunks.push(new Uint8Array(chunk));
     lackCount -= chunk.length;
   }
   if (part !== "length" || lackCount < lengthBytes) {

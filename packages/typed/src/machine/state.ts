@@ -10,7 +10,7 @@ import { type Image, readSaved, snapshotChunks } from "./snapshot.ts";
 const blockBytes = 32 * 1024;
 
 /** The most that a digest encodes at a time, however much the commands write meanwhile. */
-const hurriedBlockBytesMax = 1024 * 1024;
+const digestBlockBytesMax = 1024 * 1024;
 
 /**
  * Digests also measure the state, but a replica takes few of a large one. So the state measures itself once
@@ -137,7 +137,7 @@ export class KeptState {
   digest(): Promise<Uint8Array> {
     const encoder = this.#format.newEncoder(this.#image);
     this.#digestedWrites = this.#writes;
-    const blocks = this.#blocks(encoder, this.#view(), hurriedBlockBytesMax);
+    const blocks = this.#blocks(encoder, this.#view(), digestBlockBytesMax);
     const digest = checksumOf(blocks).finally(() => this.#digesting.delete(encoder));
     this.#digesting.set(encoder, digest);
     return digest;
