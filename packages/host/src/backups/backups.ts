@@ -4,7 +4,7 @@ import type { HostBackups, RestoredName, SavedState } from "../api/backups.ts";
 import { catchUp, findName, runCall } from "../catalog/call.ts";
 import { isRetired } from "../catalog/retirement.ts";
 import { groupIdsOf } from "../catalog/state.ts";
-import { checkName, wishOf } from "../catalog/wishes.ts";
+import { checkName, specOf } from "../catalog/specs.ts";
 import type { BackupDeps } from "./deps.ts";
 import { foundCopy } from "./found.ts";
 import { type BackupRequest, decodeBackupRequest, encodeNumber } from "./messages.ts";
@@ -57,7 +57,7 @@ export class Backups implements HostBackups {
     options: CallOptions = {},
   ): Promise<NodeId[]> {
     const place = { copies, ...(count > 0 && { count }), ...(hosts.length > 0 && { hosts }) };
-    const wish = wishOf(name, place, count > 0);
+    const spec = specOf(name, place, count > 0);
     if (states.length !== Math.max(1, count)) {
       throw new RaftError("invalid_argument", "a restore needs one state for each of its groups");
     }
@@ -68,7 +68,7 @@ export class Backups implements HostBackups {
         "a snapshot from before the first entry holds no state",
       );
     }
-    return this.#restores.run(wish, states, options);
+    return this.#restores.run(spec, states, options);
   }
 
   /** Ends the transfers from this host. */

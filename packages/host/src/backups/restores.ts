@@ -14,7 +14,7 @@ import { type GroupId, hostOf } from "../api/ids.ts";
 import { unknownKindWords } from "../api/ports.ts";
 import { catchUp, newCall, submit, untilHolds } from "../catalog/call.ts";
 import { isRetired } from "../catalog/retirement.ts";
-import { groupIdsOf, type GroupWish, type NameRecord } from "../catalog/state.ts";
+import { groupIdsOf, type GroupSpec, type NameRecord } from "../catalog/state.ts";
 import { waitTimeouts } from "../copies/copies.ts";
 import { type BackupDeps, transferMsDefault } from "./deps.ts";
 import { abandoned, withoutMachine } from "./found.ts";
@@ -48,7 +48,7 @@ export class Restores {
 
   /** See `HostBackups.restore`. */
   async run(
-    wish: GroupWish,
+    spec: GroupSpec,
     states: readonly SavedState[],
     options: CallOptions,
   ): Promise<NodeId[]> {
@@ -58,7 +58,7 @@ export class Restores {
     this.#tokens.add(token);
     let mayBeFinished = false;
     try {
-      const named = await this.#begin(wish, token, this.#stepOf(call));
+      const named = await this.#begin(spec, token, this.#stepOf(call));
       const hosts = await this.#send(named, states, call);
       const step = this.#stepOf(call);
       if (!catalog.state.restores.has(named.first)) throw abandoned();
@@ -83,20 +83,20 @@ export class Restores {
   }
 
   /** Takes the name in the catalog, and waits until its founders are chosen. */
-  async #begin(wish: GroupWish, token: number, step: Scope): Promise<NameRecord> {
+  async #begin(spec: GroupSpec, token: number, step: Scope): Promise<NameRecord> {
     const { id: host, catalog } = this.#deps;
     for (;;) {
       await catchUp(step, this.#deps);
-      await this.#untilFree(wish.name, step);
+      await this.#untilFree(spec.name, step);
       const members = membersOf(catalog.replica.members.list().confState);
-      const able = await Promise.all(members.map((id) => this.#check(id, wish, step)));
+      const able = await Promise.all(members.map((id) => this.#check(id, spec, step)));
       const declined = members.filter((_, at) => able[at] !== true);
-      if (declined.length === members.length) throw withoutMachine(wish.name);
+      if (declined.length === members.length) throw withoutMachine(spec.name);
       const isUsable = (id: NodeId): boolean =>
         members.includes(id) && !catalog.state.drains.has(id);
-      const hosts = wish.hosts.every(isUsable) ? wish.hosts : [];
-      await submit(step, catalog, { kind: "restore", ...wish, hosts, host, token, declined });
-      const named = catalog.state.names.get(wish.name);
+      const hosts = spec.hosts.every(isUsable) ? spec.hosts : [];
+      await submit(step, catalog, { kind: "restore", ...spec, hosts, host, token, declined });
+      const named = catalog.state.names.get(spec.name);
       // Somebody else may have taken the name first.
       if (named === undefined || catalog.state.restores.get(named.first)?.token !== token) continue;
       for (const id of groupIdsOf(named)) {
@@ -124,7 +124,7 @@ export class Restores {
   }
 
   /** Resolves with whether `host` has a state machine for the name. Rejects unless it knows restores. */
-  async #check(host: NodeId, { name, count }: GroupWish, step: Scope): Promise<boolean> {
+  async #check(host: NodeId, { name, count }: GroupSpec, step: Scope): Promise<boolean> {
     const { links, clock, electionMs } = this.#deps;
     const request = encodeBackupRequest({ method: "check", name, count });
     for (const giveUpMs = clock.now() + waitTimeouts * electionMs; ;) {

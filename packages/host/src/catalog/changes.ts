@@ -8,7 +8,7 @@ import {
   type Drain,
   groupIdsOf,
   type GroupRecord,
-  type GroupWish,
+  type GroupSpec,
   type Restore,
 } from "./state.ts";
 
@@ -44,9 +44,9 @@ export type GroupChange =
  */
 export type Change =
   | GroupChange
-  | ({ readonly kind: "create" } & GroupWish)
+  | ({ readonly kind: "create" } & GroupSpec)
   /** Like `create`, for groups that begin with a state. The hosts in `declined` cannot run them. */
-  | ({ readonly kind: "restore"; readonly declined: readonly NodeId[] } & GroupWish & Restore)
+  | ({ readonly kind: "restore"; readonly declined: readonly NodeId[] } & GroupSpec & Restore)
   /** Ends the restore of the name whose first group is `group`. Only the first of these two has an effect. */
   | { readonly kind: "finish"; readonly group: GroupId }
   | { readonly kind: "abandon"; readonly group: GroupId }
@@ -80,7 +80,7 @@ export function applyChange(state: CatalogState, change: Change): readonly Group
 
 function create(
   state: CatalogState,
-  { name, count, copies, hosts }: GroupWish,
+  { name, count, copies, hosts }: GroupSpec,
   declined: readonly NodeId[] = [],
 ): GroupId[] {
   if (state.names.has(name)) return [];

@@ -26,8 +26,8 @@ test("commands and snapshots of the catalog are as FORMAT.md shows them", () => 
 });
 
 test("only what mentions a restore has version 2, as FORMAT.md shows it", () => {
-  const wish = { name: "a", count: 0, copies: 1, hosts: [] };
-  const restore: Change = { kind: "restore", ...wish, host: 2, token: 9, declined: [3] };
+  const spec = { name: "a", count: 0, copies: 1, hosts: [] };
+  const restore: Change = { kind: "restore", ...spec, host: 2, token: 9, declined: [3] };
   const state = newCatalogState();
   applyChange(state, restore);
   expect(encodeChanges([restore])).toEqual(example("restore"));

@@ -9,7 +9,7 @@ import {
   copyCountMax,
   groupIdsOf,
   type GroupRecord,
-  type GroupWish,
+  type GroupSpec,
   nameBytesMax,
   type NameRecord,
   newCatalogState,
@@ -53,9 +53,9 @@ export function encodeChanges(changes: readonly Change[]): Uint8Array {
 function fieldsOf(change: Change): Field[] {
   switch (change.kind) {
     case "create":
-      return fieldsOfWish(change);
+      return fieldsOfSpec(change);
     case "restore":
-      return [...fieldsOfWish(change), change.host, change.token, change.declined];
+      return [...fieldsOfSpec(change), change.host, change.token, change.declined];
     case "finish":
     case "abandon":
     case "remove":
@@ -82,7 +82,7 @@ function fieldsOf(change: Change): Field[] {
   }
 }
 
-function fieldsOfWish({ name, count, copies, hosts }: GroupWish): Field[] {
+function fieldsOfSpec({ name, count, copies, hosts }: GroupSpec): Field[] {
   return [name, count, copies, hosts];
 }
 
@@ -93,9 +93,9 @@ export function decodeChanges(bytes: Uint8Array): Change[] {
 }
 
 function readChange(kind: Change["kind"], reader: ByteReader): Change {
-  if (kind === "create") return { kind, ...readWish(reader) };
+  if (kind === "create") return { kind, ...readSpec(reader) };
   if (kind === "restore") {
-    return { kind, ...readWish(reader), ...readRestore(reader), declined: readHosts(reader) };
+    return { kind, ...readSpec(reader), ...readRestore(reader), declined: readHosts(reader) };
   }
   if (kind === "drain") {
     return { kind, host: readHost(reader), drain: drains[reader.number(drains.length) - 1] };
@@ -131,7 +131,7 @@ function readChange(kind: Change["kind"], reader: ByteReader): Change {
   }
 }
 
-function readWish(reader: ByteReader): GroupWish {
+function readSpec(reader: ByteReader): GroupSpec {
   return {
     name: readName(reader),
     count: reader.number(shardCountMax),
@@ -167,7 +167,7 @@ export function encodeCatalog(state: CatalogState): Uint8Array {
   for (const [first, { host, token }] of state.restores) fields.push(first, host, token);
   for (const group of state.groups.values()) {
     const { id, named, generation, founders, hasBegun, copies, move, leader, declined } = group;
-    if (id === named.first) fields.push(id, ...fieldsOfWish(named));
+    if (id === named.first) fields.push(id, ...fieldsOfSpec(named));
     fields.push(generation, founders, Number(hasBegun), leader, declined, copies.length);
     for (const copy of copies) fields.push(copy.node, copyStates.indexOf(copy.state));
     if (move === undefined) fields.push(0);
@@ -184,7 +184,7 @@ export function decodeCatalog(bytes: Uint8Array): CatalogState {
   reader.list(() => state.drains.set(readHost(reader), reader.choice(drains)));
   if (hasRestores) reader.list(() => state.restores.set(reader.numberFrom(1), readRestore(reader)));
   for (let free = 1; reader.left > 0;) {
-    const named = { first: reader.numberFrom(free, groupIdMax), ...readWish(reader) };
+    const named = { first: reader.numberFrom(free, groupIdMax), ...readSpec(reader) };
     if (state.names.has(named.name)) throw malformed("a name is used twice");
     state.names.set(named.name, named);
     for (const id of groupIdsOf(named)) {

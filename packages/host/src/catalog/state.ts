@@ -2,7 +2,7 @@ import { type NodeId, none } from "@quorate/core";
 import { generationOf, type GroupId, hostOf } from "../api/ids.ts";
 
 /** What a program asks for under one name: a group, or shards. */
-export interface GroupWish {
+export interface GroupSpec {
   readonly name: string;
   /** How many shards there are; 0 for a single group. */
   readonly count: number;
@@ -12,7 +12,7 @@ export interface GroupWish {
 }
 
 /** A name that is in use. Its groups have consecutive ids. */
-export interface NameRecord extends GroupWish {
+export interface NameRecord extends GroupSpec {
   readonly first: GroupId;
 }
 

@@ -11,7 +11,7 @@ import type { OpenHostOptions } from "../api/options.ts";
 import type { Definition } from "../copies/hosted-group.ts";
 import { checkGiven, type GivenMachine, isSingle } from "../copies/machines.ts";
 import { copyDefaults } from "../copies/memory.ts";
-import { checkObject } from "../catalog/wishes.ts";
+import { checkObject } from "../catalog/specs.ts";
 
 /** The options of a call, or of a host, that are no limits of a replica. */
 const notLimits: ReadonlySet<string> = new Set([

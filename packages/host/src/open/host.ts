@@ -23,7 +23,7 @@ import type { GroupOptions, Host, HostMembers, Shards, ShardsOptions } from "../
 import type { HostStatus } from "../api/status.ts";
 import { Backups } from "../backups/backups.ts";
 import { isRetired, retirementSignature } from "../catalog/retirement.ts";
-import { groupIdsOf, type GroupWish, type NameRecord } from "../catalog/state.ts";
+import { groupIdsOf, type GroupSpec, type NameRecord } from "../catalog/state.ts";
 import type { Directories } from "../copies/directories.ts";
 import type { Definition, HostedGroup } from "../copies/hosted-group.ts";
 import { Inspector } from "../observe/inspector.ts";
@@ -42,7 +42,7 @@ import {
 import type { Definitions } from "./definitions.ts";
 import { Members } from "./members.ts";
 import { Watch, type WatchDeps } from "./watch.ts";
-import { checkFits, checkName, checkObject, type PlaceOptions, wishOf } from "../catalog/wishes.ts";
+import { checkFits, checkName, checkObject, type PlaceOptions, specOf } from "../catalog/specs.ts";
 
 /** The parts of a host. */
 export interface HostParts extends WatchDeps {
@@ -176,7 +176,7 @@ export class RunningHost implements Host {
   ): Promise<Replica<Query, Answer>[]> {
     const { catalog, copies, definitions } = this.#parts;
     checkObject(options);
-    const wish = wishOf(name, options, isShards);
+    const spec = specOf(name, options, isShards);
     const { create = true } = options;
     checkFlag("create", create);
     const definition = definitions.of(options, isShards, isShards ? "host.shards" : "host.replica");
@@ -185,7 +185,7 @@ export class RunningHost implements Host {
       if (create) await catalog.catchUp(call.left);
       for (;;) {
         const named = create
-          ? (catalog.state.names.get(name) ?? (await this.#create(wish, definition, call)))
+          ? (catalog.state.names.get(name) ?? (await this.#create(spec, definition, call)))
           : await findName(call, this.#parts, name);
         call.checkOpen();
         if (named === undefined) continue;
@@ -197,7 +197,7 @@ export class RunningHost implements Host {
           if (create) await this.#untilFree(named, call);
           continue;
         }
-        checkFits(wish, named);
+        checkFits(spec, named);
         copies.checkOwner(named.first, definition);
         const groups = groupIdsOf(named).map((id) => copies.define(id, definition));
         for (const group of groups) {
@@ -217,20 +217,20 @@ export class RunningHost implements Host {
   }
 
   async #create(
-    wish: GroupWish,
+    spec: GroupSpec,
     definition: Definition,
     call: Scope,
   ): Promise<NameRecord | undefined> {
     const { catalog, copies } = this.#parts;
     if (!catalog.hasMajority) await catchUp(call, this.#parts);
-    if (!catalog.state.names.has(wish.name)) {
+    if (!catalog.state.names.has(spec.name)) {
       copies.checkOwner(undefined, definition);
       const hosts = membersOf(catalog.replica.members.list().confState);
-      const unfit = wish.hosts.find((id) => !hosts.includes(id) || catalog.state.drains.has(id));
+      const unfit = spec.hosts.find((id) => !hosts.includes(id) || catalog.state.drains.has(id));
       if (unfit !== undefined) refuse(`hosts names ${unfit}, which is no host, or is drained`);
-      await submit(call, catalog, { kind: "create", ...wish });
+      await submit(call, catalog, { kind: "create", ...spec });
     }
-    return catalog.state.names.get(wish.name);
+    return catalog.state.names.get(spec.name);
   }
 
   /** Waits until the retired name `named` is free: its groups then acknowledge nothing more. */

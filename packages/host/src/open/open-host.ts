@@ -22,7 +22,7 @@ import { Router } from "../routing/router.ts";
 import { Definitions } from "./definitions.ts";
 import { RunningHost } from "./host.ts";
 import { Removals } from "./removals.ts";
-import { checkObject, upTo } from "../catalog/wishes.ts";
+import { checkObject, upTo } from "../catalog/specs.ts";
 
 /**
  * Starts a host from its disks, or as a new one if they are empty. It needs no other host for that. Each copy

@@ -3,7 +3,7 @@ import { isSafe, type NodeId, RaftError, shown, shownForNumber } from "@quorate/
 import { refuse } from "@quorate/runtime";
 import { nameProblem } from "@quorate/wire";
 import { hostIdMax } from "../api/ids.ts";
-import { copyCountMax, type GroupWish, nameBytesMax, shardCountMax } from "./state.ts";
+import { copyCountMax, type GroupSpec, nameBytesMax, shardCountMax } from "./state.ts";
 
 const copyCountDefault = 3;
 
@@ -15,7 +15,7 @@ export interface PlaceOptions {
 }
 
 /** What to create. Throws `invalid_argument` for the name, and `invalid_options`. */
-export function wishOf(name: string, options: PlaceOptions, isShards: boolean): GroupWish {
+export function specOf(name: string, options: PlaceOptions, isShards: boolean): GroupSpec {
   checkName(name);
   const { count, hosts = [] } = options;
   if (!isShards && count !== undefined) refuse("count is an option of shards, not of replica");
@@ -45,12 +45,12 @@ export function checkName(name: string): void {
   if (problem !== undefined) throw new RaftError("invalid_argument", `a name ${problem}`);
 }
 
-/** Throws `invalid_options` if `wish` asks for another number of shards than its name has. */
-export function checkFits(wish: GroupWish, existing: GroupWish): void {
-  if (wish.count === existing.count) return;
-  const what = ({ count }: GroupWish): string => (count === 0 ? "one group" : `${count} shards`);
+/** Throws `invalid_options` if `spec` asks for another number of shards than its name has. */
+export function checkFits(spec: GroupSpec, existing: GroupSpec): void {
+  if (spec.count === existing.count) return;
+  const what = ({ count }: GroupSpec): string => (count === 0 ? "one group" : `${count} shards`);
   refuse(
-    `${shown(wish.name)} exists as ${what(existing)}, and cannot become ${what(wish)}: ask for it as it ` +
+    `${shown(spec.name)} exists as ${what(existing)}, and cannot become ${what(spec)}: ask for it as it ` +
       "is, or choose another name",
   );
 }
