@@ -4,7 +4,7 @@ import type { GroupLimits } from "../api/host.ts";
 import type { GroupId } from "../api/ids.ts";
 import { copyOn, groupIdsOf, type NameRecord } from "../catalog/state.ts";
 import { transferCountMax } from "../placement/leader-return.ts";
-import { Turns } from "../placement/turns.ts";
+import { Semaphore } from "../placement/semaphore.ts";
 import { Endings } from "./endings.ts";
 import { type Definition, type GroupDeps, HostedGroup } from "./hosted-group.ts";
 import { isSingle, Machines } from "./machines.ts";
@@ -14,7 +14,7 @@ export type CopiesDeps = Omit<
   GroupDeps,
   | "machines"
   | "endings"
-  | "turns"
+  | "diskWork"
   | "transfers"
   | "signal"
   | "waiting"
@@ -76,8 +76,8 @@ export class Copies {
       ...deps,
       machines: new Machines(clock),
       endings: new Endings(),
-      turns: new Turns(diskWorkCountMax),
-      transfers: new Turns(transferCountMax),
+      diskWork: new Semaphore(diskWorkCountMax),
+      transfers: new Semaphore(transferCountMax),
       signal: new StopSignal(),
       waiting: new Map(),
       isAlive: (id) => links.isAlive(id),
@@ -137,7 +137,7 @@ export class Copies {
   }
 
   /** Acts on the groups that have waited too long. */
-  onLook(): void {
+  onCheck(): void {
     const { id: host, catalog, electionMs, warnings, waiting } = this.#deps;
     for (const group of [...waiting.keys()]) {
       const { waitsFor, name } = group;

@@ -32,7 +32,7 @@ import {
   type NameRecord,
 } from "../catalog/state.ts";
 import { isDamage } from "../observe/damage.ts";
-import type { Turns } from "../placement/turns.ts";
+import type { Semaphore } from "../placement/semaphore.ts";
 import { aboutCopy } from "../routing/errors.ts";
 import { type Directories, directoryOf } from "./directories.ts";
 import type { Endings } from "./endings.ts";
@@ -63,7 +63,7 @@ export interface GroupDeps extends OpenCopyDeps {
   readonly endings: Endings;
   readonly warnings: HostWarnings;
   /** Limits how many directories of the host are created, opened or removed at a time. */
-  readonly turns: Turns;
+  readonly diskWork: Semaphore;
   /** Aborted when the host closes. */
   readonly signal: StopSignal;
   /** The groups that wait for something which may never come, with the time at which they began to. */
@@ -245,7 +245,7 @@ export class HostedGroup implements GroupPlace {
   }
 
   async #step(): Promise<void> {
-    const { id: host, catalog, endings, turns, signal } = this.#deps;
+    const { id: host, catalog, endings, diskWork, signal } = this.#deps;
     const { record } = this;
     const own = this.#own;
     if ((own?.node ?? none) !== this.#node) await this.#changeTo(own?.node ?? none);
@@ -270,10 +270,10 @@ export class HostedGroup implements GroupPlace {
     this.#wait(undefined);
     const { context } = definition;
     if (own.state === "new") {
-      await turns.take(() => this.#watched(context(() => this.#create(record, definition))));
+      await diskWork.take(() => this.#watched(context(() => this.#create(record, definition))));
     } else {
       await catalog.save([this.id]);
-      await turns.take(() => this.#watched(context(() => this.#start(record, definition))));
+      await diskWork.take(() => this.#watched(context(() => this.#start(record, definition))));
     }
   }
 
@@ -289,14 +289,14 @@ export class HostedGroup implements GroupPlace {
    * that the copy here is lost: without its log, it cannot come back, whatever the host knows after a crash.
    */
   async #removeUnneeded(): Promise<void> {
-    const { id: host, catalog, directories, turns } = this.#deps;
+    const { id: host, catalog, directories, diskWork } = this.#deps;
     const isStopped = (): boolean => this.record === undefined && this.#node === none;
     const isRetiredHere = (): boolean => isStopped() && catalog.state.groups.has(this.id);
     for (const node of directories.nodesOf(this.id)) {
       // The catalog may have changed during this step. The next step then closes the copy first.
       if (node === this.#node) continue;
       if (!isRetiredHere() && !isGone(catalog.state, this.id, node)) continue;
-      await turns.take(() => this.#remove(node));
+      await diskWork.take(() => this.#remove(node));
     }
     const retired = isRetiredHere() ? catalog.state.groups.get(this.id) : undefined;
     if (retired === undefined) return;

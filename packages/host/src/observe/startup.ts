@@ -34,9 +34,9 @@ interface LocalGroup extends GroupPlace, Pick<GroupFacts, "state"> {
  * For how long a copy is awaited while it lacks a majority or its state machine. Just after a start, every
  * copy does: no other host is heard yet, and the program has not asked for its groups.
  */
-const blockedLooksMax = 10;
+const blockedChecksMax = 10;
 /** For how long copies are awaited while none of them makes progress, as when a state machine hangs. */
-const stalledLooksMax = 120;
+const stalledChecksMax = 120;
 
 /** A read is repeated after this time, in milliseconds. Each repetition has a later entry to reach. */
 const readMsMax = 3_600_000;
@@ -50,8 +50,8 @@ export class Startup {
   readonly #deps: StartupDeps;
   readonly #behind = new Map<GroupId, LateCopy>();
   /** For how many checks in a row the catalog has lacked a majority before it could catch up. */
-  #blockedLooks = 0;
-  #stalledLooks = 0;
+  #blockedChecks = 0;
+  #stalledChecks = 0;
   /** Differs from one check to the next if anything that is awaited has made progress. */
   #progress = "";
   #isReady = false;
@@ -93,7 +93,7 @@ export class Startup {
       ...(lacksCatalog ? ["the catalog"] : []),
       ...(groups.length > 0 ? [groupsNamed(groups)] : []),
     ];
-    const isStalled = this.#stalledLooks >= stalledLooksMax;
+    const isStalled = this.#stalledChecks >= stalledChecksMax;
     return [
       {
         code: "host_starting",
@@ -110,20 +110,20 @@ export class Startup {
   }
 
   /** An election timeout has passed. */
-  onLook(): void {
+  onCheck(): void {
     const { catalog } = this.#deps;
     if (catalog.isCurrent && this.#behind.size === 0) return void this.isReady();
     const own = catalog.isCurrent ? undefined : catalog.replica.status();
-    this.#blockedLooks = own !== undefined && lacksMajority(own) ? this.#blockedLooks + 1 : 0;
+    this.#blockedChecks = own !== undefined && lacksMajority(own) ? this.#blockedChecks + 1 : 0;
     const progress = [progressOf(own)];
     for (const late of this.#behind.values()) {
       late.review();
       const { group } = late;
       const isBlocked = this.#isStopped(group) || (group.copy === undefined && !group.isOpening);
-      late.blockedLooks = isBlocked ? late.blockedLooks + 1 : 0;
+      late.blockedChecks = isBlocked ? late.blockedChecks + 1 : 0;
       progress.push(isBlocked ? "blocked" : progressOf(group.copy?.status()));
     }
-    this.#stalledLooks = progress.join() === this.#progress ? this.#stalledLooks + 1 : 0;
+    this.#stalledChecks = progress.join() === this.#progress ? this.#stalledChecks + 1 : 0;
     this.#progress = progress.join();
     this.isReady();
   }
@@ -135,10 +135,10 @@ export class Startup {
   #hasEnded(): boolean {
     const { catalog } = this.#deps;
     if (!catalog.isCurrent && !isAdmitted(catalog.replica.status())) return false;
-    if (this.#stalledLooks >= stalledLooksMax) return true;
-    if (!catalog.isCurrent && this.#blockedLooks < blockedLooksMax) return false;
+    if (this.#stalledChecks >= stalledChecksMax) return true;
+    if (!catalog.isCurrent && this.#blockedChecks < blockedChecksMax) return false;
     return [...this.#behind.values()].every(
-      ({ group, blockedLooks }) => group.state === "failed" || blockedLooks >= blockedLooksMax,
+      ({ group, blockedChecks }) => group.state === "failed" || blockedChecks >= blockedChecksMax,
     );
   }
 
@@ -175,7 +175,7 @@ export class Startup {
 class LateCopy {
   readonly group: LocalGroup;
   /** For how many checks in a row the copy has waited for something that may never come. */
-  blockedLooks = 0;
+  blockedChecks = 0;
   readonly #onEnd: () => void;
   readonly #unfollow: () => void;
   #copy: Replica<unknown, unknown> | undefined;

@@ -68,7 +68,7 @@ export class Removals {
   }
 
   /** Called once in an election timeout. */
-  onLook(): void {
+  onCheck(): void {
     const { clock, electionMs, warnings } = this.#deps;
     for (const removal of this.#pending.values()) {
       this.#review(removal);

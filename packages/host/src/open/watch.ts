@@ -100,22 +100,22 @@ export class Watch {
       const wasPaused = isLate && !this.#wasLate;
       this.#wasLate = isLate;
       this.#schedule();
-      this.#look(wasPaused);
+      this.#check(wasPaused);
     });
     this.#timer.keepAlive?.(false);
     routinely(this.#timer);
   }
 
-  #look(wasPaused: boolean): void {
+  #check(wasPaused: boolean): void {
     const { catalog, copies, removals, warnings } = this.#deps;
-    copies.onLook();
-    removals.onLook();
-    this.startup.onLook();
+    copies.onCheck();
+    removals.onCheck();
+    this.startup.onCheck();
     this.#spares.ask(this.#warnOfDamage(false));
-    this.#planner.onLook();
+    this.#planner.onCheck();
     if (!catalog.isCurrent) void catalog.catchUp();
     void catalog.save();
-    const isAnySilent = this.#lookAtHosts();
+    const isAnySilent = this.#checkHosts();
     for (const id of this.#moves.keys()) {
       const group = catalog.state.groups.get(id);
       if (group === undefined || !this.isOverdue(id)) continue;
@@ -126,11 +126,11 @@ export class Watch {
       warnings.note("overdue", nameOf(group), (groups) => overdue(groups, failing?.reason));
     }
     // Whatever was under way during a pause seems stalled, until it has had the time to finish.
-    if (!wasPaused) this.#lookAtCopies();
+    if (!wasPaused) this.#checkCopies();
     warnings.flush();
   }
 
-  #lookAtCopies(): void {
+  #checkCopies(): void {
     const { catalog, copies, warnings } = this.#deps;
     noteFailing(catalog.replica, undefined, warnings);
     for (const group of copies.all()) {
@@ -138,8 +138,8 @@ export class Watch {
     }
   }
 
-  /** Returns the groups whose copies are damaged. A warning waits for its remedy, unless this `isLastLook`. */
-  #warnOfDamage(isLastLook: boolean): GroupRecord[] {
+  /** Returns the groups whose copies are damaged. A warning waits for its remedy, unless this `isLastCheck`. */
+  #warnOfDamage(isLastCheck: boolean): GroupRecord[] {
     const { id: host, copies, warnings } = this.#deps;
     const damaged: GroupRecord[] = [];
     for (const group of copies.all()) {
@@ -147,7 +147,7 @@ export class Watch {
       const damage = this.damageOf(id);
       if (!isDamage(failure) || damage === undefined || group.record === undefined) continue;
       damaged.push(group.record);
-      if (damage.isSpare === undefined && (!isLastLook || this.#warned.has(failure))) continue;
+      if (damage.isSpare === undefined && (!isLastCheck || this.#warned.has(failure))) continue;
       this.#warned.add(failure);
       warnings.note(`damage ${damage.folder} ${String(damage.isSpare)}`, name, () =>
         damageWarning(host, name, failure, damage),
@@ -157,7 +157,7 @@ export class Watch {
   }
 
   /** Returns whether a host has been silent for long. */
-  #lookAtHosts(): boolean {
+  #checkHosts(): boolean {
     const { id, catalog, links, warnings } = this.#deps;
     const status = catalog.replica.status();
     const silent = membersOf(status.confState).filter((host) => !links.isAlive(host));

@@ -3,7 +3,7 @@ import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test, vi } from "vitest";
 import type { GroupRecord } from "../catalog/state.ts";
 import { LeaderReturn } from "./leader-return.ts";
-import { Turns } from "./turns.ts";
+import { Semaphore } from "./semaphore.ts";
 
 const electionMs = 1000;
 
@@ -34,7 +34,7 @@ test.each([
   const deps = {
     clock,
     electionMs,
-    transfers: new Turns(1),
+    transfers: new Semaphore(1),
     isAlive: () => true,
     returnWaitMs: () => 0,
   };

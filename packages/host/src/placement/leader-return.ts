@@ -10,14 +10,14 @@ import {
 
 import { hostOf } from "../api/ids.ts";
 import { copyOn, type GroupRecord } from "../catalog/state.ts";
-import type { Turns } from "./turns.ts";
+import type { Semaphore } from "./semaphore.ts";
 
 /** What the return of a leadership works with. */
 export interface LeaderReturnDeps {
   readonly clock: Clock;
   readonly electionMs: number;
   /** Limits how many leadership transfers run at a time, among all groups of the host. */
-  readonly transfers: Turns;
+  readonly transfers: Semaphore;
   isAlive(host: NodeId): boolean;
   /** For how much longer `host` must stay healthy before it may lead, since it has lately lost leaderships. */
   returnWaitMs(host: NodeId): number;
@@ -27,7 +27,7 @@ export interface LeaderReturnDeps {
 export const transferCountMax = 4;
 
 /** A transfer to this copy that a program has requested: the former leader, and the time. */
-interface Gift {
+interface RequestedTransfer {
   readonly from: NodeId;
   readonly atMs: number;
 }
@@ -54,7 +54,7 @@ export class LeaderReturn {
   readonly #deps: LeaderReturnDeps;
   #group: GroupRecord | undefined;
   #role: RoleKind = "follower";
-  #gift: Gift | undefined;
+  #requestedTransfer: RequestedTransfer | undefined;
   /**
    * When this host ceased to be the preferred one. A transfer soon after that may come from a leader whose
    * catalog was behind, and does not count as a program's choice.
@@ -75,7 +75,7 @@ export class LeaderReturn {
   follow(group: GroupRecord | undefined): void {
     const before = this.#group?.leader;
     if (group?.leader !== before) {
-      this.#gift = undefined;
+      this.#requestedTransfer = undefined;
       if (before === hostOf(this.#replica.id)) this.#passedOverMs = this.#deps.clock.now();
     }
     this.#group = group;
@@ -84,13 +84,14 @@ export class LeaderReturn {
 
   onEvent(event: ReplicaEvent): void {
     if (event.kind === "role-changed") {
-      if (event.role === "candidate") this.#gift = this.#giftOf(event.term);
-      else if (event.role !== "leader") this.#gift = undefined;
+      if (event.role === "candidate")
+        this.#requestedTransfer = this.#requestedTransferOf(event.term);
+      else if (event.role !== "leader") this.#requestedTransfer = undefined;
       this.#role = event.role;
       this.#schedule();
     } else if (event.kind === "peer-connected") this.onBack(hostOf(event.peer));
-    else if (event.kind === "peer-disconnected" && event.peer === this.#gift?.from) {
-      this.#gift = undefined;
+    else if (event.kind === "peer-disconnected" && event.peer === this.#requestedTransfer?.from) {
+      this.#requestedTransfer = undefined;
       this.#schedule();
     }
   }
@@ -99,14 +100,14 @@ export class LeaderReturn {
   onBack(host: NodeId): void {
     if (host !== this.#group?.leader) return;
     const { clock, electionMs } = this.#deps;
-    this.#gift = undefined;
+    this.#requestedTransfer = undefined;
     const settledAt = clock.now() + leadershipWaits.afterReturnTimeouts * electionMs;
     this.#notBeforeMs = Math.max(this.#notBeforeMs, settledAt);
     this.#schedule();
   }
 
   /** Returns the requested transfer, if the previous leader has told this copy to campaign for `term`. */
-  #giftOf(term: Term): Gift | undefined {
+  #requestedTransferOf(term: Term): RequestedTransfer | undefined {
     const { handOver, lastHandover } = this.#replica.status();
     if (handOver?.term !== term - 1) return undefined;
     // A leader of 0.6.0 gives no reason.
@@ -126,7 +127,7 @@ export class LeaderReturn {
 
   get #waitMs(): number {
     const { clock, electionMs } = this.#deps;
-    const { from, atMs = -Infinity } = this.#gift ?? {};
+    const { from, atMs = -Infinity } = this.#requestedTransfer ?? {};
     const { afterReturnTimeouts, afterTransferTimeouts } = leadershipWaits;
     // A copy that leaves the group transfers its leadership too, which is not a program's choice.
     const isKept =

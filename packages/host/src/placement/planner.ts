@@ -18,7 +18,7 @@ export interface PlannerDeps {
  * For how many election timeouts the first groups wait for hosts that have yet to start, at most. The value
  * is empirical.
  */
-const startLooks = 3;
+const startChecks = 3;
 
 /**
  * The control loop of placement, like a controller of Kubernetes. The *catalog* is the Raft group whose
@@ -26,7 +26,7 @@ const startLooks = 3;
  * the host that leads the catalog, this class runs the rules of `plan`, and proposes their changes to the
  * catalog. It also keeps the right number of hosts voting there.
  *
- * It has no timer, and works only after `wake` or `onLook`. One plan runs at a time, and a new leader catches
+ * It has no timer, and works only after `wake` or `onCheck`. One plan runs at a time, and a new leader catches
  * up before its first. A late or repeated change does no harm, since the catalog ignores one that no longer
  * fits.
  */
@@ -35,13 +35,13 @@ export class Planner {
   #isLeader: boolean;
   #isDue = false;
   /** How often this host has begun or ceased to lead. A plan belongs to one leadership. */
-  #turn = 0;
-  /** The value of `#turn` for the last leadership in which this host has caught up with the catalog. */
-  #currentTurn = -1;
+  #leadership = 0;
+  /** The value of `#leadership` for the last leadership in which this host has caught up with the catalog. */
+  #caughtUpLeadership = -1;
   #isBusy = false;
   #isChangingVoters = false;
   /** For how many election timeouts this host has led. */
-  #lookCount = 0;
+  #checkCount = 0;
 
   constructor(deps: PlannerDeps) {
     this.#deps = deps;
@@ -59,15 +59,16 @@ export class Planner {
     this.#isDue = true;
     if (!this.#isLeader || this.#isBusy) return;
     this.#isBusy = true;
-    const turn = this.#turn;
-    this.#deps.clock.defer(() => void this.#plan(turn));
+    const leadership = this.#leadership;
+    this.#deps.clock.defer(() => void this.#plan(leadership));
   }
 
   /** Called once in each election timeout, to retry what may have failed. */
-  onLook(): void {
+  onCheck(): void {
     if (!this.#isLeader) return;
-    this.#lookCount += 1;
-    if (this.#currentTurn === this.#turn && this.#lookCount > startLooks) void this.#changeVoters();
+    this.#checkCount += 1;
+    if (this.#caughtUpLeadership === this.#leadership && this.#checkCount > startChecks)
+      void this.#changeVoters();
     else this.wake();
   }
 
@@ -78,19 +79,20 @@ export class Planner {
   #onRole(isLeader: boolean): void {
     this.#isLeader = isLeader;
     this.#isBusy = false;
-    this.#turn += 1;
+    this.#leadership += 1;
     this.wake();
   }
 
-  async #plan(turn: number): Promise<void> {
+  async #plan(leadership: number): Promise<void> {
     const { catalog } = this.#deps;
-    const isWanted = (): boolean => turn === this.#turn;
+    const isWanted = (): boolean => leadership === this.#leadership;
     if (!isWanted()) return;
     // A new leader must count the moves of the last one.
-    if (this.#currentTurn !== turn && (await catalog.catchUp())) this.#currentTurn = turn;
+    if (this.#caughtUpLeadership !== leadership && (await catalog.catchUp()))
+      this.#caughtUpLeadership = leadership;
     if (!isWanted()) return;
     this.#isDue = false;
-    if (this.#currentTurn === turn && !this.#awaitsHosts()) {
+    if (this.#caughtUpLeadership === leadership && !this.#awaitsHosts()) {
       void this.#changeVoters();
       const isAlive = (host: NodeId): boolean => this.#deps.isAlive(host);
       const changes = plan(catalog.state, {
@@ -113,7 +115,7 @@ export class Planner {
   #awaitsHosts(): boolean {
     const { state, replica } = this.#deps.catalog;
     const first = state.groups.get(1);
-    if (this.#lookCount >= startLooks || first?.generation !== 0) return false;
+    if (this.#checkCount >= startChecks || first?.generation !== 0) return false;
     const hosts = membersOf(replica.members.list().confState);
     return hosts.length > first.named.copies && !hosts.every((host) => this.#deps.isAlive(host));
   }

@@ -1,5 +1,5 @@
 /** A counting semaphore: at most `count` tasks run at a time, and the others wait in FIFO order. */
-export class Turns {
+export class Semaphore {
   #freeCount: number;
   readonly #waiting = new Set<() => void>();
 
