@@ -30,7 +30,7 @@ export { isRetired } from "./catalog/retirement.ts";
 export { type CatalogState, type GroupRecord, newCatalogState } from "./catalog/state.ts";
 export { directoryOf } from "./copies/directories.ts";
 export { decodeBundle, frameBundle } from "./links/bundle.ts";
-export { Assembly } from "./links/pieces.ts";
+export { Reassembly } from "./links/fragments.ts";
 export { decodeCards, encodeCard } from "./links/card.ts";
 export { decodeCopyQuestion } from "./observe/question.ts";
 export { partsOf } from "./open/host.ts";

@@ -100,16 +100,16 @@ test("a leader whose heartbeats are late is not taken for gone while its host's 
   const { replica } = world.copy(1, 1);
   const { term } = replica.status();
   await world.done(replica.propose("awake"));
-  let inquiryCount = 0;
+  let probeCount = 0;
   world.answers = (ms) => {
-    inquiryCount++;
+    probeCount++;
     return new Promise((resolve) => world.clock.setTimer(ms, () => resolve(false)));
   };
   world.delaysOf = (from) => [
     from === 1 && world.sent.at(-1)?.bundle.parcels.length !== 0 ? 800 : 0,
   ];
   await world.run(2000);
-  expect(inquiryCount).toBeGreaterThan(0);
+  expect(probeCount).toBeGreaterThan(0);
   expect(replica.status()).toMatchObject({ term, role: "leader" });
 });
 

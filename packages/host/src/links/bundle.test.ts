@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { decodeBundle, frameBundle, type Parcel } from "./bundle.ts";
 import { type Card, decodeCards, encodeCard } from "./card.ts";
 import { FairQueue, Flow } from "./fair-queue.ts";
-import { Assembly } from "./pieces.ts";
+import { Reassembly } from "./fragments.ts";
 
 const head = { from: 11, to: 22, number: 3, echo: 2, cardsEcho: 1 };
 const route = { group: 7, from: 5, to: 6 };
@@ -68,18 +68,20 @@ test("large payloads are not copied, and their checksums add up to that of the f
 
 test("pieces make their frame in any order, and none if one is lost", () => {
   const payload = bytesOf(150_000);
-  const assembly = new Assembly();
+  const reassembly = new Reassembly();
   const window = new SendWindow({ bytesMin: 2 ** 19, bytesMax: 2 ** 19, intervalMs: 25 });
   const queue = new FairQueue(window, new ManualClock());
   const split = (): Parcel[] => {
     queue.push(new Flow(), parcelOf(payload));
     return queue.take();
   };
-  const arrive = (pieces: readonly Parcel[]): (number | undefined)[] =>
-    decodeBundle(decodeFrame(sent(pieces)).payload).parcels.map(({ piece, payload: bytes }) => {
-      const whole = piece && assembly.add(piece, bytes);
-      return whole && Buffer.compare(whole, payload);
-    });
+  const arrive = (fragments: readonly Parcel[]): (number | undefined)[] =>
+    decodeBundle(decodeFrame(sent(fragments)).payload).parcels.map(
+      ({ fragment, payload: bytes }) => {
+        const whole = fragment && reassembly.add(fragment, bytes);
+        return whole && Buffer.compare(whole, payload);
+      },
+    );
   expect(arrive(split().slice(1))).toEqual([undefined, undefined]);
   expect(arrive(split().toReversed())).toEqual([undefined, undefined, 0]);
 });

@@ -49,7 +49,7 @@ export interface Route {
 }
 
 /** Says which fragment of a frame a parcel holds: the one at `index`, from 0, of `count` fragments. */
-export interface Piece {
+export interface Fragment {
   /** Identifies the frame. It counts the frames of the session that were fragmented, from 1. */
   readonly whole: number;
   readonly index: number;
@@ -63,13 +63,13 @@ export interface Piece {
 export interface Parcel extends OutgoingFrame {
   readonly route: Route;
   readonly type: FrameType;
-  readonly piece?: Piece | undefined;
+  readonly fragment?: Fragment | undefined;
 }
 
 /** A parcel that has arrived. Its payload aliases the bundle. */
 export interface ReceivedParcel extends Route {
   readonly type: FrameType;
-  readonly piece: Piece | undefined;
+  readonly fragment: Fragment | undefined;
   readonly payload: Uint8Array;
 }
 
@@ -116,11 +116,11 @@ export function frameBundle(
   return writer.finish();
 }
 
-function parcelBytes({ route, piece, bytes }: Parcel): number {
+function parcelBytes({ route, fragment, bytes }: Parcel): number {
   const { group, from, to } = route;
   const size = 6 + varintBytes(group) + varintBytes(from) + varintBytes(to) + varintBytes(bytes);
-  if (piece === undefined) return size + bytes;
-  const { whole, index, count } = piece;
+  if (fragment === undefined) return size + bytes;
+  const { whole, index, count } = fragment;
   return size + 3 + varintBytes(whole) + varintBytes(index) + varintBytes(count) + bytes;
 }
 
@@ -149,16 +149,16 @@ class BundleWriter {
   }
 
   parcel(parcel: Parcel): void {
-    const { route, piece, chunks, skippedBytes, bytes } = parcel;
+    const { route, fragment, chunks, skippedBytes, bytes } = parcel;
     this.field(0x3a, parcelBytes(parcel));
     this.field(0x08, route.group);
     this.field(0x10, route.from);
     this.field(0x18, route.to);
     this.field(0x20, frameTypes.indexOf(parcel.type) + 1);
-    if (piece !== undefined) {
-      this.field(0x28, piece.whole);
-      this.field(0x30, piece.index);
-      this.field(0x38, piece.count);
+    if (fragment !== undefined) {
+      this.field(0x28, fragment.whole);
+      this.field(0x30, fragment.index);
+      this.field(0x38, fragment.count);
     }
     this.field(0x42, bytes);
     const isCopied = bytes < referenceBytesMin;
@@ -228,6 +228,6 @@ function readParcel(reader: ProtoReader): ReceivedParcel {
   const type = frameTypes[typeNumber - 1];
   if (type === undefined) throw malformed(`the frame type ${typeNumber} is unknown`);
   if (whole !== 0 && index >= count) throw malformed(`a frame has no piece ${index} of ${count}`);
-  const piece = whole === 0 ? undefined : { whole, index, count };
-  return { group, from, to, type, piece, payload };
+  const fragment = whole === 0 ? undefined : { whole, index, count };
+  return { group, from, to, type, fragment, payload };
 }

@@ -1,7 +1,7 @@
 import { type Clock, PieceQueue, type SendWindow } from "@quorate/runtime";
 import { bytesOf } from "@quorate/wire";
 import { type Parcel, parcelHeadBytesMax } from "./bundle.ts";
-import { payloadBytesMax, pieceBytes } from "./pieces.ts";
+import { payloadBytesMax, fragmentBytes } from "./fragments.ts";
 
 /**
  * How many bytes may wait in one flow, and in all flows together. An empty flow also takes a larger frame.
@@ -11,7 +11,7 @@ const flowBytesMax = 16 * 1024 * 1024;
 const totalBytesMax = 64 * 1024 * 1024;
 
 /** The quantum of deficit round robin: how many bytes a flow may send in each turn. The value is empirical. */
-const turnBytes = 32 * 1024;
+const quantumBytes = 32 * 1024;
 /**
  * How many bytes a flow may send past a full window between two acknowledgements. The value is empirical, and
  * `fair-queue.test.ts` asserts it.
@@ -52,7 +52,7 @@ export class FairQueue {
   readonly #clock: Clock;
   readonly #window: SendWindow;
   /** The flows in which something waits, in the order of their turns. */
-  readonly #turns = new Set<Flow>();
+  readonly #activeFlows = new Set<Flow>();
   #waitingBytes = 0;
   /** The parcels that are scheduled for the next bundles. A parcel is a frame, or a fragment of one. */
   #leaving: Parcel[] = [];
@@ -62,7 +62,7 @@ export class FairQueue {
   /** The one flow whose frame is being fragmented, so that the receiver need not reassemble many at once. */
   #splitting: Flow | undefined;
   #splitCount = 0;
-  #pieceBytes = pieceBytes;
+  #fragmentBytes = fragmentBytes;
 
   constructor(window: SendWindow, clock: Clock) {
     this.#clock = clock;
@@ -71,7 +71,7 @@ export class FairQueue {
 
   /** Whether `take` has anything. */
   get isDue(): boolean {
-    return this.#leaving.length > 0 || (this.#turns.size > 0 && this.#roomBytes > 0);
+    return this.#leaving.length > 0 || (this.#activeFlows.size > 0 && this.#freeBytes > 0);
   }
 
   /** Queues `parcel`. Returns false if it was dropped, because too much waits. */
@@ -81,7 +81,7 @@ export class FairQueue {
       this.#leave(parcel);
       return true;
     }
-    if (!this.#hasRoom(flow, bytes, parcel)) return false;
+    if (!this.#fits(flow, bytes, parcel)) return false;
     flow.push(parcel, this.#clock.now());
     this.update(flow);
     return true;
@@ -94,7 +94,7 @@ export class FairQueue {
   update(flow: Flow): void {
     this.#waitingBytes += flow.bytes - flow.countedBytes;
     flow.countedBytes = flow.bytes;
-    if (flow.bytes > 0) this.#turns.add(flow);
+    if (flow.bytes > 0) this.#activeFlows.add(flow);
     else this.#retire(flow);
   }
 
@@ -106,9 +106,9 @@ export class FairQueue {
   /** Removes and returns the parcels that may be sent now, in order. */
   take(): Parcel[] {
     // A flow that is added again comes up again in this loop.
-    for (const flow of this.#turns) {
-      if (this.#roomBytes <= 0) break;
-      this.#turns.delete(flow);
+    for (const flow of this.#activeFlows) {
+      if (this.#freeBytes <= 0) break;
+      this.#activeFlows.delete(flow);
       this.#serve(flow);
       this.update(flow);
     }
@@ -118,7 +118,7 @@ export class FairQueue {
     return leaving;
   }
 
-  get #roomBytes(): number {
+  get #freeBytes(): number {
     return this.#window.freeBytes - this.#leavingBytes;
   }
 
@@ -127,12 +127,12 @@ export class FairQueue {
    * would take a slow link for a fast one.
    */
   get #wholeBytesMax(): number {
-    return Math.max(2 * pieceBytes, this.#window.bytes / 4);
+    return Math.max(2 * fragmentBytes, this.#window.bytes / 4);
   }
 
   /** Whether a frame may bypass the queue: it fits and no flow waits, or its flow is light. */
   #mayPass(flow: Flow, bytes: number): boolean {
-    if (this.#turns.size === 0 && bytes <= Math.min(this.#roomBytes, this.#wholeBytesMax)) {
+    if (this.#activeFlows.size === 0 && bytes <= Math.min(this.#freeBytes, this.#wholeBytesMax)) {
       return true;
     }
     if (flow.echoCount !== this.#echoCount) {
@@ -141,7 +141,7 @@ export class FairQueue {
     }
     // The last frame that was scheduled may exceed the window by a whole window. Light flows get one more
     // window beyond that.
-    const isCrowded = this.#roomBytes < -2 * this.#window.bytes;
+    const isCrowded = this.#freeBytes < -2 * this.#window.bytes;
     if (isCrowded || flow.passedBytes + bytes > lightBytes) return false;
     flow.passedBytes += bytes;
     return true;
@@ -151,8 +151,8 @@ export class FairQueue {
    * Whether the queue takes a frame. A flow may always queue one quantum, so a flow that floods the link
    * cannot shut out the others.
    */
-  #hasRoom(flow: Flow, bytes: number, { type }: Parcel): boolean {
-    if (flow.bytes + bytes <= turnBytes) return true;
+  #fits(flow: Flow, bytes: number, { type }: Parcel): boolean {
+    if (flow.bytes + bytes <= quantumBytes) return true;
     if (this.#waitingBytes >= totalBytesMax) return false;
     // A dropped result is never sent again, so results may use the capacity of the other flows too.
     if (flow.bytes === 0 || type === "forward-result") return bytes <= payloadBytesMax;
@@ -161,13 +161,13 @@ export class FairQueue {
 
   /** Gives `flow` one turn. */
   #serve(flow: Flow): void {
-    flow.creditBytes = Math.min(turnBytes, flow.creditBytes + turnBytes);
+    flow.creditBytes = Math.min(quantumBytes, flow.creditBytes + quantumBytes);
     while (flow.creditBytes > 0) {
       const parcel = flow.next(this.#clock.now());
       if (parcel === undefined) return;
       const isSplit = flow.offset > 0 || (!this.#splitting && parcel.bytes > this.#wholeBytesMax);
       if (!isSplit && parcel.bytes > this.#window.bytes) return;
-      const leaving = isSplit ? this.#nextPiece(flow, parcel) : parcel;
+      const leaving = isSplit ? this.#nextFragment(flow, parcel) : parcel;
       this.#leave(leaving);
       flow.creditBytes -= sizeOf(leaving);
       flow.onSent(parcel, leaving.bytes);
@@ -177,19 +177,20 @@ export class FairQueue {
     }
   }
 
-  #nextPiece(flow: Flow, parcel: Parcel): Parcel {
+  #nextFragment(flow: Flow, parcel: Parcel): Parcel {
     if (flow.offset === 0) {
       // A small window gets smaller fragments, since the last one exceeds it, and heartbeats wait behind
       // that.
-      const isHalved = this.#window.bytes < 4 * pieceBytes && parcel.bytes <= payloadBytesMax / 2;
-      this.#pieceBytes = isHalved ? pieceBytes / 2 : pieceBytes;
+      const isHalved =
+        this.#window.bytes < 4 * fragmentBytes && parcel.bytes <= payloadBytesMax / 2;
+      this.#fragmentBytes = isHalved ? fragmentBytes / 2 : fragmentBytes;
       this.#splitCount++;
     }
     const { route, type } = parcel;
-    const count = Math.ceil(parcel.bytes / this.#pieceBytes);
-    const piece = { whole: this.#splitCount, index: flow.offset / this.#pieceBytes, count };
-    const chunks = flow.pieceOf(parcel, this.#pieceBytes);
-    return { route, type, piece, chunks, skippedBytes: 0, bytes: bytesOf(chunks) };
+    const count = Math.ceil(parcel.bytes / this.#fragmentBytes);
+    const fragment = { whole: this.#splitCount, index: flow.offset / this.#fragmentBytes, count };
+    const chunks = flow.pieceOf(parcel, this.#fragmentBytes);
+    return { route, type, fragment, chunks, skippedBytes: 0, bytes: bytesOf(chunks) };
   }
 
   #leave(parcel: Parcel): void {
@@ -199,7 +200,7 @@ export class FairQueue {
 
   #retire(flow: Flow): void {
     const { onEmpty } = flow;
-    this.#turns.delete(flow);
+    this.#activeFlows.delete(flow);
     if (this.#splitting === flow) this.#splitting = undefined;
     flow.creditBytes = 0;
     flow.onEmpty = undefined;

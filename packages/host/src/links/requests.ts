@@ -117,8 +117,8 @@ export class HostRequests {
   #send(to: NodeId, call: Call): { readonly session: Session; withdraw(): void } {
     const session = this.#sessionOf(to);
     if (session === undefined) throw new RaftError("unavailable", `host ${to} cannot be reached`);
-    const hasRoom = this.#asked.countOf(session) < requestCountMax;
-    const withdraw = hasRoom && this.#post(session, "call", call.method, encodeCall(call), 0);
+    const isBelowLimit = this.#asked.countOf(session) < requestCountMax;
+    const withdraw = isBelowLimit && this.#post(session, "call", call.method, encodeCall(call), 0);
     if (withdraw) return { session, withdraw };
     throw new RaftError("unavailable", `too much waits for host ${to}: try again later`);
   }

@@ -14,7 +14,7 @@ import {
 import type { Card } from "./card.ts";
 import { CardExchange } from "./card-exchange.ts";
 import { FairQueue, type Flow, sizeOf } from "./fair-queue.ts";
-import { Assembly } from "./pieces.ts";
+import { Reassembly } from "./fragments.ts";
 
 /** What sessions work with. */
 export interface SessionDeps {
@@ -68,7 +68,7 @@ export class Session {
   readonly #window: SendWindow;
   readonly #queue: FairQueue;
   readonly #cards = new CardExchange();
-  readonly #assembly = new Assembly();
+  readonly #reassembly = new Reassembly();
   #sentCount = 0;
   /** The highest number of a bundle that has arrived, and a ring buffer of the latest numbers. */
   #echo = 0;
@@ -206,8 +206,8 @@ export class Session {
   }
 
   #deliver(parcel: ReceivedParcel): void {
-    const { type, piece, payload: bytes } = parcel;
-    const payload = piece === undefined ? owned(bytes) : this.#assembly.add(piece, bytes);
+    const { type, fragment, payload: bytes } = parcel;
+    const payload = fragment === undefined ? owned(bytes) : this.#reassembly.add(fragment, bytes);
     if (payload !== undefined) this.#deps.onFrame(this, parcel, { type, payload });
   }
 }

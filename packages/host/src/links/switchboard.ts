@@ -63,7 +63,7 @@ export class Switchboard implements Tap, CopyDeps {
   readonly #copies = new Map<GroupId, CopyNetwork>();
   /** The hosts that are being probed, and from which no bundle has come since the probe began. */
   readonly #unheard = new Set<NodeId>();
-  readonly #inquiries = new Map<NodeId, Promise<boolean>>();
+  readonly #probes = new Map<NodeId, Promise<boolean>>();
   /** The sessions that may have something to send at the end of this iteration of the event loop. */
   #unflushed: Session[] = [];
   #ticker: Ticker | undefined;
@@ -190,17 +190,17 @@ export class Switchboard implements Tap, CopyDeps {
    * same time, so they share one probe.
    */
   answers(host: NodeId, timeoutMs: number): Promise<boolean> {
-    const pending = this.#inquiries.get(host);
+    const pending = this.#probes.get(host);
     if (pending !== undefined) return pending;
-    const inquiry = this.#options.network.answers?.(host, timeoutMs).then((hasAnswered) => {
-      this.#inquiries.delete(host);
+    const probe = this.#options.network.answers?.(host, timeoutMs).then((hasAnswered) => {
+      this.#probes.delete(host);
       // A congested link can delay or lose the probe, so bundles that arrive meanwhile count as an answer.
       return !this.#unheard.delete(host) || hasAnswered;
     });
-    if (inquiry === undefined) return Promise.resolve(true);
-    this.#inquiries.set(host, inquiry);
+    if (probe === undefined) return Promise.resolve(true);
+    this.#probes.set(host, probe);
     this.#unheard.add(host);
-    return inquiry;
+    return probe;
   }
 
   isNarrow(host: NodeId): boolean {

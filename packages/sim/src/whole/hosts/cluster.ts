@@ -1,6 +1,6 @@
 import { assert, type NodeId } from "@quorate/core";
 import {
-  Assembly,
+  Reassembly,
   decodeBundle,
   type GroupId,
   type Host,
@@ -54,7 +54,7 @@ export class Cluster
   cardMs = 0;
   readonly #catalogFrames = new FrameChecker();
   /** For each link, the frame that it is sending in fragments. */
-  readonly #assemblies = new Map<string, Assembly>();
+  readonly #assemblies = new Map<string, Reassembly>();
   readonly #overlaps: OverlapCoverage = new OverlapCoverage(this);
   readonly #watchers = new Set<() => void>();
   #healedCount = 0;
@@ -210,15 +210,15 @@ export class Cluster
     work.groupFrames += 1;
     work.groupBytes += frame.payload.length;
     for (const parcel of parcels) {
-      const { group, type, piece } = parcel;
+      const { group, type, fragment } = parcel;
       if (group === 0) continue;
-      if (piece === undefined) {
+      if (fragment === undefined) {
         this.group(group).sent(parcel);
         continue;
       }
       const link = `${from}>${to}`;
-      if (piece.index === 0) this.#assemblies.set(link, new Assembly());
-      const payload = this.#assemblies.get(link)?.add(piece, parcel.payload);
+      if (fragment.index === 0) this.#assemblies.set(link, new Reassembly());
+      const payload = this.#assemblies.get(link)?.add(fragment, parcel.payload);
       if (payload !== undefined) this.group(group).checker.frames.sentInPieces({ type, payload });
     }
   }
