@@ -19,20 +19,20 @@ export class ChunkQueue {
 
   /** Moves up to `bytesMax` bytes into `batch`, splitting the last chunk if necessary. Returns how many. */
   take(batch: Uint8Array[], bytesMax: number): number {
-    let room = bytesMax;
-    while (room > 0) {
+    let freeBytes = bytesMax;
+    while (freeBytes > 0) {
       const chunk = this.#chunks[this.#takenCount];
       if (chunk === undefined) break;
-      if (chunk.length <= room) this.#takenCount++;
-      else this.#chunks[this.#takenCount] = chunk.subarray(room);
-      batch.push(chunk.length <= room ? chunk : chunk.subarray(0, room));
-      room -= Math.min(room, chunk.length);
+      if (chunk.length <= freeBytes) this.#takenCount++;
+      else this.#chunks[this.#takenCount] = chunk.subarray(freeBytes);
+      batch.push(chunk.length <= freeBytes ? chunk : chunk.subarray(0, freeBytes));
+      freeBytes -= Math.min(freeBytes, chunk.length);
     }
     // Removing the taken chunks one by one would move all others each time.
     if (this.#takenCount * 2 >= this.#chunks.length) {
       this.#chunks.splice(0, this.#takenCount);
       this.#takenCount = 0;
     }
-    return bytesMax - room;
+    return bytesMax - freeBytes;
   }
 }

@@ -22,7 +22,7 @@ export interface FrameReaderOptions {
 }
 
 /** Up to this many bytes of a frame are allocated as soon as they are announced. */
-const promptRoomBytes = 1024 * 1024;
+const eagerCapacityBytes = 1024 * 1024;
 
 /** The beginning of a frame whose end has not arrived. */
 interface PartialFrame {
@@ -140,14 +140,14 @@ function copyOf(payload: Uint8Array): Uint8Array {
 }
 
 /**
- * Adds `piece` to a frame that will have `frameBytes` bytes, as far as is known. Beyond `promptRoomBytes`,
+ * Adds `piece` to a frame that will have `frameBytes` bytes, as far as is known. Beyond `eagerCapacityBytes`,
  * the buffer doubles, so that it grows with what has arrived and not with what is announced.
  */
 function append(partial: PartialFrame, piece: Uint8Array, frameBytes: number): void {
   const count = partial.count + piece.length;
   if (count > partial.buffer.length) {
-    const room = Math.max(count, 2 * partial.buffer.length, promptRoomBytes);
-    const grown = allocateOwn(Math.min(frameBytes, room));
+    const capacity = Math.max(count, 2 * partial.buffer.length, eagerCapacityBytes);
+    const grown = allocateOwn(Math.min(frameBytes, capacity));
     writeRaw(grown, 0, viewOf(partial.buffer, 0, partial.count));
     partial.buffer = grown;
   }

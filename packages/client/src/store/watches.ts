@@ -177,8 +177,8 @@ export class ClientWatches implements WatchDeps, StreamDeps {
       bytes += stream.requestBytes;
     }
     const isGain = replaced.length > 1 || replaced.some(({ isWasteful }) => isWasteful);
-    const hasRoom = smallCount < streamCountMax || replaced.length > 0;
-    if (!isGain && (added.length === 0 || !hasRoom)) return [];
+    const isBelowLimit = smallCount < streamCountMax || replaced.length > 0;
+    if (!isGain && (added.length === 0 || !isBelowLimit)) return [];
     return [...added, ...replaced.flatMap(({ watches }) => watches)];
   }
 }

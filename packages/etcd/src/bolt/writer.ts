@@ -149,8 +149,8 @@ async function* packed<Element>(
   for await (const some of source) {
     for (const element of some) {
       const bytes = headBytes + bytesOf(element);
-      const room = Math.ceil(open.bytes / pageBytes) * pageBytes;
-      if (open.elements.length > 1 && open.bytes + bytes > room) {
+      const capacity = Math.ceil(open.bytes / pageBytes) * pageBytes;
+      if (open.elements.length > 1 && open.bytes + bytes > capacity) {
         if (full.elements.length > 0) yield full;
         [full, open] = [open, empty()];
       }

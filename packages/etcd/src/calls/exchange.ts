@@ -75,7 +75,7 @@ export class Exchange implements Call, Sink<Answer> {
   #end: EtcdError | undefined;
   #controller: AbortController | undefined;
   #timer: NodeJS.Timeout | undefined;
-  #room: { promise: Promise<void>; resolve(): void; reject(error: Error): void } | undefined;
+  #drain: { promise: Promise<void>; resolve(): void; reject(error: Error): void } | undefined;
   /** Of requests that have arrived in part, and of whole ones with the token. */
   #partBytes = 0;
   #requestBytes = 0;
@@ -171,15 +171,15 @@ export class Exchange implements Call, Sink<Answer> {
   send(answer: Answer): Promise<void> {
     if (this.account.isFarOverdrawn) this.end(etcdError("tooManyRequests"));
     if (this.#end !== undefined) return quietly(Promise.reject(this.#end));
-    if (this.#sink.write(answer)) return this.#room?.promise ?? settled;
-    if (this.#room === undefined) {
-      const room = { promise: settled, resolve: () => {}, reject: (_: Error) => {} };
-      room.promise = quietly(
-        new Promise((resolve, reject) => Object.assign(room, { resolve, reject })),
+    if (this.#sink.write(answer)) return this.#drain?.promise ?? settled;
+    if (this.#drain === undefined) {
+      const drain = { promise: settled, resolve: () => {}, reject: (_: Error) => {} };
+      drain.promise = quietly(
+        new Promise((resolve, reject) => Object.assign(drain, { resolve, reject })),
       );
-      this.#room = room;
+      this.#drain = drain;
     }
-    return this.#room.promise;
+    return this.#drain.promise;
   }
 
   include(work: Promise<unknown>): void {
@@ -191,8 +191,8 @@ export class Exchange implements Call, Sink<Answer> {
 
   /** The sink takes messages again. */
   onDrain(): void {
-    this.#room?.resolve();
-    this.#room = undefined;
+    this.#drain?.resolve();
+    this.#drain = undefined;
   }
 
   /** Ends the call, whatever its handler is doing. Does nothing if it is over. */
@@ -274,7 +274,7 @@ export class Exchange implements Call, Sink<Answer> {
       this.#deps.onError(thrown);
       this.#sink.finish(this.method.isWrite ? statusOfWrite(thrown) : statusOf(thrown));
     }
-    this.#room?.reject(end);
+    this.#drain?.reject(end);
     this.#inbox?.fail(end);
     this.#controller?.abort(end);
   }

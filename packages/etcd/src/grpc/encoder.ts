@@ -18,25 +18,25 @@ interface Field {
 }
 
 const fieldsBySchema = new Map<DescMessage, readonly Field[]>();
-const usualRoom = Buffer.allocUnsafeSlow(64 * 1024);
+const usualBuffer = Buffer.allocUnsafeSlow(64 * 1024);
 const halves = new DataView(new ArrayBuffer(8));
 
 // A message is written from its end, so that each length is known when its turn comes.
-let room = usualRoom;
+let buffer = usualBuffer;
 let at = 0;
 
 /** Encodes an answer, with the prefix of gRPC. */
 export function encodeAnswer(schema: DescMessage, answer: Answer): Buffer {
-  room = usualRoom;
-  at = room.length;
+  buffer = usualBuffer;
+  at = buffer.length;
   putMessage(fieldsOf(schema), answer);
   const length = written();
   reserve(prefixBytes);
-  room[at] = 0;
-  room.writeUInt32BE(length, at + 1);
+  buffer[at] = 0;
+  buffer.writeUInt32BE(length, at + 1);
   const bytes = Buffer.allocUnsafe(written());
-  room.copy(bytes, 0, at);
-  room = usualRoom;
+  buffer.copy(bytes, 0, at);
+  buffer = usualBuffer;
   return bytes;
 }
 
@@ -45,11 +45,11 @@ export const protobufNotation: Notation = {
   message: (schema, answer) => encodeAnswer(schema, answer).subarray(prefixBytes),
   items: ({ parent, localName }, items) => protobufNotation.message(parent, { [localName]: items }),
   item({ number }, message) {
-    room = usualRoom;
-    at = room.length;
+    buffer = usualBuffer;
+    at = buffer.length;
     putNumber(lengthOf(message), 0);
     putNumber(number * 8 + 2, 0);
-    return [Buffer.from(room.subarray(at)), ...message];
+    return [Buffer.from(buffer.subarray(at)), ...message];
   },
   extended: (message, _, items) => [message, ...items.flat()],
 };
@@ -114,7 +114,7 @@ function putField({ tag, fields }: Field, value: unknown): void {
 
 function putBytes(bytes: Uint8Array): void {
   reserve(bytes.length);
-  room.set(bytes, at);
+  buffer.set(bytes, at);
 }
 
 /** Seven bits to a byte, the lowest first. */
@@ -123,27 +123,27 @@ function putNumber(low: number, high: number): void {
   const length = Math.ceil(bitCount / 7);
   reserve(length);
   for (let place = 0; place < length - 1; place++) {
-    room[at + place] = low | 0x80;
+    buffer[at + place] = low | 0x80;
     low = (low >>> 7) | (high << 25);
     high >>>= 7;
   }
-  room[at + length - 1] = low;
+  buffer[at + length - 1] = low;
 }
 
 /** Moves back by `length` bytes. */
 function reserve(length: number): void {
   if (at < length) {
-    const larger = Buffer.allocUnsafeSlow(2 * room.length + length);
+    const larger = Buffer.allocUnsafeSlow(2 * buffer.length + length);
     const start = larger.length - written();
-    room.copy(larger, start, at);
-    room = larger;
+    buffer.copy(larger, start, at);
+    buffer = larger;
     at = start;
   }
   at -= length;
 }
 
 function written(): number {
-  return room.length - at;
+  return buffer.length - at;
 }
 
 function isMessage(value: unknown): value is Answer {

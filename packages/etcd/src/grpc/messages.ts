@@ -57,11 +57,11 @@ export class MessageReader {
 
   #joined(part: Buffer, chunk: Buffer): Buffer {
     const length = this.partBytes + chunk.length;
-    const room = length <= part.length ? part : Buffer.allocUnsafe(2 * length);
-    if (room !== part) part.copy(room, 0, 0, this.partBytes);
-    chunk.copy(room, this.partBytes);
-    this.#part = room;
-    return room.subarray(0, length);
+    const buffer = length <= part.length ? part : Buffer.allocUnsafe(2 * length);
+    if (buffer !== part) part.copy(buffer, 0, 0, this.partBytes);
+    chunk.copy(buffer, this.partBytes);
+    this.#part = buffer;
+    return buffer.subarray(0, length);
   }
 
   #inflated(message: Buffer, flag: number | undefined): Buffer {

@@ -37,8 +37,11 @@ export class Transaction {
     if (this.operation !== operation && !isApart(this.operation)) throw etcdError("duplicateKey");
   }
 
-  #transaction({ compare, success, failure }: TxnRequest, room: number): TransactionOperation {
-    const left = room - Math.max(compare.length, success.length, failure.length);
+  #transaction(
+    { compare, success, failure }: TxnRequest,
+    operationCountMax: number,
+  ): TransactionOperation {
+    const left = operationCountMax - Math.max(compare.length, success.length, failure.length);
     this.partCount += compare.length + success.length + failure.length;
     if (left < 0 || this.partCount > operationTotalMax) throw etcdError("tooManyOperations");
     for (const { key, rangeEnd, targetUnion } of compare) {
@@ -53,7 +56,7 @@ export class Transaction {
     };
   }
 
-  #operation({ request }: RequestOp, room: number): Operation {
+  #operation({ request }: RequestOp, operationCountMax: number): Operation {
     switch (request.case) {
       case "requestRange":
         this.bytes += request.value.key.length + request.value.rangeEnd.length;
@@ -67,7 +70,7 @@ export class Transaction {
         this.writeCount += 1;
         return deleteOf(request.value);
       case "requestTxn":
-        return this.#transaction(request.value, room);
+        return this.#transaction(request.value, operationCountMax);
       case undefined:
         throw etcdError("keyNotFound");
     }

@@ -136,7 +136,7 @@ export class SendQueue {
    */
   push(chunks: readonly Uint8Array[], lane: Lane, onSent?: () => void): boolean {
     const bytes = bytesOf(chunks);
-    if (!this.#hasRoom(bytes, lane)) return false;
+    if (!this.#fits(bytes, lane)) return false;
     if (bytes === 0) return true;
     this.#waiting[lane] += bytes;
     if (lane === "urgent") this.#urgent.push(chunks);
@@ -159,7 +159,7 @@ export class SendQueue {
     const bytes = bytesOf(chunks);
     const isOneWrite = bytes > 0 && bytes <= (this.#pieceBytesMax ?? batchBytesMax);
     if (this.#busy || !isOneWrite) return this.push(chunks, "urgent");
-    if (!this.#hasRoom(bytes, "urgent")) return false;
+    if (!this.#fits(bytes, "urgent")) return false;
     this.#waiting.urgent += bytes;
     this.#writing.urgent = bytes;
     this.#busy = true;
@@ -174,7 +174,7 @@ export class SendQueue {
     if (!this.#busy) this.#socket.end();
   }
 
-  #hasRoom(bytes: number, lane: Lane): boolean {
+  #fits(bytes: number, lane: Lane): boolean {
     return !this.#isEnding && this.#waiting[lane] + bytes <= this.#limits[lane];
   }
 

@@ -59,8 +59,11 @@ export function limitsOfProcess(): CompleteMemoryOptions {
   const oldBytes = heapBytesMax();
   // One collection may move a whole semi-space, a third of the young generation, into the old one.
   const semiSpaceBytes = (getHeapStatistics().heap_size_limit - oldBytes) / 3;
-  const roomBytes = Math.min(Math.max(workingBytes, semiSpaceBytes), oldBytes * workingShareMax);
-  const usedBytesMax = Math.min(oldBytes * heapShare, oldBytes - roomBytes);
+  const headroomBytes = Math.min(
+    Math.max(workingBytes, semiSpaceBytes),
+    oldBytes * workingShareMax,
+  );
+  const usedBytesMax = Math.min(oldBytes * heapShare, oldBytes - headroomBytes);
   return {
     memoryBytesMax,
     logCountMax: Math.floor((oldBytes * logShare) / entryMemoryBytes),
@@ -144,9 +147,9 @@ export function resourceLimits(read: (path: string) => string): readonly number[
   const [limits, status] = [read("/proc/self/limits"), read("/proc/self/status")];
   const kibibytes = (name: string): number =>
     Number(new RegExp(`^${name}:\\s*(\\d+) kB$`, "m").exec(status)?.[1]);
-  const room = (limit: string, reserved: string): number => {
+  const freeBytesOf = (limit: string, reserved: string): number => {
     const [, bytes] = new RegExp(`^${limit}\\s+(\\d+)`, "m").exec(limits) ?? [];
     return Number(bytes) - (kibibytes(reserved) - kibibytes("RssAnon")) * 1024;
   };
-  return [room("Max data size", "VmData"), room("Max address space", "VmSize")];
+  return [freeBytesOf("Max data size", "VmData"), freeBytesOf("Max address space", "VmSize")];
 }

@@ -9,7 +9,7 @@ import { systemCode } from "./system-code.ts";
  */
 export function storageError(doing: string, cause: unknown): RaftError {
   const message = `cannot ${doing}: ${explained(cause)}`;
-  return new RaftError(isOutOfRoom(cause) ? "disk_full" : "storage_failed", message, { cause });
+  return new RaftError(isOutOfSpace(cause) ? "disk_full" : "storage_failed", message, { cause });
 }
 
 /**
@@ -18,7 +18,7 @@ export function storageError(doing: string, cause: unknown): RaftError {
  */
 export function syncError(path: string, cause: unknown): RaftError {
   const message = `cannot sync ${path}: ${explained(cause)}`;
-  return isOutOfRoom(cause)
+  return isOutOfSpace(cause)
     ? new NoRoomToSyncError(message, cause)
     : new RaftError("storage_failed", message, { cause });
 }
@@ -41,7 +41,7 @@ export function fatalIfGone<Failure>(error: Failure): Failure | FatalDiskError {
   return isGone ? new FatalDiskError(error, "the directory is gone") : error;
 }
 
-function isOutOfRoom(error: unknown): boolean {
+function isOutOfSpace(error: unknown): boolean {
   const code = systemCode(error);
   return code === "ENOSPC" || code === "EDQUOT" || isUnnamedQuotaError(error);
 }

@@ -3,7 +3,7 @@ import { type Clock, Scope } from "@quorate/runtime";
 import { type FileCalls, type FileThread, useFileThreads } from "../disk/file-calls.ts";
 import { isDeno } from "../system/host.ts";
 import { FileWorker } from "./file-worker.ts";
-import { lackOfRoom } from "./room.ts";
+import { threadLimitProblem } from "./limits.ts";
 
 /** How long a file waits for a thread that starts, in milliseconds. That usually takes less than fifty. */
 const startMsMax = 5000;
@@ -61,7 +61,7 @@ export class LazyThread implements FileThread {
   constructor(
     clock: Clock,
     endsWhenIdle = false,
-    start: () => FileWorker | undefined = startIfRoom,
+    start: () => FileWorker | undefined = startWithinLimits,
   ) {
     this.#clock = clock;
     this.#endsWhenIdle = endsWhenIdle;
@@ -124,6 +124,6 @@ export class LazyThread implements FileThread {
   }
 }
 
-function startIfRoom(): FileWorker | undefined {
-  return lackOfRoom() === undefined ? new FileWorker() : undefined;
+function startWithinLimits(): FileWorker | undefined {
+  return threadLimitProblem() === undefined ? new FileWorker() : undefined;
 }

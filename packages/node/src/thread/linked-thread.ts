@@ -7,7 +7,7 @@ import { UnfakedClock } from "../system/unfaked-clock.ts";
 import { awaitReply, onBatches, type ReplyWay } from "./batches.ts";
 import type { ThreadPorts } from "./inside.ts";
 import { MountWatch } from "./mount-watch.ts";
-import { lackOfRoom } from "./room.ts";
+import { threadLimitProblem } from "./limits.ts";
 import { startWorker, threadSettings } from "./settings.ts";
 
 /** How long a thread may take to start, in milliseconds. It usually takes less than a hundred. */
@@ -73,7 +73,7 @@ export class LinkedThread {
     signal: AbortSignalLike | undefined,
     loadsPackages = false,
   ): Promise<LinkedThread> {
-    const lack = lackOfRoom();
+    const lack = threadLimitProblem();
     if (lack !== undefined) throw new Error(lack);
     const thread = new LinkedThread(program, clock, loadsPackages);
     try {

@@ -44,7 +44,7 @@ export class ListStreams {
     const { request, freshness } = asked;
     const { socket, headers } = response.req;
     const client = clientAddressOf(socket.remoteAddress);
-    if (headers.accept !== eventStreamType || response.destroyed || !this.#hasRoomFor(client)) {
+    if (headers.accept !== eventStreamType || response.destroyed || !this.#hasCapacityFor(client)) {
       return listKeys(call, asked);
     }
     this.#open.set(response, { client, check: () => call.checkRead(request) });
@@ -83,7 +83,7 @@ export class ListStreams {
   }
 
   /** Lists get an eighth of the connections. */
-  #hasRoomFor(client: string): boolean {
+  #hasCapacityFor(client: string): boolean {
     const { countMax, perClientMax } = this.#connections;
     const ownCount = [...this.#open.values()].filter((list) => list.client === client).length;
     return this.#open.size < countMax / 8 && ownCount < perClientMax / 8;

@@ -168,8 +168,8 @@ export class HttpWatches {
     const entry = { client: clientAddressOf(response.req.socket.remoteAddress), watchCount };
     const all = [...this.#open.values()];
     const own = all.filter(({ client }) => client === entry.client);
-    checkRoom("this node", all, watchCount, [this.#rules.countMax, watchCountMax]);
-    checkRoom("this address", own, watchCount, [this.#rules.perClientMax, watchesPerClientMax]);
+    checkCapacity("this node", all, watchCount, [this.#rules.countMax, watchCountMax]);
+    checkCapacity("this address", own, watchCount, [this.#rules.perClientMax, watchesPerClientMax]);
     this.#open.set(response, entry);
     this.#timer ??= this.#keepLooking();
     response.once("close", () => {
@@ -214,7 +214,7 @@ async function begin(call: StoreCall, request: WatchRequest, count: number): Pro
 }
 
 /** Throws `busy` unless `who`, which has `entries`, may have another with `watchCount` watches. */
-function checkRoom(
+function checkCapacity(
   who: string,
   entries: readonly Entry[],
   watchCount: number,

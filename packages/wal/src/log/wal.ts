@@ -29,7 +29,7 @@ import { committedBy } from "./reconcile.ts";
 import type { Reserve } from "../files/reserve.ts";
 import {
   finishSegment,
-  hasRoom,
+  hasSpace,
   isCovered,
   type KeptFile,
   lowestOf,
@@ -370,7 +370,7 @@ export class Wal {
     this.#isCompacting = true;
     try {
       if (this.#hasUnsyncedRemoval) await this.#syncRemoval();
-      const keeps = mayKeep && this.frees(index) && (await this.#hasPlentyOfRoom());
+      const keeps = mayKeep && this.frees(index) && (await this.#hasPlentyOfSpace());
       if (this.#kept.bytes > 0 && this.frees(index)) {
         await this.#kept.drop(keeps ? unusedCountMax : 0);
       }
@@ -408,7 +408,7 @@ export class Wal {
   }
 
   /** Whether the log and its snapshot would fit into the free space twice, as far as the disk tells. */
-  async #hasPlentyOfRoom(): Promise<boolean> {
+  async #hasPlentyOfSpace(): Promise<boolean> {
     const freeBytes = (await this.#disk.freeBytes?.().catch(orElse(Infinity))) ?? Infinity;
     return freeBytes >= 2 * (this.bytes + (this.#snapshots.newest?.contentBytes ?? 0));
   }
@@ -470,7 +470,7 @@ export class Wal {
 
   /** Whether a batch of `length` bytes goes into `segment`, which is the last. */
   #takes(segment: Segment, length: number): boolean {
-    return hasRoom(segment, length) && !this.#next.replaces(segment);
+    return hasSpace(segment, length) && !this.#next.replaces(segment);
   }
 
   /** The segment for a batch that the last one does not take. */

@@ -108,7 +108,7 @@ export function reusableBytes({ header, end, size }: Segment): number {
 }
 
 /** Whether `segment` takes a batch of `length` bytes. */
-export function hasRoom({ header, end, size }: Segment, length: number): boolean {
+export function hasSpace({ header, end, size }: Segment, length: number): boolean {
   return end + writtenBytes(header, end, length) <= size;
 }
 

@@ -7,7 +7,7 @@ import { temporaryName } from "../files/name.ts";
 import { isGone, type Leftovers } from "../files/removal.ts";
 import { closeUnneeded } from "../files/with-file.ts";
 import { batchBytesIn } from "./batch.ts";
-import { createSegment, hasRoom, reuseSegment, type Segment, usedBytesOf } from "./file.ts";
+import { createSegment, hasSpace, reuseSegment, type Segment, usedBytesOf } from "./file.ts";
 import { FillPace, firstChunkBytes, slowSyncMsMin } from "./fill-pace.ts";
 import type { KeptFiles } from "./kept.ts";
 import { nextLength, type SegmentLengths } from "./lengths.ts";
@@ -148,7 +148,7 @@ export class NextSegment {
     const spare = this.#spare.kind === "ready" ? this.#spare.next : undefined;
     if (
       spare !== undefined &&
-      hasRoom(spare.segment, batchBytesIn(spare.segment.header, entries, records))
+      hasSpace(spare.segment, batchBytesIn(spare.segment.header, entries, records))
     ) {
       return spare;
     }

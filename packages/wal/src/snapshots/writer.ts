@@ -128,14 +128,14 @@ export class FileSnapshotWriter implements SnapshotWriter {
     await this.#attempt(async () => {
       for (let offset = 0; offset < chunk.length;) {
         if (this.#blocks.length === 0) this.#blocks = new Uint8Array(groupBytes);
-        const room = this.#blockStart + blockBytes - this.#filled;
-        const part = chunk.subarray(offset, offset + room);
+        const freeBytes = this.#blockStart + blockBytes - this.#filled;
+        const part = chunk.subarray(offset, offset + freeBytes);
         this.#blocks.set(part, this.#filled);
         this.#filled += part.length;
         offset += part.length;
         this.#written += part.length;
         this.#checksum = crc32c(part, this.#checksum);
-        if (part.length < room) continue;
+        if (part.length < freeBytes) continue;
         this.#endBlock();
         if (this.#blockStart === this.#blocks.length) await this.#flush();
       }

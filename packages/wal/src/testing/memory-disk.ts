@@ -263,7 +263,7 @@ export class MemoryDisk implements Disk {
       check(offset);
       const bytes = joinChunks(chunks);
       const put = (length: number): void => {
-        this.#checkRoom(this.copiesOnWrite ? length : offset + length - file.size);
+        this.#checkSpace(this.copiesOnWrite ? length : offset + length - file.size);
         file.write(offset, bytes.subarray(0, length));
       };
       this.#operate(
@@ -303,7 +303,7 @@ export class MemoryDisk implements Disk {
       truncate: async (size) => {
         check(size);
         this.#operate("truncate", name, () => {
-          this.#checkRoom(size - file.size);
+          this.#checkSpace(size - file.size);
           file.truncate(size);
         });
       },
@@ -355,7 +355,7 @@ export class MemoryDisk implements Disk {
     return file;
   }
 
-  #checkRoom(growth: number): void {
+  #checkSpace(growth: number): void {
     if (growth > 0 && this.bytes + growth > this.capacityBytes) throw full();
   }
 

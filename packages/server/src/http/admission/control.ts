@@ -113,14 +113,14 @@ export class AdmissionControl {
     throw (this.#tooFast ??= new ApiError("rate_limited", "too many requests from this address"));
   }
 
-  #count(room: "page" | "checked", exemptCount: number): () => void {
-    if (this.#counts[room] - exemptCount >= this.#requestCountMax) {
+  #count(pool: "page" | "checked", exemptCount: number): () => void {
+    if (this.#counts[pool] - exemptCount >= this.#requestCountMax) {
       throw (this.#tooMany ??= new ApiError(
         "busy",
         `${this.#requestCountMax} requests are in progress: try again after a pause`,
       ));
     }
-    this.#counts[room] += 1;
-    return () => void (this.#counts[room] -= 1);
+    this.#counts[pool] += 1;
+    return () => void (this.#counts[pool] -= 1);
   }
 }

@@ -7,7 +7,7 @@ import { contentOf } from "../system/machine.ts";
 import { unlessRefused } from "../system/unless-refused.ts";
 
 /** A thread reserves up to a gibibyte of addresses, and at least as much must remain for the application. */
-const roomBytesMin = 2 * 2 ** 30;
+const freeBytesMin = 2 * 2 ** 30;
 
 /** Beside the thread itself, a runtime starts helpers for it, and others later for files and names. */
 const threadCountMin = 16;
@@ -26,8 +26,8 @@ const ownFiles: SystemFiles = {
 };
 
 /** Returns the limit that keeps this process from starting another thread, with the remedy, if one does. */
-export function lackOfRoom(files: SystemFiles = ownFiles): string | undefined {
-  if (resourceLimits((path) => files.read(path)).some((bytes) => bytes < roomBytesMin)) {
+export function threadLimitProblem(files: SystemFiles = ownFiles): string | undefined {
+  if (resourceLimits((path) => files.read(path)).some((bytes) => bytes < freeBytesMin)) {
     return "ulimit -v or -d leaves less than 2 GiB: raise it";
   }
   const few = `leaves fewer than ${threadCountMin} threads: raise it`;

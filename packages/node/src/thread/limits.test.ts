@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { lackOfRoom } from "./room.ts";
+import { threadLimitProblem } from "./limits.ts";
 
 const status = (user: number, threadCount: number): string =>
   `Uid:\t${user}\nVmSize:\t1048576 kB\nRssAnon:\t0 kB\nVmData:\t524288 kB\nThreads:\t${threadCount}\n`;
@@ -15,7 +15,7 @@ function lackWith(more: Readonly<Record<string, string>>): string | undefined {
     "/proc/8/status": status(1000, 19),
     ...more,
   };
-  return lackOfRoom({
+  return threadLimitProblem({
     read: (path) => files[path.replaceAll("\\", "/")] ?? "",
     processes: () => ["1", "7", "8", "9", "self"],
   });
@@ -45,5 +45,5 @@ test("a container must allow 16 more threads", () => {
 });
 
 test("a system that shows no limits has room", () => {
-  expect(lackOfRoom({ read: () => "", processes: () => [] })).toBeUndefined();
+  expect(threadLimitProblem({ read: () => "", processes: () => [] })).toBeUndefined();
 });
