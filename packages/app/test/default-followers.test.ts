@@ -1,5 +1,5 @@
 // What was given `defaultStore` when its module was loaded, and is used by one test after another.
-import { nextTurn } from "@quorate/node";
+import { nextIteration } from "@quorate/node";
 import { createDashboard } from "@quorate/server";
 import { afterEach, expect, test, vi } from "vitest";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
@@ -50,6 +50,6 @@ test("a limiter that is made after the default store was closed opens the next o
   await group.close();
   vi.stubEnv("QUORATE_DISCOVER", "local").stubEnv("QUORATE_DATA_DIR", testProcesses().directory());
   nestLimitStore(defaultStore, "hits/").onModuleInit();
-  await nextTurn();
+  await nextIteration();
   await (await (shared.opening ?? expect.unreachable())).close();
 });

@@ -1,7 +1,7 @@
 // A service with a job of one second and a writer. It prints what it does as JSON. It handles no signal,
 // unless its first argument names an end of `ends.mjs` that does. A second argument hides the process.
 import { createInterface } from "node:readline";
-import { setImmediate as nextTurn, setTimeout as delay } from "node:timers/promises";
+import { setImmediate as nextIteration, setTimeout as delay } from "node:timers/promises";
 import { defaultStore, schedule } from "quorate";
 import { hideProcess, prepareEnd } from "./ends.mjs";
 
@@ -56,7 +56,7 @@ for (let count = 0; ; count++) {
 /** Ends this process at the `Moment` of `service.ts`. */
 async function endAt({ afterSlotMs, turnCount = 0, busyMs = 0 }) {
   if (afterSlotMs !== undefined) await delay(1000 - ((Date.now() - afterSlotMs) % 1000));
-  for (let turn = 0; turn < turnCount; turn++) await nextTurn();
+  for (let turn = 0; turn < turnCount; turn++) await nextIteration();
   // An exception must come from a callback: here it would be a rejection.
   setImmediate(() => {
     for (const from = performance.now(); performance.now() - from < busyMs;);

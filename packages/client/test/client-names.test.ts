@@ -1,7 +1,7 @@
 import { promises as dns } from "node:dns";
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { afterEach, expect, test, vi } from "vitest";
 import { needs } from "../../../scripts/suite/needs.ts";
 import { withStoppedClock } from "../../node/test/stopped-clock.ts";
@@ -21,7 +21,7 @@ test("Client waits for a name that is slow to look up, and says why no address a
   const { url } = await node();
   await withStoppedClock(async (advance) => {
     const spy = vi.spyOn(dns, "lookup").mockImplementation(async () => {
-      await nextTurn();
+      await nextIteration();
       advance(1500);
       return ["127.0.0.1", "127.0.0.2"].map((address) => ({ address, family: 4 })) as never;
     });
@@ -53,7 +53,7 @@ test.each([
   await once(first.listen(Number(port), "127.0.0.2"), "listening");
   atEnd(() => first.close().closeAllConnections());
   const addresses = ["127.0.0.2", "127.0.0.1"].map((address) => ({ address, family: 4 }));
-  const spy = vi.spyOn(dns, "lookup").mockImplementation(() => nextTurn(addresses as never));
+  const spy = vi.spyOn(dns, "lookup").mockImplementation(() => nextIteration(addresses as never));
   atEnd(() => spy.mockRestore());
   const options = { endpoints: [`http://localhost:${port}`], timeoutMs: 20_000 };
   const requests = new ClientRequests(options, { attemptMs: 200 });

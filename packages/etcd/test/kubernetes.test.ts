@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { ManualClock } from "@quorate/runtime/testing";
 import { expect, onTestFinished, test } from "vitest";
 import { Members } from "../../store/test/members.ts";
@@ -25,7 +25,7 @@ test("a round of Kubernetes' compactor waits for no timer, and syncs once for ea
   async function timeless<Answer>(call: Promise<Answer>): Promise<Answer> {
     const settled = Promise.allSettled([call]);
     do members.clock.runDeferred();
-    while ((await Promise.race([settled, nextTurn()])) === undefined);
+    while ((await Promise.race([settled, nextIteration()])) === undefined);
     return call;
   }
   const readAt = (revision: bigint): Promise<string> =>

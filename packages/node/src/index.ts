@@ -109,7 +109,7 @@ export { memberSecretsOf, memberTlsOf } from "./replica/protection.ts";
 export { refuseWitness } from "./replica/validate.ts";
 export { ReplicaWarnings } from "./replica/warnings.ts";
 export { GuestClock, NodeClock } from "./system/clock.ts";
-export { nextTurn, UnfakedClock } from "./system/unfaked-clock.ts";
+export { nextIteration, UnfakedClock } from "./system/unfaked-clock.ts";
 export { handOverTo } from "./network/http-handover.ts";
 export { captureContext } from "./system/context.ts";
 export { isBun, isDeno, warnOfWeakSync } from "./system/host.ts";

@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import type { Entry } from "@quorate/core";
@@ -25,7 +25,7 @@ class WeakObserver implements StateMachine<undefined, undefined> {
   async aliveAmong(count: number): Promise<number> {
     expect(this.#seen.length).toBeGreaterThanOrEqual(count);
     // A reference is strong for the rest of the event loop's iteration in which it was made.
-    await nextTurn();
+    await nextIteration();
     setFlagsFromString("--expose-gc");
     runInNewContext("gc()");
     return this.#seen.slice(0, count).filter((entry) => entry.deref() !== undefined).length;

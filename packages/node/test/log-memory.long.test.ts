@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import type { Entry } from "@quorate/core";
@@ -34,7 +34,7 @@ class Sum implements StateMachine<undefined, number> {
   /** The size of the buffers that are still in memory, once garbage is collected. */
   async heldBytes(): Promise<number> {
     // A reference is strong for the rest of the event loop's iteration in which it was made.
-    await nextTurn();
+    await nextIteration();
     setFlagsFromString("--expose-gc");
     runInNewContext("gc()");
     return this.#buffers.reduce((sum, buffer) => sum + (buffer.deref()?.byteLength ?? 0), 0);

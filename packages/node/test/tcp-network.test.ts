@@ -1,6 +1,6 @@
 // @module-tag long
 import net from "node:net";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { confirmMs } from "@quorate/runtime";
 import { encodeFrame } from "@quorate/wire";
 import { expect, onTestFinished, test } from "vitest";
@@ -282,7 +282,7 @@ test("a network that is closed waits as long as somebody reads, however slowly",
     for (let left = one.network.queuedBytes(3); left > 0; left = one.network.queuedBytes(3)) {
       advance(60);
       waitedMs += 60;
-      while (one.network.queuedBytes(3) === left) await nextTurn();
+      while (one.network.queuedBytes(3) === left) await nextIteration();
     }
     expect(waitedMs).toBeGreaterThan(100);
     await closing;

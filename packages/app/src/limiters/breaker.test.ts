@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import { nextTurn } from "@quorate/node";
+import { nextIteration } from "@quorate/node";
 import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import { Breaker, silenceMsMax, stepMs } from "./breaker.ts";
@@ -31,15 +31,15 @@ class Scene {
         (error: unknown) =>
           (call.seen = error instanceof RaftError ? `${error.code}, ${error.outcome}` : "a bug"),
       );
-    await nextTurn();
+    await nextIteration();
     return call;
   }
 
   async pass(ms: number): Promise<void> {
-    await nextTurn();
+    await nextIteration();
     for (let passedMs = 0; passedMs < ms; passedMs += stepMs) {
       this.clock.advance(stepMs);
-      await nextTurn();
+      await nextIteration();
     }
   }
 
@@ -47,7 +47,7 @@ class Scene {
   async letsThrough(): Promise<boolean> {
     const call = await this.call();
     call.answer?.("answer");
-    await nextTurn();
+    await nextIteration();
     expect(call.seen).toBe(call.answer ? "answer" : "unavailable, not-applied");
     return call.answer !== undefined;
   }
@@ -69,7 +69,7 @@ test("the error says what to check, and how to let requests pass", async () => {
   const target = { probe: () => pending({ seen: "nothing" }), leaderlessMs: () => 0 };
   const failure = new Breaker(clock).call(target, target.probe).catch(String);
   for (let passedMs = 0; passedMs <= silenceMsMax; passedMs += stepMs) {
-    await nextTurn();
+    await nextIteration();
     clock.advance(stepMs);
   }
   expect(await failure).toMatch(/out of reach.*quorate status.*passOnStoreError.*skipOnError/);

@@ -1,6 +1,6 @@
 import { RaftError } from "@quorate/core";
 import { Alerts } from "@quorate/runtime";
-import { nextTurn, UnfakedClock } from "@quorate/node";
+import { nextIteration, UnfakedClock } from "@quorate/node";
 import type { Timeline } from "./clock.ts";
 import type { Instances } from "./instances.ts";
 import type { GroupSettings } from "./options.ts";
@@ -126,7 +126,7 @@ export class Driver {
 
   async #run(): Promise<never> {
     for (;;) {
-      await nextTurn();
+      await nextIteration();
       try {
         if (this.#instances.runDue()) this.#checkBusy();
         else {

@@ -2,7 +2,7 @@
 // this folder compare each adapter with its library's own store, option by option.
 import type { Store } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
-import { nextTurn } from "@quorate/node";
+import { nextIteration } from "@quorate/node";
 import type { RawStore } from "@quorate/store";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
@@ -147,7 +147,7 @@ test("a visitor's next request does not overtake a refund", async () => {
   await hits.increment("ann");
   void hits.decrement("ann");
   const next = hits.increment("ann");
-  await nextTurn();
+  await nextIteration();
   await hits.increment("bob");
   release();
   expect((await next).totalHits).toBe(1);
@@ -160,7 +160,7 @@ test("refunds and resets that fail warn once, and reject nothing that is not awa
   void hits.resetKey("ann");
   void hits.resetAll();
   await expect(hits.resetKey("ann")).rejects.toThrow("gone");
-  await nextTurn();
+  await nextIteration();
   expect(warned).toEqual([
     expect.stringMatching(/closed: a refund of the limiter "hits\/" has failed.*gone/),
     expect.stringMatching(/closed: a reset /),

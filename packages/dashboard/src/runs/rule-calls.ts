@@ -1,9 +1,9 @@
 import { none } from "@quorate/core";
-import { entriesText, majorityText, rule, termAt, type Turn } from "./rule-facts.ts";
+import { entriesText, majorityText, rule, termAt, type RunningStep } from "./rule-facts.ts";
 import type { Rule } from "./run.ts";
 
 /** A node is given a command or a change of the members. */
-export function proposalRule({ cause, old, now, who }: Turn): Rule | undefined {
+export function proposalRule({ cause, old, now, who }: RunningStep): Rule | undefined {
   if (now.role !== "leader") {
     const leader = now.leader === none ? "it knows of none" : `it follows node ${now.leader}`;
     const text = `${who} adds nothing to its log. Only a leader takes new entries, and ${leader}.`;
@@ -36,7 +36,7 @@ export function proposalRule({ cause, old, now, who }: Turn): Rule | undefined {
 }
 
 /** A node is asked for a read, by a client or by a follower. */
-export function readingRule({ cause, old, now, who, after }: Turn): Rule | undefined {
+export function readingRule({ cause, old, now, who, after }: RunningStep): Rule | undefined {
   const source = "thesis §6.4";
   if (now.pendingReadCount > old.pendingReadCount) {
     const text =
@@ -63,7 +63,7 @@ export function readingRule({ cause, old, now, who, after }: Turn): Rule | undef
 }
 
 /** Reads of a leader that waited go ahead. */
-export function releaseRule({ old, now, who }: Turn): Rule | undefined {
+export function releaseRule({ old, now, who }: RunningStep): Rule | undefined {
   if (now.role !== "leader" || now.pendingReadCount >= old.pendingReadCount) return undefined;
   return rule(
     "thesis §6.4",
@@ -74,7 +74,7 @@ export function releaseRule({ old, now, who }: Turn): Rule | undefined {
 }
 
 /** A leader begins to hand over, or gives that up. */
-export function transferRule({ cause, old, now, who }: Turn): Rule | undefined {
+export function transferRule({ cause, old, now, who }: RunningStep): Rule | undefined {
   const [was, to] = [old.transferTarget, now.transferTarget];
   if (now.role !== "leader" || was === to) return undefined;
   if (to !== none) {

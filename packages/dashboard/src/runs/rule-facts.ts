@@ -15,7 +15,7 @@ import type { NodeStep } from "./node-step.ts";
 import type { Rule } from "./run.ts";
 
 /** A step of a node that was up before it and after it. */
-export interface Turn extends NodeStep {
+export interface RunningStep extends NodeStep {
   readonly old: Status;
   readonly now: Status;
   /** `Node 3`, to begin a sentence. */

@@ -20,30 +20,30 @@ import {
   nodesText,
   rule,
   termAt,
-  type Turn,
+  type RunningStep,
 } from "./rule-facts.ts";
 import type { Rule } from "./run.ts";
 
 /** A follower hears a heartbeat of its leader. */
-export function heartbeatRule(turn: Turn, { from, term }: Heartbeat): Rule | undefined {
-  const { old, who } = turn;
+export function heartbeatRule(step: RunningStep, { from, term }: Heartbeat): Rule | undefined {
+  const { old, who } = step;
   if (old.leader !== from || old.term !== term) {
     const text = `${who} learns that node ${from} leads term ${term}, and follows it.`;
     return rule("§5.2", "Follow the leader", text);
   }
   const text = `${who} hears from its leader, node ${from}, and restarts its election timer.`;
-  return commitRule(turn) ?? rule("§5.2", "A heartbeat keeps the peace", text);
+  return commitRule(step) ?? rule("§5.2", "A heartbeat keeps the peace", text);
 }
 
 /** A follower is sent entries by its leader. */
-export function appendRule(turn: Turn, append: AppendEntries): Rule | undefined {
-  const { old, now, who, before } = turn;
+export function appendRule(step: RunningStep, append: AppendEntries): Rule | undefined {
+  const { old, now, who, before } = step;
   const { from, prev, entries } = append;
   if (now.last.index !== old.last.index || now.last.term !== old.last.term) {
-    return takingRule(turn, append);
+    return takingRule(step, append);
   }
   if (prev.index < old.commitIndex) {
-    if (append.isNotice === true) return noticeRule(turn, append);
+    if (append.isNotice === true) return noticeRule(step, append);
     return rule(
       "§5.3",
       "Committed entries stay",
@@ -61,20 +61,23 @@ export function appendRule(turn: Turn, append: AppendEntries): Rule | undefined 
         "that the leader tries further back.",
     );
   }
-  if (own === undefined || prev.index + entries.length > now.last.index) return commitRule(turn);
-  if (append.isNotice === true) return commitRule(turn) ?? noticeRule(turn, append);
+  if (own === undefined || prev.index + entries.length > now.last.index) return commitRule(step);
+  if (append.isNotice === true) return commitRule(step) ?? noticeRule(step, append);
   const text = `${who} already has all that node ${from} sends, and confirms it.`;
-  return commitRule(turn) ?? rule("§5.3", "The logs match", text);
+  return commitRule(step) ?? rule("§5.3", "The logs match", text);
 }
 
 /** A commit notice has changed nothing. */
-function noticeRule({ who }: Turn, { from }: AppendEntries): Rule {
+function noticeRule({ who }: RunningStep, { from }: AppendEntries): Rule {
   const text = `Node ${from} only says what is committed. ${who} learns nothing new, and does not answer.`;
   return rule("Quorate", "A notice needs no answer", text);
 }
 
 /** The log has changed by an append. */
-function takingRule({ old, now, who, before }: Turn, append: AppendEntries): Rule | undefined {
+function takingRule(
+  { old, now, who, before }: RunningStep,
+  append: AppendEntries,
+): Rule | undefined {
   const { from, prev, entries } = append;
   if (now.last.index !== entries.at(-1)?.index) return undefined;
   // If the last entry of the old log is the leader's, so are all before it (§5.3).
@@ -99,8 +102,11 @@ function takingRule({ old, now, who, before }: Turn, append: AppendEntries): Rul
 }
 
 /** A follower is sent a snapshot by its leader. */
-export function installRule(turn: Turn, { from, snapshot }: InstallSnapshot): Rule | undefined {
-  const { old, now, who } = turn;
+export function installRule(
+  step: RunningStep,
+  { from, snapshot }: InstallSnapshot,
+): Rule | undefined {
+  const { old, now, who } = step;
   if (now.commitIndex < snapshot.index) return undefined;
   if (now.firstIndex > old.firstIndex) {
     return rule(
@@ -115,8 +121,8 @@ export function installRule(turn: Turn, { from, snapshot }: InstallSnapshot): Ru
 }
 
 /** The commit index has advanced. */
-export function commitRule(turn: Turn): Rule | undefined {
-  const { old, now, who } = turn;
+export function commitRule(step: RunningStep): Rule | undefined {
+  const { old, now, who } = step;
   if (now.commitIndex <= old.commitIndex) return undefined;
   const index = now.commitIndex;
   if (now.role !== "leader") {
@@ -139,7 +145,7 @@ export function commitRule(turn: Turn): Rule | undefined {
 
 /** A leader gets a confirmation that commits nothing. */
 export function confirmationRule(
-  { now, who, after }: Turn,
+  { now, who, after }: RunningStep,
   { from, matchIndex }: AppendEntriesResponse,
 ): Rule | undefined {
   if (matchIndex === 0 || matchOf(now, from) < matchIndex) return undefined;
@@ -168,7 +174,7 @@ export function confirmationRule(
 
 /** A leader's append was refused. */
 export function rejectionRule(
-  { old, now, who }: Turn,
+  { old, now, who }: RunningStep,
   { from, prevIndex }: AppendEntriesRejection,
 ): Rule | undefined {
   const [was, next] = [old, now].map(({ progress }) => {

@@ -14,12 +14,12 @@ import {
   nodesText,
   rule,
   ticksText,
-  type Turn,
+  type RunningStep,
 } from "./rule-facts.ts";
 import type { Rule } from "./run.ts";
 
 /** A node has become the leader. */
-export function victoryRule({ old, now, who, after }: Turn): Rule | undefined {
+export function victoryRule({ old, now, who, after }: RunningStep): Rule | undefined {
   if (now.role !== "leader" || (old.role === "leader" && old.term === now.term)) return undefined;
   // The votes are not all known if the run is seen from the middle of a campaign on.
   const votes = after.votes.filter((id) => now.voters.includes(id));
@@ -33,7 +33,7 @@ export function victoryRule({ old, now, who, after }: Turn): Rule | undefined {
 }
 
 /** A node has begun a campaign or a pre-vote, or its timer has run out in vain. */
-export function campaignRule({ cause, old, now, who }: Turn): Rule | undefined {
+export function campaignRule({ cause, old, now, who }: RunningStep): Rule | undefined {
   const isTimeout =
     cause === "tick" &&
     old.role !== "leader" &&
@@ -64,8 +64,8 @@ export function campaignRule({ cause, old, now, who }: Turn): Rule | undefined {
 }
 
 /** A node is asked for a vote or a pre-vote, in a term that is not older than its own. */
-export function requestRule(turn: Turn, request: PreVote | RequestVote): Rule | undefined {
-  const { old, now, who } = turn;
+export function requestRule(step: RunningStep, request: PreVote | RequestVote): Rule | undefined {
+  const { old, now, who } = step;
   const isTransfer = request.kind === "request-vote" && request.transfer === true;
   const isUnmoved = now.term === old.term && now.vote === old.vote;
   if (old.leasePromiseTicks > 0 && !isTransfer) {
@@ -77,36 +77,36 @@ export function requestRule(turn: Turn, request: PreVote | RequestVote): Rule | 
         `vote for ${ticksText(old.leasePromiseTicks)} more.`,
     );
   }
-  if (request.kind === "pre-vote") return preVoteRule(turn, request);
-  if (now.term === request.term) return voteRule(turn, request);
+  if (request.kind === "pre-vote") return preVoteRule(step, request);
+  if (now.term === request.term) return voteRule(step, request);
   if (old.leader === none || !isUnmoved) return undefined;
   return rule(
     "thesis §4.2.3",
     "Loyal to a live leader",
-    `${who} ${loyaltyText(turn)}, so it ignores the request of node ${request.from} and stays in ` +
+    `${who} ${loyaltyText(step)}, so it ignores the request of node ${request.from} and stays in ` +
       `term ${now.term}.`,
   );
 }
 
-function loyaltyText({ old }: Turn): string {
+function loyaltyText({ old }: RunningStep): string {
   return old.role === "leader" ? "leads" : `still follows node ${old.leader}`;
 }
 
-function preVoteRule(turn: Turn, request: PreVote): Rule {
-  const { old, now, who, sent } = turn;
+function preVoteRule(step: RunningStep, request: PreVote): Rule {
+  const { old, now, who, sent } = step;
   const { from, term } = request;
   if (term === old.term) {
     const text = `Node ${from} asks about term ${term}, which has already begun, so it gets no yes.`;
     return rule("thesis §9.6", "That term has begun", text);
   }
-  if (!isUpToDate(request.last, old.last)) return behindRule(turn, request);
+  if (!isUpToDate(request.last, old.last)) return behindRule(step, request);
   const isAnswered = sent.some(({ kind, to }) => kind === "pre-vote-response" && to === from);
   if (old.leader !== none && !isAnswered) {
     // Whether it is loyal depends on options that no status shows, and its answer may yet leave.
     return rule(
       "thesis §4.2.3",
       "A pre-vote despite a leader",
-      `Node ${from} asks for a pre-vote while node ${now.id} ${loyaltyText(turn)}. With check-quorum ` +
+      `Node ${from} asks for a pre-vote while node ${now.id} ${loyaltyText(step)}. With check-quorum ` +
         "on, a node ignores that if it leads, or has heard from its leader within the shortest timeout.",
     );
   }
@@ -118,8 +118,8 @@ function preVoteRule(turn: Turn, request: PreVote): Rule {
   return rule("thesis §9.6", "A pre-vote is granted", text);
 }
 
-function voteRule(turn: Turn, request: RequestVote): Rule | undefined {
-  const { old, now, who } = turn;
+function voteRule(step: RunningStep, request: RequestVote): Rule | undefined {
+  const { old, now, who } = step;
   const { from, term } = request;
   const spent = old.term === term ? old.vote : none;
   const isFit = isUpToDate(request.last, old.last);
@@ -132,7 +132,7 @@ function voteRule(turn: Turn, request: RequestVote): Rule | undefined {
         `${term}, so node ${from} does not get its vote.`,
     );
   }
-  if (!isFit) return now.vote === spent ? behindRule(turn, request) : undefined;
+  if (!isFit) return now.vote === spent ? behindRule(step, request) : undefined;
   if (now.vote === from) {
     const why =
       spent === from
@@ -152,7 +152,7 @@ function voteRule(turn: Turn, request: RequestVote): Rule | undefined {
   );
 }
 
-function behindRule({ old }: Turn, { from, last }: PreVote | RequestVote): Rule {
+function behindRule({ old }: RunningStep, { from, last }: PreVote | RequestVote): Rule {
   return rule(
     "§5.4.1",
     "No vote for a log that is behind",
@@ -163,7 +163,7 @@ function behindRule({ old }: Turn, { from, last }: PreVote | RequestVote): Rule 
 
 /** An answer to a vote or pre-vote arrives that neither wins the election nor tells of a newer term. */
 export function answerRule(
-  { old, now, who, after }: Turn,
+  { old, now, who, after }: RunningStep,
   { kind, from, term, granted }: PreVoteResponse | RequestVoteResponse,
 ): Rule | undefined {
   const isTrial = kind === "pre-vote-response";

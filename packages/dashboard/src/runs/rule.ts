@@ -1,7 +1,7 @@
 import { isJoint, type Message, none, type Status } from "@quorate/core";
 import type { NodeStep } from "./node-step.ts";
 import { proposalRule, readingRule, releaseRule, transferRule } from "./rule-calls.ts";
-import { endText, majorityText, nodesText, rule, type Turn } from "./rule-facts.ts";
+import { endText, majorityText, nodesText, rule, type RunningStep } from "./rule-facts.ts";
 import {
   appendRule,
   commitRule,
@@ -32,8 +32,8 @@ export function ruleOf(nodeStep: NodeStep): Rule | undefined {
   if (now === undefined || after.presence !== "up") return undefined;
   if (cause === "start") return startRule(now);
   if (old === undefined || before.presence !== "up") return undefined;
-  const turn: Turn = { ...nodeStep, old, now, who };
-  return victoryRule(turn) ?? causeRule(turn) ?? effectRule(turn) ?? sendingRule(turn);
+  const step: RunningStep = { ...nodeStep, old, now, who };
+  return victoryRule(step) ?? causeRule(step) ?? effectRule(step) ?? sendingRule(step);
 }
 
 function startRule({ id, role, term, vote, last }: Status): Rule | undefined {
@@ -53,16 +53,16 @@ function startRule({ id, role, term, vote, last }: Status): Rule | undefined {
   );
 }
 
-function causeRule(turn: Turn): Rule | undefined {
-  const { cause, received, old, now, who } = turn;
+function causeRule(step: RunningStep): Rule | undefined {
+  const { cause, received, old, now, who } = step;
   switch (cause) {
     case "deliver":
-      return received && messageRule(turn, received);
+      return received && messageRule(step, received);
     case "propose":
     case "change":
-      return proposalRule(turn);
+      return proposalRule(step);
     case "read":
-      return readingRule(turn);
+      return readingRule(step);
     case "forget-leader":
       if (old.leader === now.leader) return undefined;
       return rule(
@@ -83,10 +83,10 @@ function causeRule(turn: Turn): Rule | undefined {
 }
 
 /** The term comes first, whatever the message says, as it does in the core. */
-function messageRule(turn: Turn, message: Message): Rule | undefined {
-  const { old, now, who } = turn;
-  if (message.kind === "propose") return proposalRule(turn);
-  if (message.kind === "read-index") return readingRule(turn);
+function messageRule(step: RunningStep, message: Message): Rule | undefined {
+  const { old, now, who } = step;
+  if (message.kind === "propose") return proposalRule(step);
+  if (message.kind === "read-index") return readingRule(step);
   const { from, term } = message;
   if (term < old.term) {
     // A stale vote may still tell of a commit; anything else that moves a node is no rule's doing.
@@ -101,39 +101,39 @@ function messageRule(turn: Turn, message: Message): Rule | undefined {
   switch (message.kind) {
     case "pre-vote":
     case "request-vote":
-      return requestRule(turn, message);
+      return requestRule(step, message);
     case "pre-vote-response":
     case "request-vote-response":
       if (now.term > old.term && now.role === "follower") return undefined;
-      return answerRule(turn, message);
+      return answerRule(step, message);
     case "heartbeat":
     case "append-entries":
     case "install-snapshot":
     case "timeout-now":
-      return old.role === "leader" ? undefined : orderRule(turn, message);
+      return old.role === "leader" ? undefined : orderRule(step, message);
     default:
-      return now.term === old.term && now.role === old.role ? reportRule(turn, message) : undefined;
+      return now.term === old.term && now.role === old.role ? reportRule(step, message) : undefined;
   }
 }
 
 /** A message of the leader, for a node that did not lead. */
-function orderRule(turn: Turn, message: Message): Rule | undefined {
-  const { now, who } = turn;
+function orderRule(step: RunningStep, message: Message): Rule | undefined {
+  const { now, who } = step;
   const { from, term } = message;
   if (message.kind === "timeout-now" && now.term > term) {
     const text = `Node ${from} hands over, so node ${now.id} begins term ${now.term} without waiting.`;
     return rule("thesis §3.10", "Told to campaign", `${text} ${who} must still win the vote.`);
   }
   if (now.leader !== from || now.term !== term) return undefined;
-  if (message.kind === "install-snapshot") return installRule(turn, message);
-  if (message.kind === "heartbeat") return membersRule(turn) ?? heartbeatRule(turn, message);
+  if (message.kind === "install-snapshot") return installRule(step, message);
+  if (message.kind === "heartbeat") return membersRule(step) ?? heartbeatRule(step, message);
   if (message.kind !== "append-entries") return undefined;
-  return membersRule(turn) ?? appendRule(turn, message);
+  return membersRule(step) ?? appendRule(step, message);
 }
 
 /** An answer in the node's own term. */
-function reportRule(turn: Turn, message: Message): Rule | undefined {
-  const { old, now, who } = turn;
+function reportRule(step: RunningStep, message: Message): Rule | undefined {
+  const { old, now, who } = step;
   if (message.kind === "read-index-response") {
     if (now.pendingReadCount >= old.pendingReadCount || message.index === none) return undefined;
     const text = `${who} may answer the read once it has applied the log up to entry ${message.index}.`;
@@ -146,12 +146,12 @@ function reportRule(turn: Turn, message: Message): Rule | undefined {
   if (!now.progress.some(({ id }) => id === message.from)) return undefined;
   switch (message.kind) {
     case "append-entries-response":
-      return effectRule(turn) ?? confirmationRule(turn, message);
+      return effectRule(step) ?? confirmationRule(step, message);
     case "append-entries-rejection":
-      return rejectionRule(turn, message);
+      return rejectionRule(step, message);
     case "heartbeat-response": {
       const text = `${who} notes that node ${message.from} still hears it, and knows no newer term.`;
-      return effectRule(turn) ?? rule("thesis §6.2", "A follower answers", text);
+      return effectRule(step) ?? rule("thesis §6.2", "A follower answers", text);
     }
     default:
       return undefined;
@@ -159,20 +159,20 @@ function reportRule(turn: Turn, message: Message): Rule | undefined {
 }
 
 /** What has changed, whatever the cause. */
-function effectRule(turn: Turn): Rule | undefined {
+function effectRule(step: RunningStep): Rule | undefined {
   return (
-    campaignRule(turn) ??
-    retreatRule(turn) ??
-    membersRule(turn) ??
-    commitRule(turn) ??
-    releaseRule(turn) ??
-    transferRule(turn) ??
-    snapshotRule(turn)
+    campaignRule(step) ??
+    retreatRule(step) ??
+    membersRule(step) ??
+    commitRule(step) ??
+    releaseRule(step) ??
+    transferRule(step) ??
+    snapshotRule(step)
   );
 }
 
 /** A node has adopted a newer term, or a leader has stepped down. */
-function retreatRule({ old, now, who }: Turn): Rule | undefined {
+function retreatRule({ old, now, who }: RunningStep): Rule | undefined {
   if (now.role !== "follower") return undefined;
   if (now.term > old.term) {
     const effect = old.role === "leader" ? "It no longer leads" : "It is a follower in that term";
@@ -202,7 +202,7 @@ function retreatRule({ old, now, who }: Turn): Rule | undefined {
 }
 
 /** Another configuration has taken effect. */
-function membersRule({ old, now, who }: Turn): Rule | undefined {
+function membersRule({ old, now, who }: RunningStep): Rule | undefined {
   const { confState, confIndex } = now;
   if (confIndex <= old.confIndex || now.firstIndex > confIndex) return undefined;
   const applies = `${who} applies the change in entry ${confIndex}.`;
@@ -216,7 +216,7 @@ function membersRule({ old, now, who }: Turn): Rule | undefined {
   return rule("§6", "The members change", text);
 }
 
-function snapshotRule({ old, now, who }: Turn): Rule | undefined {
+function snapshotRule({ old, now, who }: RunningStep): Rule | undefined {
   if (now.snapshotIndex <= old.snapshotIndex) return undefined;
   return rule(
     "§7",
@@ -227,7 +227,7 @@ function snapshotRule({ old, now, who }: Turn): Rule | undefined {
 }
 
 /** Nothing has changed that matters, but something has left. */
-function sendingRule({ cause, now, who, sent }: Turn): Rule | undefined {
+function sendingRule({ cause, now, who, sent }: RunningStep): Rule | undefined {
   for (const message of sent) {
     if (message.kind === "read-index-response" && message.indexTerm !== undefined) {
       return rule(

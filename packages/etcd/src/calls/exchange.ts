@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import type { Message } from "@bufbuild/protobuf";
 import { ignoreError } from "@quorate/core";
 import type { Call, Sink } from "../api/call.ts";
@@ -248,7 +248,7 @@ export class Exchange implements Call, Sink<Answer> {
     while (this.#end === undefined) {
       const step = steps.next();
       if (step.done === true) this.#finish(new EncodedAnswer(step.value));
-      else await nextTurn();
+      else await nextIteration();
     }
   }
 

@@ -12,7 +12,7 @@ import { addressOfPeerUrl } from "./peer-url.ts";
 import { checkGrowth, checkRemoval } from "./strict-reconfig.ts";
 
 /** How long a change waits for another one before it looks again, in milliseconds. */
-const turnMs = 50;
+const retryMs = 50;
 
 /** The time that is left of a call, as the options of its next step. */
 export type Left = () => { readonly timeoutMs: number };
@@ -160,7 +160,7 @@ export class MemberChanges {
         const code = error instanceof RaftError ? error.code : undefined;
         if (code !== "change_pending" && code !== "configuration_changed") throw error;
       }
-      await new Scope(new UnfakedClock()).sleep(turnMs);
+      await new Scope(new UnfakedClock()).sleep(retryMs);
     }
   }
 

@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
 import type { Call } from "../api/call.ts";
@@ -25,20 +25,20 @@ function renewing(count: number) {
 
 test("keepAlive has up to 1024 renewals under way, and reads on when they are answered", async () => {
   const { asked, answers } = renewing(1500);
-  await nextTurn();
+  await nextIteration();
   expect(asked).toHaveLength(1024);
   for (const renewal of asked) renewal.resolve(1000);
-  await nextTurn();
+  await nextIteration();
   expect([answers.length, asked.length]).toEqual([1024, 1500]);
 });
 
 test("keepAlive answers in order up to a renewal that fails, and then ends at once", async () => {
   const { asked, answers, ended } = renewing(4);
-  await nextTurn();
+  await nextIteration();
   asked[3]?.resolve(4000);
   asked[2]?.reject(new Error("no leader"));
   asked[1]?.resolve(2000);
-  await nextTurn();
+  await nextIteration();
   asked[0]?.resolve(0);
   await expect(ended).rejects.toThrow("no leader");
   expect(answers).toEqual([

@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { UnfakedClock } from "@quorate/node";
 import { Scope } from "@quorate/runtime";
 import type { Revision } from "@quorate/store";
@@ -62,7 +62,7 @@ export class Progress {
   async request(fail: (error: unknown) => void): Promise<void> {
     const { store, limits } = this.#node;
     const { revision } = store;
-    await nextTurn();
+    await nextIteration();
     const answer = this.#answer(revision);
     if (answer !== undefined) return answer;
     const isWaiting = this.#asked !== undefined;

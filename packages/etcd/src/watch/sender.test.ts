@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { WatchSender } from "./sender.ts";
 
@@ -15,7 +15,7 @@ test("WatchSender keeps the order, and makes a message only when the one before 
     });
   const sent = Promise.all([sender.send(making("a", "b")), sender.send(making("c"))]);
   for (const expected of ["a", "ab", "abc"]) {
-    await nextTurn();
+    await nextIteration();
     expect(made.join("")).toBe(expected);
     rooms.pop()?.();
   }

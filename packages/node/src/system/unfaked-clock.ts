@@ -11,7 +11,7 @@ import { captureContext } from "./context.ts";
 const delayMsMax = 2 ** 31 - 1;
 
 /** Resolves in the next iteration of the event loop, whatever a test runner has done to the timers. */
-export function nextTurn(): Promise<void> {
+export function nextIteration(): Promise<void> {
   return scheduler.yield();
 }
 
@@ -57,7 +57,7 @@ export class UnfakedClock implements Clock {
   }
 
   defer(callback: () => void): void {
-    void nextTurn().then(callback);
+    void nextIteration().then(callback);
   }
 
   captureContext(): Context {

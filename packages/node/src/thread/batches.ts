@@ -47,7 +47,7 @@ export function inSlices(
   const hasTime = (): boolean => {
     if (endsAt === undefined) {
       endsAt = clock.now() + sliceMs;
-      clock.defer(onTurn);
+      clock.defer(onIteration);
     }
     return clock.now() < endsAt;
   };
@@ -55,7 +55,7 @@ export function inSlices(
     const batch = hasTime() ? waiting.shift() : undefined;
     if (batch !== undefined) receive(batch);
   };
-  const onTurn = (): void => {
+  const onIteration = (): void => {
     endsAt = undefined;
     // Each batch is an event of its own, since a link counts on promise jobs to run between two batches.
     for (let count = waiting.length; count > 0; count--) clock.defer(step);

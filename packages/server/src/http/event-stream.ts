@@ -1,5 +1,5 @@
 import type { ServerResponse } from "node:http";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import type { ApiError } from "@quorate/client";
 import { endEvent, eventStreamType } from "@quorate/client/internal";
 import type { HttpAnswer } from "./answer.ts";
@@ -37,7 +37,7 @@ export async function sendEvents(response: ServerResponse, text: string): Promis
     response.on("drain", finish).on("close", finish);
   });
   // A fast reader drains the socket without an iteration of the event loop, which the replica needs.
-  await nextTurn();
+  await nextIteration();
 }
 
 /** Ends a stream of events. Says why, unless the client is not reading. */

@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { RaftError } from "@quorate/core";
 import type { Companion, GroupUpdate, PeerContact, ReplicaEvent } from "@quorate/runtime";
 import { ManualClock } from "@quorate/runtime/testing";
@@ -73,10 +73,10 @@ class Trio {
   readonly three = new Member(3, this.group);
 
   async pass(ms: number): Promise<void> {
-    await nextTurn();
+    await nextIteration();
     for (let left = ms; left > 0; left -= 100) {
       for (const { clock } of [...this.group.values()].toReversed()) clock.advance(100);
-      await nextTurn();
+      await nextIteration();
     }
   }
 }
@@ -224,7 +224,7 @@ test("GroupOverview shows soon that a member is back", async () => {
   await trio.pass(200);
   const { two } = trio;
   const { answer } = two;
-  two.answer = (request) => nextTurn().then(() => answer(request));
+  two.answer = (request) => nextIteration().then(() => answer(request));
   trio.group.set(2, two);
   trio.one.emit({ kind: "peer-connected", peer: 2 });
   await trio.pass(500);

@@ -18,13 +18,13 @@ interface DetailProps {
   readonly name: string;
   readonly mayWrite: boolean;
   /** Changes after `onChange`, which is called when the viewer has done something to the job. */
-  readonly turn: number;
+  readonly refreshCount: number;
   readonly onChange: () => void;
 }
 
 /** One job: its schedule, what is wrong with it, its last runs, and what can be done to it. */
-export function JobDetail({ name, mayWrite, turn, onChange }: DetailProps): VNode {
-  const { page, error } = useList("jobs", { name, turn });
+export function JobDetail({ name, mayWrite, refreshCount, onChange }: DetailProps): VNode {
+  const { page, error } = useList("jobs", { name, refreshCount });
   const [action, setAction] = useState<JobAction | undefined>(undefined);
   const job = page?.items[0];
   return (

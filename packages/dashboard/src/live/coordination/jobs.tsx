@@ -15,8 +15,8 @@ const empty = [
 /** The jobs of the group, and all about one of them. */
 export function Jobs({ mayWrite }: { readonly mayWrite: boolean }): VNode {
   const [prefix, setPrefix] = useState("");
-  const [turn, setTurn] = useState(0);
-  const list = useList("jobs", { prefix, turn });
+  const [refreshCount, setRefreshCount] = useState(0);
+  const list = useList("jobs", { prefix, refreshCount });
   const asked = useAskedName();
   const items = list.page?.items ?? [];
   // It stays, so that no other job slips under the pointer.
@@ -52,8 +52,8 @@ export function Jobs({ mayWrite }: { readonly mayWrite: boolean }): VNode {
           <JobDetail
             key={chosen}
             name={chosen}
-            {...{ turn, mayWrite }}
-            onChange={() => setTurn((n) => n + 1)}
+            {...{ refreshCount, mayWrite }}
+            onChange={() => setRefreshCount((n) => n + 1)}
           />
         </div>
       )}

@@ -39,12 +39,16 @@ const pageLength = 50;
 const restMsMin = 1000;
 
 /**
- * Reads a page of `list` again and again while the tab can be seen, and at once when `turn` changes. Much of
+ * Reads a page of `list` again and again while the tab can be seen, and at once when `refreshCount` changes. Much of
  * it changes with time alone, which no watch would tell.
  */
 export function useList<List extends keyof Items>(
   list: List,
-  { name = "", prefix = "", turn = 0 }: { name?: string; prefix?: string; turn?: number },
+  {
+    name = "",
+    prefix = "",
+    refreshCount = 0,
+  }: { name?: string; prefix?: string; refreshCount?: number },
 ): Followed<Items[List]> {
   const query = queryOf({ name: utf8Of(name), prefix: utf8Of(prefix), limit: pageLength });
   const first = `v1/coordination/${list}?${query}`;
@@ -68,7 +72,7 @@ export function useList<List extends keyof Items>(
         (error) => setSeen((before) => (before.path === path ? { ...before, error } : { error })),
         signal,
       ),
-    [path, turn, token.value, login.value],
+    [path, refreshCount, token.value, login.value],
   );
   const { page, error } = seen;
   const next = page?.next?.slice(1);
