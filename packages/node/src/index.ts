@@ -56,7 +56,7 @@ export { startHost } from "./host/start-host.ts";
 export { Logins } from "./logins/logins.ts";
 export { parseLoginToken } from "./logins/tokens.ts";
 export { checkWelcome, readRefusal, type RefusedConnection } from "./network/handshake.ts";
-export { incarnationAt } from "./network/inquiry.ts";
+export { incarnationAt } from "./network/incarnation-probe.ts";
 export { awaitInvitation } from "./network/invitation.ts";
 export { parsePeerAddress, type TcpLimits, type TcpNetworkOptions } from "./network/options.ts";
 export { TcpNetwork } from "./network/tcp.ts";

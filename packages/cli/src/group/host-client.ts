@@ -92,7 +92,7 @@ export class HostClient implements HostBackups {
   }
 
   /** What the host has gathered from all hosts that it reaches. It needs no majority. */
-  survey(timeoutMs: number): Promise<HostsAnswer> {
+  pollHosts(timeoutMs: number): Promise<HostsAnswer> {
     return this.#call({ method: "GET", path: "/v1/hosts", timeoutMs }, hostsShape);
   }
 

@@ -22,7 +22,7 @@ export function givenTimeoutMs(command: Command): number | undefined {
 
 /** Prints the hosts. */
 export async function hostListCommand(host: HostClient, settings: JsonSettings): Promise<number> {
-  const status = await host.survey(settings.timeoutMs);
+  const status = await host.pollHosts(settings.timeoutMs);
   print(settings.json ? JSON.stringify({ hosts: status.hosts }) : hostTable(status));
   return exitStatus.ok;
 }
@@ -69,7 +69,7 @@ export async function hostChangeCommand(
 /** Prints the groups, with a line for each shard. */
 export async function groupListCommand(settings: JsonSettings): Promise<number> {
   const host = await needHost(settings.endpoints, "group list");
-  const { groups } = await host.survey(settings.timeoutMs);
+  const { groups } = await host.pollHosts(settings.timeoutMs);
   const text = groups.length === 0 ? "There are no groups." : undefined;
   await writeOutput(
     `${settings.json ? printableJson({ groups }) : (text ?? groupTable(groups))}\n`,

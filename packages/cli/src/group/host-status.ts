@@ -31,7 +31,7 @@ export function fetchHostsReports(
         return { endpoint, kind: "unreachable", reason: "no host runs there" };
       }
       try {
-        return { endpoint, kind: "host", status: await host.survey(timeoutMs) };
+        return { endpoint, kind: "host", status: await host.pollHosts(timeoutMs) };
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         return { endpoint, kind: "unreachable", reason: error.message };

@@ -28,7 +28,7 @@ const electionCountMax = 1000;
 const peerCountMax = 16;
 
 /** Takes `replay` from its beginning to its end. */
-export function survey(replay: FlightReplay): FlightSummary {
+export function summarize(replay: FlightReplay): FlightSummary {
   const idle = new Uint8Array(replay.stepCount + 1);
   const peers = new Set<NodeId>();
   const elections: Mark[] = [];

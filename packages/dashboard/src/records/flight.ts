@@ -5,7 +5,7 @@ import { sceneMessageOf } from "../runs/recording.ts";
 import { ruleOf } from "../runs/rule.ts";
 import type { Moment, Outline, Run } from "../runs/run.ts";
 import type { SceneMessage, SceneNode } from "../scene/scene.ts";
-import { type FlightSummary, survey } from "./flight-summary.ts";
+import { type FlightSummary, summarize } from "./flight-summary.ts";
 
 /** A record has no clock, so its time is its position. This many steps pass in a second. */
 const rate = 4;
@@ -52,7 +52,7 @@ export function flightRun(bytes: Uint8Array): Run {
 /** Replays the steps that are asked for, and keeps the frames of only the latest. */
 class FlightRun implements Run {
   readonly #replay: FlightReplay;
-  readonly #survey: FlightSummary;
+  readonly #summary: FlightSummary;
   readonly #id: NodeId;
   /** The frames of successive positions, from `#first` up to the current position of the replay. */
   #frames: Frame[] = [];
@@ -61,11 +61,11 @@ class FlightRun implements Run {
   constructor(replay: FlightReplay) {
     this.#replay = replay;
     this.#id = replay.status().id;
-    this.#survey = survey(replay);
+    this.#summary = summarize(replay);
   }
 
   outline(): Outline {
-    const { length, marks, ending } = this.#survey;
+    const { length, marks, ending } = this.#summary;
     const title = `The flight record of node ${this.#id}`;
     return { title, length, rate, marks, chapters: [], ending, isEditable: false };
   }
@@ -84,7 +84,7 @@ class FlightRun implements Run {
     return {
       position,
       time: position,
-      nextTime: position < this.#survey.length ? position + 1 : undefined,
+      nextTime: position < this.#summary.length ? position + 1 : undefined,
       scene: { nodes: this.#nodesWith(after, messages), cuts: [], messages },
       node: isStep ? this.#id : none,
       lines,
@@ -94,12 +94,12 @@ class FlightRun implements Run {
   }
 
   positionAt(time: number): number {
-    return Math.max(0, Math.min(this.#survey.length, Math.floor(time)));
+    return Math.max(0, Math.min(this.#summary.length, Math.floor(time)));
   }
 
   beside(position: number, direction: 1 | -1): number {
     let next = this.positionAt(position) + direction;
-    while (this.#survey.idle[next] === 1) next += direction;
+    while (this.#summary.idle[next] === 1) next += direction;
     return this.positionAt(next);
   }
 
@@ -131,7 +131,7 @@ class FlightRun implements Run {
     const terms = replay.termStarts().map(({ term, index }, place, starts) => {
       return { term, first: index, last: (starts[place + 1]?.index ?? status.last.index + 1) - 1 };
     });
-    const tally = this.#survey.tallies.findLast(({ position }) => position <= replay.position);
+    const tally = this.#summary.tallies.findLast(({ position }) => position <= replay.position);
     const { kind, received, sent } = replay.glance();
     const node = {
       id: this.#id,
@@ -161,7 +161,13 @@ class FlightRun implements Run {
   #nodesWith(node: Frame["node"], messages: readonly SceneMessage[]): SceneNode[] {
     const { confState, leader } = node.status;
     const ends = messages.flatMap(({ from, to }) => [from, to]);
-    const ids = new Set([node.id, leader, ...membersOf(confState), ...this.#survey.peers, ...ends]);
+    const ids = new Set([
+      node.id,
+      leader,
+      ...membersOf(confState),
+      ...this.#summary.peers,
+      ...ends,
+    ]);
     ids.delete(none);
     return [...ids]
       .toSorted((a, b) => a - b)

@@ -45,7 +45,7 @@ export async function readDatabase(source: Source): Promise<Database> {
     decodeCount(meta.get("finishedCompactRev")?.value),
     decodeCount(meta.get("scheduledCompactRev")?.value),
   );
-  const { revision, kept } = await survey(buckets, compactedRevision);
+  const { revision, kept } = await scanRevisions(buckets, compactedRevision);
   const isKept = ({ key, modRevision }: KeyVersion, place: number): boolean =>
     modRevision < compactedRevision ? kept.get(key) === place : key !== "";
   return {
@@ -80,7 +80,7 @@ export function snapshotOfDatabase(database: Database): AsyncIterable<Uint8Array
 }
 
 /** Finds the newest revision, and the place in the bucket of what each key was at the compacted one. */
-async function survey(
+async function scanRevisions(
   buckets: Buckets,
   compactedRevision: Revision,
 ): Promise<{ readonly revision: Revision; readonly kept: ReadonlyMap<ByteString, number> }> {

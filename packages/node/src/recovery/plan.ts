@@ -162,7 +162,7 @@ export async function planRecovery(options: RecoverOptions): Promise<RecoveryPla
   await isEmptyDirectory(options.into);
   checkOutside(options);
   const survivors: Survivor[] = [];
-  for (const path of dataDirs) survivors.push(await survey(path));
+  for (const path of dataDirs) survivors.push(await inspectSurvivor(path));
   checkSurvivors(survivors, others);
   const all = [...survivors, ...others];
   const committed = knownCommitted(all);
@@ -203,7 +203,7 @@ export async function planRecovery(options: RecoverOptions): Promise<RecoveryPla
 }
 
 /** Inspects one directory. */
-async function survey(path: string): Promise<Survivor> {
+async function inspectSurvivor(path: string): Promise<Survivor> {
   const found = await inspectDataDir(path, { readsContent: true });
   const { holder, log } = found;
   if (holder !== undefined) {

@@ -6,10 +6,10 @@ import { NodeClock } from "@quorate/node";
 import { aboutHosts, allEnded, type GroupUpdate, type MemberSilence } from "@quorate/runtime";
 import { Cursors, viewOf } from "../overview/group-view.ts";
 import { Source } from "../overview/source.ts";
-import { times } from "./survey.ts";
+import { times } from "./poller.ts";
 
 /** Gathers the reports of the copies of one group for one viewer. None of them need be on this host. */
-export class GroupSurvey {
+export class GroupPoller {
   readonly #host: Host;
   readonly #name: string;
   readonly #clock = new NodeClock();

@@ -3,7 +3,7 @@ import type { ApiError } from "@quorate/client";
 import { valueBytesMax } from "@quorate/client/internal";
 import type { Finding } from "@quorate/runtime";
 import type { Caller } from "@quorate/store";
-import { jobFindingsFor } from "../jobs/survey.ts";
+import { jobFindingsFor } from "../jobs/scan.ts";
 import type { Exchange } from "./admission/exchange.ts";
 import type { Answering } from "./answer.ts";
 import { Answers } from "./answers.ts";

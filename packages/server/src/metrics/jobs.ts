@@ -1,8 +1,8 @@
-import type { JobSurvey } from "../jobs/survey.ts";
+import type { JobScan } from "../jobs/scan.ts";
 import { type FigureMetric, gauge } from "./metric.ts";
 
 /** The metrics of all jobs of a group. Names of jobs are no labels, since a scraper may not read keys. */
-export const surveyMetrics: readonly FigureMetric<JobSurvey>[] = [
+export const scanMetrics: readonly FigureMetric<JobScan>[] = [
   gauge(
     "quorate_jobs",
     "Number of scheduled jobs in the group. Every member counts all jobs, so aggregate with max.",

@@ -9,13 +9,13 @@ import {
   type ReplicaStatus,
 } from "@quorate/runtime";
 import type { StoreStatus } from "@quorate/store";
-import { type SurveyedStore, surveyJobs } from "../jobs/survey.ts";
+import { type ScannedStore, scanJobs } from "../jobs/scan.ts";
 import { EventCounters } from "./event-counters.ts";
 import { figureMetrics } from "./figures.ts";
 import { formingMetrics } from "./forming.ts";
 import { replicaGauges } from "./gauges.ts";
 import { hostMetrics, MeasuredHost } from "./host.ts";
-import { surveyMetrics } from "./jobs.ts";
+import { scanMetrics } from "./jobs.ts";
 import { memoryMetrics } from "./memory.ts";
 import { familiesOf, type Family, type Metric, type MetricSource, type Series } from "./metric.ts";
 import { measuringObserver } from "./observer.ts";
@@ -57,7 +57,7 @@ export class ReplicaMetrics implements MetricSource {
 
   get metrics(): readonly Metric[] {
     const ofHost = this.#host === undefined ? [] : hostMetrics;
-    const tables = [statusMetrics, memoryMetrics, storeMetrics, ofHost, surveyMetrics];
+    const tables = [statusMetrics, memoryMetrics, storeMetrics, ofHost, scanMetrics];
     return [...this.#instruments, ...tables.flat()];
   }
 
@@ -98,12 +98,12 @@ export class ReplicaMetrics implements MetricSource {
   ): Promise<readonly Family[]> {
     // That of `openStore` has its member as `raw`.
     const store: unknown = this.#store && "raw" in this.#store ? this.#store.raw : this.#store;
-    const survey = status && isWhole(store) ? await surveyJobs(status, store) : undefined;
-    return familiesOf(surveyMetrics, survey);
+    const scan = status && isWhole(store) ? await scanJobs(status, store) : undefined;
+    return familiesOf(scanMetrics, scan);
   }
 }
 
 /** Whether `store` has keys to read besides its status, as that of a member does. */
-function isWhole(store: unknown): store is SurveyedStore {
+function isWhole(store: unknown): store is ScannedStore {
   return typeof store === "object" && store !== null && "scan" in store;
 }

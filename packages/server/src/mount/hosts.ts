@@ -10,15 +10,15 @@ import {
 import type { Host } from "@quorate/host";
 import { GuestClock, type Warn } from "@quorate/node";
 import { Scope } from "@quorate/runtime";
-import { GroupSurvey } from "../hosts/group.ts";
-import { HostSurvey, times } from "../hosts/survey.ts";
+import { GroupPoller } from "../hosts/group.ts";
+import { HostPoller, times } from "../hosts/poller.ts";
 
 /** How many streams may be open, as on a node. */
 const viewerCountMax = 128;
 
 /** Serves `GET /v1/group` and nothing else: events about all hosts, or with `?name=` about one group. */
 export function relayToHost(host: Host, warn: Warn): Relay {
-  const all = new HostSurvey(host);
+  const all = new HostPoller(host);
   let viewerCount = 0;
   return async (request) => {
     const { path, query } = splitTarget(request.path);
@@ -27,10 +27,10 @@ export function relayToHost(host: Host, warn: Warn): Relay {
       throw new ApiError("busy", `this host serves ${viewerCountMax} views: close some`);
     }
     const name = new URLSearchParams(query).get("name");
-    const survey = name === null ? all : new GroupSurvey(host, name);
+    const poller = name === null ? all : new GroupPoller(host, name);
     const next = async (): Promise<string> => {
       if (!host.inspector.isReady(true)) throw new ApiError("unavailable", "the host has stopped");
-      const data = JSON.stringify(await survey.update());
+      const data = JSON.stringify(await poller.update());
       return `event: ${name === null ? "hosts" : "group"}\ndata: ${data}\n\n`;
     };
     viewerCount += 1;

@@ -10,7 +10,7 @@ import {
 import { isTransient, RaftError, shown } from "@quorate/core";
 import type { Host } from "@quorate/host";
 import type { CallOptions } from "@quorate/runtime";
-import { HostSurvey } from "../hosts/survey.ts";
+import { HostPoller } from "../hosts/poller.ts";
 import type { Exchange } from "../http/admission/exchange.ts";
 import { type HttpAnswer, jsonAnswer } from "../http/answer.ts";
 import { idleMs, stopping } from "../http/group-answers.ts";
@@ -67,7 +67,7 @@ export class HostService implements HttpService {
       case "GET /healthz":
         return this.#answerProbe(exchange.path === "/healthz");
       case "GET /v1/hosts":
-        return jsonAnswer(200, await this.#survey());
+        return jsonAnswer(200, await this.#pollHosts());
       case "POST /v1/hosts":
         return this.#change(exchange, options);
       case "GET /v1/hosts/names":
@@ -96,11 +96,11 @@ export class HostService implements HttpService {
   }
 
   /** Each answer has a poll of its own, since a script must not act on reports from before its question. */
-  async #survey(): Promise<HostsAnswer> {
+  async #pollHosts(): Promise<HostsAnswer> {
     const host = this.#host;
     const isReady = host.inspector.isReady(false);
     const { groups } = host.status();
-    const update = await new HostSurvey(host, reportMs).update();
+    const update = await new HostPoller(host, reportMs).update();
     const summaries = new Map(update.groups.map((group) => [group.name, group]));
     return {
       id: host.id,

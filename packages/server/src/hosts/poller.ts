@@ -23,7 +23,7 @@ interface Heard {
  * Each host then inspects all its copies, which does not wake idle groups. The charts of a group begin
  * only when a viewer opens that group.
  */
-export class HostSurvey {
+export class HostPoller {
   readonly #host: Pick<Host, "id" | "status" | "inspector">;
   readonly #graceMs: number;
   readonly #heard = new Map<NodeId, Heard>();

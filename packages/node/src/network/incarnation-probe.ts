@@ -7,7 +7,7 @@ import { dial } from "./dial.ts";
 import { handshakeFrameBytesMax, helloFrame } from "./handshake.ts";
 
 /** The node that asks. */
-export interface Inquirer {
+export interface ProbingNode {
   readonly id: NodeId;
   readonly clusterId: string;
   readonly tls?: PeerTlsOptions | undefined;
@@ -20,7 +20,7 @@ export interface Inquirer {
  */
 export async function incarnationAt(
   address: Address,
-  own: Inquirer,
+  own: ProbingNode,
   timeoutMs: number,
 ): Promise<Uint8Array | undefined> {
   const { id, clusterId } = own;

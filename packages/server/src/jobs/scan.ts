@@ -21,10 +21,10 @@ const restFactor = 20;
 const waitMs = 1000;
 
 /** A member's own store. */
-export type SurveyedStore = RawStore & Pick<StoreMember, "status" | "admin">;
+export type ScannedStore = RawStore & Pick<StoreMember, "status" | "admin">;
 
 /** How the jobs of a group are doing. */
-export interface JobSurvey {
+export interface JobScan {
   readonly jobCount: number;
   /** How many jobs have each finding, and the first few of those findings. */
   readonly found: ReadonlyMap<JobFindingCode, { count: number; readonly first: Finding[] }>;
@@ -33,25 +33,25 @@ export interface JobSurvey {
 /** The latest scan of a store's jobs, and until when it is cached. */
 interface Latest {
   until: number;
-  result: JobSurvey | undefined;
+  result: JobScan | undefined;
   /** Settles when the result is there, or has been waited for long enough. */
   ready: Promise<unknown>;
 }
 
-const surveys = new WeakMap<SurveyedStore, Latest>();
+const scans = new WeakMap<ScannedStore, Latest>();
 
 /**
  * The jobs as this member has them; undefined if it cannot tell. Nothing is read unless somebody asks, and
  * all who ask share one read.
  */
-export async function surveyJobs(
+export async function scanJobs(
   { state, leader }: ReplicaStatus,
-  store: SurveyedStore,
-): Promise<JobSurvey | undefined> {
+  store: ScannedStore,
+): Promise<JobScan | undefined> {
   // Without a leader, what it has may be old, and every job is late for a reason that is told elsewhere.
   if (leader === none || (state !== "running" && state !== "full")) return undefined;
-  const latest = surveys.get(store) ?? { until: 0, result: undefined, ready: Promise.resolve() };
-  surveys.set(store, latest);
+  const latest = scans.get(store) ?? { until: 0, result: undefined, ready: Promise.resolve() };
+  scans.set(store, latest);
   if (performance.now() >= latest.until) {
     const scope = new Scope(new GuestClock());
     latest.ready = scope.within(waitMs, renew(latest, store), { keepAlive: false });
@@ -60,7 +60,7 @@ export async function surveyJobs(
   return latest.result;
 }
 
-async function renew(latest: Latest, store: SurveyedStore): Promise<void> {
+async function renew(latest: Latest, store: ScannedStore): Promise<void> {
   const startMs = performance.now();
   latest.until = Infinity;
   try {
@@ -76,13 +76,13 @@ async function renew(latest: Latest, store: SurveyedStore): Promise<void> {
  */
 export async function jobFindingsFor(
   replica: { status(): ReplicaStatus },
-  store: SurveyedStore | undefined,
+  store: ScannedStore | undefined,
   caller: Caller,
 ): Promise<Finding[]> {
   if (store === undefined) return [];
-  const survey = await surveyJobs(replica.status(), store);
+  const scan = await scanJobs(replica.status(), store);
   const mayName = mayRead(store.admin.access, caller, prefixRange(jobsPrefix));
-  return [...(survey?.found ?? [])].flatMap(([code, { count, first }]) => {
+  return [...(scan?.found ?? [])].flatMap(([code, { count, first }]) => {
     const named = mayName ? first : [];
     const restCount = count - named.length;
     const { severity, have, remedy } = jobFindingTexts[code];
@@ -93,7 +93,7 @@ export async function jobFindingsFor(
   });
 }
 
-async function read(store: SurveyedStore): Promise<JobSurvey | undefined> {
+async function read(store: ScannedStore): Promise<JobScan | undefined> {
   const found = new Map(
     jobFindingCodes.map((code) => [code, { count: 0, first: [] as Finding[] }]),
   );
