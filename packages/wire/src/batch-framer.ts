@@ -8,7 +8,7 @@ import { varintBytes, viewOf, writeRaw, writeVarint } from "./protobuf.ts";
 import type { Runs } from "./runs.ts";
 
 /** From this size on, in bytes, a part costs less as a chunk of its own than as a copy. */
-const pieceBytesMin = 16_384;
+const partBytesMin = 16_384;
 
 /** Up to this size, in bytes, it costs less to sum a frame again than to correct its checksum. */
 const summedBytesMax = 256;
@@ -65,7 +65,7 @@ export class BatchFramer {
   #newFrame(messages: readonly Message[]): Uint8Array[] {
     const prefix = this.#prefix;
     const freeBytes = frameHeaderBytes + prefix.length;
-    const chunks = writeBatch(messages, freeBytes, pieceBytesMin, memory, this.#runs);
+    const chunks = writeBatch(messages, freeBytes, partBytesMin, memory, this.#runs);
     writeRaw(at(chunks, 0), frameHeaderBytes, prefix);
     return sealFrame("raft", chunks);
   }
@@ -96,7 +96,7 @@ function readdressed(frame: readonly Uint8Array[], to: NodeId, prefixBytes: numb
   while ((first[lengthEnd] ?? 0) >= 0x80) lengthEnd++;
   const start = lengthEnd + 1 + receiverOffset;
   const end = start + varintBytes(to);
-  const isCopied = first.length < pieceBytesMin;
+  const isCopied = first.length < partBytesMin;
   const head = memory.take(isCopied ? first.length : end);
   head.set(isCopied ? first : viewOf(first, 0, end));
   writeVarint(head, start, to);

@@ -62,23 +62,23 @@ export function encodeBatch(messages: readonly Message[]): Uint8Array[] {
 
 /**
  * Like `encodeBatch`, but the first chunk begins with `freeBytes` zeros, and parts are copied unless they
- * have `pieceBytesMin` bytes. They are copied to `memory`, if there is any. What `runs` has is not encoded.
+ * have `partBytesMin` bytes. They are copied to `memory`, if there is any. What `runs` has is not encoded.
  */
 export function writeBatch(
   messages: readonly Message[],
   freeBytes: number,
-  pieceBytesMin: number,
+  partBytesMin: number,
   memory?: FrameMemory,
   runs?: Runs,
 ): Uint8Array[] {
   let plans: MessagePlan[] | undefined;
   let copiedBytes = freeBytes;
   for (let i = 0; i < messages.length; i++) {
-    const plan = planMessage(at(messages, i), pieceBytesMin, runs);
+    const plan = planMessage(at(messages, i), partBytesMin, runs);
     copiedBytes += 1 + prefixedBytes(plan.bytes) - plan.referencedBytes;
     plans = withItem(plans, plan);
   }
-  const writer = new ChunkWriter(copiedBytes, pieceBytesMin, memory);
+  const writer = new ChunkWriter(copiedBytes, partBytesMin, memory);
   writer.leaveFree(freeBytes);
   for (let i = 0; plans !== undefined && i < plans.length; i++) {
     const plan = at(plans, i);

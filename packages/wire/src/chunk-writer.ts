@@ -39,7 +39,7 @@ export class FrameMemory {
  * their own, uncopied. The caller must know the size of the buffer in advance.
  */
 export class ChunkWriter {
-  readonly #pieceBytesMin: number;
+  readonly #partBytesMin: number;
   readonly #buffer: Uint8Array;
   #chunks: Uint8Array[] | undefined;
   /** What lies between `#start` and `#offset` is written, but not in any chunk yet. */
@@ -47,12 +47,12 @@ export class ChunkWriter {
   #offset = 0;
 
   /**
-   * Exactly `copiedBytes` must be copied; parts of `pieceBytesMin` bytes and more are not. Without `memory`,
+   * Exactly `copiedBytes` must be copied; parts of `partBytesMin` bytes and more are not. Without `memory`,
    * the buffer is a new one.
    */
-  constructor(copiedBytes: number, pieceBytesMin: number, memory?: FrameMemory) {
+  constructor(copiedBytes: number, partBytesMin: number, memory?: FrameMemory) {
     this.#buffer = memory?.take(copiedBytes) ?? new Uint8Array(copiedBytes);
-    this.#pieceBytesMin = pieceBytesMin;
+    this.#partBytesMin = partBytesMin;
   }
 
   /** Adds `count` zeros, which the caller may replace afterwards. */
@@ -65,19 +65,19 @@ export class ChunkWriter {
     this.#offset = writeField(this.#buffer, this.#offset, tag, value);
   }
 
-  /** Adds the length of `piece` and its bytes. */
-  prefixed(piece: Uint8Array): void {
-    this.#offset = writeVarint(this.#buffer, this.#offset, piece.length);
-    this.raw(piece);
+  /** Adds the length of `part` and its bytes. */
+  prefixed(part: Uint8Array): void {
+    this.#offset = writeVarint(this.#buffer, this.#offset, part.length);
+    this.raw(part);
   }
 
-  /** Adds the bytes of `piece`. If it is large, it must not be changed from now on. */
-  raw(piece: Uint8Array): void {
-    if (piece.length < this.#pieceBytesMin) {
-      this.#offset = writeRaw(this.#buffer, this.#offset, piece);
+  /** Adds the bytes of `part`. If it is large, it must not be changed from now on. */
+  raw(part: Uint8Array): void {
+    if (part.length < this.#partBytesMin) {
+      this.#offset = writeRaw(this.#buffer, this.#offset, part);
     } else {
       this.#cut();
-      this.#chunks = withItem(this.#chunks, piece);
+      this.#chunks = withItem(this.#chunks, part);
     }
   }
 

@@ -17,14 +17,14 @@ const laneBytes = 16;
 /** The longest distance, in whole lanes: so many bytes are left. */
 const restBytes = Math.ceil(Math.max(...distances) / laneBytes) * laneBytes;
 /** How much is taken at once: it stays in the processor's first cache. */
-const pieceBytes = 16 * 1024;
+const sliceBytes = 16 * 1024;
 /**
  * The memory holds the last bytes that were dropped, then a slice of the input, then the rest, and then the
  * tables.
  */
-const pieceStart = restBytes;
-const restStart = pieceStart + pieceBytes;
-const tablesStart = 2 * pieceBytes;
+const sliceStart = restBytes;
+const restStart = sliceStart + sliceBytes;
+const tablesStart = 2 * sliceBytes;
 /** The size of each of the eight tables. */
 const tableBytes = 1024;
 
@@ -87,19 +87,19 @@ function foldInto(
 ): number {
   const { buffer, byteOffset } = bytes;
   const dropped = bytes.length - restBytes - (bytes.length % laneBytes);
-  memory.fill(0, 0, pieceStart);
-  for (let start = 0; start < dropped; start += pieceBytes) {
-    const length = Math.min(pieceBytes, dropped - start);
-    memory.set(new Uint8Array(buffer, byteOffset + start, length), pieceStart);
+  memory.fill(0, 0, sliceStart);
+  for (let start = 0; start < dropped; start += sliceBytes) {
+    const length = Math.min(sliceBytes, dropped - start);
+    memory.set(new Uint8Array(buffer, byteOffset + start, length), sliceStart);
     for (let at = 0; start === 0 && at < 4; at++) {
-      memory[pieceStart + at] = (bytes[at] ?? 0) ^ (~seed >>> (8 * at));
+      memory[sliceStart + at] = (bytes[at] ?? 0) ^ (~seed >>> (8 * at));
     }
-    fold(pieceStart, 0, pieceStart + length);
-    memory.copyWithin(0, length, pieceStart + length);
+    fold(sliceStart, 0, sliceStart + length);
+    memory.copyWithin(0, length, sliceStart + length);
   }
   // The bytes that stay add nothing to one another.
   const left = bytes.length - dropped;
-  memory.fill(0, pieceStart, pieceStart + restBytes);
+  memory.fill(0, sliceStart, sliceStart + restBytes);
   memory.set(new Uint8Array(buffer, byteOffset + dropped, left), restStart);
   fold(restStart, 0, restStart + restBytes);
   return left;

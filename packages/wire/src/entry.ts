@@ -96,7 +96,7 @@ export function writeEntry(bytes: Uint8Array, start: number, entry: Entry): numb
 }
 
 /** The part of an entry that is not copied into a message if it is large. */
-export function largestPiece({ encoded, data }: Entry): Uint8Array {
+export function largestPart({ encoded, data }: Entry): Uint8Array {
   return encoded ?? data;
 }
 

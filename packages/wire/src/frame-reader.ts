@@ -140,16 +140,16 @@ function copyOf(payload: Uint8Array): Uint8Array {
 }
 
 /**
- * Adds `piece` to a frame that will have `frameBytes` bytes, as far as is known. Beyond `eagerCapacityBytes`,
+ * Adds `chunk` to a frame that will have `frameBytes` bytes, as far as is known. Beyond `eagerCapacityBytes`,
  * the buffer doubles, so that it grows with what has arrived and not with what is announced.
  */
-function append(partial: PartialFrame, piece: Uint8Array, frameBytes: number): void {
-  const count = partial.count + piece.length;
+function append(partial: PartialFrame, chunk: Uint8Array, frameBytes: number): void {
+  const count = partial.count + chunk.length;
   if (count > partial.buffer.length) {
     const capacity = Math.max(count, 2 * partial.buffer.length, eagerCapacityBytes);
     const grown = allocateOwn(Math.min(frameBytes, capacity));
     writeRaw(grown, 0, viewOf(partial.buffer, 0, partial.count));
     partial.buffer = grown;
   }
-  partial.count = writeRaw(partial.buffer, partial.count, piece);
+  partial.count = writeRaw(partial.buffer, partial.count, chunk);
 }

@@ -3,7 +3,7 @@ import {
   addEntry,
   commandEntryBytes,
   encodedEntryBytes,
-  largestPiece,
+  largestPart,
   readCommandRecord,
   readEntry,
   tagRecord as tagEntries,
@@ -65,7 +65,7 @@ export function planMessage(message: Message, referenceBytesMin: number, runs?: 
   for (let i = 0; records === undefined && i < entries.length; i++) {
     const entry = at(entries, i);
     bytes += 1 + prefixedBytes(encodedEntryBytes(entry));
-    const { length } = largestPiece(entry);
+    const { length } = largestPart(entry);
     if (length >= referenceBytesMin) referencedBytes += length;
   }
   for (let i = 0; i < commands.length; i++) {

@@ -1,7 +1,7 @@
 import { CommandError } from "./exit-status.ts";
 
 /** How much to collect before writing it, in characters. */
-const pieceLength = 64 * 1024;
+const chunkLength = 64 * 1024;
 
 /**
  * Standard output for long texts: lines are written as fast as they are read, and at most one chunk of them
@@ -18,7 +18,7 @@ export class Output {
   /** Writes a line, given without its line end. */
   async line(text: string): Promise<void> {
     this.#waiting += `${text}\n`;
-    if (this.#waiting.length >= pieceLength) await this.flush();
+    if (this.#waiting.length >= chunkLength) await this.flush();
   }
 
   /** Writes what is still held. Call this at the end. */

@@ -24,9 +24,9 @@ export class EventParser {
    * Takes the next chunk of the response, with one character per byte, and returns the events that
    * it completes. Throws `invalid_argument` if an event is too long.
    */
-  push(piece: string): readonly ServerEvent[] {
+  push(chunk: string): readonly ServerEvent[] {
     const events: ServerEvent[] = [];
-    for (const [at, part] of piece.split("\n").entries()) {
+    for (const [at, part] of chunk.split("\n").entries()) {
       const event = at > 0 ? this.#endLine() : undefined;
       if (event !== undefined) events.push(event);
       this.#line += part;

@@ -230,9 +230,9 @@ class Queue {
     if (signal.aborted) stream.destroy();
     else whenAborted(signal, () => stream.destroy());
     const parser = new EventParser(resultBytesMax);
-    const pieces: AsyncIterable<string> = stream.setEncoding("latin1");
-    for await (const piece of pieces) {
-      for (const { data } of parser.push(piece)) {
+    const chunks: AsyncIterable<string> = stream.setEncoding("latin1");
+    for await (const chunk of chunks) {
+      for (const { data } of parser.push(chunk)) {
         const { status, isReplay, json, ...answer } = decodeBatchedAnswer(
           Buffer.from(data, "latin1"),
         );

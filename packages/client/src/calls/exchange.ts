@@ -213,7 +213,7 @@ export async function download(
     if (response.statusCode !== 200) return { kind: "refused", reply: await refusalOf(response) };
     if (!isWanted(response.headers)) return { kind: "unwanted" };
     let bytes = 0;
-    for await (const chunk of piecesOf(response)) {
+    for await (const chunk of chunksOf(response)) {
       bytes += chunk.length;
       taking = true;
       await take(chunk);
@@ -250,17 +250,17 @@ function responseOf(request: ClientRequest): Promise<IncomingMessage> {
   });
 }
 
-async function* piecesOf(response: IncomingMessage): AsyncGenerator<Uint8Array, undefined> {
-  const pieces: AsyncIterable<unknown> = response;
-  for await (const piece of pieces) {
-    if (piece instanceof Uint8Array) yield piece;
+async function* chunksOf(response: IncomingMessage): AsyncGenerator<Uint8Array, undefined> {
+  const chunks: AsyncIterable<unknown> = response;
+  for await (const chunk of chunks) {
+    if (chunk instanceof Uint8Array) yield chunk;
   }
 }
 
 async function refusalOf(response: IncomingMessage): Promise<Reply> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
-  for await (const chunk of piecesOf(response)) {
+  for await (const chunk of chunksOf(response)) {
     bytes += chunk.length;
     if (bytes > replyBytesMax) throw new Error("the answer is too long");
     chunks.push(chunk);

@@ -35,8 +35,8 @@ export class EventReader {
    * Takes the next chunk of the response, with one character per byte, and returns the events that
    * it completes. Throws `invalid_argument` if an event is malformed.
    */
-  push(piece: string): readonly WatchEvent[] {
-    return this.#parser.push(piece).flatMap((event) => watchEventOf(event) ?? []);
+  push(chunk: string): readonly WatchEvent[] {
+    return this.#parser.push(chunk).flatMap((event) => watchEventOf(event) ?? []);
   }
 }
 

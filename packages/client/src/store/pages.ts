@@ -104,7 +104,7 @@ export class Pages {
 class PageStream {
   readonly #head: Reply;
   readonly #response: IncomingMessage;
-  readonly #pieces: AsyncIterator<string, undefined>;
+  readonly #chunks: AsyncIterator<string, undefined>;
   readonly #parser = new EventParser(resultBytesMax);
   readonly #silenceMs: number;
   /** A loop may have been left without a word. */
@@ -113,10 +113,10 @@ class PageStream {
   #onClose: (() => void) | undefined;
 
   constructor(head: Reply, response: IncomingMessage, silenceMs: number, onClose: () => void) {
-    const pieces: AsyncIterable<string, undefined> = response.setEncoding("latin1");
+    const chunks: AsyncIterable<string, undefined> = response.setEncoding("latin1");
     this.#head = head;
     this.#response = response.on("error", () => {});
-    this.#pieces = pieces[Symbol.asyncIterator]();
+    this.#chunks = chunks[Symbol.asyncIterator]();
     this.#silenceMs = silenceMs;
     this.#onClose = onClose;
   }
@@ -131,11 +131,11 @@ class PageStream {
     this.#response.socket?.ref();
     try {
       while (this.#arrived.length === 0 && this.#onClose !== undefined) {
-        const piece = await this.#pieces.next().catch(ignoreError);
-        if (piece?.value === undefined) this.close();
+        const chunk = await this.#chunks.next().catch(ignoreError);
+        if (chunk?.value === undefined) this.close();
         else {
           silence.refresh();
-          this.#take(piece.value);
+          this.#take(chunk.value);
         }
       }
       return this.#arrived.shift();
@@ -153,8 +153,8 @@ class PageStream {
     this.#onClose = undefined;
   }
 
-  #take(piece: string): void {
-    for (const { name, data } of this.#parser.push(piece)) {
+  #take(chunk: string): void {
+    for (const { name, data } of this.#parser.push(chunk)) {
       if (name !== "message" && name !== "last") continue;
       const page = decodePage({ ...this.#head, body: Buffer.from(data, "latin1") });
       this.#arrived.push({ page, isLast: name === "last" });

@@ -123,11 +123,11 @@ export class WatchStream {
     this.#silence = new Timeout(silenceMs, leave);
     if (this.#foregroundCount === 0) this.#letProcessEnd();
     stream.setEncoding("latin1").on("error", leave).on("close", leave);
-    stream.on("data", (piece: string) => {
+    stream.on("data", (chunk: string) => {
       if (signal.aborted) return;
       this.#silence?.refresh();
       try {
-        for (const event of reader.push(piece)) this.#dispatch(event);
+        for (const event of reader.push(chunk)) this.#dispatch(event);
       } catch (cause) {
         const message = `${endpoint.origin} sent what is no event of a watch: does a proxy change it?`;
         this.#end("failed", () => new RaftError("malformed", message, { cause }));

@@ -3,7 +3,7 @@ import { Parts } from "../api/parts.ts";
 import type { Answer } from "./methods.ts";
 
 /** Bytes that follow one another. */
-export type Pieces = readonly Buffer[];
+export type Chunks = readonly Buffer[];
 
 /** How answers are written, so that one can be put together from chunks. */
 export interface Notation {
@@ -12,17 +12,17 @@ export interface Notation {
   /** Consecutive items of a list; at least one. */
   items(field: DescField, items: readonly Answer[]): Buffer;
   /** A message that is encoded, as one item of a list, or as the value of a field. */
-  item(field: DescField, message: Pieces): Pieces;
+  item(field: DescField, message: Chunks): Chunks;
   /** `message` with one more field, which has these items; at least one. */
-  extended(message: Buffer, field: DescField, items: readonly Pieces[]): Pieces;
+  extended(message: Buffer, field: DescField, items: readonly Chunks[]): Chunks;
 }
 
 /** The only answer of a call, encoded. */
 export class EncodedAnswer {
-  readonly pieces: Pieces;
+  readonly chunks: Chunks;
 
-  constructor(pieces: Pieces) {
-    this.pieces = pieces;
+  constructor(chunks: Chunks) {
+    this.chunks = chunks;
   }
 }
 
@@ -31,13 +31,13 @@ export function* encodeInParts(
   notation: Notation,
   schema: DescMessage,
   answer: Answer,
-): Generator<undefined, Pieces> {
+): Generator<undefined, Chunks> {
   const message = notation.message(schema, answer);
   const parts = answer["parts"];
   if (!(parts instanceof Parts)) return [message];
   const field = schema.field[parts.field];
   if (field?.message === undefined) throw new Error(`${schema.name} has no ${parts.field}`);
-  const items: Pieces[] = [];
+  const items: Chunks[] = [];
   for (const part of parts.each) {
     const [first] = part;
     if (first?.["parts"] instanceof Parts) {

@@ -105,7 +105,7 @@ class JsonCall implements ChannelListener, ResponseSink {
     } else if (outcome !== undefined) {
       const body =
         outcome instanceof EncodedAnswer
-          ? outcome.pieces
+          ? outcome.chunks
           : [jsonNotation.message(description.output, outcome)];
       return show(this.#visit, { status: 200, type, text: "", headers }, body);
     }

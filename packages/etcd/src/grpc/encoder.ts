@@ -3,7 +3,7 @@
 // times. No benchmark repeats that comparison. This encoder reads the generated descriptions, and is tested
 // to give the bytes of `@bufbuild/protobuf`.
 import type { DescMessage } from "@bufbuild/protobuf";
-import type { Notation, Pieces } from "../calls/long-answer.ts";
+import type { Notation, Chunks } from "../calls/long-answer.ts";
 import type { Answer } from "../calls/methods.ts";
 import { hasLength, prefixBytes } from "./messages.ts";
 
@@ -55,14 +55,14 @@ export const protobufNotation: Notation = {
 };
 
 /** A message in chunks, with the prefix of gRPC. */
-export function withPrefix(message: Pieces): Pieces {
+export function withPrefix(message: Chunks): Chunks {
   const prefix = Buffer.alloc(prefixBytes);
   prefix.writeUInt32BE(lengthOf(message), 1);
   return [prefix, ...message];
 }
 
-function lengthOf(pieces: Pieces): number {
-  return pieces.reduce((sum, { length }) => sum + length, 0);
+function lengthOf(chunks: Chunks): number {
+  return chunks.reduce((sum, { length }) => sum + length, 0);
 }
 
 function fieldsOf(schema: DescMessage): readonly Field[] {

@@ -19,7 +19,7 @@ const head = encodeHeaders({
 });
 const success = encodeHeaders({ "grpc-status": "0" });
 /** Compressed, a request with all the fields that it may have takes about half as much. */
-const gzipPieceBytes = 256;
+const gzipSliceBytes = 256;
 
 /** Whether a request is a call of gRPC. */
 export function isGrpc(headers: HeaderValues): boolean {
@@ -54,7 +54,7 @@ export function serveGrpc(
 class GrpcCall implements ChannelListener, ResponseSink {
   readonly exchange: Exchange;
   readonly notation = protobufNotation;
-  readonly pieceBytes: number | undefined;
+  readonly sliceBytes: number | undefined;
   readonly #stream: Stream;
   readonly #reader: MessageReader;
   #hasBegun = false;
@@ -62,7 +62,7 @@ class GrpcCall implements ChannelListener, ResponseSink {
   constructor(calls: Calls, client: Client, stream: Stream, method: Method, headers: HeaderValues) {
     this.#stream = stream;
     const isGzip = headers["grpc-encoding"] === "gzip";
-    this.pieceBytes = isGzip ? gzipPieceBytes : undefined;
+    this.sliceBytes = isGzip ? gzipSliceBytes : undefined;
     this.#reader = new MessageReader(calls.messageBytesMax, isGzip);
     this.exchange = calls.open(
       method,
@@ -109,7 +109,7 @@ class GrpcCall implements ChannelListener, ResponseSink {
   finish(outcome: Outcome): void {
     const hasFailed = outcome instanceof EtcdError;
     if (outcome instanceof EncodedAnswer) {
-      for (const piece of withPrefix(outcome.pieces)) if (piece.length > 0) this.#send(piece);
+      for (const chunk of withPrefix(outcome.chunks)) if (chunk.length > 0) this.#send(chunk);
     } else if (!hasFailed && outcome !== undefined) this.write(outcome);
     const trailers = hasFailed ? trailersOf(outcome) : success;
     this.#stream.end(this.#hasBegun ? trailers : Buffer.concat([head, trailers]));

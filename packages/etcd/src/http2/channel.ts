@@ -1,7 +1,7 @@
 /** Is told what becomes of a request. */
 export interface ChannelListener {
   /** Over HTTP/2, `onData` gets no more than this at a time. For a body in which few bytes are much work. */
-  readonly pieceBytes?: number | undefined;
+  readonly sliceBytes?: number | undefined;
   /** The next part of its body. */
   onData(chunk: Buffer): void;
   /** Called when the body of the request is complete. */

@@ -157,7 +157,7 @@ export class Connection implements StreamDeps, WriterDeps {
           this.#socket.pause();
           break;
         }
-        this.#onFrame(this.#pieceOf(frame));
+        this.#onFrame(this.#sliceOf(frame));
         if (this.guard.hasTooManyResets) this.leave("too many streams are reset");
         this.#spentMs = performance.now() - start;
       }
@@ -202,10 +202,10 @@ export class Connection implements StreamDeps, WriterDeps {
   }
 
   /** As much of `frame` as its stream takes at a time. Keeps the remainder. */
-  #pieceOf(frame: Frame): Frame {
+  #sliceOf(frame: Frame): Frame {
     const { type, id, content } = frame;
     const length =
-      type === FrameType.data ? this.#streams.get(id)?.listener?.pieceBytes : undefined;
+      type === FrameType.data ? this.#streams.get(id)?.listener?.sliceBytes : undefined;
     this.#remainder = undefined;
     if (length === undefined || content.length <= length) return frame;
     this.#remainder = {

@@ -83,15 +83,15 @@ export function tryListenUrl(url: string): void {
   parseListenUrl(url);
 }
 
-function requestsOf<Piece>(
-  reader: { read(chunk: Buffer, take: (piece: Piece) => boolean): void },
+function requestsOf<Item>(
+  reader: { read(chunk: Buffer, take: (item: Item) => boolean): void },
   chunks: readonly Uint8Array[],
-  requestOf: (piece: Piece) => object,
+  requestOf: (item: Item) => object,
 ): readonly object[] {
   const requests: object[] = [];
   try {
     for (const chunk of chunks) {
-      reader.read(Buffer.from(chunk), (piece) => requests.push(requestOf(piece)) > 0);
+      reader.read(Buffer.from(chunk), (item) => requests.push(requestOf(item)) > 0);
     }
   } catch (error) {
     throw error instanceof EtcdError ? new RaftError("malformed", error.message) : error;

@@ -98,7 +98,7 @@ export class Feed {
     const node = this.#node;
     const bytesMax = Math.min(responseBytesMax, node.limits.requestBytesMax);
     const { fragment, compactedRevision } = this.terms;
-    for (const { changes, revision, isFragment } of piecesOf(batch, bytesMax, fragment)) {
+    for (const { changes, revision, isFragment } of slicesOf(batch, bytesMax, fragment)) {
       yield () => {
         const events = changes.map((change) => eventOf(change, compactedRevision));
         return responseOf(node.header(revision), this.id, { events, fragment: isFragment });
@@ -108,7 +108,7 @@ export class Feed {
 }
 
 /** The changes of one response. */
-interface Piece {
+interface Slice {
   readonly changes: readonly RawChange[];
   /** For its header. A client that has all of it can resume after this revision. */
   readonly revision: Revision;
@@ -123,11 +123,11 @@ const eventBytesMax = 128;
  * Cuts `batch` into slices of at most `bytesMax`. A larger change has a slice to itself, and so has a larger
  * revision unless it `mayFragment`.
  */
-function* piecesOf(
+function* slicesOf(
   { changes, revision }: Pick<WatchBatch, "changes" | "revision">,
   bytesMax: number,
   mayFragment: boolean,
-): Generator<Piece, undefined> {
+): Generator<Slice, undefined> {
   const revisionAt = (place: number): Revision => changes[place]?.entry.modRevision ?? Infinity;
   for (let start = 0, end = 0; start < changes.length; start = end) {
     end = fullAt(changes, start, bytesMax);

@@ -20,7 +20,7 @@ const temporaryPattern = /^\.(claim|backup|probe|[0-9a-f]{32})-.+\.[0-9a-f]{16}\
 /** How many temporary files a listing looks at. They pile up too if nothing can be removed. */
 const temporaryCountMax = 16;
 /** How much is copied at once, in bytes. */
-const pieceBytes = 1024 * 1024;
+const chunkBytes = 1024 * 1024;
 /** The errors of file systems without hard links, such as SMB shares and mounted buckets. */
 const withoutLinks: ReadonlySet<string> = new Set([
   "EPERM",
@@ -155,7 +155,7 @@ export class DirectoryTarget implements BackupTarget {
     // whole, in which case its checksums show that it is damaged.
     const file = await this.#call((calls) => createFile(calls, to).catch(unless("EEXIST")));
     if (file === undefined) return false;
-    await this.#fill(file, this.#piecesOf(temporary, bytes)).catch(async (error: unknown) => {
+    await this.#fill(file, this.#chunksOf(temporary, bytes)).catch(async (error: unknown) => {
       // On a mounted bucket, the name may have gone to another instance, whose claim must stay.
       if (!name.startsWith("claim-")) await this.remove(name).catch(ignoreError);
       throw error;
@@ -163,9 +163,9 @@ export class DirectoryTarget implements BackupTarget {
     return true;
   }
 
-  async *#piecesOf(name: string, bytes: number): AsyncGenerator<Uint8Array> {
-    for (let offset = 0; offset < bytes; offset += pieceBytes) {
-      yield await this.read(name, offset, Math.min(pieceBytes, bytes - offset));
+  async *#chunksOf(name: string, bytes: number): AsyncGenerator<Uint8Array> {
+    for (let offset = 0; offset < bytes; offset += chunkBytes) {
+      yield await this.read(name, offset, Math.min(chunkBytes, bytes - offset));
     }
   }
 

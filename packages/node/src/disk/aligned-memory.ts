@@ -68,10 +68,10 @@ export class AlignedMemory {
   }
 
   /** Takes back a buffer that nothing refers to any more. */
-  giveBack(piece: Buffer): void {
-    const free = this.#shelfFor(piece.length)?.free ?? [];
-    if (piece.length === shortBytes || (free.length + 1) * piece.length <= freeBytesMax) {
-      free.push(piece);
+  giveBack(buffer: Buffer): void {
+    const free = this.#shelfFor(buffer.length)?.free ?? [];
+    if (buffer.length === shortBytes || (free.length + 1) * buffer.length <= freeBytesMax) {
+      free.push(buffer);
     }
   }
 

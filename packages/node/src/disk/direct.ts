@@ -6,7 +6,7 @@ import { AlignedMemory, blockBytes, longBytes, shortBytes } from "./aligned-memo
 import { dataCalls, type FileCalls } from "./file-calls.ts";
 
 /** How much memory is filled in order to fill any length of a file. */
-export const fillPieceBytes: number = 256 * 1024;
+export const fillBufferBytes: number = 256 * 1024;
 
 /** The numbers by which Linux tells ext4 and XFS. Others emulate direct writes, or are slower with them. */
 const fileSystems: ReadonlySet<number> = new Set([0xef53, 0x58465342]);
@@ -141,11 +141,11 @@ export class DirectWriter {
   async fill(offset: number, length: number, fill: Uint8Array): Promise<boolean> {
     this.forget();
     if (offset === 0 || offset % blockBytes !== 0 || length % blockBytes !== 0) return false;
-    const memory = await this.#get(fillPieceBytes);
+    const memory = await this.#get(fillBufferBytes);
     if (memory === undefined) return false;
-    const pieces = repeated(memory.fill(fill), length);
+    const buffers = repeated(memory.fill(fill), length);
     return await new Promise((done, fail) => {
-      this.#deps.calls.call("writev", [this.fd, pieces, offset], (error, count) => {
+      this.#deps.calls.call("writev", [this.fd, buffers, offset], (error, count) => {
         this.#aligned.giveBack(memory);
         if (this.#hasFailed(error)) fail(storageError(`write ${this.#deps.path}`, error));
         else done(!error && count === length);
@@ -220,9 +220,9 @@ export class DirectWriter {
   async #get(bytes: number): Promise<Buffer | undefined> {
     if (this.#isRefused) return undefined;
     const { calls, path } = this.#deps;
-    const piece = await this.#aligned.get(bytes, { calls, fd: this.fd, path });
-    if (piece === undefined) this.#refuse();
-    return piece;
+    const buffer = await this.#aligned.get(bytes, { calls, fd: this.fd, path });
+    if (buffer === undefined) this.#refuse();
+    return buffer;
   }
 
   /** Whether a write has failed. Not if the system takes none of its kind: then none is tried again. */
@@ -239,9 +239,9 @@ export class DirectWriter {
   }
 }
 
-/** `length` bytes of `piece` over and over, without a copy. */
-export function repeated(piece: Uint8Array, length: number): Uint8Array[] {
-  const pieces: Uint8Array[] = [];
-  for (let rest = length; rest > 0; rest -= piece.length) pieces.push(piece.subarray(0, rest));
-  return pieces;
+/** `length` bytes of `buffer` over and over, without a copy. */
+export function repeated(buffer: Uint8Array, length: number): Uint8Array[] {
+  const buffers: Uint8Array[] = [];
+  for (let rest = length; rest > 0; rest -= buffer.length) buffers.push(buffer.subarray(0, rest));
+  return buffers;
 }

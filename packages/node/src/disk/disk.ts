@@ -9,7 +9,7 @@ import { fatalIfGone, storageError, syncError, unbegunSyncError } from "../syste
 import { systemCode } from "../system/system-code.ts";
 import { despiteReaders } from "./busy-files.ts";
 import { DenoWriter } from "./deno-writer.ts";
-import { DirectWriter, fillPieceBytes, repeated, takesDirectWrites } from "./direct.ts";
+import { DirectWriter, fillBufferBytes, repeated, takesDirectWrites } from "./direct.ts";
 import { type DirectoryLock, lockDirectory } from "./directory-lock.ts";
 import {
   called,
@@ -347,8 +347,8 @@ export class NodeFile implements DiskFile {
   async fillSynced(offset: number, length: number, fill: Uint8Array): Promise<void> {
     assert(this.#open, "the file is open");
     if (!(await this.#direct?.fill(offset, length, fill))) {
-      const piece = Buffer.alloc(Math.min(length, fillPieceBytes), fill);
-      await this.write(offset, repeated(piece, length));
+      const buffer = Buffer.alloc(Math.min(length, fillBufferBytes), fill);
+      await this.write(offset, repeated(buffer, length));
     }
     // Also after a direct write: in some versions of Linux, ext4 syncs that before it notes the new length.
     await this.sync();

@@ -99,7 +99,7 @@ export interface SnapshotArchive {
 /** How often to retry when the snapshot was removed while it was being opened. */
 const attemptMax = 5;
 /** How much of a file to read at once, in bytes. */
-const pieceBytes = 256 * 1024;
+const chunkBytes = 256 * 1024;
 
 /**
  * Opens the snapshot at `path`: a file, or a data directory. Resolves with undefined if a directory has
@@ -139,7 +139,7 @@ class FileArchive implements SnapshotArchive {
 
   async *fileChunks(): AsyncGenerator<Uint8Array> {
     for (let offset = 0; offset < this.fileBytes;) {
-      const bytes = await this.#file.read(offset, Math.min(pieceBytes, this.fileBytes - offset));
+      const bytes = await this.#file.read(offset, Math.min(chunkBytes, this.fileBytes - offset));
       if (bytes.length === 0) throw storageError(`read ${this.path}`, "it has become shorter");
       offset += bytes.length;
       yield bytes;

@@ -11,7 +11,7 @@ import type { RawWatch, Revision, WatchBatch } from "@quorate/store";
 import { endStream, isOpen, sendEvents } from "./event-stream.ts";
 
 /** How much text is written at once. */
-const pieceLength = 64 * 1024;
+const chunkLength = 64 * 1024;
 
 /** A watch that has begun. */
 export interface BegunWatch {
@@ -76,7 +76,7 @@ export class WatchStream {
     const timer = setInterval(() => this.#beat(), heartbeatMs).unref();
     try {
       for (let text = "retry: 1000\n"; isOpen(response); text = "") {
-        text += this.#nextPiece();
+        text += this.#nextChunk();
         if (text !== "") await sendEvents(response, text);
         else if (this.#sources.size === 0) response.end();
         else await new Promise<void>((resolve) => (this.#wake = resolve));
@@ -103,13 +103,13 @@ export class WatchStream {
     this.#wake?.();
   }
 
-  #nextPiece(): string {
+  #nextChunk(): string {
     let text = "";
     for (const events of this.#pending) {
       this.#pending.delete(events);
       for (let next = events.next(); next.done !== true; next = events.next()) {
         text += next.value;
-        if (text.length < pieceLength) continue;
+        if (text.length < chunkLength) continue;
         this.#pending.add(events);
         return text;
       }

@@ -92,13 +92,13 @@ export class RestoreBody {
   }
 
   async #line(): Promise<string> {
-    const pieces: Uint8Array[] = [];
+    const slices: Uint8Array[] = [];
     for (let bytes = 0; bytes <= headBytesMax;) {
       await this.#need();
       const end = this.#unread.indexOf(0x0a);
       bytes += this.#unread.length;
-      pieces.push(this.#take(end < 0 ? Infinity : end + 1));
-      if (end >= 0) return Buffer.concat(pieces).toString();
+      slices.push(this.#take(end < 0 ? Infinity : end + 1));
+      if (end >= 0) return Buffer.concat(slices).toString();
     }
     throw new ApiError("too_large", `the first line has more than ${headBytesMax} bytes`);
   }
@@ -108,9 +108,9 @@ export class RestoreBody {
       const chunk = new Uint8Array(Math.min(left, chunkBytesMax));
       for (let size = 0; size < chunk.length;) {
         await this.#need();
-        const piece = this.#take(chunk.length - size);
-        chunk.set(piece, size);
-        size += piece.length;
+        const slice = this.#take(chunk.length - size);
+        chunk.set(slice, size);
+        size += slice.length;
       }
       yield chunk;
     }
@@ -119,9 +119,9 @@ export class RestoreBody {
   }
 
   #take(bytesMax: number): Uint8Array {
-    const piece = this.#unread.subarray(0, bytesMax);
-    this.#unread = this.#unread.subarray(piece.length);
-    return piece;
+    const slice = this.#unread.subarray(0, bytesMax);
+    this.#unread = this.#unread.subarray(slice.length);
+    return slice;
   }
 
   async #need(): Promise<void> {

@@ -14,7 +14,7 @@ export const reserveName = "reserve";
 /** How much is written and synced at once, so that concurrent appends do not wait long. */
 const chunkBytes = 1024 * 1024;
 /** How much a reserve grows at once. */
-const pieceBytes = 4 * chunkBytes;
+const growthBytes = 4 * chunkBytes;
 /** A reserve that grows is a multiple of this. */
 const stepBytes = 64 * 1024;
 
@@ -194,7 +194,7 @@ export class Reserve {
   async grow(): Promise<boolean> {
     // Step by step, so that a new limit counts at once.
     while (this.isOutgrown && !this.#isClosed) {
-      if (await this.#serial.take(() => this.#growBy(pieceBytes))) continue;
+      if (await this.#serial.take(() => this.#growBy(growthBytes))) continue;
       if (!(await this.freeOther())) return false;
       this.#refusedBytes = 0;
     }

@@ -19,7 +19,7 @@ import { closeUnneeded } from "../files/with-file.ts";
 const groupBlockCount = 16;
 
 /** The content of some blocks, and the checksum of all content up to their end. */
-interface Piece {
+interface Chunk {
   readonly content: Uint8Array;
   readonly checksum: number;
 }
@@ -90,16 +90,16 @@ export class FileSnapshotReader implements SnapshotReader {
     const { contentBytes, checksum } = this.stored;
     const count = Math.ceil(contentBytes / blockContentBytes);
     let found = 0;
-    let ahead: Promise<Piece> | undefined;
+    let ahead: Promise<Chunk> | undefined;
     for (let first = 0; first < count; first += groupBlockCount) {
-      const piece = await (ahead ?? this.#readPiece(first, found));
+      const chunk = await (ahead ?? this.#readChunk(first, found));
       this.#openFile();
-      found = piece.checksum;
+      found = chunk.checksum;
       // The next chunk is read while this one is used. If that fails, it is told when its turn has come.
       const next = first + groupBlockCount;
-      ahead = next < count ? this.#readPiece(next, found) : undefined;
+      ahead = next < count ? this.#readChunk(next, found) : undefined;
       ahead?.catch(ignoreError);
-      yield piece.content;
+      yield chunk.content;
     }
     if (found === checksum) return;
     const end = this.#place.blocksOffset + blocksBytes(contentBytes);
@@ -126,7 +126,7 @@ export class FileSnapshotReader implements SnapshotReader {
   }
 
   /** Reads a group of blocks from `first` on, when its turn has come. */
-  #readPiece(first: number, before: number): Promise<Piece> {
+  #readChunk(first: number, before: number): Promise<Chunk> {
     const count = Math.ceil(this.stored.contentBytes / blockContentBytes);
     const last = Math.min(first + groupBlockCount, count);
     return this.#serial.take(() => this.#readBlocks(this.#openFile(), first, last, before));
@@ -142,7 +142,7 @@ export class FileSnapshotReader implements SnapshotReader {
     last: number,
     before: number | undefined,
     spare?: Uint8Array,
-  ): Promise<Piece> {
+  ): Promise<Chunk> {
     const { seed, blocksOffset } = this.#place;
     const contentEnd = Math.min(last * blockContentBytes, this.stored.contentBytes);
     const start = first * blockBytes;
