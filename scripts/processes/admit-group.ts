@@ -17,12 +17,12 @@ export function admitGroup({
   onTestFinished,
   signal,
 }: Pick<TestContext, "onTestFinished" | "signal">): Promise<void> {
-  const hasRoom = async (): Promise<boolean> =>
+  const hasCapacity = async (): Promise<boolean> =>
     runningCount < groupCounts.min || (await carriedLoad(groupCounts)) > runningCount;
   const previous = lastAdmission;
   const admit = async (): Promise<void> => {
     await previous;
-    while (!(await hasRoom())) await delay(retryMs);
+    while (!(await hasCapacity())) await delay(retryMs);
     // A test that has timed out meanwhile would never give its place back.
     if (signal.aborted) return;
     runningCount++;

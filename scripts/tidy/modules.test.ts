@@ -34,10 +34,10 @@ test.each([
 });
 
 test.each([
-  ["base/components.ts", 'import type { Rooms } from "../loop/components.ts";', 0],
-  ["base/components.ts", 'import { type Rooms } from "../loop/components.ts";', 1],
+  ["base/components.ts", 'import type { Components } from "../loop/components.ts";', 0],
+  ["base/components.ts", 'import { type Components } from "../loop/components.ts";', 1],
   ["base/components.ts", 'import type { ReplicaLoop } from "../loop/loop.ts";', 1],
-  ["base/events.ts", 'import type { Rooms } from "../loop/components.ts";', 1],
+  ["base/events.ts", 'import type { Components } from "../loop/components.ts";', 1],
 ])("moduleOrder excepts only the types that are listed: %s with %s", (path, text, count) => {
   expect(moduleOrder(source(`runtime/src/${path}`, text))).toHaveLength(count);
 });

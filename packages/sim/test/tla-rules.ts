@@ -335,8 +335,8 @@ function answerAppend(server: Server, { message, terms }: SpecMessage, event: Tl
   demand(server.role !== "StateLeader", "a leader hears no other of its term", event);
   server.role = "StateFollower";
   if (message.type === "MsgHeartbeat") {
-    const room = server.commit === 0 ? 0 : message.commit;
-    server.commit = Math.max(server.commit, room);
+    const offeredCommit = server.commit === 0 ? 0 : message.commit;
+    server.commit = Math.max(server.commit, offeredCommit);
     answer(server, message.from, { type: "MsgHeartbeatResp" });
     return;
   }

@@ -56,8 +56,8 @@ await check([...runtime, "two-stores.mjs", "unshared"], /SharedArrayBuffer/);
 for (const [flag, name] of Object.entries({ "-d": "VmData", ...(isNode && { "-v": "VmSize" }) })) {
   const reserved = Number(new RegExp(`${name}:\\s*(\\d+)`).exec(statusAtStart)[1]);
   const kibibytes = isBun ? 2 ** 20 : reserved;
-  const within = (roomMb) => {
-    const script = `ulimit ${flag} ${kibibytes + roomMb * 1024} && exec "$@" two-stores.mjs`;
+  const within = (headroomMb) => {
+    const script = `ulimit ${flag} ${kibibytes + headroomMb * 1024} && exec "$@" two-stores.mjs`;
     return ["sh", "-c", script, "sh", ...runtime];
   };
   await check(within(400), /ulimit -v or -d/);

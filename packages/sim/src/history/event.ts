@@ -104,7 +104,7 @@ function mustBeThat<Input>(call: OpenCall<Input>, { line, name, key }: HistoryEv
 }
 
 /** Throws if there are too many events. */
-export function mustHaveRoom(events: readonly HistoryEvent[], line: number): void {
+export function checkEventCount(events: readonly HistoryEvent[], line: number): void {
   if (events.length < historyEventsMax) return;
   throw new HistoryError("limit", line, `there are more than ${historyEventsMax} events`);
 }

@@ -1,7 +1,7 @@
 import { shown } from "@quorate/core";
 import { Fields } from "./fields.ts";
 import { HistoryError } from "./error.ts";
-import { type HistoryEvent, linesOf, mustHaveRoom } from "./event.ts";
+import { type HistoryEvent, linesOf, checkEventCount } from "./event.ts";
 import type { History } from "./history.ts";
 import { explainLine } from "./text-format.ts";
 import type { Vocabulary } from "./vocabulary.ts";
@@ -25,7 +25,7 @@ export function parseJsonLines(text: string): JsonLines {
     const fields = parseLine(line, content);
     if (isFirst && fields.has("history")) model = readHead(fields);
     else {
-      mustHaveRoom(events, line);
+      checkEventCount(events, line);
       events.push(readEvent(fields));
     }
     isFirst = false;

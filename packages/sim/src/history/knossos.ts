@@ -1,7 +1,7 @@
 import { type Edn, type EdnMap, itemsOf, mapOf, nameOf, parseEdn } from "./edn.ts";
 import { Fields } from "./fields.ts";
 import { HistoryError } from "./error.ts";
-import { type HistoryEvent, mustHaveRoom } from "./event.ts";
+import { type HistoryEvent, checkEventCount } from "./event.ts";
 
 /**
  * Parses a history in EDN, as written by Jepsen and Knossos: maps with `:process`, `:type`, `:f` and
@@ -21,7 +21,7 @@ export function parseKnossos(text: string): readonly HistoryEvent[] {
       if (events.length === 0) isKeyed = hasKeyedValue(map);
       const event = eventOf(map, isKeyed);
       if (event === undefined) continue;
-      mustHaveRoom(events, event.line);
+      checkEventCount(events, event.line);
       events.push(event);
     }
   }

@@ -2,7 +2,7 @@ import { shortened } from "@quorate/core";
 import { mapOf, parseEdn } from "./edn.ts";
 import { Fields } from "./fields.ts";
 import { HistoryError } from "./error.ts";
-import { type HistoryEvent, linesOf, mustHaveRoom } from "./event.ts";
+import { type HistoryEvent, linesOf, checkEventCount } from "./event.ts";
 import { eventOf } from "./knossos.ts";
 
 /** A line in the log of a Jepsen test: process, type, operation and value. Other lines do not match. */
@@ -21,7 +21,7 @@ export function parsePorcupine(text: string): readonly HistoryEvent[] {
   for (const { line, text: content } of linesOf(text)) {
     const event = content.startsWith("{") ? mapEvent(line, content) : logEvent(line, content);
     if (event === undefined) continue;
-    mustHaveRoom(events, line);
+    checkEventCount(events, line);
     events.push(event);
   }
   return events;

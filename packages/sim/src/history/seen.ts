@@ -63,7 +63,7 @@ export class Seen {
     const mixed = mixWords(hash, state);
     if (this.#holds(configuration, mixed)) return "seen";
     const words = headWords + window.length + unknownWords.length;
-    if (!this.#makeRoom(words)) return "full";
+    if (!this.#ensureCapacity(words)) return "full";
     const record = this.#arenaEnd;
     const arena = this.#arena;
     const bucket = mixed & (this.#buckets.length - 1);
@@ -106,7 +106,7 @@ export class Seen {
     return true;
   }
 
-  #makeRoom(words: number): boolean {
+  #ensureCapacity(words: number): boolean {
     let arenaWords = this.#arena.length;
     while (this.#arenaEnd + words > arenaWords) arenaWords *= 2;
     const needsBuckets = this.#count >= this.#buckets.length;

@@ -340,8 +340,8 @@ export class World {
     const { draw, host, stage } = this;
     switch (kind) {
       case "ready": {
-        const roomy = node.writingCount < host.writingCountMax;
-        if (!roomy || !node.mayTakeReady) return;
+        const mayWrite = node.writingCount < host.writingCountMax;
+        if (!mayWrite || !node.mayTakeReady) return;
         this.take(this.#readyStep(node));
         break;
       }

@@ -88,15 +88,15 @@ export abstract class Computer {
   /** Gives a full disk this much more free space, up to its real capacity. */
   abstract grow(bytes: number): void;
   /** Does the work of `setFull` on this kind of disk. */
-  abstract limitRoom(isFull: boolean, roomBytes: number): void;
+  abstract limitFreeSpace(isFull: boolean, freeBytes: number): void;
 
   /**
-   * Limits the free space on the disk to `roomBytes`, or removes the limit. That ends an earlier fault of
+   * Limits the free space on the disk to `freeBytes`, or removes the limit. That ends an earlier fault of
    * this kind, which would otherwise lift the new limit when its own time is over.
    */
-  setFull(isFull: boolean, roomBytes = 0): void {
+  setFull(isFull: boolean, freeBytes = 0): void {
     this.diskFullUntil = 0;
-    this.limitRoom(isFull, roomBytes);
+    this.limitFreeSpace(isFull, freeBytes);
   }
 
   /** How many processes have started. */

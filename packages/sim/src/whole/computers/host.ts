@@ -181,9 +181,9 @@ export class Host<Query, Answer> extends Computer {
     this.damage = damage;
   }
 
-  limitRoom(isFull: boolean, roomBytes: number): void {
+  limitFreeSpace(isFull: boolean, freeBytes: number): void {
     this.wasFull ||= isFull;
-    const usable = isFull ? this.#memory.bytes + roomBytes : this.#capacityBytes;
+    const usable = isFull ? this.#memory.bytes + freeBytes : this.#capacityBytes;
     this.#memory.capacityBytes = Math.min(usable, this.#capacityBytes);
   }
 

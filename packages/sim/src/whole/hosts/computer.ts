@@ -202,10 +202,10 @@ export class HostComputer extends Computer {
     );
   }
 
-  limitRoom(isFull: boolean, roomBytes: number): void {
+  limitFreeSpace(isFull: boolean, freeBytes: number): void {
     this.wasFull ||= isFull;
     this.diskTroubles.setFull(isFull);
-    this.directories.setRoom(isFull ? roomBytes : Number.POSITIVE_INFINITY);
+    this.directories.setFreeSpace(isFull ? freeBytes : Number.POSITIVE_INFINITY);
   }
 
   grow(bytes: number): void {

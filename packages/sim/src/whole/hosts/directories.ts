@@ -13,7 +13,7 @@ export class Directories {
   root: MemoryDisk = new MemoryDisk();
   readonly #contents = new Map<string, MemoryDisk>();
   readonly #copiesOnWrite: boolean;
-  #roomBytes = Number.POSITIVE_INFINITY;
+  #freeBytes = Number.POSITIVE_INFINITY;
 
   constructor(copiesOnWrite: boolean) {
     this.#copiesOnWrite = copiesOnWrite;
@@ -27,7 +27,7 @@ export class Directories {
   /** Loses the files in a directory. */
   empty(name: string): MemoryDisk {
     const memory = new MemoryDisk({
-      capacityBytes: this.#roomBytes,
+      capacityBytes: this.#freeBytes,
       copiesOnWrite: this.#copiesOnWrite,
       delaysRemovals: true,
     });
@@ -41,15 +41,15 @@ export class Directories {
     await allEnded([this.root.remove(name), this.root.syncDirectory()]);
   }
 
-  /** Lets each directory grow by `roomBytes` from now on. */
-  setRoom(roomBytes: number): void {
-    this.#roomBytes = roomBytes;
-    for (const memory of this.#contents.values()) memory.capacityBytes = memory.bytes + roomBytes;
+  /** Lets each directory grow by `freeBytes` from now on. */
+  setFreeSpace(freeBytes: number): void {
+    this.#freeBytes = freeBytes;
+    for (const memory of this.#contents.values()) memory.capacityBytes = memory.bytes + freeBytes;
   }
 
   /** Gives each directory this much more free space. */
   grow(bytes: number): void {
-    this.#roomBytes += bytes;
+    this.#freeBytes += bytes;
     for (const memory of this.#contents.values()) memory.capacityBytes += bytes;
   }
 

@@ -20,7 +20,7 @@ import { unpadded } from "./load.ts";
 import { drawOverloadPlan, overloadFormat, type OverloadPlan } from "./plan.ts";
 
 /** The free space of each disk. Only on a disk that reports plenty does a log leave its files sparse. */
-const roomBytes = 100e9;
+const freeBytes = 100e9;
 
 /** Takes a group through episodes in which a `Load` makes the calls. */
 export type Play = (testbed: Testbed<KvQuery>, injector: Injector) => Promise<void>;
@@ -57,7 +57,7 @@ export async function loadReplicas(
     writer,
     interceptorOf: (life) => injector.interceptorOf(life),
   });
-  for (const computer of world.hosts) computer.setFull(true, roomBytes);
+  for (const computer of world.hosts) computer.setFull(true, freeBytes);
   await play(testbedOnReplicas(world), injector);
   await checkDisks(world);
   await checkHistoryOf(world);
@@ -79,7 +79,7 @@ export async function loadHosts(
   const wishes = [{ name: "a", count: 3, copies }];
   const cluster = new InjectedCluster(calmClusterPlan(wishes, whole), writer);
   for (const computer of cluster.computers) {
-    computer.setFull(true, roomBytes);
+    computer.setFull(true, freeBytes);
     computer.syncUs = syncMs * usPerMs;
   }
   const groups = await demandRecovery(cluster);

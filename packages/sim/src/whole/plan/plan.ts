@@ -1,7 +1,7 @@
 import { type NodeId, quorum } from "@quorate/core";
 import { Draw } from "../../engine/draw.ts";
 import { calmStorePlan, type StorePlan } from "./store-plan.ts";
-import { drawRoom } from "./room.ts";
+import { drawDiskSpace } from "./disk-space.ts";
 
 /**
  * Everything about one world that is decided before it starts, except for what goes wrong. All values are
@@ -295,7 +295,7 @@ export function drawWholePlan(seed: number): WholePlan {
     narrowPerMille: drawNarrow(seed),
     deadConnectionMs: draw.pick([1, 3]) * electionMs,
     digestEveryCount: draw.pick([1, 2, 8, 8, neverDigest]),
-    ...drawRoom(seed),
+    ...drawDiskSpace(seed),
     ...drawTail(seed),
   };
 }

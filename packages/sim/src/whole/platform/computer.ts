@@ -56,9 +56,9 @@ export class AppComputer extends Computer {
     this.process?.stop();
   }
 
-  limitRoom(isFull: boolean, roomBytes: number): void {
+  limitFreeSpace(isFull: boolean, freeBytes: number): void {
     const memory = this.latest?.setup.folder?.memory;
-    if (memory !== undefined) memory.capacityBytes = isFull ? memory.bytes + roomBytes : Infinity;
+    if (memory !== undefined) memory.capacityBytes = isFull ? memory.bytes + freeBytes : Infinity;
   }
 
   grow(bytes: number): void {

@@ -240,7 +240,7 @@ export class FrameNetwork {
     const connection = route?.connection;
     if (route === undefined || connection === undefined) return false;
     const bytes = bytesOf(chunks);
-    if (connection.queue?.hasRoom(bytes) === false) return false;
+    if (connection.queue?.fits(bytes) === false) return false;
     const frame = decodeFrame(chunks);
     const number = ++route.sentCount;
     this.#deps.sent(route, frame, number);

@@ -62,7 +62,7 @@ export class SendQueue {
     return this.#bytes - this.#takenBytes;
   }
 
-  hasRoom(bytes: number): boolean {
+  fits(bytes: number): boolean {
     return this.waitingBytes + bytes <= waitingBytesMax;
   }
 

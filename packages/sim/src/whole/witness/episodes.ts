@@ -15,7 +15,7 @@ import { isRefused, type Traffic, type Write } from "./traffic.ts";
 import { earlierNode, type WitnessWorld } from "./world.ts";
 
 /** The free space of a witness whose own log is to fill its disk, in bytes. */
-const smallRoomBytes = 40_000;
+const smallFreeBytes = 40_000;
 
 /** What may strike while a configuration is joint. */
 const jointFaults = [
@@ -232,7 +232,7 @@ export class WitnessEpisodes {
     const { length } = world.group.newest.voters;
     const followers = operator.voters(false).filter((id) => id !== world.leader?.id);
     const dead = this.#draw.some(followers, Math.floor((length - 1) / 2));
-    world.host(witness).setFull(true, smallRoomBytes);
+    world.host(witness).setFull(true, smallFreeBytes);
     await world.pass(this.#draw.between(2, 4));
     for (const id of dead) this.#world.keepDown(id);
     // The witness needs free space for what is written until the leader notices, so the large writes come later.

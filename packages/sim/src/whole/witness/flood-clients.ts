@@ -73,7 +73,7 @@ export class FloodClients {
       ...faulty.map((id) => world.statuses.get(id)?.persistedIndex ?? none),
     );
     const isNeeded = (): boolean => this.#isWitnessNeeded(nextVoters);
-    const isRoomUsed = (): boolean => isNeeded() && this.#fillsRoom(heldIndex);
+    const isSpaceUsedUp = (): boolean => isNeeded() && this.#usesUpSpace(heldIndex);
     if (isKeptFull) this.flood.dwindle();
     await world.passMs(floodsOnMs);
     this.flood.dwindle();
@@ -85,7 +85,7 @@ export class FloodClients {
     const serves = (): boolean => {
       if (writes.some(({ ending }) => ending.kind === "applied")) return true;
       const isRead = reads.some(({ ending }) => ending.kind === "answered");
-      if (isRead && writes.some(isRefused) && isRoomUsed()) return true;
+      if (isRead && writes.some(isRefused) && isSpaceUsedUp()) return true;
       wasExcused = isExcused?.() === true;
       if (wasExcused) return true;
       writes.push(traffic.write(this.entrance));
@@ -97,7 +97,7 @@ export class FloodClients {
     const wasFull = isKeptFull || world.overfilled.size > 0;
     if (refused === undefined || wasFull || wasExcused) return bound;
     world.count("flood-refused");
-    if (isRoomUsed()) return bound;
+    if (isSpaceUsedUp()) return bound;
     const what = `write ${refused.number} is refused as disk_full`;
     if (!isNeeded()) throw new Violation("contract", `${what}, although the witness is not needed`);
     const why = `node ${faulty.join()} lacks only ${this.#bytesAfter(heldIndex)} bytes of commands`;
@@ -132,7 +132,7 @@ export class FloodClients {
   }
 
   /** Whether the witness must keep so much after `heldIndex` that its free space may be used up. */
-  #fillsRoom(heldIndex: LogIndex): boolean {
+  #usesUpSpace(heldIndex: LogIndex): boolean {
     const { world, operator } = this.#stage;
     const isSmall = operator.voters(true).some((id) => world.host(id).diskBytes < Infinity);
     return isSmall && this.#bytesAfter(heldIndex) >= refusalShare * world.means.roomBytes;

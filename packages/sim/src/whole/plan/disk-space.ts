@@ -1,7 +1,7 @@
 import { Draw } from "../../engine/draw.ts";
 
 /** The size of a disk and of its reserve, as in a `WholePlan`, and what else they decide of it. */
-export interface Room extends Partial<typeof growth> {
+export interface DiskSpace extends Partial<typeof growth> {
   readonly reserveBytes: number;
   readonly diskBytes: number;
 }
@@ -18,7 +18,7 @@ const growth = {
 const crampedGrowth = { diskBytes: 200_000, reserveBytes: 200_000 } as const;
 
 /** Draws the sizes of the disks and of their reserves for a seed. */
-export function drawRoom(seed: number): Room {
+export function drawDiskSpace(seed: number): DiskSpace {
   const draw = new Draw(seed, 19);
   const reserveBytes = draw.pick([0, 2048, 16_384, 32_768]);
   const isSmall = draw.chance(667);
