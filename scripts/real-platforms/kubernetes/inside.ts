@@ -37,7 +37,7 @@ import type { Storage } from "./storage.ts";
  * five seconds of `preStop`, which `checkPods` demands, to take a pod out of its Service. So connections may
  * fail, but only if a pod has still got requests in the last three seconds before its SIGTERM.
  */
-function unexcused({ failures, quietMs }: Observed): readonly string[] {
+function unexplainedFailures({ failures, quietMs }: Observed): readonly string[] {
   return quietMs < 3000 ? failures.filter((reason) => /^\d{3} /.test(reason)) : failures;
 }
 
@@ -73,7 +73,7 @@ async function loaded(
     if (typeof readyMs === "number") notes.push(`new pods ready after ${seconds(readyMs)}`);
   });
   const { answeredCount, failures, pauseMs, quietMs } = observed;
-  if (!isOutage) assert.deepEqual(unexcused(observed), []);
+  if (!isOutage) assert.deepEqual(unexplainedFailures(observed), []);
   if (quietMs < Infinity) notes.push(`last request ${seconds(quietMs)} before a SIGTERM`);
   const counts = [`${answeredCount} requests succeeded`, `${failures.length} failed`];
   return [...counts, `longest pause ${seconds(pauseMs)}`, ...notes].join(", ");

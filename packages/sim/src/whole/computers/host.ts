@@ -251,11 +251,11 @@ export class Host<Query, Answer> extends Computer {
       this.#end(process, 0);
       return;
     }
-    const isExcused =
+    const isExempt =
       error instanceof InjectedFailure ||
       (code === "storage_failed" && process.diskFailed) ||
       (code === "disk_full" && this.wasFull);
-    if (!isExcused) {
+    if (!isExempt) {
       this.#world.broken(
         new Violation("contract", `node ${this.id} does not start: ${String(error)}`),
       );

@@ -249,7 +249,7 @@ export class Application {
     const believes = (): boolean => life.isAlive && !signal.aborted;
     this.#tell(`has ${what}, with fence ${fence}`);
     this.#world.check(() =>
-      checker.admitted(this.#process.group, { fence, believes, isExcused: () => false }),
+      checker.admitted(this.#process.group, { fence, believes, isExempt: () => false }),
     );
     this.#world.check(() => this.#world.rivals.held(what, checker.holdingGroups));
     this.#tenures.add(signal);

@@ -21,11 +21,11 @@ interface GraceWorld extends Pick<PlatformContext, "timeline" | "broken"> {
   readonly conditions: Pick<PlatformContext["conditions"], "callMs" | "now">;
 }
 
-/** Fails the run if `process` outlives its grace period, unless it `isExcused` then and is killed instead. */
+/** Fails the run if `process` outlives its grace period, unless it `isExempt` then and is killed instead. */
 export function beginGracePeriod(
   world: GraceWorld,
   process: StoppingProcess,
-  isExcused: () => boolean,
+  isExempt: () => boolean,
 ): void {
   const { plan, conditions, timeline } = world;
   const runMs = Math.max(0, ...plan.jobs.map((job) => job.runMs));
@@ -35,7 +35,7 @@ export function beginGracePeriod(
   const sentMs = conditions.now();
   const end = (lateMs: number): void => {
     if (!process.life.isAlive) return;
-    if (isExcused()) process.end("kill");
+    if (isExempt()) process.end("kill");
     else if (lateMs > 0) timeline.add(Math.ceil(lateMs * usPerMs), "world", () => end(0));
     else {
       const what = `${process.name}, after ${Math.round(conditions.now() - sentMs)} ms`;

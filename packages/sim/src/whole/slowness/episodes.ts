@@ -234,12 +234,12 @@ export class SlowEpisodes {
     checker.checkCleared(fromMs);
   }
 
-  /** Runs for `ms`. Returns the calls of that time once they have ended, except for those at `excused`. */
-  async #callsDuring(ms: number, excused: readonly NodeId[]): Promise<readonly TimedCall[]> {
+  /** Runs for `ms`. Returns the calls of that time once they have ended, except for those at `exempt`. */
+  async #callsDuring(ms: number, exempt: readonly NodeId[]): Promise<readonly TimedCall[]> {
     const driver = this.#driver;
     const first = driver.clients.calls.length;
     await driver.run(ms);
-    const calls = driver.clients.calls.slice(first).filter(({ node }) => !excused.includes(node));
+    const calls = driver.clients.calls.slice(first).filter(({ node }) => !exempt.includes(node));
     await driver.untilEnded(calls);
     return calls;
   }

@@ -116,10 +116,10 @@ export class ProgressChecker {
 
   #checkService(calls: readonly AnyCall[]): void {
     const { victims, episode } = this.#fault;
-    const excused = this.#victimsWork && episode.on !== "joiner" ? [] : victims;
-    const working = this.#voters.filter((node) => !excused.includes(node));
+    const exempt = this.#victimsWork && episode.on !== "joiner" ? [] : victims;
+    const working = this.#voters.filter((node) => !exempt.includes(node));
     if (working.length < quorum(this.#voters.length)) return;
-    const due = calls.filter(({ node }) => !excused.includes(node));
+    const due = calls.filter(({ node }) => !exempt.includes(node));
     if (this.#isOverloaded) this.#checkOverload(due);
     else {
       this.#demandNone(

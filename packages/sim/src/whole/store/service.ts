@@ -221,7 +221,7 @@ export class StoreService implements Service<KvQuery, KvAnswer>, ClientContext {
         if (machine.keyCount > 0 && known?.incarnation !== undefined) return answer;
         answer.catch((error: unknown) => {
           ignoreError(error);
-          if (error instanceof RaftError && error.code === "unavailable") this.#format.excuse(to);
+          if (error instanceof RaftError && error.code === "unavailable") this.#format.exempt(to);
         });
         return answer;
       };

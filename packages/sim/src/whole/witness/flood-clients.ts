@@ -29,7 +29,7 @@ export interface Aftermath {
   /** The voters after a change that is under way. */
   readonly nextVoters?: readonly NodeId[] | undefined;
   /** Ends the wait without service. */
-  readonly isExcused?: () => boolean;
+  readonly isExempt?: () => boolean;
 }
 
 /** The clients that flood a group from their construction on, and what they may expect of it after a fault. */
@@ -67,7 +67,7 @@ export class FloodClients {
    */
   async demandService(aftermath: Aftermath): Promise<number> {
     const { world, traffic, operator } = this.#stage;
-    const { faulty, floodsOnMs = 0, isKeptFull = false, nextVoters = [], isExcused } = aftermath;
+    const { faulty, floodsOnMs = 0, isKeptFull = false, nextVoters = [], isExempt } = aftermath;
     const faultAt = (this.#faultAt ??= world.timeline.now);
     const heldIndex = Math.min(
       ...faulty.map((id) => world.statuses.get(id)?.persistedIndex ?? none),
@@ -81,13 +81,13 @@ export class FloodClients {
     const bound = noticeTimeouts + (isNeeded() ? this.#crossingTimeouts(faultAt) : 0);
     const writes: Write[] = [];
     const reads: Write[] = [];
-    let wasExcused = false;
+    let wasExempt = false;
     const serves = (): boolean => {
       if (writes.some(({ ending }) => ending.kind === "applied")) return true;
       const isRead = reads.some(({ ending }) => ending.kind === "answered");
       if (isRead && writes.some(isRefused) && isSpaceUsedUp()) return true;
-      wasExcused = isExcused?.() === true;
-      if (wasExcused) return true;
+      wasExempt = isExempt?.() === true;
+      if (wasExempt) return true;
       writes.push(traffic.write(this.entrance));
       reads.push(traffic.read(this.entrance));
       return false;
@@ -95,7 +95,7 @@ export class FloodClients {
     await operator.until("not-serving", `service without node ${faulty.join()}`, serves, bound);
     const refused = [...this.flood.writes, ...writes].find(isRefused);
     const wasFull = isKeptFull || world.overfilled.size > 0;
-    if (refused === undefined || wasFull || wasExcused) return bound;
+    if (refused === undefined || wasFull || wasExempt) return bound;
     world.count("flood-refused");
     if (isSpaceUsedUp()) return bound;
     const what = `write ${refused.number} is refused as disk_full`;

@@ -182,12 +182,12 @@ class Interruption {
     const aftermath = { faulty, nextVoters: change?.voters };
     const wait = new ReportedWait(world);
     let needed: readonly NodeId[] = [];
-    const isExcused = (): boolean => {
+    const isExempt = (): boolean => {
       needed = world.hasMajorityWithout(faulty) ? wait.awaited() : faulty;
       return needed.length > 0;
     };
     const { floodsOnMs } = this.#plan;
-    const bound = await this.#clients.demandService({ ...aftermath, floodsOnMs, isExcused });
+    const bound = await this.#clients.demandService({ ...aftermath, floodsOnMs, isExempt });
     // A new leader may have served once, just before it applied a change that leaves too few voters.
     if (!world.hasMajorityWithout(faulty)) needed = faulty;
     if (needed.length === 0) return bound;
@@ -201,7 +201,7 @@ class Interruption {
       this.#troubled.delete(id);
     }
     // Clients go back to these nodes only if they have no other.
-    return this.#clients.demandService({ ...aftermath, isExcused: () => false });
+    return this.#clients.demandService({ ...aftermath, isExempt: () => false });
   }
 
   /** Learners come last, since the voters must be replaceable beside them. */

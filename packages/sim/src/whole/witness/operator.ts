@@ -117,14 +117,14 @@ export class Operator {
   }
 
   /**
-   * Waits until a write succeeds and no change is under way, unless the group `isExcused` from that.
+   * Waits until a write succeeds and no change is under way, unless the group `isExempt` from that.
    * That function is given the latest write.
    */
-  async demandService(isExcused = (_?: Write): boolean => false): Promise<void> {
+  async demandService(isExempt = (_?: Write): boolean => false): Promise<void> {
     const world = this.#world;
     let write: Write | undefined;
     await this.until("write-not-applied", "a write", () => {
-      if (isExcused(write) || write?.ending.kind === "applied") return true;
+      if (isExempt(write) || write?.ending.kind === "applied") return true;
       const { leader, operators, group } = world;
       if (leader === undefined || write?.ending.kind === "pending") return false;
       if (operators.pending.length > 0 || isJoint(group.newest)) return false;
@@ -168,11 +168,11 @@ export class Operator {
     const { timeoutUs } = world;
     const endUs = world.timeline.now + timeouts * timeoutUs;
     const describeWitness = this.#watchWitness();
-    let excusedUs = world.timeline.now;
+    let exemptUs = world.timeline.now;
     while (!isDone()) {
       const { now } = world.timeline;
-      if (!this.#couldHandOver()) excusedUs = now;
-      if (now - excusedUs > handOverTimeouts * timeoutUs) {
+      if (!this.#couldHandOver()) exemptUs = now;
+      if (now - exemptUs > handOverTimeouts * timeoutUs) {
         throw this.failure("leader-not-chosen", "the operator waits for the witness to hand over");
       }
       if (now > endUs) {

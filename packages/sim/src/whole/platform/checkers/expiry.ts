@@ -119,7 +119,7 @@ export class ExpiryChecker {
     if (state === before) return;
     const nowMs = this.#conditions.now();
     if (command.kind === "clock") {
-      if (command.term !== this.#reading.term) this.#excuseNewLeader(before);
+      if (command.term !== this.#reading.term) this.#allowForNewLeader(before);
       this.#reading = { term: command.term, atMs: nowMs };
     }
     if (command.kind === "expire") {
@@ -142,8 +142,8 @@ export class ExpiryChecker {
     const nowMs = conditions.now();
     const leader = this.#leadership.review(members, nowMs);
     this.#reviewClocks(members);
-    this.#excuseNewLeader(state);
-    this.#excuseSuspensions();
+    this.#allowForNewLeader(state);
+    this.#allowForSuspensions();
     this.#leader.isSettled ||= this.#hasHadTime(leader, this.#leader.fromMs);
     // Outside outages, a group that finds no working leader is not exempt either.
     const mustWork = nowMs >= conditions.outageEndMs + recoveryMs;
@@ -212,7 +212,7 @@ export class ExpiryChecker {
   }
 
   /** Keys may start again with a new leader that cannot know their age. */
-  #excuseNewLeader({ keys, implicit }: State): void {
+  #allowForNewLeader({ keys, implicit }: State): void {
     if (this.#leader.isSettled || this.#reading.term === this.#leader.term) return;
     const fromMs = this.#reading.atMs - clocksKeptMs;
     const isTimeWrong = this.#conditions.hadWrongTime(fromMs);
@@ -228,7 +228,7 @@ export class ExpiryChecker {
   }
 
   /** A suspension delays what was there before it, once a process that has woken from it leads. */
-  #excuseSuspensions(): void {
+  #allowForSuspensions(): void {
     for (const { names, fromMs, ms, delayed } of this.#suspensions) {
       const wokeMs = fromMs + ms;
       if (!names.includes(this.#leader.name) || this.#conditions.now() < wokeMs) continue;

@@ -45,8 +45,8 @@ export class MajorityChecker {
   #names = "";
   #changedMs = 0;
   /** Since when the target has been failing for the group, and whether its voters changed about then. */
-  #fault: { readonly sinceMs: number; isExcuse: boolean } | undefined;
-  #excusedMs = 0;
+  #fault: { readonly sinceMs: number; isExemption: boolean } | undefined;
+  #exemptMs = 0;
 
   constructor(world: MajorityWorld) {
     this.#world = world;
@@ -68,10 +68,10 @@ export class MajorityChecker {
       isSlow ||
       rivals.isReplaced(group)
     ) {
-      this.#excusedMs = nowMs;
+      this.#exemptMs = nowMs;
     }
     const servedMs = group.acknowledgedMs.at(-1) ?? 0;
-    const sinceMs = Math.max(servedMs, this.#changedMs, this.#excusedMs, conditions.blockEndMs);
+    const sinceMs = Math.max(servedMs, this.#changedMs, this.#exemptMs, conditions.blockEndMs);
     if (nowMs - sinceMs <= silenceMsMax) return;
     const what = `${names} are a majority, and have acknowledged nothing for ${silenceMsMax} ms`;
     throw new WholeLivenessFailure("not-serving", what);
@@ -97,7 +97,7 @@ export class MajorityChecker {
       this.#fault = undefined;
       return false;
     }
-    const fault = (this.#fault ??= { sinceMs: conditions.now(), isExcuse: false });
-    return (fault.isExcuse ||= Math.abs(fault.sinceMs - this.#changedMs) < sameTimeMs);
+    const fault = (this.#fault ??= { sinceMs: conditions.now(), isExemption: false });
+    return (fault.isExemption ||= Math.abs(fault.sinceMs - this.#changedMs) < sameTimeMs);
   }
 }

@@ -25,7 +25,7 @@ interface RivalWorld {
 }
 
 /** An exemption from I29: for how long a group may acknowledge beside a later one. */
-type Excuse = "never" | "while-without-target" | "until-they-meet";
+type Exemption = "never" | "while-without-target" | "until-they-meet";
 
 /** How long a group may take to read a target that is back: a call that hangs, and a renewal. */
 const noticeMs = 25_000;
@@ -37,8 +37,8 @@ const noticeMs = 25_000;
 export class RivalChecker {
   readonly #world: RivalWorld;
   /** For each group that has begun, the exemptions of those before it. They are dropped once it serves. */
-  readonly #begun = new Map<Group, Map<Group, Excuse>>();
-  readonly #replaced = new Map<Group, { readonly atMs: number; readonly excuse: Excuse }>();
+  readonly #begun = new Map<Group, Map<Group, Exemption>>();
+  readonly #replaced = new Map<Group, { readonly atMs: number; readonly exemption: Exemption }>();
   /** When a member of each group last could not write to the target. */
   readonly #withoutTargetMs = new Map<Group, number>();
   #hasOrder = false;
@@ -66,7 +66,7 @@ export class RivalChecker {
     const [group, other] = new Set(this.#world.running.map((process) => process.group));
     if (group === undefined || other !== undefined) return;
     this.#hasOrder = false;
-    if (this.#replaced.get(group)?.excuse === "until-they-meet") this.#replaced.delete(group);
+    if (this.#replaced.get(group)?.exemption === "until-they-meet") this.#replaced.delete(group);
   }
 
   /** Call this about ten times a second. */
@@ -79,16 +79,16 @@ export class RivalChecker {
 
   onForming(process: Process, group: Group, event: FormingEvent): void {
     if (!process.isOfService) return;
-    const excuses =
+    const exemptions =
       this.#begun.get(group) ??
-      new Map([...this.#begun.keys()].map((one) => [one, this.#excuseOf(one, process, event)]));
-    this.#begun.set(group, excuses);
+      new Map([...this.#begun.keys()].map((one) => [one, this.#exemptionOf(one, process, event)]));
+    this.#begun.set(group, exemptions);
     if (event.kind !== "joined") return;
-    for (const [earlier, excuse] of excuses) {
+    for (const [earlier, exemption] of exemptions) {
       if (this.isReplaced(earlier)) continue;
-      this.#replaced.set(earlier, { atMs: this.#world.now(), excuse });
+      this.#replaced.set(earlier, { atMs: this.#world.now(), exemption });
     }
-    excuses.clear();
+    exemptions.clear();
   }
 
   /** `group` has acknowledged the write of `key`, which was asked for at `askedMs`. */
@@ -107,11 +107,12 @@ export class RivalChecker {
   #mayServe(group: Group, atMs: number): boolean {
     const replaced = this.#replaced.get(group);
     if (replaced === undefined || atMs < replaced.atMs) return true;
-    if (replaced.excuse !== "while-without-target") return replaced.excuse === "until-they-meet";
+    if (replaced.exemption !== "while-without-target")
+      return replaced.exemption === "until-they-meet";
     return atMs <= (this.#withoutTargetMs.get(group) ?? -Infinity) + noticeMs;
   }
 
-  #excuseOf(earlier: Group, founder: Process, event: FormingEvent): Excuse {
+  #exemptionOf(earlier: Group, founder: Process, event: FormingEvent): Exemption {
     const world = this.#world;
     const { plan, running, dns } = world;
     if (this.isOrdered) return "until-they-meet";

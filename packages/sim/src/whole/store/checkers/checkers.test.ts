@@ -353,10 +353,10 @@ test("FastestClock adds up rates and jumps", () => {
 });
 
 test("FormatChecker wants all to agree who are not excused, and a majority", () => {
-  const switchWith = (willing: number[], excused: number[]): void => {
+  const switchWith = (willing: number[], exemptNodes: number[]): void => {
     const check = new FormatChecker();
     for (const node of willing) check.agrees(node);
-    for (const node of excused) check.excuse(node);
+    for (const node of exemptNodes) check.exempt(node);
     for (const step of reference.steps) check.stepped(step);
     check.agrees(3);
     check.finish(new GroupShadow(confStateOf([1, 2, 3])));

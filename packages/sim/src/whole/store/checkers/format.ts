@@ -10,7 +10,7 @@ import type { Step } from "../model/reference-store.ts";
 export class FormatChecker {
   /** The nodes that have run without `formatMax` before the switch. None of them goes back. */
   readonly #willing = new Set<NodeId>();
-  readonly #excused = new Set<NodeId>();
+  readonly #exemptNodes = new Set<NodeId>();
   readonly #heldFormat: number;
   #switchIndex: LogIndex | undefined;
 
@@ -25,8 +25,8 @@ export class FormatChecker {
   }
 
   /** A leader could not reach a node that has no keys to lose: it has never been there, or there are none. */
-  excuse(node: NodeId): void {
-    if (this.#switchIndex === undefined) this.#excused.add(node);
+  exempt(node: NodeId): void {
+    if (this.#switchIndex === undefined) this.#exemptNodes.add(node);
   }
 
   /** The reference store has a new step. */
@@ -45,7 +45,7 @@ export class FormatChecker {
     const hasMajority = !sameConfState(first, then) || isQuorum(then, this.#willing);
     const node = first.voters.find((id) => {
       return (
-        isMember(then, id) && !this.#willing.has(id) && !(hasMajority && this.#excused.has(id))
+        isMember(then, id) && !this.#willing.has(id) && !(hasMajority && this.#exemptNodes.has(id))
       );
     });
     if (node === undefined) return;

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { checkLeftovers, type Holder, LockChecker } from "./locks.ts";
 
 function holder(fence: number): Holder {
-  return { fence, believes: () => true, isExcused: () => false };
+  return { fence, believes: () => true, isExempt: () => false };
 }
 
 test.each([1, 2])("LockChecker refuses one more than %i, unless one has an excuse", (holders) => {
@@ -10,7 +10,7 @@ test.each([1, 2])("LockChecker refuses one more than %i, unless one has an excus
   const first = holder(1);
   for (const one of [first, holder(2)].slice(0, holders)) check.admitted(one);
   expect(() => check.admitted(holder(3))).toThrow("let in beside");
-  first.isExcused = () => true;
+  first.isExempt = () => true;
   check.admitted(holder(3));
 });
 

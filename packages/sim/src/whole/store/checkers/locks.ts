@@ -6,7 +6,7 @@ export interface Holder {
   /** Whether its process lives, and its signal has not aborted. */
   believes(): boolean;
   /** Whether it has lost its key in a way that no lock can foresee: by hand, or by wild clocks. */
-  isExcused(): boolean;
+  isExempt(): boolean;
 }
 
 /** I22: no more than `holders` believe that they hold one lock, and fences grow. */
@@ -38,7 +38,7 @@ export class LockChecker {
 }
 
 function counts(holder: Holder): boolean {
-  return holder.believes() && !holder.isExcused();
+  return holder.believes() && !holder.isExempt();
 }
 
 /** I22: a store whose calls have ended, and that has stopped writing, renews the lease of none of `keys`. */

@@ -59,19 +59,19 @@ export class ToleranceChecker {
 
   /**
    * A call begins. The returned function takes its answer, unless the caller dies first. A call that
-   * `isExcused` may have relied on a wrong clock, so only its count is checked.
+   * `isExempt` may have relied on a wrong clock, so only its count is checked.
    */
-  called(cost: number): (told: RateLimit | RaftError, isExcused?: boolean) => void {
+  called(cost: number): (told: RateLimit | RaftError, isExempt?: boolean) => void {
     this.check();
     const window = this.#window;
     const { worldMs, fastestMs } = this.#reference.now();
     this.#openCost += cost;
-    return (told, isExcused = false) => {
+    return (told, isExempt = false) => {
       const isAnswered = !(told instanceof RaftError);
       if (isAnswered || told.outcome === "not-applied") this.#openCost -= cost;
       if (isAnswered && told.allowed) this.#allowedCost += cost;
       this.check();
-      if (!isAnswered || isExcused) return;
+      if (!isAnswered || isExempt) return;
       if (!told.allowed) this.#checkRefusal(cost, worldMs);
       else if (window !== undefined && window === this.#window) {
         window.allowed.push({ cost, beganMs: fastestMs });

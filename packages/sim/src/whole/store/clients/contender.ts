@@ -112,7 +112,7 @@ class Contender {
       checker.admitted({
         fence,
         believes: () => this.#raw.connection.life.isAlive && !signal.aborted,
-        isExcused: () => this.#raw.isRobbedOf(key, ttlMs),
+        isExempt: () => this.#raw.isRobbedOf(key, ttlMs),
       });
     } catch (error) {
       client.context.world.broken(error);
