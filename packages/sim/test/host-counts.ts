@@ -29,9 +29,9 @@ const writingUs = 900_000;
 
 /** Runs a cluster without faults, with the default timeouts, and counts for each host. */
 export async function countWork(load: CountedLoad): Promise<HostCounts[]> {
-  const wishes = [{ name: "shards", count: load.groupCount, copies: 3 }];
+  const specs = [{ name: "shards", count: load.groupCount, copies: 3 }];
   const given = { nodes: load.hostCount, tickMs: 100, deadConnectionMs: 5000 };
-  const cluster = new Cluster(calmClusterPlan(wishes, given), undefined);
+  const cluster = new Cluster(calmClusterPlan(specs, given), undefined);
   const draw = new Draw(cluster.plan.seed, 66);
   const groups = await demandRecovery(cluster);
   for (const computer of cluster.computers) computer.forgetWork();

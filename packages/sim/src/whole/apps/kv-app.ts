@@ -12,11 +12,11 @@ import { SessionModel } from "./kv-model.ts";
 import {
   type CombinedOutcome,
   commandOf,
-  drawWish,
+  drawProposalKind,
   eventIn,
   prepared,
   together,
-  wishedFor,
+  placeholderCall,
 } from "./kv-sessions.ts";
 import { valueText } from "./same-value.ts";
 
@@ -176,10 +176,10 @@ function drawCall(draw: Draw, number: number): AppCall<KvQuery> {
   const padding = draw.pick([0, 0, 0, 20, 200]);
   const label = `${command.kind} ${key}${isSwap ? ` if ${expected}` : ""} = ${number}`;
   const bytes = encodeCommand(command, padding);
-  const wish = drawWish(draw);
-  return wish === undefined
+  const proposalKind = drawProposalKind(draw);
+  return proposalKind === undefined
     ? { kind: "write", command: bytes, label }
-    : wishedFor(wish, bytes, label);
+    : placeholderCall(proposalKind, bytes, label);
 }
 
 /** Encodes a command, followed by `padding` zeros. */

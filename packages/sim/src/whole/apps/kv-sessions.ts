@@ -27,13 +27,13 @@ const ttlsMs = [40, 200, 1000, ttlMsForEver] as const;
  * How a command is to be proposed. This is encoded in front of the command, since the available sessions are
  * known only when the call is made; `prepared` then replaces it with the real header.
  */
-const wishes = ["open", "session", "session-from-here", "once"] as const;
+const proposalKinds = ["open", "session", "session-from-here", "once"] as const;
 
 /** One way to propose. */
-export type ProposalKind = (typeof wishes)[number];
+export type ProposalKind = (typeof proposalKinds)[number];
 
 /** Draws how to propose a command; undefined for a plain one. */
-export function drawWish(draw: Draw): ProposalKind | undefined {
+export function drawProposalKind(draw: Draw): ProposalKind | undefined {
   if (draw.chance(400)) return undefined;
   if (draw.chance(150)) return "open";
   if (draw.chance(150)) return "once";
@@ -41,13 +41,22 @@ export function drawWish(draw: Draw): ProposalKind | undefined {
 }
 
 /** A first byte that occurs neither in commands of the service nor in those of `exactlyOnce`. */
-const wishByte = 0x70;
+const proposalKindByte = 0x70;
 
 /** Creates a placeholder call: `command`, tagged with how to propose it. `prepared` turns it into a real call. */
-export function wishedFor(wish: ProposalKind, command: Uint8Array, label: string): AppCall<never> {
-  const bytes = Uint8Array.of(wishByte + wishes.indexOf(wish), ...command);
+export function placeholderCall(
+  proposalKind: ProposalKind,
+  command: Uint8Array,
+  label: string,
+): AppCall<never> {
+  const bytes = Uint8Array.of(proposalKindByte + proposalKinds.indexOf(proposalKind), ...command);
   // An additional session does no harm, but nobody can use a session before knowing it.
-  return { kind: "write", command: bytes, label: `${label} (${wish})`, repeats: wish !== "open" };
+  return {
+    kind: "write",
+    command: bytes,
+    label: `${label} (${proposalKind})`,
+    repeats: proposalKind !== "open",
+  };
 }
 
 /**
@@ -55,36 +64,36 @@ export function wishedFor(wish: ProposalKind, command: Uint8Array, label: string
  */
 export function prepared<Query>(call: AppCall<Query>, told: Told<Query>): AppCall<Query> {
   if (call.kind !== "write") return call;
-  const wish = wishes[(call.command[0] ?? 0) - wishByte];
-  if (wish === undefined) return call;
+  const proposalKind = proposalKinds[(call.command[0] ?? 0) - proposalKindByte];
+  if (proposalKind === undefined) return call;
   const error = at(clockErrorsMs, scatter(clockErrorsMs.length, told.seed, 90, told.node));
   const stamp = stampAtStart + Math.floor(told.nowMs) + error;
   const before = told.records.find(({ number }) => number === told.number);
   const command = before === undefined ? undefined : commandOf(before);
   // A repeated command must be the same as before, or it would be a different one.
-  const first = command ?? begin(wish, call.command.subarray(1), told);
+  const first = command ?? begin(proposalKind, call.command.subarray(1), told);
   return { ...call, command: encodeSessionCommand({ ...first, stamp }) };
 }
 
 function begin<Query>(
-  wish: ProposalKind,
+  proposalKind: ProposalKind,
   command: Uint8Array,
   { number, seed, records }: Told<Query>,
 ): Exclude<SessionCommand, { readonly kind: "plain" }> {
-  if (wish === "open") {
+  if (proposalKind === "open") {
     return { kind: "open", stamp: 0, ttlMs: at(ttlsMs, scatter(ttlsMs.length, seed, 91, number)) };
   }
   const opened = records.filter((record) => isDone(record) && commandOf(record)?.kind === "open");
   const last = opened.slice(-2);
   const chosen = last[scatter(Math.max(1, last.length), seed, 92, number)];
-  if (wish === "once" || chosen === undefined || !("index" in chosen.ending)) {
+  if (proposalKind === "once" || chosen === undefined || !("index" in chosen.ending)) {
     const key = Uint8Array.of(number >> 16, number >> 8, number);
     return { kind: "once", stamp: 0, ttlMs: ttlMsForEver, key, command };
   }
   const session = chosen.ending.index;
   const place = { kind: "command", stamp: 0, session, sequence: number, command } as const;
   // Everything before this command is forgotten, whether or not it was answered.
-  if (wish === "session-from-here") return { ...place, floor: number };
+  if (proposalKind === "session-from-here") return { ...place, floor: number };
   return { ...place, floor: floorOf(session, number, records) };
 }
 

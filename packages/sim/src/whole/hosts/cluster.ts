@@ -24,7 +24,7 @@ import type { HostsCoverageKind } from "./context.ts";
 import { Group } from "./group.ts";
 import { NameChecker } from "./name-checker.ts";
 import { OverlapCoverage } from "./overlap-coverage.ts";
-import type { ClusterPlan, Wish } from "./plan.ts";
+import type { ClusterPlan, GroupSpec } from "./plan.ts";
 import { Troubles } from "./troubles.ts";
 
 /** Hosts with many groups in one thread, on the computers and the network of whole replicas. */
@@ -40,9 +40,9 @@ export class Cluster
   readonly computers: readonly HostComputer[];
   readonly network: FrameNetwork;
   /** The groups that the programs ask for now, by name. */
-  readonly wishes: Map<string, Wish>;
+  readonly specs: Map<string, GroupSpec>;
   /** The last spec for each name that was ever wanted. */
-  readonly everWished: Map<string, Wish>;
+  readonly lastSpecs: Map<string, GroupSpec>;
   /** All groups that there have been. */
   readonly groups: Map<GroupId, Group> = new Map();
   readonly givenUp: Set<NodeId> = new Set();
@@ -61,12 +61,12 @@ export class Cluster
 
   constructor(clusterPlan: ClusterPlan, writer: Writer) {
     super(writer);
-    const { whole: plan, wishes } = clusterPlan;
+    const { whole: plan, wishes: specs } = clusterPlan;
     this.clusterPlan = clusterPlan;
     this.plan = plan;
     this.electionMs = electionMsOf(plan);
-    this.wishes = new Map(wishes.map((wish) => [wish.name, wish]));
-    this.everWished = new Map(this.wishes);
+    this.specs = new Map(specs.map((spec) => [spec.name, spec]));
+    this.lastSpecs = new Map(this.specs);
     this.founders = Array.from({ length: plan.nodes }, (_, offset) => offset + 1);
     const spares = Array.from({ length: plan.spares }, (_, offset) => spareIdBase + 1 + offset);
     const ids = [...this.founders, ...spares];
@@ -113,10 +113,10 @@ export class Cluster
     return group;
   }
 
-  /** Lets the programs ask for `wish` from now on. */
-  want(wish: Wish): void {
-    this.wishes.set(wish.name, wish);
-    this.everWished.set(wish.name, wish);
+  /** Lets the programs ask for `spec` from now on. */
+  want(spec: GroupSpec): void {
+    this.specs.set(spec.name, spec);
+    this.lastSpecs.set(spec.name, spec);
     for (const { life, program } of this.computers) {
       if (life !== undefined) this.timeline.reach(life, "call", () => program?.review());
     }

@@ -35,7 +35,7 @@ export async function demand(
  * operator must be done, too, and all be in its place. Returns those groups.
  */
 export async function demandRecovery(cluster: Cluster, operator?: HostOperator): Promise<Group[]> {
-  const { troubles, wishes } = cluster;
+  const { troubles, specs } = cluster;
   let able: Group[] = [];
   await demand(cluster, async () => {
     for (const group of cluster.groups.values()) group.look();
@@ -48,7 +48,7 @@ export async function demandRecovery(cluster: Cluster, operator?: HostOperator):
       return ["not-started", `not all of ${ids.join(" ")} run`];
     }
     const records = [...catalog.groups.values()].filter(({ id, named }) => {
-      return wishes.has(named.name) && isAble(cluster, cluster.group(id));
+      return specs.has(named.name) && isAble(cluster, cluster.group(id));
     });
     able = records.map(({ id }) => cluster.group(id));
     const [problem] = records.flatMap((record) =>
@@ -69,7 +69,7 @@ function problemOfNames(
   const asking = cluster.born.find((id) => cluster.host(id).program?.isAsking !== false);
   // A restore must end by itself, so nobody removes its name.
   const unwanted = [...names.values()].find(
-    ({ name, first }) => !cluster.wishes.has(name) && !restores.has(first),
+    ({ name, first }) => !cluster.specs.has(name) && !restores.has(first),
   )?.name;
   // No new host runs a group that no program wants, so such a group would hold up the removal of a host.
   if (unwanted !== undefined && asking === undefined) operator?.removeUnwanted(unwanted);
@@ -78,7 +78,7 @@ function problemOfNames(
   if (asking !== undefined) return ["call-not-settled", `host ${asking} asks for a group`];
   const [restoring] = restores.keys();
   if (restoring !== undefined) return ["not-removed", `the restore of group ${restoring}`];
-  const missing = [...cluster.wishes.keys()].find((name) => !names.has(name));
+  const missing = [...cluster.specs.keys()].find((name) => !names.has(name));
   if (missing !== undefined) return ["not-placed", `there is no group ${missing}`];
   for (const { id, name, log, inheritance } of cluster.groups.values()) {
     const isUnused = log.commands.length === (inheritance?.commands.length ?? 0);

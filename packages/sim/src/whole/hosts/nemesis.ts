@@ -81,8 +81,8 @@ export class HostsNemesis {
 
   /** The groups that are wanted, and have a copy that is open. */
   get #groups(): readonly Group[] {
-    const { groups, wishes } = this.#cluster;
-    return [...groups.values()].filter(({ name, copies }) => wishes.has(name) && copies.length > 0);
+    const { groups, specs } = this.#cluster;
+    return [...groups.values()].filter(({ name, copies }) => specs.has(name) && copies.length > 0);
   }
 
   /** A group that is created gets its first calls while its copies are still being made. */
@@ -157,11 +157,11 @@ export class HostsNemesis {
 
   /** Writes to a name from now on, whichever groups it has, and soon saves it. */
   #beginBackup(kind: BackupOperationName): void {
-    const { wishes, electionMs } = this.#cluster;
+    const { specs, electionMs } = this.#cluster;
     const draw = this.#backupDraw;
     if (kind === "groups-looked-up") return this.#lookUpOnAndOn();
-    if (wishes.size === 0) return;
-    const name = draw.pick([...wishes.keys()]);
+    if (specs.size === 0) return;
+    const name = draw.pick([...specs.keys()]);
     this.#writeOnAndOn(name);
     this.#after(draw.below(3 * electionMs * usPerMs), () => {
       this.#restorer.begin(kind, name, this.#restorer.drawDisturbance());
@@ -182,8 +182,8 @@ export class HostsNemesis {
   #lookUpOnAndOn(): void {
     const cluster = this.#cluster;
     const draw = this.#backupDraw;
-    const wish = draw.pick([...cluster.everWished.values(), { name: "none", count: 0, copies: 3 }]);
-    for (const { id } of cluster.running) cluster.host(id).program?.lookUp(wish);
+    const spec = draw.pick([...cluster.lastSpecs.values(), { name: "none", count: 0, copies: 3 }]);
+    for (const { id } of cluster.running) cluster.host(id).program?.lookUp(spec);
     this.#after(1 + draw.below(2 * cluster.electionMs * usPerMs), () => this.#lookUpOnAndOn());
   }
 

@@ -45,12 +45,12 @@ export class HostOperator {
     const draw = this.#draw;
     if (kind === "group-created") {
       const name = `new-${this.#begunCount}`;
-      const wish = { name, count: draw.pick([0, 0, 2]), copies: 3 };
-      this.queue("names", kind, async () => cluster.want(wish));
+      const spec = { name, count: draw.pick([0, 0, 2]), copies: 3 };
+      this.queue("names", kind, async () => cluster.want(spec));
     } else if (kind === "group-removed" || kind === "group-created-again") {
       this.queue("names", kind, async () => {
-        if (cluster.wishes.size < 2) return;
-        const { name, count, copies } = draw.pick([...cluster.wishes.values()]);
+        if (cluster.specs.size < 2) return;
+        const { name, count, copies } = draw.pick([...cluster.specs.values()]);
         await this.removeName(name);
         if (kind === "group-created-again") cluster.want({ name, count, copies });
       });
@@ -61,10 +61,10 @@ export class HostOperator {
   /** Removes `name` through a host that is not among `avoided`, and creates it again at once. */
   replace(kind: OverlapName, name: string, avoided: readonly NodeId[] = []): void {
     this.queue("names", kind, async () => {
-      const wish = this.#cluster.wishes.get(name);
-      if (wish === undefined) return;
+      const spec = this.#cluster.specs.get(name);
+      if (spec === undefined) return;
       await this.removeName(name, avoided);
-      this.#cluster.want({ name, count: wish.count, copies: wish.copies });
+      this.#cluster.want({ name, count: spec.count, copies: spec.copies });
     });
   }
 
@@ -93,14 +93,14 @@ export class HostOperator {
     this.#unwantedNames.add(name);
     this.queue("names", "group-removed", async () => {
       // An operation that was queued earlier may have asked for the name again.
-      if (!this.#cluster.wishes.has(name)) await this.removeName(name);
+      if (!this.#cluster.specs.has(name)) await this.removeName(name);
       this.#unwantedNames.delete(name);
     });
   }
 
   /** Stops the programs from asking for `name`, and removes it through a host that is not among `avoided`. */
   async removeName(name: string, avoided: readonly NodeId[] = []): Promise<void> {
-    this.#cluster.wishes.delete(name);
+    this.#cluster.specs.delete(name);
     this.removedNames.add(name);
     const remove = async (host: Host, options: CallOptions): Promise<void> => {
       const groups = [...this.#cluster.groups.values()].filter((group) => group.name === name);

@@ -7,13 +7,17 @@ import type { WholePlan } from "../plan/plan.ts";
 import { Cluster } from "./cluster.ts";
 import { demandRecovery, demandService } from "./demands.ts";
 import { HostOperator } from "./operator.ts";
-import { calmClusterPlan, type Wish } from "./plan.ts";
+import { calmClusterPlan, type GroupSpec } from "./plan.ts";
 
 /** A cluster with the group "a", which has just served. Its election timeout is 1,000 ms. */
-async function withGroup(nodes: number, given: Partial<WholePlan> = {}, wish: Partial<Wish> = {}) {
+async function withGroup(
+  nodes: number,
+  given: Partial<WholePlan> = {},
+  spec: Partial<GroupSpec> = {},
+) {
   const whole = { nodes, tickMs: 100, electionTimeoutTicks: 10, durableMachine: 1, ...given };
   const cluster = new Cluster(
-    calmClusterPlan([{ name: "a", count: 0, copies: 3, ...wish }], whole),
+    calmClusterPlan([{ name: "a", count: 0, copies: 3, ...spec }], whole),
     undefined,
   );
   await demandRecovery(cluster);
@@ -92,7 +96,7 @@ test("a successor waits for the slow apply of the removed copy on its host", asy
 
 test("a group that no program wants any more does not hold up the removal of a host", async () => {
   const { cluster, operator } = await withGroup(3, { spares: 1 });
-  cluster.wishes.delete("a");
+  cluster.specs.delete("a");
   operator.begin("host-added");
   await cluster.pass(5000);
   expect(cluster.counts.get("host-added")).toBe(1);

@@ -27,7 +27,7 @@ import {
 import { withUnequalTiming } from "../plan/timing.ts";
 
 /** The spec of the group, or of the shards, that the program asks for under one name. */
-export interface Wish {
+export interface GroupSpec {
   readonly name: string;
   /** How many shards; 0 for a single group. */
   readonly count: number;
@@ -112,7 +112,7 @@ export interface ClusterPlan {
   readonly whole: WholePlan;
   readonly rates: FaultRates;
   /** The specs of the groups that the program asks for from the start. The name is a key of stored plans. */
-  readonly wishes: readonly Wish[];
+  readonly wishes: readonly GroupSpec[];
   /** Whether it also has the option `groups`. */
   readonly knowsAllNames: boolean;
 }
@@ -125,7 +125,10 @@ export interface HostsPlan extends ClusterPlan {
 }
 
 /** A plan without faults or unusual options, in which the program asks for the given groups. */
-export function calmClusterPlan(wishes: readonly Wish[], given: Partial<WholePlan>): ClusterPlan {
+export function calmClusterPlan(
+  wishes: readonly GroupSpec[],
+  given: Partial<WholePlan>,
+): ClusterPlan {
   const whole = { ...calmWholePlan, ...given };
   return { whole, rates: drawFaultRates(whole), wishes, knowsAllNames: false };
 }
@@ -154,7 +157,7 @@ export function hostsPlanShape(): Shape<HostsPlan> {
       operationGapMs: figure,
     }),
     wishes: listOf(
-      objectOf<Wish>({
+      objectOf<GroupSpec>({
         name: text,
         count,
         copies: count,
@@ -219,7 +222,7 @@ export function drawPlanWithoutBackups(seed: number): HostsPlan {
   const beginsCalm = draw.chance(700);
   // The operator might remove a host before it is chosen.
   const hosts = beginsCalm && draw.chance(300) ? draw.some(ids, 3) : undefined;
-  const wishes: Wish[] = [
+  const wishes: GroupSpec[] = [
     { name: "a", count: 0, copies: 3, hosts },
     { name: "b", count: draw.pick([0, 2, 3]), copies: 3 },
     ...(draw.chance(300) ? [{ name: "c", count: 0, copies: draw.pick([1, 2, 5]) }] : []),

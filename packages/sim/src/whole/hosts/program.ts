@@ -8,12 +8,12 @@ import type { Life } from "../ports/timeline.ts";
 import type { ClusterContext } from "./context.ts";
 import type { Group } from "./group.ts";
 import type { NameChecker } from "./name-checker.ts";
-import type { Wish } from "./plan.ts";
+import type { GroupSpec } from "./plan.ts";
 
 /** What a program needs of its cluster. */
 export interface ProgramWorld extends ClusterContext {
   /** What the program asks for now, by name. */
-  readonly wishes: ReadonlyMap<string, Wish>;
+  readonly specs: ReadonlyMap<string, GroupSpec>;
   readonly names: NameChecker;
   group(id: GroupId): Group;
   /** What makes the state machines of the groups called `name` in a process. */
@@ -45,34 +45,34 @@ export class Program {
 
   /** What is wanted may have changed. */
   review(): void {
-    for (const wish of this.#world.wishes.values()) {
-      if (this.#names.has(wish.name)) continue;
-      this.#names.add(wish.name);
+    for (const spec of this.#world.specs.values()) {
+      if (this.#names.has(spec.name)) continue;
+      this.#names.add(spec.name);
       this.#askingCount += 1;
-      this.#claim(wish)
-        .catch((error: unknown) => this.#onRefused(wish, error))
+      this.#claim(spec)
+        .catch((error: unknown) => this.#onRefused(spec, error))
         .finally(() => (this.#askingCount -= 1));
     }
   }
 
-  /** Opens `wish` with `create: false`, like a request for it, and closes the result. */
-  lookUp(wish: Wish): void {
+  /** Opens `spec` with `create: false`, like a request for it, and closes the result. */
+  lookUp(spec: GroupSpec): void {
     const world = this.#world;
-    const checkDenial = world.names.lookingUp(wish.name, this.#host.id);
-    this.#open(wish, false)
+    const checkDenial = world.names.lookingUp(spec.name, this.#host.id);
+    this.#open(spec, false)
       .then(async (handles) => {
         world.count("groups-looked-up");
         await Promise.all(handles.map((handle) => handle.close()));
       })
       .catch((error: unknown) => {
-        if (!hasCode(error, "group_not_found")) return this.#checkRefusal(wish, error);
+        if (!hasCode(error, "group_not_found")) return this.#checkRefusal(spec, error);
         world.count("look-up-denied");
         world.check(() => checkDenial(partsOf(this.#host).catalog.state));
       });
   }
 
   async #open(
-    { name, count, copies, hosts }: Wish,
+    { name, count, copies, hosts }: GroupSpec,
     create: boolean,
   ): Promise<readonly Replica<KvQuery, number>[]> {
     const world = this.#world;
@@ -89,9 +89,9 @@ export class Program {
     return handles;
   }
 
-  async #claim(wish: Wish): Promise<void> {
-    const { name } = wish;
-    const handles = await this.#open(wish, wish.isRestored !== true);
+  async #claim(spec: GroupSpec): Promise<void> {
+    const { name } = spec;
+    const handles = await this.#open(spec, spec.isRestored !== true);
     const first = partsOf(this.#host).catalog.state.names.get(name)?.first;
     if (first === undefined || handles[0]?.status().state === "removed") {
       this.#askAgain(name);
@@ -103,14 +103,14 @@ export class Program {
     handles[0]?.subscribe(({ kind }) => kind === "removed" && this.#askAgain(name));
   }
 
-  #onRefused(wish: Wish, error: unknown): void {
-    const { name } = wish;
+  #onRefused(spec: GroupSpec, error: unknown): void {
+    const { name } = spec;
     if (!this.#life.isAlive || hasCode(error, "closed") || hasCode(error, "stopped")) return;
-    if (this.#world.wishes.get(name) === wish) this.#checkRefusal(wish, error);
+    if (this.#world.specs.get(name) === spec) this.#checkRefusal(spec, error);
     this.#askAgain(name);
   }
 
-  #checkRefusal({ name }: Wish, error: unknown): void {
+  #checkRefusal({ name }: GroupSpec, error: unknown): void {
     const passing = ["closed", "stopped", "unavailable", "deadline_exceeded"] as const;
     if (!this.#life.isAlive || passing.some((code) => hasCode(error, code))) return;
     const what = `host ${this.#host.id} does not get the group ${name}: ${String(error)}`;

@@ -12,7 +12,7 @@ import type { Cluster } from "./cluster.ts";
 import type { Group } from "./group.ts";
 import type { RestoreCall } from "./name-checker.ts";
 import type { HostOperator } from "./operator.ts";
-import type { BackupOperationName, Wish } from "./plan.ts";
+import type { BackupOperationName, GroupSpec } from "./plan.ts";
 
 /** How a save or a restore may fail under the faults of a cluster. */
 const possibleCodes: readonly ErrorCode[] = [
@@ -70,10 +70,10 @@ export class Restorer {
   ): void {
     const cluster = this.#cluster;
     this.#operator.queue("names", kind, async () => {
-      const wish = cluster.wishes.get(name);
-      if (wish === undefined) return;
+      const spec = cluster.specs.get(name);
+      if (spec === undefined) return;
       const backups: Backup[] = [];
-      while (backups.length < Math.max(1, wish.count)) {
+      while (backups.length < Math.max(1, spec.count)) {
         backups.push(await this.#save(name, backups.length));
       }
       if (kind === "group-saved") return;
@@ -84,7 +84,7 @@ export class Restorer {
       const target = isSame ? name : `copy-${++this.#nameCount}`;
       const mayGiveUp = !isSame && this.#draw.chance(300);
       const first = await this.#restore(target, backups, disturbance, mayGiveUp);
-      if (first !== undefined) await this.#use({ ...wish, name: target }, first, backups);
+      if (first !== undefined) await this.#use({ ...spec, name: target }, first, backups);
     });
   }
 
@@ -270,10 +270,10 @@ export class Restorer {
   }
 
   /** Lets the programs open the restored name, and the callers of the saved groups carry on. */
-  async #use(wish: Wish, first: GroupId, backups: readonly Backup[]): Promise<void> {
+  async #use(spec: GroupSpec, first: GroupId, backups: readonly Backup[]): Promise<void> {
     const cluster = this.#cluster;
-    cluster.want({ ...wish, hosts: undefined, isRestored: true });
-    if (wish.count > 0) cluster.count("shards-restored");
+    cluster.want({ ...spec, hosts: undefined, isRestored: true });
+    if (spec.count > 0) cluster.count("shards-restored");
     if (cluster.plan.durableMachine !== 0) cluster.count("durable-state-restored");
     for (const [shard, { label, calls }] of backups.entries()) {
       const [old, group] = [cluster.group(label.id + shard), cluster.group(first + shard)];

@@ -5,14 +5,14 @@ import type { WholePlan } from "../plan/plan.ts";
 import { Cluster } from "./cluster.ts";
 import { checkLogs, closeAll, demandRecovery, demandService } from "./demands.ts";
 import { HostOperator } from "./operator.ts";
-import { calmClusterPlan, type Wish } from "./plan.ts";
+import { calmClusterPlan, type GroupSpec } from "./plan.ts";
 import { type Disturbance, disturbanceSteps, Restorer } from "./restorer.ts";
 
 /** A cluster whose groups called "a" have had some calls. Its election timeout is 500 ms. */
 async function withGroups(count: number, given: Partial<WholePlan> = {}) {
   const whole = { nodes: 4, tickMs: 100, electionTimeoutTicks: 5, ...given };
-  const wish: Wish = { name: "a", count, copies: 3 };
-  const cluster = new Cluster(calmClusterPlan([wish], whole), undefined);
+  const spec: GroupSpec = { name: "a", count, copies: 3 };
+  const cluster = new Cluster(calmClusterPlan([spec], whole), undefined);
   for (const group of await demandRecovery(cluster)) {
     for (let number = 1; number <= 20; number++) {
       group.call({ client: number, node: 1, number, timeoutMs: 0, abortMs: 0 });
@@ -20,7 +20,7 @@ async function withGroups(count: number, given: Partial<WholePlan> = {}) {
     }
   }
   const operator = new HostOperator(cluster);
-  return { cluster, operator, restorer: new Restorer(cluster, operator), wish };
+  return { cluster, operator, restorer: new Restorer(cluster, operator), spec };
 }
 
 /** Ends the run as a seed does, and returns how many restored groups have served. */
@@ -56,21 +56,21 @@ test.for(disturbanceSteps.flatMap((step) => faults.map((fault) => ({ step, ...fa
 );
 
 test("a look-up gets a group only once its restore is finished", async () => {
-  const { cluster, operator, restorer, wish } = await withGroups(0);
+  const { cluster, operator, restorer, spec } = await withGroups(0);
   restorer.begin("group-restored", "a");
   await cluster.pass(10_000, () => cluster.groups.get(2)?.inheritance !== undefined);
-  for (const { program } of cluster.computers) program?.lookUp(wish);
+  for (const { program } of cluster.computers) program?.lookUp(spec);
   expect(await conclude(cluster, operator)).toBe(1);
   expect(cluster.counts.get("groups-looked-up")).toBeGreaterThan(0);
 });
 
 test("a host that has missed the creation of a group does not deny it", async () => {
   const { cluster, operator } = await withGroups(0, { nodes: 5 });
-  const wish = { name: "b", count: 0, copies: 3 };
+  const spec = { name: "b", count: 0, copies: 3 };
   cluster.network.cut(between([5], [1, 2, 3, 4]));
-  cluster.want(wish);
+  cluster.want(spec);
   await cluster.pass(10_000, () => cluster.group(2).host(1).replica !== undefined);
-  cluster.host(5).program?.lookUp(wish);
+  cluster.host(5).program?.lookUp(spec);
   await conclude(cluster, operator);
   expect(cluster.counts.get("groups-looked-up")).toBe(1);
 });

@@ -94,7 +94,7 @@ longTest("removing a group ends in time although its state machine hangs", async
   afflictLeader("machine-hangs");
   write(group, leader);
   await cluster.pass(100);
-  cluster.wishes.clear();
+  cluster.specs.clear();
   let isRemoved = false;
   const { host } = cluster.host(leader);
   void host?.remove("a", { timeoutMs: 1000 }).then(() => (isRemoved = true));

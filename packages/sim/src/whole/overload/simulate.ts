@@ -76,8 +76,8 @@ export async function loadHosts(
   writer: Writer,
   syncMs = 0,
 ): Promise<RunReport> {
-  const wishes = [{ name: "a", count: 3, copies }];
-  const cluster = new InjectedCluster(calmClusterPlan(wishes, whole), writer);
+  const specs = [{ name: "a", count: 3, copies }];
+  const cluster = new InjectedCluster(calmClusterPlan(specs, whole), writer);
   for (const computer of cluster.computers) {
     computer.setFull(true, freeBytes);
     computer.syncUs = syncMs * usPerMs;

@@ -53,8 +53,8 @@ export class InjectedCluster extends Cluster {
 
 /** Runs the episodes of `plan` on one of three groups on hosts. Throws what the checkers find. */
 export async function runOnHosts(plan: MachinesPlan, writer?: Writer): Promise<RunReport> {
-  const wishes = [{ name: "a", count: 3, copies: plan.nodes }];
-  const cluster = new InjectedCluster(calmClusterPlan(wishes, wholePlanOf(plan)), writer);
+  const specs = [{ name: "a", count: 3, copies: plan.nodes }];
+  const cluster = new InjectedCluster(calmClusterPlan(specs, wholePlanOf(plan)), writer);
   const groups = await demandRecovery(cluster);
   await playEpisodes(testbedOnHosts(cluster), cluster.injector, plan.episodes);
   checkFindings(cluster);
