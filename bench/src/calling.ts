@@ -32,7 +32,7 @@ export async function callInLoops(
   const times: number[] = [];
   const startMs = performance.now();
   const client = async (_: unknown, number: number): Promise<void> => {
-    let turnMs = startMs;
+    let yieldedMs = startMs;
     for (let nowMs = startMs; nowMs < startMs + ms; nowMs = performance.now()) {
       try {
         await call(number);
@@ -43,7 +43,7 @@ export async function callInLoops(
         await setImmediate();
       }
       // A member on this thread must go on sending its heartbeats.
-      if (isLocal && nowMs - turnMs > 20) turnMs = await setImmediate(nowMs);
+      if (isLocal && nowMs - yieldedMs > 20) yieldedMs = await setImmediate(nowMs);
     }
   };
   await Promise.all(Array.from({ length: clients }, client));

@@ -17,14 +17,14 @@ const surges = Array.from({ length: deployCount }, (_, deploy) =>
 
 /** Their number has no factor in common with that of the ends, so each end meets each moment. */
 const moments: readonly Moment[] = [
-  { afterSlotMs: 1, turnCount: 1, busyMs: 30 },
+  { afterSlotMs: 1, iterationCount: 1, busyMs: 30 },
   {},
   { afterSlotMs: 0 },
-  { afterSlotMs: 2, turnCount: 2, busyMs: 30 },
+  { afterSlotMs: 2, iterationCount: 2, busyMs: 30 },
   { afterSlotMs: -5 },
   { afterSlotMs: 3 },
   {},
-  { afterSlotMs: 1, turnCount: 2 },
+  { afterSlotMs: 1, iterationCount: 2 },
   { afterSlotMs: 8 },
 ];
 

@@ -54,9 +54,9 @@ for (let count = 0; ; count++) {
 }
 
 /** Ends this process at the `Moment` of `service.ts`. */
-async function endAt({ afterSlotMs, turnCount = 0, busyMs = 0 }) {
+async function endAt({ afterSlotMs, iterationCount = 0, busyMs = 0 }) {
   if (afterSlotMs !== undefined) await delay(1000 - ((Date.now() - afterSlotMs) % 1000));
-  for (let turn = 0; turn < turnCount; turn++) await nextIteration();
+  for (let iteration = 0; iteration < iterationCount; iteration++) await nextIteration();
   // An exception must come from a callback: here it would be a rejection.
   setImmediate(() => {
     for (const from = performance.now(); performance.now() - from < busyMs;);

@@ -43,7 +43,7 @@ export interface Moment {
   /** It waits until so many milliseconds after a slot, */
   readonly afterSlotMs?: number;
   /** then for so many iterations of its event loop, */
-  readonly turnCount?: number;
+  readonly iterationCount?: number;
   /** and then computes for so many milliseconds, in which its member may carry out a claim. */
   readonly busyMs?: number;
 }

@@ -38,7 +38,7 @@ export function calmCapacityOf(plan: OverloadPlan): number {
 }
 
 /** The base latency: how long a small write at a follower takes if it just misses a sync and a call of `apply`. */
-export function fixedDelayMsOf(speeds: Speeds): number {
+export function baseLatencyMsOf(speeds: Speeds): number {
   return 2 * (speeds.roundTripMs + speeds.syncMs + speeds.applyCallMs + speeds.applyCommandMs);
 }
 
@@ -62,5 +62,5 @@ export function rateOf(bytesPerSecond: number): number {
 }
 
 function spareSecondsOf(speeds: Speeds): number {
-  return (servedMs - fixedDelayMsOf(speeds)) / 1000;
+  return (servedMs - baseLatencyMsOf(speeds)) / 1000;
 }

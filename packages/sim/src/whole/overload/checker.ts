@@ -23,7 +23,7 @@ import type { AnyCall } from "../state-machines/clients.ts";
 import type { Driver } from "../state-machines/driver.ts";
 import { callTimeoutMs } from "../state-machines/plan.ts";
 import { describeCall, describeEndings } from "../world/describe.ts";
-import { bottleneckOf, capacityOf, fixedDelayMsOf, rateOf, servedRateOf } from "./capacity.ts";
+import { bottleneckOf, capacityOf, baseLatencyMsOf, rateOf, servedRateOf } from "./capacity.ts";
 import type { Load } from "./load.ts";
 import type { LoadEpisode, OverloadPlan } from "./plan.ts";
 
@@ -123,7 +123,7 @@ export class LoadChecker {
     this.#demandAll(stall, [...before, ...calls]);
     for (const kind of ["write", "read"] as const) {
       const [usualMs, ms] = [quantileMsOf(before, kind, 0.5), quantileMsOf(calls, kind, 0.5)];
-      if (ms <= 1.5 * Math.max(usualMs, fixedDelayMsOf(this.#plan)) + 50) continue;
+      if (ms <= 1.5 * Math.max(usualMs, baseLatencyMsOf(this.#plan)) + 50) continue;
       const spread = `a quarter take at most ${quantileMsOf(calls, kind, 0.25)} ms`;
       const pause = `none ends for ${longestPauseMsOf(calls, kind)} ms`;
       this.#fail(

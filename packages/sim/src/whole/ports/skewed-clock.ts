@@ -126,8 +126,8 @@ export class SkewedClock implements Clock {
   /** When the process went on, if it was paused before the work that it deferred at `atMs`; else `atMs`. */
   resumptionOf(atMs: number): number {
     const afterUs = this.#pausedAt - Math.round(atMs * usPerMs);
-    const turnUs = Math.ceil((this.#deferUs * this.#ratePerMille) / trueRatePerMille);
-    return afterUs >= 0 && afterUs <= turnUs ? Math.max(atMs, this.#wokeAt / usPerMs) : atMs;
+    const iterationUs = Math.ceil((this.#deferUs * this.#ratePerMille) / trueRatePerMille);
+    return afterUs >= 0 && afterUs <= iterationUs ? Math.max(atMs, this.#wokeAt / usPerMs) : atMs;
   }
 
   wall(): number {
