@@ -50,7 +50,7 @@ test.concurrent.for(cases)(
     const later = await callDuring(group, sound, untilCallsAreFast);
     expect(failuresOf(mayFail ? later : [...calls, ...later])).toEqual({});
     expect(await leadersOf(group)).not.toContain(leader);
-    expect((await group.ask(leader, "standing")).voterCount).toBe(size);
+    expect((await group.ask(leader, "raftStatus")).voterCount).toBe(size);
   },
 );
 
@@ -126,7 +126,7 @@ test.concurrent("a leader that shuts down passes over a follower that replays it
     await group.stop(1);
     await untilCallsAreFast(ended);
   });
-  expect(await group.ask(sound, "standing")).toMatchObject({ isLeader: true, term: term + 1 });
+  expect(await group.ask(sound, "raftStatus")).toMatchObject({ isLeader: true, term: term + 1 });
   expect(failuresOf(calls)).toEqual({});
 });
 
@@ -194,12 +194,12 @@ async function makeLeader(group: NetworkGroup, id: number): Promise<void> {
 }
 
 async function leadersOf(group: NetworkGroup): Promise<readonly number[]> {
-  const standings = await Promise.all(group.running.map((id) => group.ask(id, "standing")));
-  return group.running.filter((_, index) => at(standings, index).isLeader);
+  const raftStatuses = await Promise.all(group.running.map((id) => group.ask(id, "raftStatus")));
+  return group.running.filter((_, index) => at(raftStatuses, index).isLeader);
 }
 
 function untilReplaced(group: NetworkGroup, id: number): Promise<void> {
-  const isReplaced = async () => !(await group.ask(id, "standing")).isLeader;
+  const isReplaced = async () => !(await group.ask(id, "raftStatus")).isLeader;
   return until(`member ${id} no longer leads`, isReplaced, waitMsMax);
 }
 

@@ -34,7 +34,7 @@ export async function etcdService(launch: Launch): Promise<Service> {
       const value = fieldOf(entry, fields.value)?.bytes();
       return value === undefined ? null : Number.parseInt(Buffer.from(value).toString(), 10);
     },
-    async standing() {
+    async raftStatus() {
       // Ids have 64 bits, which the JSON gateway gives as strings.
       const options = { method: "POST", body: "{}", signal: AbortSignal.timeout(60_000) };
       const response = await fetch(`${clientUrlOf(launch)}/v3/maintenance/status`, options);

@@ -61,8 +61,8 @@ export async function runFault(group: NetworkGroup, fault: Fault, ms: number): P
     for (let seenMs = 0; performance.now() < faultMs + ms; await delay(100)) {
       if (handoverMs !== Infinity) continue;
       const askedMs = performance.now() - faultMs;
-      const standing = await group.ask(leader, "standing");
-      if (standing.term > term || standing.isHandingOver === true) handoverMs = seenMs;
+      const raftStatus = await group.ask(leader, "raftStatus");
+      if (raftStatus.term > term || raftStatus.isHandingOver === true) handoverMs = seenMs;
       seenMs = askedMs;
     }
   });

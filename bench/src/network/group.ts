@@ -6,7 +6,7 @@ import { Machines } from "@quorate/scripts/machines";
 import type { ProcessGroup, Subprocess } from "@quorate/scripts/processes";
 import { etcdFlags } from "./etcd-service.ts";
 import type { Reply, Request } from "./member-process.ts";
-import type { Launch, Standing, System } from "./service.ts";
+import type { Launch, RaftStatus, System } from "./service.ts";
 import type { Tasks } from "./tasks.ts";
 
 /** What a group consists of. */
@@ -112,9 +112,9 @@ export class NetworkGroup {
   }
 
   /** Shuts a member down gracefully, and ends its process. Resolves with what the member knew last. */
-  async stop(id: number): Promise<Standing> {
+  async stop(id: number): Promise<RaftStatus> {
     await this.ask(id, "close");
-    const last = await this.ask(id, "standing");
+    const last = await this.ask(id, "raftStatus");
     await this.kill(id);
     return last;
   }
@@ -134,15 +134,15 @@ export class NetworkGroup {
 
   /** The highest term of any member. */
   async term(): Promise<number> {
-    return Math.max(...(await this.#standings()).map(({ term }) => term));
+    return Math.max(...(await this.#raftStatuses()).map(({ term }) => term));
   }
 
   /** Waits for a leader in whose term all running members are, and in whose group all members vote. */
   async leader(): Promise<number> {
     for (const endMs = performance.now() + waitMsMax; ; await delay(100)) {
-      const all = await this.#standings();
+      const all = await this.#raftStatuses();
       const leader = all.find(({ isLeader }) => isLeader);
-      const agrees = ({ term, voterCount }: Standing): boolean =>
+      const agrees = ({ term, voterCount }: RaftStatus): boolean =>
         term === leader?.term && voterCount === this.machines.ids.length;
       if (leader !== undefined && all.every(agrees)) return leader.id;
       if (performance.now() > endMs) {
@@ -151,9 +151,9 @@ export class NetworkGroup {
     }
   }
 
-  #standings(): Promise<(Standing & { readonly id: number })[]> {
+  #raftStatuses(): Promise<(RaftStatus & { readonly id: number })[]> {
     return Promise.all(
-      this.running.map(async (id) => ({ id, ...(await this.ask(id, "standing")) })),
+      this.running.map(async (id) => ({ id, ...(await this.ask(id, "raftStatus")) })),
     );
   }
 

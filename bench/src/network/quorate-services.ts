@@ -95,9 +95,9 @@ function serviceOf(replicas: readonly Library.Replica<number, number | null>[]):
 
 function leadershipOf(
   replicas: () => readonly Pick<Library.Replica<never, unknown>, "status" | "transferLeadership">[],
-): Pick<Service, "standing" | "lead"> {
+): Pick<Service, "raftStatus" | "lead"> {
   return {
-    async standing() {
+    async raftStatus() {
       const all = replicas().map((replica) => replica.status());
       const matchIndexes = all.flatMap(({ progress }) => progress.map((peer) => peer.matchIndex));
       return {

@@ -22,7 +22,7 @@ export interface Launch {
 }
 
 /** What a member knows of its group. A host leads if it leads any group, and its terms are added up. */
-export interface Standing {
+export interface RaftStatus {
   readonly isLeader: boolean;
   readonly term: number;
   readonly voterCount: number;
@@ -37,7 +37,7 @@ export interface Service {
   write(key: number, value: number, bytes: number, timeoutMs?: number): Promise<unknown>;
   /** The read is linearizable. A register that was never written holds null. */
   read(key: number): Promise<number | null>;
-  standing(): Promise<Standing>;
+  raftStatus(): Promise<RaftStatus>;
   /** Makes this member the leader. */
   lead?(): Promise<unknown>;
   /** Shuts this member down gracefully. */

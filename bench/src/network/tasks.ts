@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomInt } from "node:crypto";
 import { callAtRate, callInLoops } from "../calling.ts";
 import { Samples } from "../samples.ts";
-import type { Service, Standing } from "./service.ts";
+import type { Service, RaftStatus } from "./service.ts";
 
 /** Calls for some time: from `clients` that each wait for their answer, or at a rate without waiting. */
 export type Load = { readonly ms: number } & (
@@ -42,7 +42,7 @@ export interface Timing {
 
 /** What a member's process can be asked to do. Tasks may overlap. */
 export interface Tasks {
-  standing(): Promise<Standing>;
+  raftStatus(): Promise<RaftStatus>;
   lead(): Promise<void>;
   close(): Promise<void>;
   snapshot(): Promise<void>;
@@ -68,7 +68,7 @@ export function tasksOf(service: Service): Tasks {
   let release: (() => void) | undefined;
   let isKept: Promise<boolean> | undefined;
   return {
-    standing: () => service.standing(),
+    raftStatus: () => service.raftStatus(),
     async lead() {
       assert(service.lead !== undefined, "the system can choose its leader");
       await service.lead();

@@ -109,8 +109,8 @@ async function catchUp(group: NetworkGroup, megabytes: number): Promise<Turn> {
 async function untilLastMemberAdvances(group: NetworkGroup): Promise<number> {
   const { running } = group;
   const matchIndex = async (): Promise<number> => {
-    const standings = await Promise.all(running.map((id) => group.ask(id, "standing")));
-    return Math.max(...standings.map(({ matchIndexMin = 0 }) => matchIndexMin));
+    const raftStatuses = await Promise.all(running.map((id) => group.ask(id, "raftStatus")));
+    return Math.max(...raftStatuses.map(({ matchIndexMin = 0 }) => matchIndexMin));
   };
   const before = await matchIndex();
   while ((await matchIndex()) <= before) await delay(100);
