@@ -215,7 +215,7 @@ inline restart(i) {
   moveCount++;
   voters[i].target = 1 - voters[i].target;
   WHEN(HAS(askAfterRestart)) asked = asked & ~BIT(i); finders = finders & ~BIT(i) END;
-  WHEN(!HAS(durableStanding)) voters[i].confirmed = 0 END;
+  WHEN(!HAS(durableClaim)) voters[i].confirmed = 0 END;
   WHEN(i == leader) lease = false; elect(i) END
 }
 

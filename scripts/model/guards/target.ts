@@ -91,7 +91,7 @@ export const targetGuards: Guards = {
     "A group with a later confirmed claim is not replaced",
     "rules/claim-history.ts lastClaimIn",
   ],
-  durableStanding: [
+  durableClaim: [
     "trials",
     "dataKept",
     "The confirmed claim survives a restart",
