@@ -109,7 +109,7 @@ export const bufferMutants: readonly Mutant[] = [
     tests: ofReplicas,
     patches: [
       {
-        file: "packages/runtime/src/disk/parts.ts",
+        file: "packages/runtime/src/disk/components.ts",
         find: "|| stateMachine.keepsCommands !== false",
         replace: "|| (stateMachine.keepsCommands ??= false)",
       },

@@ -42,7 +42,7 @@ export class PeerCalls {
     this.reports.forget(peer);
   }
 
-  /** See `CallParts.stop`. */
+  /** See `CallComponents.stop`. */
   stop(untouched: RaftError, pending: RaftError): void {
     this.calls.stop(untouched, pending);
     this.requests.close(pending);

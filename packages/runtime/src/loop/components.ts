@@ -5,17 +5,17 @@ import type { Clock } from "../api/ports.ts";
 import { Events } from "../base/events.ts";
 import type { Entries } from "../base/resources.ts";
 import { methods } from "../calls/calls.ts";
-import { CallParts } from "../calls/parts.ts";
+import { CallComponents } from "../calls/components.ts";
 import { PeerCalls } from "../calls/peers.ts";
 import { Digests } from "../digests/digests.ts";
 import { Backups } from "../disk/backups.ts";
 import { LogFileWatch } from "../disk/file-watch.ts";
-import { DiskParts } from "../disk/parts.ts";
-import { LeadershipParts } from "../leadership/parts.ts";
+import { DiskComponents } from "../disk/components.ts";
+import { LeadershipComponents } from "../leadership/components.ts";
 import { transferMethod } from "../leadership/calls.ts";
 import { Bootstrap } from "../members/bootstrap.ts";
 import { Members } from "../members/members.ts";
-import { NetworkParts } from "../network/parts.ts";
+import { NetworkComponents } from "../network/components.ts";
 import { Instrumentation } from "../observe/instrumentation.ts";
 import type { ReplicaObserver } from "../api/replica-observer.ts";
 import type { CalledMachine } from "../state/apply-queue.ts";
@@ -23,15 +23,15 @@ import { Observer } from "../observe/observer.ts";
 import { RoleMonitor } from "../observe/role-monitor.ts";
 import { KeyGuard } from "../sessions/key-guard.ts";
 import { SessionSupport } from "../sessions/support.ts";
-import { SnapshotParts } from "../snapshots/parts.ts";
+import { SnapshotComponents } from "../snapshots/components.ts";
 import { EntryBorrower } from "../start/borrow-entries.ts";
 import { entriesMethod } from "../start/serve-entries.ts";
 import { appliedMachineOf } from "../state/lent-commands.ts";
-import { StateParts } from "../state/parts.ts";
+import { StateComponents } from "../state/components.ts";
 import { BackgroundTasks } from "../time/background.ts";
 import { CommandGate } from "../versions/gate.ts";
 import { registryOf } from "../versions/registry.ts";
-import { WitnessParts } from "../witness/parts.ts";
+import { WitnessComponents } from "../witness/components.ts";
 import type { ReplicaLoop } from "./loop.ts";
 import type { Opened, RunningOptions } from "./opened.ts";
 
@@ -39,7 +39,7 @@ import type { Opened, RunningOptions } from "./opened.ts";
  * Everything that one replica consists of. Each component keeps a reference to this object, and calls other components
  * through it. `ComponentsWith` limits what a component sees.
  *
- * The modules are built in a fixed order. If a module has several components, its `parts.ts` puts them together. A
+ * The modules are built in a fixed order. If a module has several components, its `components.ts` puts them together. A
  * helper with several users, or one that a component builds for itself, may declare a small interface instead.
  */
 export class Components {
@@ -64,19 +64,19 @@ export class Components {
   readonly backups: Backups;
   /** Present only on a disk on which deleted files can be noticed. */
   readonly fileWatch: LogFileWatch | undefined;
-  readonly network: NetworkParts;
-  readonly state: StateParts;
+  readonly network: NetworkComponents;
+  readonly state: StateComponents;
   readonly peers: PeerCalls;
-  readonly snapshots: SnapshotParts;
+  readonly snapshots: SnapshotComponents;
   readonly borrower: EntryBorrower;
-  readonly disk: DiskParts;
-  readonly calls: CallParts;
+  readonly disk: DiskComponents;
+  readonly calls: CallComponents;
   /** Present only for typed state. */
   readonly gate: CommandGate | undefined;
   readonly members: Members;
   readonly bootstrap: Bootstrap;
-  readonly witnesses: WitnessParts;
-  readonly leadership: LeadershipParts;
+  readonly witnesses: WitnessComponents;
+  readonly leadership: LeadershipComponents;
   readonly observer: Observer;
   readonly digests: Digests;
 
@@ -101,7 +101,7 @@ export class Components {
     this.keys = new KeyGuard(this);
     this.backups = new Backups(this);
     this.fileWatch = opened.finder && new LogFileWatch(this, opened.finder);
-    this.network = new NetworkParts(this);
+    this.network = new NetworkComponents(this);
     const applied = appliedMachineOf(options);
     const measured: CalledMachine<unknown, unknown> = {
       apply: (entries) =>
@@ -111,18 +111,18 @@ export class Components {
       query: (query) => applied.query(query),
       snapshots: applied.snapshots,
     };
-    this.state = new StateParts(this, this.backups.guard(this.sessions.surviving(measured)));
+    this.state = new StateComponents(this, this.backups.guard(this.sessions.surviving(measured)));
     this.peers = new PeerCalls(this);
-    this.snapshots = new SnapshotParts(this, read);
+    this.snapshots = new SnapshotComponents(this, read);
     this.borrower = new EntryBorrower(this);
-    this.disk = new DiskParts(this);
-    this.calls = new CallParts(this);
+    this.disk = new DiskComponents(this);
+    this.calls = new CallComponents(this);
     const registry = registryOf(options.stateMachine);
     this.gate = registry && new CommandGate(registry, this);
     this.members = new Members(this, opened.membership, read);
     this.bootstrap = new Bootstrap(this);
-    this.witnesses = new WitnessParts(this);
-    this.leadership = new LeadershipParts(this);
+    this.witnesses = new WitnessComponents(this);
+    this.leadership = new LeadershipComponents(this);
     this.observer = new Observer(this);
     this.digests = new Digests(this);
     this.#defineMethods();

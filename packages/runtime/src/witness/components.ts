@@ -18,7 +18,7 @@ type UsedComponents = ComponentsWith<
  * `own` is the witness's side of the protocol, and `keeper` is the leader's. In a group without a witness, both stay
  * undefined.
  */
-export class WitnessParts {
+export class WitnessComponents {
   /** Present if this replica is a witness. */
   readonly own: Witness | undefined;
   readonly #components: UsedComponents;

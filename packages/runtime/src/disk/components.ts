@@ -20,7 +20,7 @@ type UsedComponents = ComponentsWith<
 >;
 
 /** Writes entries to the log, drops old ones from memory, and reads those from the disk again. */
-export class DiskParts {
+export class DiskComponents {
   readonly guard: DiskGuard;
   readonly queue: DiskQueue;
   readonly reader: LogReader;

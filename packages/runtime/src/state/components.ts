@@ -20,7 +20,7 @@ const hostDivisor = 4;
 type UsedComponents = ComponentsWith<"leadership">;
 
 /** The only access to the state machine, and the measurements of its speed. */
-export class StateParts {
+export class StateComponents {
   readonly queue: ApplyQueue<unknown, unknown>;
   readonly backlog: ApplyBacklog;
   readonly pace: ApplyPace;

@@ -26,7 +26,7 @@ type UsedComponents = ComponentsWith<
 >;
 
 /** The components that keep the calls that a replica has accepted, from then until they settle. */
-export class CallParts {
+export class CallComponents {
   readonly proposals: Proposals;
   readonly reads: Reads;
   readonly admission: Admission<Proposal>;

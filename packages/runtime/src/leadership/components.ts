@@ -23,7 +23,7 @@ type UsedComponents = ComponentsWith<
 >;
 
 /** The components of a replica that decide when it campaigns, and when it gives up its leadership. */
-export class LeadershipParts {
+export class LeadershipComponents {
   /** Moves the leadership away from this node. */
   readonly own: Leadership;
   readonly firstCampaign: FirstCampaign;

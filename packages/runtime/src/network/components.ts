@@ -20,7 +20,7 @@ type UsedComponents = ComponentsWith<
  * state of the connections. To Raft, a message that a filter leaves out is one that was lost. A *probe* is the
  * one append at a time with which a leader finds out how much of its log a follower has.
  */
-export class NetworkParts {
+export class NetworkComponents {
   readonly frameSender: FrameSender;
   readonly contacts: Contacts;
   readonly promises: VotePromises;

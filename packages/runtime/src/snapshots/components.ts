@@ -14,7 +14,7 @@ type UsedComponents = ComponentsWith<
 >;
 
 /** Takes, sends and receives snapshots, and compacts the log. */
-export class SnapshotParts {
+export class SnapshotComponents {
   readonly snapshotter: Snapshotter;
   readonly compactor: LogCompactor;
   readonly sender: SnapshotSender;
