@@ -29,7 +29,7 @@ export const moduleLayers: ModuleLayers = {
     "queues/":
       "applies backpressure to writes, with a queue, a delay-based congestion window and a model of latency. " +
       "Replicas, sessions, threads, hosts and clients share it (`docs/internals/overload.md`).",
-    "flight/": "holds the flight recorder around the core (`docs/guides/monitor.md`).",
+    "flight/": "holds the flight recorder around the core (`docs/guides/troubleshooting.md`).",
     "base/":
       "holds what every later module is built on: the events, random ids, majorities, maps that keep only " +
       "their latest entries, and the type through which a component sees the others.",

@@ -395,8 +395,8 @@ function hasApplicable(state: RaftState): boolean {
 function nextCommitted(state: RaftState): readonly Entry[] {
   if (state.restoring !== undefined || !hasApplicable(state)) return [];
   const { log, applyingIndex, applyingBytes, options } = state;
-  const room = options.applyBytesMax - applyingBytes;
-  const entries = log.slice(applyingIndex + 1, committable(state), room);
+  const freeBytes = options.applyBytesMax - applyingBytes;
+  const entries = log.slice(applyingIndex + 1, committable(state), freeBytes);
   if (!log.hasChange(applyingIndex, applyingIndex + entries.length)) return entries;
   let end = 0;
   while (end < entries.length && isApplicable(at(entries, end), state)) end += 1;

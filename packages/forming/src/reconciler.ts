@@ -33,7 +33,7 @@ const leaderMs = 2000;
 const longWaitMs = 30_000;
 /** How long a leader may take to admit an instance at the first attempt, in milliseconds. */
 const joinMs = 5000;
-/** How long a passing error of the disk holds back the next attempt, and may last without a warning. */
+/** How long a transient error of the disk holds back the next attempt, and may last without a warning. */
 const diskWaitMs = 5000;
 
 /** What a reconciler needs of its instance. */
@@ -69,7 +69,7 @@ export class Reconciler<Query, Reply> {
   #joinMs = joinMs;
   /** What the instance has found out about a log that it has yet to open. */
   #returning: Return<Query, Reply> | undefined;
-  /** Whether a passing error of the disk has interrupted a change of the folder. */
+  /** Whether a transient error of the disk has interrupted a change of the folder. */
   #isInterrupted = false;
   /** Whether the pool was given the folder, and has not returned one. */
   #lacksFolder = false;
@@ -161,7 +161,7 @@ export class Reconciler<Query, Reply> {
   }
 
   /**
-   * Returns the wait that follows a passing error of the disk, and throws any other error. Until the instance
+   * Returns the wait that follows a transient error of the disk, and throws any other error. Until the instance
    * is ready, it throws those too, since the directory may be one that the instance cannot use at all.
    */
   #waitAfter(error: unknown): Wait {

@@ -88,7 +88,7 @@ export class Replicas<Query, Answer> {
   }
 
   /**
-   * Like `Folder.amend`, but resolves with false if the disk fails. The member goes on after a passing error,
+   * Like `Folder.amend`, but resolves with false if the disk fails. The member goes on after a transient error,
    * and warns if that is repeated. Any other error stops the instance.
    */
   async amend(folder: Folder, owner: LogOwner, change?: StoredLease): Promise<boolean> {

@@ -90,10 +90,11 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, Dispose
    * keeps its lease or its remaining TTL.
    *
    * Stores that contend for a key take turns in the order in which they asked, so allow one write
-   * and one call of `change` for each of them in `timeoutMs`. A turn lasts at most two seconds, and
-   * a `change` that takes more than a second gets none. Only `update` waits for turns, so a steady
-   * stream of other writes to the key can make it time out. While a `change` hangs, this store's
-   * later updates of the key wait too.
+   * and one call of `change` for each of them in `timeoutMs`. The others wait at most two seconds
+   * for one store. They do not wait at all for a `change` that takes more than a second, so it may
+   * lose against them again and again. Only `update` waits in that queue, so a steady stream of other
+   * writes to the key can make it time out. While a `change` hangs, this store's later updates of the
+   * key wait too.
    */
   update<T extends Value = Value>(
     key: StoreKey,

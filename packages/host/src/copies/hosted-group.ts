@@ -42,7 +42,7 @@ import type { HostWarnings } from "./warnings.ts";
 
 /** How long opening a copy may take before that is reported, in milliseconds. */
 const openingMsMax = 120_000;
-/** The pause after a passing error has kept a directory from being removed, in milliseconds. */
+/** The pause after a transient error has kept a directory from being removed, in milliseconds. */
 const removalRetryMs = 1000;
 
 /** What the program has said about a group. */
@@ -97,7 +97,7 @@ export class HostedGroup implements GroupPlace {
   /** What this group waits for, while it is in `waiting`. */
   waitsFor: "program" | "replacement" | "disk" | "machine" | "predecessor" | undefined;
   /**
-   * How many times the usual pause passes before a failed copy is tried again. A passing error may well be
+   * How many times the usual pause passes before a failed copy is tried again. A transient error may well be
    * permanent, and each copy that is accepted and declined again is work for all hosts. So it doubles with
    * each such copy, until one opens.
    */
@@ -217,7 +217,7 @@ export class HostedGroup implements GroupPlace {
   }
 
   /**
-   * Tries again what has failed for lack of disk space or of a definition, or with a passing error of the disk.
+   * Tries again what has failed for lack of disk space or of a definition, or with a transient error of the disk.
    */
   retry(): void {
     this.failure = undefined;

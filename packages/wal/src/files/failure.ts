@@ -51,7 +51,7 @@ export function isPassingDiskError(error: unknown): error is RaftError {
   return hasCode(error, "storage_failed") && !(error instanceof FatalDiskError);
 }
 
-/** Handles the error of work that may be left undone: ignores a passing error, and throws any other. */
+/** Handles the error of work that may be left undone: ignores a transient error, and throws any other. */
 export function ignorePassingDiskError(error: unknown): undefined {
   if (!isPassingDiskError(error)) throw error;
 }

@@ -38,7 +38,7 @@ export class Lifecycle {
     return failure;
   }
 
-  /** Like `fail`, but a passing error of the disk ends nothing, and is returned as it is. */
+  /** Like `fail`, but a transient error of the disk ends nothing, and is returned as it is. */
   failUnlessPassing(error: unknown, what: string): RaftError {
     return isPassingDiskError(error) ? error : this.fail(error, what);
   }

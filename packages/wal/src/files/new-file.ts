@@ -10,7 +10,7 @@ import { closeUnneeded } from "./with-file.ts";
  * With `existing`, the temporary name of a file that is there already, that is used instead of a new one.
  *
  * Rejects with `disk_full` if there is no space: nothing has happened then, and it may be tried
- * again. After a passing error, the file may be left under its temporary name, or complete under its own. It
+ * again. After a transient error, the file may be left under its temporary name, or complete under its own. It
  * may be made again once the temporary name is free.
  */
 export async function makeFile(

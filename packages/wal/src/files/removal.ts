@@ -45,7 +45,7 @@ export class Leftovers {
     if (!this.#names.includes(name)) this.#names = [...this.#names, name];
   }
 
-  /** Removes as many of the files as it can. Resolves with the passing error that has kept one, if any. */
+  /** Removes as many of the files as it can. Resolves with the transient error that has kept one, if any. */
   async sweep(): Promise<RaftError | undefined> {
     let failure: RaftError | undefined;
     for (const name of this.#names) {

@@ -65,7 +65,7 @@ export class KeptFiles {
 
   /**
    * Hands over the first file of `least` to `most` bytes, if there is one. Those before it are removed. After
-   * a passing error, it hands over none, so that a file which cannot be removed does not hold up the log.
+   * a transient error, it hands over none, so that a file which cannot be removed does not hold up the log.
    */
   take(least: number, most: number): Promise<KeptFile | undefined> {
     return this.#inTurn(async () => {

@@ -80,7 +80,7 @@ export class NextSegment {
   readonly #pace: FillPace | undefined;
   #spare: Spare;
   #isShortOfRoom = false;
-  /** Whether the last attempt met a passing error. The append that needs the segment makes the next one. */
+  /** Whether the last attempt met a transient error. The append that needs the segment makes the next one. */
   #hasFailed = false;
   /** Whether a segment is being created for a batch that waits for it. */
   #isMaking = false;
@@ -130,7 +130,7 @@ export class NextSegment {
 
   /**
    * The next segment, for a batch with these entries. With `makesDo`, one that has to be created is short.
-   * Rejects with `disk_full` or a passing error, after which it may be called again, or kills the log.
+   * Rejects with `disk_full` or a transient error, after which it may be called again, or kills the log.
    */
   async take(
     entries: readonly Entry[],
@@ -351,7 +351,7 @@ export class NextSegment {
     throw new AssertionError("there is a size to try");
   }
 
-  /** The segment that is being `made`. Any failure but a full disk or a passing error kills the log. */
+  /** The segment that is being `made`. Any failure but a full disk or a transient error kills the log. */
   async #unlessFull(header: SegmentHeader, made: Promise<OpenSegment>): Promise<OpenSegment> {
     try {
       return await made;

@@ -3,7 +3,7 @@ import { Draw } from "../../engine/draw.ts";
 import type { WorldEvent } from "../decisions/decision.ts";
 import type { FaultName } from "../plan/plan.ts";
 
-/** The stream of `seed` for the passing errors of disks; undefined for the seeds that have none. */
+/** The stream of `seed` for the transient errors of disks; undefined for the seeds that have none. */
 export function diskErrorDrawOf(seed: number): Draw | undefined {
   const draw = new Draw(seed, 224);
   return draw.chance(250) ? draw : undefined;
