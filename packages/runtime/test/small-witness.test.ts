@@ -96,7 +96,7 @@ describe("a witness with a small disk", () => {
     expect(cluster.clock.now() - beganAt).toBeLessThan(4200);
     expect(states).not.toContain("full");
     const finding = findingsOf(leader).find(({ code }) => code === "witness_behind");
-    expect(finding?.message).toMatch(/too little room/);
+    expect(finding?.message).toMatch(/too little disk space/);
   });
 
   test.for([0, 700, 1500])(

@@ -146,7 +146,7 @@ describe("under steady writes, beside a distant witness", () => {
     );
     expect(await slowestMsWhile(cluster, () => !replacing.isSettled)).toBeLessThan(100);
     expect(leader.raft.confState.voters).toEqual([1, 2, 3]);
-    expect(replacing.error.message).toMatch(/node 4, the witness, has no room/);
+    expect(replacing.error.message).toMatch(/node 4, the witness, has no disk space/);
   });
 
   test("the group survives the loss of its leader in the joint configuration", async () => {

@@ -91,7 +91,7 @@ function addStore(command: Command): void {
     )
     .option(
       "--history-bytes <bytes>",
-      "how many bytes of history to keep for watches (at first: 16 MiB, or less with little room)",
+      "bytes of history to keep for watches (at first: 16 MiB, or less with little memory or disk)",
       integer(0, 1e15),
     )
     .option(

@@ -37,7 +37,7 @@ export async function readDatabase(source: Source): Promise<Database> {
   for (const alarm of (await itemsOf(buckets, "alarm")).keys()) {
     if (decodeFields(Buffer.from(alarm, "latin1")).count(2) !== corruptAlarm) continue;
     const remedy =
-      "find a sound member, run etcdctl alarm disarm, and save a snapshot of that member";
+      "find an intact member, run etcdctl alarm disarm, and save a snapshot of that member";
     throw new RaftError("corrupt", `etcd has raised its alarm CORRUPT: ${remedy}`);
   }
   // A compaction counts from when it was scheduled, though its keys may still be in the file.

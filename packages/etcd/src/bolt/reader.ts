@@ -165,6 +165,6 @@ class Walk {
 
 function endOfElements(page: Buffer, name: string): number {
   const end = headBytes * (1 + page.readUInt16LE(10));
-  if (end > page.length) throw damaged(`${name} has more elements than room`);
+  if (end > page.length) throw damaged(`${name} has more elements than fit`);
   return end;
 }

@@ -307,7 +307,7 @@ function rightAfterLoss(
 function lastingIn(view: View, { dataDirLasts, expect }: Policy): Wait | undefined {
   const count = announcementsIn(view).length + 1;
   if (!dataDirLasts || count >= expect) return undefined;
-  const reason = `only ${count} of ${expect} instances are running, and their directories last`;
+  const reason = `only ${count} of ${expect} instances run, and QUORATE_DATA_DIR_LASTS is set`;
   return waitFor("claim", 5000, `${reason}. Start the others`);
 }
 

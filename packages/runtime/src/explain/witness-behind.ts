@@ -9,7 +9,7 @@ export function explainWitnessBehind(status: ReplicaStatus): readonly Finding[] 
   if (id === undefined || behind === undefined) return [];
   const [problem, remedy] =
     behind.cause === "room"
-      ? ["has had too little room on its disk for the writes", "Give the witness more room"]
+      ? ["has had too little disk space for the writes", "Give the witness more disk space"]
       : [
           "has taken entries more slowly than they are written",
           "Give the witness a faster link or disk",

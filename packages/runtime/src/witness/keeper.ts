@@ -193,8 +193,8 @@ export class WitnessKeeper {
       return "the group needs its witness, which does not answer: check the members and the witness";
     }
     return (
-      "the witness has no room for more entries that a member lacks: check the members, or give the " +
-      "witness more room"
+      "the witness has no disk space for more entries that a member lacks: check the members, or " +
+      "enlarge that disk"
     );
   }
 
@@ -253,7 +253,7 @@ export class WitnessKeeper {
     this.#refusedAt = this.#components.clock.now();
     const reason =
       `the disk of node ${id}, the witness, is nearly full of entries that another voter lacks: bring ` +
-      "that voter back, replace it, or give the witness more room";
+      "that voter back, replace it, or enlarge that disk";
     return new RaftError("disk_full", reason);
   }
 

@@ -96,7 +96,7 @@ export class VoterChanges {
     if (this.#votesAlready(witness)) return undefined;
     if (offer === undefined) return `node ${witness}, the witness, does not answer`;
     if (offer.bytes > 0) return undefined;
-    return `node ${witness}, the witness, has no room for entries: give it more room`;
+    return `node ${witness}, the witness, has no disk space for entries: free some`;
   }
 
   /** Why no pause would let enough voters with state get the whole log. */

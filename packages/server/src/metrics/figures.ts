@@ -26,7 +26,7 @@ export const figureMetrics: readonly FigureMetric<ReplicaStatus>[] = [
   }),
   count(
     "quorate_dropped_frames_total",
-    "Frames dropped for lack of a connection or of room.",
+    "Frames dropped for lack of a connection or buffer space.",
     ({ counters }) => counters.sent.droppedFrames,
   ),
   count("quorate_received_frames_total", "Frames received from peers.", ({ counters }) => {

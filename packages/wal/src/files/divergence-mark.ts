@@ -12,7 +12,7 @@ export const divergenceMarkName = "diverged";
 const textBytesMax = 4096;
 
 const remedy =
-  "remove this node from the cluster and add one with a new id and an empty disk; its log is sound, " +
+  "remove this node from the cluster and add one with a new id and an empty disk; its log is intact, " +
   "but the state that it built from it is not, nor are its snapshots";
 
 /**
