@@ -59,7 +59,11 @@ export interface HolderDeps {
   readonly policy: Policy;
   readonly gate: Gate;
   readonly link: Pick<InnerHost<never, unknown>, "node" | "ask" | "proposeLease" | "restoredIndex">;
-  /** The group's origin, which is its unique id, and what the member knows of its past claims. */
+  /**
+   * The group's origin, which is its unique id, and its `standing`: what the member knows of its past claims. There,
+   * `confirmed` is the latest claim that a leader is known to have written, and has nothing to do with the
+   * confirmations of members.
+   */
   readonly succession: Succession;
   /** The instance's backup target, if it has one. `setting` is the checksum of its path or URL. */
   readonly target: { readonly setting: number; scan(): Promise<TargetScan> } | undefined;

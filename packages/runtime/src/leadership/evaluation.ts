@@ -251,10 +251,11 @@ export class Evaluation {
       isDiskStuck: disk.hasStalled && commitIndex > persistedIndex,
       apply,
       loadedMs: process.loadedMs,
-      // While the leader is loaded, its slow links and late event loop do not count as slowness, but usually
-      // only for a minute. This flag lifts that time limit, and so makes a handover less likely. On a host, the
-      // load may be another group's. After a handover that has not helped, the load would probably follow the
-      // leadership again.
+      // A leader is *loaded* while commands or frames queue because it has more work than it can do. Its slow
+      // links and late event loop then do not count as slowness for a minute, but a slow disk or state machine
+      // still does. This flag lifts that time limit, and so makes a handover less likely. On a host, the load may
+      // be another group's. For 160 minutes after a handover that has not helped, the load is expected to follow
+      // the leadership again.
       isLoadExemptionUnlimited:
         components.options.hostHealth !== undefined || this.#history.hasLatelyFailedToHelp,
       wasNamedLeader: this.#wasNamedLeader || this.#history.wasNamedLeader(id, this.term),

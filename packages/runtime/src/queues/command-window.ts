@@ -384,7 +384,7 @@ export class CommandWindow {
     return this.#inFlight.at(position);
   }
 
-  // The events.
+  // The events. A `Flight` is one command, or several that were admitted together and are timed as one.
 
   /** Records an admitted command. Its `position`, a log index or request id, is later than all before it. */
   enter(costBytes: number, now: number, position: number = none): Flight {

@@ -14,7 +14,9 @@ const healthyPeriodCountMin = 3;
  * backlog: the leader sends it an InstallSnapshot that ends at the applied index and contains no state.
  *
  * The witness advertises how many more bytes of entries it can store, as a TCP receiver advertises its window. That
- * is its *offer*. Entries that exceed the offer are withheld, and the witness skips them once they are applied.
+ * is its *offer*, and is about half of its free disk space. A part of the other half is its *headroom*, which takes
+ * the entries that it needs if a member fails. Entries that exceed the offer are withheld, and the witness skips them
+ * once they are applied.
  * Unlike in TCP, the limit gives way when commits depend on the witness and it cannot skip.
  *
  * A witness can never supply the entries that it has skipped. So a skip is safe only if every majority of the voters

@@ -29,8 +29,9 @@ interface Queue {
  * revision. Without a queue, the process nearest to the leader would win nearly every time, and the others
  * would starve.
  *
- * An update that meets contention adds a `TurnRequest` to a transaction, and then reads the key again. Its
- * member delays that read until the update is first in the queue, which is its *turn*. The update then computes
+ * An update meets contention if its compare-and-set fails, or if its read shows that the key has a queue. It
+ * then adds a `TurnRequest` to a transaction, and reads the key again. The member that serves this read delays
+ * it until the update is first in the queue, which is the update's *turn*. The update then computes
  * and writes while the others wait. The turn ends with that write, or after the `turnMs` that the update has
  * asked for, so a dead process blocks nobody for long. `Contender` is the update's side of this protocol.
  *
@@ -52,7 +53,7 @@ export class TurnQueues {
   /**
    * Call this when a transaction with `request` has been applied. `hasWritten` says whether its compare-and-set
    * has succeeded, which completes the update. An update that has not written joins the queue, or keeps its
-   * place.
+   * place. A request with a `turnMs` of 0 gives up its place.
    */
   onRequest(request: TurnRequest, hasWritten: boolean): void {
     const queue = this.#current(request.key);
