@@ -106,8 +106,9 @@ export function hasClaim(scan: TargetScan, origin: string, place: ClaimPlace | u
  *   claim of the former group. Its attempt, called a *bid*, has met its conditions, or has yet to.
  * - `never`: the holder is not related to the group in that way.
  * - `by-lineage`: the target does not decide which group may serve, as in a local group or under a claim of
- *   0.4.0, so only its backups need protection. The group may write once the claim has expired, unless the
- *   newest backup is of a group that it has not continued.
+ *   0.4.0, so only its backups need protection. The group may write once the claim has expired, if there is no
+ *   backup, if the newest backup is its own, or if it has continued the group of that backup or claim and was not
+ *   itself replaced.
  */
 export type Access = "now" | "later" | "never" | "by-lineage";
 

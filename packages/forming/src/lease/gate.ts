@@ -98,7 +98,7 @@ export class Gate {
   }
 
   #take(permit: Permit): void {
-    // The data directories were rolled back. A waiting write must not get ahead of the entry that raises the
+    // The data directories may have been rolled back. A waiting write must not get ahead of the entry that raises the
     // fencing tokens after the restore.
     if (isOutdated(permit) && !isOutdated(this.#permit)) this.waiting.fail(restoring());
     this.#permit = permit;

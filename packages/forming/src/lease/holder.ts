@@ -13,13 +13,14 @@
 //   version: the index of the entry that set it. It lists the `named` voters, and the `needed` members, which
 //   are all that some claim, even an older one, may still entitle to take over.
 // - A *permit* lets one member acknowledge calls until a deadline. The leader gives permits to itself and to
-//   the followers, and each member's `Gate` checks its permit before every answer.
+//   the followers, and each member's `Gate` checks its permit before it answers a proposal, or a read that is not
+//   local.
 //
 // Unlike an ordinary lease, this one can expire without stopping the group, so that an outage of the target is
-// no outage of the service. The leader then asks every needed member for a *confirmation*, by which that member
-// vouches that it will not take over for `times.confirmation`. It also asks for *waivers*, by which a member
-// durably gives up its right to take over any claim up to a round. Once nobody is needed, the group is plain
-// Raft.
+// no outage of the service. From shortly before it expires, the leader asks every needed member for a
+// *confirmation*, by which that member vouches that it will not take over for `times.confirmation`. It also asks
+// for *waivers*, by which a member durably gives up its right to take over any claim up to a round. Once nobody is
+// needed, the group is plain Raft.
 //
 // Safety rests on three rules. A voter is in the committed record as `needed` before any claim names it. A
 // permit lasts only while the lease holds or all needed members have confirmed. And both times count from the

@@ -41,7 +41,9 @@ const retryMs = 2000;
  *
  * So this is a challenge and response, with a claim as the nonce: each member must find, in its own target, a
  * claim that the leader began after that member connected. The leader gives no further voter the right to take
- * over until `isShared`. It withdraws that right from all if a member's target `differs` or is `unreadable`.
+ * over until `isShared`. It withdraws that right from all if a member's target `differs` or is `unreadable`. A
+ * voter that is `unreadable` and silent does not count, since it may have died, and the others then need their
+ * right.
  */
 export class SharingCheck {
   readonly #deps: SharingDeps;

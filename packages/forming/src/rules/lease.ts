@@ -10,8 +10,8 @@
 // So every leader must know whom any claim may name, even if it cannot read the target, and even if a claim of
 // an earlier leader arrives there late. The record works like a write-ahead log for that: a voter is committed
 // as `needed` before a claim names it, and stays until a later claim has superseded those claims, or it has
-// waived. The *round* is the version of the record. Claims carry it, and it never goes back in the target, like
-// a fencing token.
+// waived. The *round* is the version of the record. Claims carry it. Among the claims of one group it never goes
+// back in the target, however late a write lands, unless the group's data directories were rolled back.
 //
 // The record and `TakeoverRights` are stored as JSON, so the names of their fields are part of the format.
 import { ascending, type LogIndex, type NodeId, none, quorum, type Term } from "@quorate/core";
@@ -116,8 +116,9 @@ export interface LeaderFacts {
   readonly round: number;
   readonly members: readonly SeenMember[];
   /**
-   * What this leader has found out about its target. It is `untried` until the leader has written a claim. An
-   * `unconditional` target has not passed the test of conditional writes, and so cannot be an arbiter.
+   * What this leader has found out about its target. Unless it is `failing`, it is `untried` while it has no claim
+   * of this leader. An `unconditional` target has not passed the test of conditional writes, and so cannot be an
+   * arbiter.
    */
   readonly target: "untried" | "working" | "unconditional" | "failing";
   /** Whether a `failing` target may only be slow: the leader is new, and has yet to write a claim. */
@@ -267,9 +268,9 @@ function homeAfter(
 
 /**
  * Returns the `closing` of the next record. A closing begins when all members that answer are leaving. A listed
- * leader that is still draining can simply remove it when a member stays, unless it `isMixed`. In any other
- * case the leader must assume that the claim was released: it empties the list, and removes the closing only
- * after it has written a new claim.
+ * leader that is still draining keeps it while nobody stays, and can simply remove it when a member stays, unless
+ * it `isMixed`. In any other case the leader must assume that the claim was released: it empties the list, and
+ * removes the closing only after it has written a new claim.
  */
 function closingAfter(record: LeaseRecord, facts: LeaderFacts): LeaseRecord["closing"] {
   const { closing } = record;

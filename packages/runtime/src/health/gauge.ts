@@ -2,10 +2,10 @@
 // being misled by noise.
 //
 // Measurements are collected in *periods*, which are tumbling windows of 5 s. The last three periods make a
-// *figure*: a lower bound (`lowMs`) and an upper bound (`highMs`) of the recent latency. A voter counts as slow
-// only if its lower bound is far above the upper bounds of the others (`compare.ts`). A *stall* is a run of
-// measurements that take much longer than the median. Stalls are also counted apart, since a disk that stalls
-// at random may be no worse than its peers.
+// *figure*: a lower bound (`lowMs`) and an upper bound (`highMs`) of the recent latency. A voter becomes slow only
+// if its lower bound is far above the upper bounds of the others (`compare.ts`). A *stall* is a run of measurements
+// that take much longer than the median. Stalls are also counted apart, since a disk that stalls at random may be
+// no worse than its peers.
 //
 // The properties of `Figure` and `ResourceFigure` are keys of the JSON in `messages.ts`, and must not be renamed.
 import { Durations } from "../time/durations.ts";

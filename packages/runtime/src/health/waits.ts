@@ -15,8 +15,9 @@ const tenMinutesMs = 600_000;
  * Every delay before a leadership moves. `docs/internals/leadership.md` says why.
  *
  * A *loss* is the end of a member's leadership by a failure, a cut link or slowness, or its failure to take
- * over. The member's delay begins anew at each failure, and is forgotten after ten minutes without one. If the
- * member is slow again after it has got the leadership back, its next failback waits for ten minutes.
+ * over. The member's delay begins anew at each failure, and its losses are forgotten ten minutes after the delay
+ * has ended. If the member is slow again after it has got the leadership back, its next failback waits for ten
+ * minutes.
  *
  * A handover for slowness is *futile* if, 20 s later, the former leader is no worse than the new one. After two
  * of those in a row, further ones wait, and so does the failback to those former leaders.
