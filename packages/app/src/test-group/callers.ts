@@ -127,8 +127,9 @@ export class Callers {
     );
     if (!isHandle || typeof handle !== "object" || handle === null) return handle;
     const ready = propertyOf(handle, "ready");
-    if (isPromise(ready))
+    if (isPromise(ready)) {
       this.#settle(process, this.#newGroupWait(process), ready).catch(ignoreError);
+    }
     const isListing = mayEnd && !isMethod(propertyOf(handle, Symbol.asyncDispose));
     for (const name of [...handleMethods, ...(isListing ? [Symbol.asyncIterator, "next"] : [])]) {
       const method = propertyOf(handle, name);

@@ -84,9 +84,9 @@ export class LeaderReturn {
 
   onEvent(event: ReplicaEvent): void {
     if (event.kind === "role-changed") {
-      if (event.role === "candidate")
+      if (event.role === "candidate") {
         this.#requestedTransfer = this.#requestedTransferOf(event.term);
-      else if (event.role !== "leader") this.#requestedTransfer = undefined;
+      } else if (event.role !== "leader") this.#requestedTransfer = undefined;
       this.#role = event.role;
       this.#schedule();
     } else if (event.kind === "peer-connected") this.onBack(hostOf(event.peer));

@@ -67,9 +67,9 @@ export class Planner {
   onCheck(): void {
     if (!this.#isLeader) return;
     this.#checkCount += 1;
-    if (this.#caughtUpLeadership === this.#leadership && this.#checkCount > startChecks)
+    if (this.#caughtUpLeadership === this.#leadership && this.#checkCount > startChecks) {
       void this.#changeVoters();
-    else this.wake();
+    } else this.wake();
   }
 
   stop(): void {
@@ -88,8 +88,9 @@ export class Planner {
     const isWanted = (): boolean => leadership === this.#leadership;
     if (!isWanted()) return;
     // A new leader must count the moves of the last one.
-    if (this.#caughtUpLeadership !== leadership && (await catalog.catchUp()))
+    if (this.#caughtUpLeadership !== leadership && (await catalog.catchUp())) {
       this.#caughtUpLeadership = leadership;
+    }
     if (!isWanted()) return;
     this.#isDue = false;
     if (this.#caughtUpLeadership === leadership && !this.#awaitsHosts()) {

@@ -293,8 +293,9 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** The error `busy` for a command that cannot be held any longer. It says what the command waited for. */
   busyError(): RaftError {
-    if (this.#waitReason === "memory")
+    if (this.#waitReason === "memory") {
       return (this.#busy ??= this.#components.calls.memory.busyError());
+    }
     if (this.#busy !== undefined) return this.#busy;
     if (this.#waitReason === "keys") {
       const reason =
@@ -340,8 +341,9 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   onApplied(): void {
     if (!this.#leads()) return;
     const { count } = this.ensureWindow();
-    if (count > 0)
+    if (count > 0) {
       this.#queue.serveUpTo(this.#components.node.appliedIndex, this.#components.clock.now());
+    }
     if (this.#queue.window.count < count) {
       this.#open = undefined;
       this.#isStalled = false;
@@ -458,8 +460,9 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     }
     // A follower only forwards commands, so the backlog of its own state machine does not matter.
     const unappliedBytes = this.#components.state.backlog.bytes;
-    if (unappliedBytes <= this.#components.options.unappliedBytesMax || !this.#leads())
+    if (unappliedBytes <= this.#components.options.unappliedBytesMax || !this.#leads()) {
       return undefined;
+    }
     return `${unappliedBytes} bytes of entries are waiting for the state machine`;
   }
 

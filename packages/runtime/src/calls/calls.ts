@@ -309,8 +309,9 @@ export class Calls {
 
   #move(call: Call, place: Call["place"]): void {
     const { place: left } = call;
-    if (left.kind === "forwarded")
+    if (left.kind === "forwarded") {
       this.#components.peers.requests.remove(left.leader, left.requestId);
+    }
     call.place = place;
     this.#pending.delete(call);
     if (place.kind !== "settled") this.#pending.add(call);

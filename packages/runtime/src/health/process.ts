@@ -105,8 +105,9 @@ export class ProcessHealth {
    */
   admitHandover(): boolean {
     const now = this.#clock.now();
-    if (now - this.#rateWindow.since >= this.#timing.tickMs)
+    if (now - this.#rateWindow.since >= this.#timing.tickMs) {
       this.#rateWindow = { since: now, count: 0 };
+    }
     if (this.#rateWindow.count === handoverCountMax) return false;
     this.#rateWindow.count++;
     this.#handoverCount++;
@@ -174,8 +175,9 @@ export class ProcessHealth {
   reportOn(id: NodeId): LinkReport | undefined {
     const link = this.#links.get(this.#processOf(id));
     const now = this.#clock.now();
-    if (link === undefined || now - link.answeredAt >= unreachableAfterMsOf(this.#timing))
+    if (link === undefined || now - link.answeredAt >= unreachableAfterMsOf(this.#timing)) {
       return undefined;
+    }
     return {
       id,
       ...link.roundTrips.figure(now),

@@ -170,8 +170,9 @@ export class Evaluation {
     // A follower's commands can fill its link to the leader, while nothing waits at the leader.
     if (health?.isLoaded === true) this.#health.process.onLoaded();
     const silentMembers = this.#silentMembers();
-    if (health?.links.some(({ id }) => silentMembers.includes(id)) === true)
+    if (health?.links.some(({ id }) => silentMembers.includes(id)) === true) {
       this.#schedule.run(periodMs);
+    }
   }
 
   /**
@@ -333,8 +334,12 @@ export class Evaluation {
       this.#history.slow.length > 0,
     );
     this.#ticks = 0;
-    if (this.#hasProbedAfterHandover || this.#history.unverifiedHandoverIn(this.term) === undefined)
+    if (
+      this.#hasProbedAfterHandover ||
+      this.#history.unverifiedHandoverIn(this.term) === undefined
+    ) {
       return;
+    }
     this.#hasProbedAfterHandover = true;
     this.#schedule.run();
   }

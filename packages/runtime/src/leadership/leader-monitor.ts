@@ -68,9 +68,10 @@ export class LeaderMonitor {
     if (leader !== this.#leader || this.#silentTicks < this.#timeoutTicks) return;
     // If it is only busy, there is no reason to ask again at once.
     if (isThere) this.#silentTicks = 0;
-    else
+    else {
       this.#components.loop.resume(() =>
         this.#components.leadership.failover.onLeaderSilent(leader),
       );
+    }
   }
 }

@@ -433,8 +433,9 @@ export class Leadership {
   #carryOut(evaluation: Evaluation, { reason, successors }: Decision): void {
     const { node } = this.#components;
     const [first = none] = successors;
-    if ((reason === "slow" || reason === "unreachable") && !this.health.process.admitHandover())
+    if ((reason === "slow" || reason === "unreachable") && !this.health.process.admitHandover()) {
       return;
+    }
     if (reason === "state-machine" && !node.confState.voters.includes(first)) {
       // This node has yet to apply the promotion of that voter, so it can only step down. It does not
       // campaign before it has applied that change, and the others elect a leader.

@@ -75,8 +75,9 @@ const reasons: readonly (readonly [HandoverReason, (situation: Situation) => Fol
 /** Says who should lead instead of the present leader. Returns undefined if nobody should, or can. */
 export function chooseLeader(situation: Situation): Decision | undefined {
   const { request } = situation;
-  if (request !== undefined)
+  if (request !== undefined) {
     return decide(situation, request.reason, forRequest(situation, request));
+  }
   if (situation.witnessIndex !== undefined) {
     return decide(situation, "priority", withWholeLog(situation, situation.witnessIndex));
   }

@@ -290,8 +290,9 @@ export class Members {
   /** Does what `InnerHost.proposeLease` describes. */
   proposeLease(lease: Uint8Array, restoredIndex?: LogIndex): boolean {
     const { confState, table } = this.#membership;
-    if (isJoint(confState) || this.#components.calls.admission.refusal() !== undefined)
+    if (isJoint(confState) || this.#components.calls.admission.refusal() !== undefined) {
       return false;
+    }
     const told = { ...table, restoredIndex: restoredIndex ?? table.restoredIndex };
     const change = { ...retelling(confState, told), context: contextOf(told, lease) };
     if (!this.#propose(change)) return false;

@@ -116,8 +116,9 @@ export class CommandQueue<Command extends Queued> {
     if (isOverloaded || isWave || hasExpired) {
       const latencyMs = this.#window.predictedLatencyMs(costBytes);
       // Some commands must be refused anyway, so it costs nothing to pass on only those with much time left.
-      if (this.load.isGrowing || hasExpired)
+      if (this.load.isGrowing || hasExpired) {
         return latencyMs + growingFactor * marginMsOf(timeoutMs);
+      }
       // Short round trips vary less than long ones, so a short latency needs as little as half the margin.
       return (
         latencyMs + Math.max(marginMsOf(timeoutMs / 2), Math.min(latencyMs, marginMsOf(timeoutMs)))

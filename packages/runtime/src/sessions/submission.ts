@@ -150,8 +150,9 @@ class Submission {
     const turn = this.#turn;
     this.#pendingCount += 1;
     try {
-      if (turn?.tickets.isBehind(turn.place) === true)
+      if (turn?.tickets.isBehind(turn.place) === true) {
         await turn.tickets.turn(turn.place, this.#scope);
+      }
       const preparing = this.#isAnswered ? undefined : this.#submitter.prepare?.(this.#scope);
       if (preparing !== undefined) {
         turn?.tickets.hold(turn.place);

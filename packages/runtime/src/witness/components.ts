@@ -57,9 +57,9 @@ export class WitnessComponents {
   onMessage(message: Message): void {
     this.own?.onMessage(message);
     if (this.#keeper === undefined) return;
-    if (message.kind === "append-entries-response")
+    if (message.kind === "append-entries-response") {
       this.#components.calls.admission.onAcknowledged();
-    else if (message.kind === "append-entries-rejection") this.#keeper.onRejection(message.from);
+    } else if (message.kind === "append-entries-rejection") this.#keeper.onRejection(message.from);
   }
 
   /**

@@ -203,8 +203,9 @@ export class WitnessFeed {
       // A backlog that a single skip removes also uses up an offer, so a first late period is not blamed on the disk.
       const cause = isLowOnSpace && (count > 0 || !isLate) ? "room" : "rate";
       this.#lag = { since, cause, count: count + 1, healthyCount: 0 };
-    } else if (lag !== undefined && ++lag.healthyCount >= healthyPeriodCountMin)
+    } else if (lag !== undefined && ++lag.healthyCount >= healthyPeriodCountMin) {
       this.#lag = undefined;
+    }
   }
 
   #matchIndex(): LogIndex {

@@ -107,8 +107,9 @@ export class RivalChecker {
   #mayServe(group: Group, atMs: number): boolean {
     const replaced = this.#replaced.get(group);
     if (replaced === undefined || atMs < replaced.atMs) return true;
-    if (replaced.exemption !== "while-without-target")
+    if (replaced.exemption !== "while-without-target") {
       return replaced.exemption === "until-they-meet";
+    }
     return atMs <= (this.#withoutTargetMs.get(group) ?? -Infinity) + noticeMs;
   }
 
