@@ -147,6 +147,7 @@ export {
 } from "./start/serve-entries.ts";
 export { type LogContent, writeLog } from "./start/write-log.ts";
 export { CallQueue } from "./queues/call-queue.ts";
+export { OverloadReporter } from "./queues/overload-reporter.ts";
 export { leftShareMin } from "./queues/command-queue.ts";
 export { TicketQueue } from "./queues/ticket-queue.ts";
 export type { SharedPath } from "./queues/in-flight.ts";

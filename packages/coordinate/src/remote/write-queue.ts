@@ -3,6 +3,7 @@ import {
   CallQueue,
   type Clock,
   defaultCallTimeoutMs,
+  OverloadReporter,
   Scope,
 } from "@quorate/runtime";
 import { copyOf } from "../link/packing.ts";
@@ -48,10 +49,10 @@ export class WriteQueue {
     this.#clock = clock;
     this.#callTimeoutMs = callTimeoutMs ?? defaultCallTimeoutMs;
     this.#queue = new CallQueue(clock, {
-      onOverload: (refusingMs) => {
+      reporter: new OverloadReporter((refusingMs) => {
         if (refusingMs === undefined) this.#overloadedAt = clock.now();
         onOverload(refusingMs);
-      },
+      }),
     });
   }
 

@@ -9,11 +9,12 @@ import type { Load } from "../queues/load.ts";
 import {
   callerQueueMs,
   leaderQueueMs,
-  type CommandWindow,
   type CommandWindowOptions,
 } from "../queues/command-window.ts";
 import type { Flight } from "../queues/in-flight.ts";
 import { queuedMsMin } from "../queues/latency-estimator.ts";
+import { RefusalMeter } from "../queues/refusal-meter.ts";
+import { ReplicaWindow } from "../queues/replica-window.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 
 /** What a command takes on links and disks besides its own bytes: about the header of its record. */
@@ -81,7 +82,8 @@ type UsedComponents = ComponentsWith<
 export class Admission<Command extends Candidate> implements QueueOwner<Command> {
   readonly #holder: Holder<Command>;
   readonly #components: UsedComponents;
-  readonly #queue: CommandQueue<Command>;
+  readonly #queue: CommandQueue<Command, ReplicaWindow>;
+  readonly #refusals = new RefusalMeter();
   /** Created by the first burst that needs it, since a host has thousands of replicas. */
   #bandwidthTest: BandwidthTest | undefined;
   /** The leader and the term for which the window was made. A `#term` of `none` forces a new window. */
@@ -103,7 +105,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   constructor(components: UsedComponents, holder: Holder<Command>) {
     this.#holder = holder;
     this.#components = components;
-    this.#queue = new CommandQueue(followerWindow, this);
+    this.#queue = new CommandQueue(new ReplicaWindow(followerWindow), this);
   }
 
   get heldCount(): number {
@@ -123,11 +125,11 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
    * replica.
    */
   get refusingMs(): number {
-    return this.#queue.refusals.refusingMs(this.#components.clock.now());
+    return this.#refusals.refusingMs(this.#components.clock.now());
   }
 
   /** Returns the congestion window for the present leader. A new leader or term begins a new window. */
-  ensureWindow(): CommandWindow {
+  ensureWindow(): ReplicaWindow {
     const { leader, term } = this.#components.node;
     if (term !== this.#term || (leader !== this.#leader && !this.#missesLeader())) {
       this.#beginWindow(leader, term);
@@ -150,7 +152,8 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     this.#open = undefined;
     this.#isStalled = false;
     const apply = this.#components.state.pace.batchSize;
-    this.#queue.replaceWindow(this.#leads() ? { queueMs: leaderQueueMs, apply } : followerWindow);
+    const options = this.#leads() ? { queueMs: leaderQueueMs, apply } : followerWindow;
+    this.#queue.window = new ReplicaWindow(options);
   }
 
   /**
@@ -316,7 +319,9 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
 
   /** Ends `command`, which cannot be held any longer. */
   giveUp(command: Command): void {
-    if (this.#waitReason === "time") this.#queue.onRefused(command, this.#components.clock.now());
+    if (this.#waitReason === "time") {
+      this.#refusals.onLate(command, this.#queue.window, this.#components.clock.now());
+    }
     this.#holder.settle(command, this.busyError());
   }
 
@@ -329,7 +334,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   onOverloadAhead(refusingMs?: number): void {
     const now = this.#components.clock.now();
     if (refusingMs === undefined) this.#queue.load.onOverloadAhead(now, this.ensureWindow());
-    else this.#queue.refusals.onRefusedAhead(refusingMs, now);
+    else this.#refusals.onRefusedAhead(refusingMs, now);
   }
 
   /** Ends the open flight, because its commands share one time of entry, and the next may come later. */
@@ -342,7 +347,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     if (!this.#leads()) return;
     const { count } = this.ensureWindow();
     if (count > 0) {
-      this.#queue.serveUpTo(this.#components.node.appliedIndex, this.#components.clock.now());
+      this.#serveUpTo(this.#components.node.appliedIndex, this.#components.clock.now());
     }
     if (this.#queue.window.count < count) {
       this.#open = undefined;
@@ -363,7 +368,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     if (window.count === 0) return;
     const now = this.#components.clock.now();
     // A leader applies commands in their order, so the earlier ones have been answered too, or are lost.
-    if (result.ok) this.#queue.serveUpTo(result.requestId, now);
+    if (result.ok) this.#serveUpTo(result.requestId, now);
     else {
       const refused = flight ?? window.flightAt(result.requestId);
       if (refused !== undefined) window.drop(refused, now);
@@ -438,6 +443,10 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     this.#first = command;
     this.#holder.dispatch(command);
     this.#first = undefined;
+  }
+
+  #serveUpTo(position: number, now: number): void {
+    this.#refusals.onServed(this.#queue.serveUpTo(position, now), now);
   }
 
   #update(now: number): void {

@@ -4,6 +4,7 @@ import { longTest } from "../../../../scripts/suite/effort.ts";
 import { MemoryGroup } from "../../test/memory-group.ts";
 import { Scope } from "../time/scope.ts";
 import { CallQueue, type CallQueueOptions } from "./call-queue.ts";
+import { OverloadReporter } from "./overload-reporter.ts";
 
 interface Call {
   leftMs?: number;
@@ -52,7 +53,9 @@ function served(costMs: number, distanceMs = 0, options?: CallQueueOptions) {
 
 test("an overload is served at the full rate, in order and in time, and the rest is refused", async () => {
   const onOverload = vi.fn<() => void>();
-  const { time, calls, started, call, offer, refused } = served(20, 0, { onOverload });
+  const { time, calls, started, call, offer, refused } = served(20, 0, {
+    reporter: new OverloadReporter(onOverload),
+  });
   await offer(250, 12_000);
   expect(started.length).toBeGreaterThanOrEqual(600);
   // Without the refusals on arrival, the calls of more than three seconds would be waiting.
@@ -73,7 +76,7 @@ test("an overload is served at the full rate, in order and in time, and the rest
 
 test("a queue that keeps refusing calls with a short timeout says for how long", async () => {
   const onOverload = vi.fn<(refusingMs?: number) => void>();
-  const { caller, offer } = served(20, 0, { onOverload });
+  const { caller, offer } = served(20, 0, { reporter: new OverloadReporter(onOverload) });
   caller.timeoutMs = 150;
   await offer(100, 5000);
   const times = onOverload.mock.calls.map(([refusingMs = 0]) => refusingMs);

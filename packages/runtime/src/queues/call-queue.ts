@@ -7,8 +7,9 @@ import { type DeadlineKey, Deadlines } from "../time/deadlines.ts";
 import { overloadError, Refusals } from "../time/refusals.ts";
 import type { Scope } from "../time/scope.ts";
 import { CommandQueue, type Queued } from "./command-queue.ts";
-import { callerQueueMs } from "./command-window.ts";
+import { callerQueueMs, CommandWindow } from "./command-window.ts";
 import type { Flight, SharedPath } from "./in-flight.ts";
+import type { OverloadReporter } from "./overload-reporter.ts";
 
 /** What a pending call takes in memory besides its data, roughly, in bytes. */
 const overheadBytes = 1024;
@@ -25,9 +26,6 @@ const backlogMsMax = 3750;
 /** An election takes less than this, so a group that is silent for longer is out of reach, and not busy. */
 const silentMs = 3000;
 
-/** An overload is reported as often as a replica ticks by default, in milliseconds. */
-const noteMs = 100;
-
 /** A call may fail this many milliseconds before its deadline, because timers round their delays. */
 const roundingMs = 1;
 
@@ -41,12 +39,8 @@ export interface CallQueueOptions {
   readonly path?: SharedPath;
   /** Replaces `faultOf`, for calls whose errors are of another class than `RaftError`. */
   readonly faultOf?: typeof faultOf;
-  /**
-   * Called ten times a second while the queue is overloaded, and does not drain. While it keeps refusing many
-   * calls, it is also called that often with the time for which it has. The owner tells its replica, which sees
-   * only the calls that got through, and could not raise the finding `overloaded` otherwise.
-   */
-  readonly onOverload?: (refusingMs?: number) => void;
+  /** Present only if the queue is in front of a replica. */
+  readonly reporter?: OverloadReporter | undefined;
 }
 
 interface Waiter extends Queued {
@@ -78,8 +72,6 @@ export class CallQueue {
   /** When a call was last served, or refused as `busy` further on. */
   #answeredAt = -Infinity;
   #pauseCount = 0;
-  #notedAt = -Infinity;
-  #refusalsNotedAt = -Infinity;
   /** The longest timeout of a call that this overload has refused on arrival. */
   #refusedMs = 0;
   /** The error that all calls which run out of time share, until the queue is empty. */
@@ -98,7 +90,7 @@ export class CallQueue {
       return !waiter.isEssential;
     };
     this.#queue = new CommandQueue(
-      { queueMs: callerQueueMs, path: options.path },
+      new CommandWindow({ queueMs: callerQueueMs, path: options.path }),
       { pass, refuse },
     );
   }
@@ -168,7 +160,7 @@ export class CallQueue {
       this.#refusedMs = Math.max(this.#refusedMs, timeoutMs);
     }
     load.onArrived(costBytes);
-    this.#onRefused({ timeoutMs, costBytes });
+    this.#options.reporter?.onRefused({ timeoutMs, costBytes }, window, this.#clock.now());
     return this.#refusals.next();
   }
 
@@ -237,8 +229,10 @@ export class CallQueue {
   #end(flight: Flight, fault: ReturnType<typeof faultOf>): void {
     const now = this.#clock.now();
     if (fault !== "unanswered") this.#answeredAt = now;
-    if (fault === undefined) this.#queue.serve(flight, now);
-    else if (fault === "unanswered") this.#queue.window.lose(flight, now);
+    if (fault === undefined) {
+      this.#options.reporter?.refusals.onServed(flight.costBytes, now);
+      this.#queue.serve(flight, now);
+    } else if (fault === "unanswered") this.#queue.window.lose(flight, now);
     else this.#queue.window.drop(flight, now);
     this.#advance(now);
   }
@@ -252,11 +246,8 @@ export class CallQueue {
   #update(now: number): void {
     const { load } = this.#queue;
     this.#queue.update(this.hasWaiters, now);
-    if (load.state !== "overloaded") this.#refusedMs = 0;
-    else if (load.isPressing(now) && now - this.#notedAt >= noteMs) {
-      this.#notedAt = now;
-      this.#options.onOverload?.();
-    }
+    if (load.state === "overloaded") this.#options.reporter?.onLoad(load, now);
+    else this.#refusedMs = 0;
   }
 
   /** Throws if `signal` has aborted, or cannot be listened to. */
@@ -286,16 +277,7 @@ export class CallQueue {
       this.#expiry = isSilent ? silenceError() : overloadError();
     }
     this.#refuse(waiter, this.#expiry);
-    this.#onRefused(waiter);
-  }
-
-  #onRefused(call: Pick<Queued, "timeoutMs" | "costBytes">): void {
-    const now = this.#clock.now();
-    this.#queue.onRefused(call, now);
-    const refusingMs = this.#queue.refusals.refusingMs(now);
-    if (refusingMs === 0 || now - this.#refusalsNotedAt < noteMs) return;
-    this.#refusalsNotedAt = now;
-    this.#options.onOverload?.(refusingMs);
+    this.#options.reporter?.onRefused(waiter, this.#queue.window, this.#clock.now());
   }
 
   #refuse(waiter: Waiter, error: unknown): void {

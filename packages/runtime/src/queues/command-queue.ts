@@ -1,9 +1,8 @@
 import { none } from "@quorate/core";
-import { baseLatencySpread } from "./latency-model.ts";
 import { type InLane, Lanes } from "./lanes.ts";
 import { Load } from "./load.ts";
-import { RefusalMeter } from "./refusal-meter.ts";
-import { CommandWindow, type CommandWindowOptions } from "./command-window.ts";
+import type { ReplicaWindow } from "./replica-window.ts";
+import type { CommandWindow } from "./command-window.ts";
 import type { Flight } from "./in-flight.ts";
 
 /**
@@ -46,58 +45,38 @@ export interface QueueOwner<Command> {
  *
  * `load` tells a *burst*, which is waited out, from an *overload*, in which commands are refused while they still
  * have a margin of time. Latencies that were measured under an earlier load may make a command wait, but only
- * those of the present load get it refused. `refusals` decides nothing here, and is read by the monitors that
- * report an overload. `docs/internals/overload.md` has a worked example.
+ * those of the present load get it refused. `docs/internals/overload.md` has a worked example.
  */
-export class CommandQueue<Command extends Queued> {
+export class CommandQueue<Command extends Queued, Limit extends CommandWindow = CommandWindow> {
   readonly waiting: Lanes<Command> = new Lanes();
   readonly load: Load = new Load();
-  readonly refusals: RefusalMeter = new RefusalMeter();
+  /** A replica replaces the window, and so forgets its flights and samples, when commands go to another leader. */
+  window: Limit;
   readonly #owner: QueueOwner<Command>;
-  #window: CommandWindow;
 
-  constructor(options: CommandWindowOptions, owner: QueueOwner<Command>) {
-    this.#window = new CommandWindow(options);
+  constructor(window: Limit, owner: QueueOwner<Command>) {
+    this.window = window;
     this.#owner = owner;
   }
 
-  get window(): CommandWindow {
-    return this.#window;
-  }
-
-  /** Forgets the commands in flight and all latency samples, because later commands go to another leader. */
-  replaceWindow(options: CommandWindowOptions): void {
-    this.#window = new CommandWindow(options);
-  }
-
-  /** The commands up to `position` are served. */
-  serveUpTo(position: number, now: number): void {
+  /** The commands up to `position` are served. Returns their cost in bytes. */
+  serveUpTo(this: CommandQueue<Command, ReplicaWindow>, position: number, now: number): number {
     const endsStall = this.#isStalled(now);
-    const costBytes = this.#window.serveUpTo(position, now);
+    const costBytes = this.window.serveUpTo(position, now);
     if (costBytes > 0) this.load.onServed(costBytes, now, endsStall);
-    this.refusals.onServed(costBytes, now);
     if (this.load.state !== "calm" && this.waiting.count === 0) this.update(false, now);
+    return costBytes;
   }
 
   serve(flight: Flight, now: number): void {
     this.load.onServed(flight.costBytes, now, this.#isStalled(now));
-    this.refusals.onServed(flight.costBytes, now);
-    this.#window.serve(flight, now);
-  }
-
-  /**
-   * A command was refused for lack of time. That is a sign of overload only if an idle group would have served
-   * it.
-   */
-  onRefused({ timeoutMs, costBytes }: Pick<Queued, "timeoutMs" | "costBytes">, now: number): void {
-    const idleMs = baseLatencySpread * this.#window.leastLatencyMs(costBytes);
-    if (timeoutMs > idleMs) this.refusals.onRefused(costBytes, now);
+    this.window.serve(flight, now);
   }
 
   /** Brings the state up to date. `isWaiting` says whether commands wait for admission to the window. */
   update(isWaiting: boolean, now: number): void {
-    this.load.update(isWaiting, now, this.#window);
-    this.#window.setState(this.load.state, now);
+    this.load.update(isWaiting, now, this.window);
+    this.window.setState(this.load.state, now);
   }
 
   /** The time that a waiting command must have left, in milliseconds. Earlier loads do not count. */
@@ -111,10 +90,10 @@ export class CommandQueue<Command extends Queued> {
     const isOverloaded = state === "overloaded" || servingMs >= timeoutMs / 2;
     // An overloaded follower forwards commands in waves, and its leader's queue is empty between them. So
     // that queue never counts as overloaded, and only the latencies in its window show the overload.
-    const isWave = origin !== none && servingMs >= 0 && this.#window.hasStandingQueue;
+    const isWave = origin !== none && servingMs >= 0 && this.window.hasStandingQueue;
     const hasExpired = this.load.hasExpired(timeoutMs);
     if (isOverloaded || isWave || hasExpired) {
-      const latencyMs = this.#window.predictedLatencyMs(costBytes);
+      const latencyMs = this.window.predictedLatencyMs(costBytes);
       // Some commands must be refused anyway, so it costs nothing to pass on only those with much time left.
       if (this.load.isGrowing || hasExpired) {
         return latencyMs + growingFactor * marginMsOf(timeoutMs);
@@ -124,7 +103,7 @@ export class CommandQueue<Command extends Queued> {
         latencyMs + Math.max(marginMsOf(timeoutMs / 2), Math.min(latencyMs, marginMsOf(timeoutMs)))
       );
     }
-    const latencyMs = servingMs >= 0 ? this.#window.leastLatencyMs(costBytes) : 0;
+    const latencyMs = servingMs >= 0 ? this.window.leastLatencyMs(costBytes) : 0;
     // The answer to a forwarded command must travel back, so it never waits until the end of its time.
     return origin === none ? latencyMs : latencyMs + leftShareMin * marginMsOf(timeoutMs);
   }
@@ -151,6 +130,6 @@ export class CommandQueue<Command extends Queued> {
 
   /** `Load` ignores what is served while it is calm, so a write under a light load skips the test. */
   #isStalled(now: number): boolean {
-    return this.load.state !== "calm" && this.#window.isStalled(now, "first");
+    return this.load.state !== "calm" && this.window.isStalled(now, "first");
   }
 }

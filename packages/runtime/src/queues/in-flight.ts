@@ -29,8 +29,8 @@ export interface SharedPath {
 
 /**
  * The commands that a `CommandWindow` has admitted, and that have had no answer yet, like the unacknowledged
- * segments of a TCP sender. This class only keeps the accounts. The window and its `LatencyEstimator` read the
- * fields, and only the methods here write them.
+ * segments of a TCP sender. This base class only keeps the accounts. The window and its `LatencyEstimator` read
+ * the fields, and only the methods here write them.
  */
 export class InFlight {
   count = 0;
@@ -56,7 +56,7 @@ export class InFlight {
   }
 
   /** Begins a flight, which is empty until `join` adds its first command. */
-  open(now: number, earlierMs: number, isProbe: boolean): Flight {
+  protected open(now: number, earlierMs: number, isProbe: boolean): Flight {
     const oldestAt = this.first?.enteredAt ?? now;
     const begunAt = Math.max(this.doneAt, oldestAt);
     const flight: Flight = {
@@ -89,21 +89,17 @@ export class InFlight {
     this.#change(costBytes, 1);
   }
 
-  /** The flight that ends at `position`, if any. This takes a step for each flight before it. */
-  at(position: number): Flight | undefined {
-    let flight = this.first;
-    while (flight !== undefined && flight.position < position) flight = flight.next;
-    return flight?.position === position ? flight : undefined;
-  }
-
   /** Removes `flight`, whose commands the group has carried out. */
-  serve(flight: Flight, now: number): void {
+  protected complete(flight: Flight, now: number): void {
     this.servedBytes += flight.costBytes;
-    this.remove(flight, now);
+    this.drop(flight, now);
   }
 
-  /** Does nothing if `flight` has been removed already, or was admitted under an earlier leader. */
-  remove(flight: Flight, now: number): void {
+  /**
+   * Removes `flight` without a sample, as after a refusal, which does no work. Does nothing if `flight` has been
+   * removed already, or was admitted under an earlier leader.
+   */
+  drop(flight: Flight, now: number): void {
     if (flight.count === 0 || flight.owner !== this) return;
     this.#change(-flight.costBytes, -flight.count);
     this.doneAt = now;

@@ -1,3 +1,6 @@
+import type { CommandWindow } from "./command-window.ts";
+import { baseLatencySpread } from "./latency-model.ts";
+
 /** Refusals are counted in intervals of this many milliseconds. The value is empirical. */
 const intervalMs = 1000;
 
@@ -13,6 +16,12 @@ const shareMin = 0.1;
  * many milliseconds apart belong together, and only so long without any refusal ends them.
  */
 const gapMsMax = 2 * intervalMs;
+
+/** A command that was refused for lack of time. */
+export interface Refused {
+  readonly timeoutMs: number;
+  readonly costBytes: number;
+}
 
 /**
  * Says for how long a queue has kept refusing many commands while it served others. Commands with short timeouts
@@ -30,6 +39,12 @@ export class RefusalMeter {
   /** The latest run of intervals with many refusals. */
   #since = 0;
   #until = -Infinity;
+
+  /** Counts a command only if an idle group would have served it, since no other is a sign of overload. */
+  onLate({ timeoutMs, costBytes }: Refused, window: CommandWindow, now: number): void {
+    const idleMs = baseLatencySpread * window.leastLatencyMs(costBytes);
+    if (timeoutMs > idleMs) this.onRefused(costBytes, now);
+  }
 
   onServed(costBytes: number, now: number): void {
     if (now < this.#endsAt) this.#served += costBytes;

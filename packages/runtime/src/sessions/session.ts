@@ -6,6 +6,7 @@ import { within } from "../options/check.ts";
 import type { Clock } from "../api/ports.ts";
 import type { Applied, CallOptions, TermOption } from "../api/replica.ts";
 import { CallQueue } from "../queues/call-queue.ts";
+import type { OverloadReporter } from "../queues/overload-reporter.ts";
 import { TicketQueue } from "../queues/ticket-queue.ts";
 import { Refusals } from "../time/refusals.ts";
 import { Scope } from "../time/scope.ts";
@@ -112,8 +113,8 @@ interface InternalOptions {
   readonly isOwn?: boolean;
   /** How many commands may be in flight. Further ones wait. */
   readonly inFlightCountMax?: number;
-  /** Called while those commands wait for long, or are refused. */
-  readonly onOverload?: (refusingMs?: number) => void;
+  /** Is told while those commands wait for long, or are refused. */
+  readonly reporter?: OverloadReporter;
 }
 
 /** How one command of the library's own session differs from another. */

@@ -9,6 +9,7 @@ import {
   outcomeOfNamed,
   type ProposalOptions,
   rejoiningRefusal,
+  OverloadReporter,
   ReplicaSession,
   type Scope,
   stampOf,
@@ -38,8 +39,8 @@ export class MemberSession extends ReplicaSession {
 
   constructor(group: Group, views: Views) {
     const { replica, life, clock, timeoutMs } = group;
-    const onOverload = (refusingMs?: number): void => replica.noteOverload?.(refusingMs);
-    super(replica, life, { clock, timeoutMs }, { isOwn: true, inFlightCountMax, onOverload });
+    const reporter = new OverloadReporter((refusingMs) => replica.noteOverload?.(refusingMs));
+    super(replica, life, { clock, timeoutMs }, { isOwn: true, inFlightCountMax, reporter });
     this.#group = group;
     this.#views = views;
     this.#mayBeRestored = group.isHeldBack;
