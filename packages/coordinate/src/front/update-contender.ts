@@ -11,7 +11,8 @@ import type { CallScope, Connection } from "./connection.ts";
 
 /**
  * An update asks for a turn of twice the time that its function and one call to the group have taken, plus this
- * margin for delays, in milliseconds. The value is empirical.
+ * margin for delays, in milliseconds. The value is empirical. `test/update-turns.test.ts` fails with four times
+ * this value.
  */
 const turnMarginMs = 250;
 /**

@@ -38,6 +38,7 @@ export type Service = Pick<Claim, "clusterId" | "names">;
 /**
  * How many of the newest backups are kept, and how many of the newest distinct ones, besides the first of the
  * last two hours and days. With several, little is lost if the newest is damaged. The value is empirical.
+ * `rights.test.ts` fails with four times this value.
  */
 const newestCount = 3;
 /**

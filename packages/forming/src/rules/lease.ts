@@ -155,6 +155,7 @@ export const emptyRecord: LeaseRecord = {
 /**
  * How many terms a record keeps at most while the target works, so that it also recognizes the claims in a
  * somewhat older clone of the target, and how many more while the target fails. Both values are empirical.
+ * `lease.test.ts` fails with four times the value of `usualTermCount`.
  */
 const usualTermCount = 16;
 const moreTermCount = 16;

@@ -87,7 +87,7 @@ export interface Bundle extends BundleHead {
 
 /**
  * A payload of at least this many bytes is referenced instead of copied, and its checksum is reused if it has
- * one. The value is empirical.
+ * one. The value is empirical. `bundle.test.ts` fails with four times this value.
  */
 const referenceBytesMin = 8192;
 

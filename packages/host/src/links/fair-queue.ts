@@ -10,7 +10,10 @@ import { payloadBytesMax, fragmentBytes } from "./fragments.ts";
 const flowBytesMax = 16 * 1024 * 1024;
 const totalBytesMax = 64 * 1024 * 1024;
 
-/** The quantum of deficit round robin: how many bytes a flow may send in each turn. The value is empirical. */
+/**
+ * The quantum of deficit round robin: how many bytes a flow may send in each turn. The value is empirical.
+ * `fair-queue.test.ts` fails with four times this value.
+ */
 const quantumBytes = 32 * 1024;
 /**
  * How many bytes a flow may send past a full window between two acknowledgements. The value is empirical, and

@@ -24,7 +24,7 @@ export interface LinksOptions {
 
 /**
  * How many missed ticks a host makes up for after a pause. `Switchboard` says why they are few, and the value
- * is empirical.
+ * is empirical. `test/links.test.ts` fails with a quarter of this value.
  */
 const catchUpTicksMax = 2;
 

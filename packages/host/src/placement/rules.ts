@@ -36,6 +36,7 @@ export interface Circumstances {
 /**
  * How many moves run at once in a cluster. The first limit leaves out the moves that are overdue or whose
  * groups lack a majority, so that those do not block the others. The second counts all. Both are empirical.
+ * `rules.test.ts` fails with four times the value of `moveCountMax`.
  */
 export const moveCountMax = 4;
 const overdueCountMax = 16;

@@ -23,7 +23,7 @@ const waitCauses: Readonly<Record<Shortening | "garbage" | "commands", string>> 
 const askEveryBytes = 1024 * 1024;
 /**
  * Memory may be full of garbage, so commands wait for this many ticks before they are refused. The value is
- * empirical.
+ * empirical. `test/memory-limit.test.ts` fails with four times this value.
  */
 const garbageTicks = 10;
 /**

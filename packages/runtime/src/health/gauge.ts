@@ -11,7 +11,10 @@
 import { Durations } from "../time/durations.ts";
 import { isMuchLess, StallMeter, type Stalls } from "./stalls.ts";
 
-/** The length of a period, in milliseconds. The value is empirical. */
+/**
+ * The length of a period, in milliseconds. The value is empirical. `gauge.test.ts` fails with four times this
+ * value.
+ */
 export const periodMs = 5000;
 
 /** How many periods make a figure. `lowMs` is the best of them, so that one pause does not raise it. */
@@ -25,7 +28,7 @@ const share = 0.9;
 
 /**
  * In the average over time, a measurement stands for the time since the one before it, but for at most this
- * much idle time. The value is empirical.
+ * much idle time. The value is empirical. `gauge.test.ts` fails with four times this value.
  */
 const idleMsMax = 1000;
 

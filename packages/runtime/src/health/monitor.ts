@@ -29,7 +29,10 @@ import { hasChanged, probeThresholdMs } from "./schedule.ts";
 import { RateTests } from "./rate-tests.ts";
 import { StallMeter } from "./stalls.ts";
 
-/** How many election timeouts a write may take before the disk counts as stuck. The value is empirical. */
+/**
+ * How many election timeouts a write may take before the disk counts as stuck. The value is empirical.
+ * `test/leadership-monitors.test.ts` fails with four times this value.
+ */
 const stuckTimeouts = 4;
 
 /** For how many election timeouts a late event loop is remembered. The value is empirical. */

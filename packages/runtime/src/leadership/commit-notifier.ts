@@ -12,11 +12,15 @@ import type { Clock, Timer } from "../api/ports.ts";
 
 type NotifiedNode = Pick<RaftNode, "role" | "commitIndex" | "lastIndex" | "commitNotices">;
 
-/** How long the announcement of a commit may wait for the next entry, in milliseconds. The value is empirical. */
+/**
+ * How long the announcement of a commit may wait for the next entry, in milliseconds. The value is empirical.
+ * `commit-notifier.test.ts` fails with four times this value.
+ */
 const delayMs = 2;
 /**
  * An announcement waits only after at least `streakMin` commits in a row were followed by an entry within
- * `delayMs`. That threshold may double up to `streakMax`. The values are empirical.
+ * `delayMs`. That threshold may double up to `streakMax`. The values are empirical. `commit-notifier.test.ts` fails
+ * with four times the value of `streakMin`.
  */
 const streakMin = 16;
 const streakMax = 1024;

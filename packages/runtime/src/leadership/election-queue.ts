@@ -22,18 +22,24 @@ export interface Campaigner {
   onTurn(): boolean;
 }
 
-/** For what share of an election timeout the writes of elections may delay other writes. The value is empirical. */
+/**
+ * For what share of an election timeout the writes of elections may delay other writes. The value is empirical.
+ * `election-queue.test.ts` fails with four times this value.
+ */
 const delayShare = 1 / 4;
 
 /** The limit on the writes of elections is never lower, so that the disk has work while votes travel. */
 const writeCountMin = 2;
 
-/** For how many ticks a turn counts as a write, unless that write begins sooner. The value is empirical. */
+/**
+ * For how many ticks a turn counts as a write, unless that write begins sooner. The value is empirical.
+ * `election-queue.test.ts` fails with four times this value.
+ */
 const turnTicks = 2;
 
 /**
  * Against starvation: if no copy has had a turn for this many times the allowed latency of a write, one gets
- * its turn in spite of the limit. The value is empirical.
+ * its turn in spite of the limit. The value is empirical. `election-queue.test.ts` fails with four times this value.
  */
 const starvationFactor = 16;
 

@@ -7,7 +7,7 @@ type UsedComponents = ComponentsWith<"disk" | "leadership", CoreOf<"leadership">
 
 /**
  * The least wait before the first campaign, in milliseconds, so that the other followers have noticed too. The
- * value is empirical.
+ * value is empirical. `fast-failover.test.ts` fails with four times this value.
  */
 const firstWaitMs = 10;
 

@@ -30,7 +30,10 @@ import type { Follower, Situation, HandoverRequest } from "./situation.ts";
 /** An event loop lags if it was late this often. A single delay may be a pause that does not recur. */
 const lagCount = 3;
 
-/** A state machine is faster if the leader's takes this many times as long for an entry. The value is empirical. */
+/**
+ * A state machine is faster if the leader's takes this many times as long for an entry. The value is empirical.
+ * `rule.test.ts` fails with four times this value.
+ */
 const fasterFactor = 4;
 
 /**
@@ -41,7 +44,7 @@ const graceTimeouts = 120;
 
 /**
  * A state machine is behind once an entry has waited for this share of an election timeout. The value is
- * empirical.
+ * empirical. `rule.test.ts` fails with four times this value.
  */
 const behindShare = 0.3;
 

@@ -6,7 +6,10 @@ export interface RoundTrip {
   readonly opposingBytes: number;
 }
 
-/** The longest round trip that is put down to a change of the path, in milliseconds. The value is empirical. */
+/**
+ * The longest round trip that is put down to a change of the path, in milliseconds. The value is empirical.
+ * `window.test.ts` fails with a quarter of this value.
+ */
 const longPathMsMax = 500;
 
 /**

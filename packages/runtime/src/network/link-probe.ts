@@ -13,7 +13,10 @@ export const pieceBytesMax = 1024;
 /** How much to send first on a connection, in bytes: it fills a packet, even where these are jumbo frames. */
 export const probeBytesMin = 9216;
 
-/** After how many checks a probe is lost, apart from the time that it travels. The value is empirical. */
+/**
+ * After how many checks a probe is lost, apart from the time that it travels. The value is empirical.
+ * `link-probe.test.ts` fails with four times this value.
+ */
 const probeCheckCount = 3;
 
 /** What a check of a connection has found. */

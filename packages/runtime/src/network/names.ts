@@ -2,7 +2,10 @@
 import type { Clock } from "../api/ports.ts";
 import { setLatest } from "../base/latest.ts";
 
-/** How long to wait for a new answer if there is an earlier one, in milliseconds. The value is empirical. */
+/**
+ * How long to wait for a new answer if there is an earlier one, in milliseconds. The value is empirical.
+ * `names.test.ts` fails with four times this value.
+ */
 const waitMsMax = 1000;
 
 /** The maximum number of names whose last answer is remembered, which bounds the cache's memory. */

@@ -10,7 +10,10 @@ import { Overtaking, smallFrameBytesMax } from "./overtaking.ts";
 import { type OutgoingFrame, PieceQueue } from "./piece-queue.ts";
 import { type Borrow, PieceWriter, type PieceWriterDeps } from "./piece-writer.ts";
 
-/** How many bytes may wait for one peer. A larger frame is taken if nothing else waits. The value is empirical. */
+/**
+ * How many bytes may wait for one peer. A larger frame is taken if nothing else waits. The value is empirical.
+ * `paced.test.ts` fails with four times this value.
+ */
 export const waitingBytesMax: number = 32 * 1024 * 1024;
 
 /** The largest piece, in bytes. A snapshot's chunk of the default size fits into one. */
@@ -18,7 +21,7 @@ const pieceBytesMax = 264 * 1024;
 
 /**
  * After so many times `intervalMs` without progress, the waiting frames are given to the network whole. The value is
- * empirical.
+ * empirical. `paced.test.ts` fails with four times this value.
  */
 const silentIntervalsMax = 100;
 

@@ -33,7 +33,10 @@ interface Unconfirmed {
   repeatCount: number;
 }
 
-/** The bounds of the window. Both are empirical, and `SendWindow` says which links the smallest one suits. */
+/**
+ * The bounds of the window. Both are empirical, and `SendWindow` says which links the smallest one suits.
+ * `paced.test.ts` fails with four times the value of `bytesMin`.
+ */
 const bytesMin = 2 * smallFrameBytesMax;
 const bytesMax = 64 * 1024 * 1024;
 

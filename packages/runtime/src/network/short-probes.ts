@@ -1,6 +1,9 @@
 import type { AppendEntries, Message, RaftNode } from "@quorate/core";
 
-/** How many entries a probe carries at most. The value is empirical. */
+/**
+ * How many entries a probe carries at most. The value is empirical. `short-probes.test.ts` fails with four times
+ * this value.
+ */
 export const probeCountMax = 4096;
 
 /**

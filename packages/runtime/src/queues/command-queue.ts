@@ -7,7 +7,7 @@ import type { Flight } from "./in-flight.ts";
 
 /**
  * A waiting command needs this share of its timeout as a margin, in case it takes longer than others. The value
- * is empirical.
+ * is empirical. `call-queue.test.ts` fails with a quarter of this value.
  */
 export const leftShareMin = 0.25;
 /** Latencies vary by a round trip at most, so no timeout needs a larger margin than this, in milliseconds. */

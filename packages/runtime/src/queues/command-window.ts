@@ -13,7 +13,7 @@ export const initialBytes: number = 1024 * 1024;
 
 /**
  * The target delay of an overloaded leader: for how many milliseconds commands in flight may queue.
- * `baseLatencyFactor` adds to it. The value is empirical.
+ * `baseLatencyFactor` adds to it. The value is empirical. `call-queue.test.ts` fails with four times this value.
  */
 export const leaderQueueMs = 400;
 /** The same for a follower or a `CallQueue`. It is longer, so that the leader never runs out of commands. */
@@ -27,7 +27,7 @@ export const baseLatencyFactor = 3;
 
 /**
  * The share of its remaining time, beyond the base latency, that a command may be expected to queue. The value is
- * empirical.
+ * empirical. `test/admission-window.test.ts` fails with four times this value.
  */
 const queuedShare = 0.8;
 

@@ -11,7 +11,8 @@ export const baseLatencySpread = 2;
 
 /**
  * The share of the base latency that is subtracted from a sample to get the slope. The rest is put down to the
- * amount, so that the slope errs on the steep side. The value is empirical.
+ * amount, so that the slope errs on the steep side. The value is empirical. `call-queue.test.ts` fails with four
+ * times this value.
  */
 const trustedShare = 0.97;
 
@@ -29,7 +30,7 @@ const keptShare = 0.9;
 
 /**
  * If the base latency is this share of a sample, the rest may be jitter, and not the amount's cost. The value is
- * empirical.
+ * empirical. `test/admission-window.test.ts` fails with four times this value.
  */
 const flatShare = 0.9;
 

@@ -13,7 +13,7 @@ const burstMsMax = burstTripCount * 500;
 
 /**
  * An overload has ended once no command has waited for a round trip and this many milliseconds. The value is
- * empirical.
+ * empirical. `test/overload.test.ts` fails with four times this value.
  */
 const calmMs = 500;
 

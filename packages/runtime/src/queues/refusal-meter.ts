@@ -1,7 +1,10 @@
 import type { CommandWindow } from "./command-window.ts";
 import { baseLatencySpread } from "./latency-model.ts";
 
-/** Refusals are counted in intervals of this many milliseconds. The value is empirical. */
+/**
+ * Refusals are counted in intervals of this many milliseconds. The value is empirical. `refusal-meter.test.ts`
+ * fails with four times this value.
+ */
 const intervalMs = 1000;
 
 /**

@@ -4,7 +4,10 @@ import type { ComponentsWith } from "../base/components.ts";
 import type { GroupView } from "./group-view.ts";
 import { headroomBytesOf, type Offer, smallBacklogBytes } from "./offers.ts";
 
-/** A witness is no longer reported as behind once it has kept up for this many periods. The value is empirical. */
+/**
+ * A witness is no longer reported as behind once it has kept up for this many periods. The value is empirical.
+ * `test/small-witness.test.ts` fails with four times this value.
+ */
 const healthyPeriodCountMin = 3;
 
 /**

@@ -15,7 +15,7 @@ export const entryOverheadBytes = 128;
 
 /**
  * A backlog of this size is negligible: any link soon carries it, and it fits into the disk space that a witness
- * keeps in reserve. The exact value is empirical.
+ * keeps in reserve. The exact value is empirical. `keeper.test.ts` fails with four times this value.
  */
 export const smallBacklogBytes: number = 64 * 1024;
 

@@ -30,7 +30,7 @@ const rivalTimeouts = 3;
 
 /**
  * A witness steps down once no follower's match index has grown for this many election timeouts. The value is
- * empirical.
+ * empirical. `test/witness-leadership.test.ts` fails with four times this value.
  */
 const noProgressTimeouts = 10;
 

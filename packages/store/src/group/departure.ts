@@ -9,12 +9,12 @@ import type { Group } from "./group.ts";
 const stayMsMax = 25_000;
 /**
  * By how many milliseconds the signals may differ that stop several processes together, as in a deploy. The
- * value is empirical.
+ * value is empirical. `test/departure.test.ts` fails with four times this value.
  */
 const skewMs = 2000;
 /**
  * The interval between two polls of the other members, and the timeout of each answer, in milliseconds. Both
- * values are empirical.
+ * values are empirical. `test/departure.test.ts` fails with a quarter of the value of `pollMs`.
  */
 const pollMs = 100;
 const answerMs = 5000;
