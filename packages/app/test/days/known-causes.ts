@@ -13,7 +13,7 @@ import {
 } from "./suspect.ts";
 
 /** How many new days the frequencies were measured with. */
-const among = 964;
+const among = 1214;
 
 /** The most bytes that one burst of `phase` has. */
 function burstBytesOf(phase: Phase | undefined): number {
@@ -98,7 +98,7 @@ export const knownCauses: readonly KnownCause[] = [
       "so wait for two of them.",
     since: "0.8.0",
     day: "247576960",
-    frequency: { count: 0, among },
+    frequency: { count: 1, among },
     explains: ofLoad(
       ({ day, phase, codes, delayMs }) =>
         hasSlowCommands(phase) && codes === "" && delayMs <= 1.2 * (day.slowMs ?? 0),
@@ -296,7 +296,7 @@ export const knownCauses: readonly KnownCause[] = [
       "Only a read that keeps failing is a finding, so nothing reports the leader's bad sector.",
     since: "0.9.0",
     day: "bad:1765632729",
-    frequency: { count: 1, among },
+    frequency: { count: 2, among },
     explains: ofFault(
       (fault, { day, alarm, ours }) =>
         day.hasWitness === true &&
