@@ -21,7 +21,10 @@ longTest(
     expect(cluster.directoriesOf(2)).toEqual([1, 2, 3, 4, 5, 6].map((id) => `group-${id}-2`));
     const host = cluster.node(1);
     const again = await cluster.done(host.shards("../ä b", { count: 6, ...words }));
-    expect(again.all[0]).toBe(shards.all[0]);
+    // The second call gives other objects for the same groups, so closing them leaves the first ones open.
+    for (const shard of again.all) expect(await wordsOf(cluster, shard)).toEqual(["a"]);
+    await cluster.done(Promise.all(again.all.map((shard) => shard.close())));
+    for (const shard of shards.all) expect(await wordsOf(cluster, shard)).toEqual(["a"]);
     await expect(cluster.done(host.shards("../ä b", { count: 5, ...words }))).rejects.toThrow(
       "exists as 6 shards, and cannot become 5 shards",
     );
