@@ -115,6 +115,20 @@ describe("a member of three", () => {
     expect([...kinds]).toEqual([]);
   });
 
+  test("stays withdrawn whatever becomes of its disk, and while it closes", async () => {
+    const { cluster } = await Scene.of(3);
+    const member = cluster.node(2);
+    const { loop } = member.components;
+    expect(loop.maySend()).toBe(true);
+    loop.withdraw();
+    for (const state of ["full", "running"] as const) {
+      loop.onDiskState(state);
+      expect([stateOf(member), loop.maySend()]).toEqual([state, false]);
+    }
+    await cluster.done(member.replica.close());
+    expect([stateOf(member), loop.maySend()]).toEqual(["closed", false]);
+  });
+
   test("that is closed just after the deletion leaves no file, if a majority has the data", async () => {
     const scene = await Scene.of(3);
     const { replica } = scene.cluster.node(1);

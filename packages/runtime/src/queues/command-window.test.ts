@@ -140,3 +140,27 @@ test("a stall that later commands have shared does not make their weight seem fr
   window.serve(second, 1559);
   expect(window.costBytesMax).toBeLessThan(3_000_000);
 });
+
+test("a standing queue limits the bytes by the throughput that has been reached", () => {
+  const window = new ReplicaWindow({ queueMs: leaderQueueMs });
+  window.setState("burst", 0);
+  let now = 0;
+  // A single command would become the reference sample, so each flight has two.
+  const serve = (bytes: number): void => {
+    const flight = window.enter(bytes / 2, now);
+    window.join(flight, bytes / 2, 0);
+    window.serve(flight, (now += bytes / 100));
+  };
+  // In a second, the model allows 80 kB in flight, and two thirds of the throughput allow 67 kB.
+  const admitsTotal = (bytes: number): boolean => {
+    const flight = window.enter(20_000, now);
+    const isAdmitted = window.admits(bytes - 20_000, 1000, { now: () => now });
+    window.drop(flight, now);
+    return isAdmitted;
+  };
+  serve(1000);
+  serve(100_000);
+  expect([75_000, 85_000].map(admitsTotal)).toEqual([true, false]);
+  serve(100_000);
+  expect([60_000, 75_000].map(admitsTotal)).toEqual([true, false]);
+});
