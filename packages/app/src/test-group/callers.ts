@@ -79,7 +79,7 @@ export class Callers {
       lockTimeoutMs: isLock ? (typeof timeoutMs === "number" ? timeoutMs : Infinity) : undefined,
     });
     if (!isMethod(second) || !(name === "lead" || name === "withLock" || name === "update")) {
-      return this.#follow(process, groupWait, invoke(given), name !== "watch");
+      return this.#follow(process, groupWait, invoke(given), name === "watch");
     }
     const subject = `the function of ${name}(${shown(first)})`;
     const work = this.#asWork(process, subject, name, second);
@@ -99,8 +99,8 @@ export class Callers {
   }
 
   /** Returns `result`, or if that is a promise, one that may move the time. */
-  #follow(process: TestProcess, groupWait: GroupWait, result: unknown, mayEnd = true): unknown {
-    if (!isPromise(result)) return this.#adopt(process, result, mayEnd);
+  #follow(process: TestProcess, groupWait: GroupWait, result: unknown, isWatch = false): unknown {
+    if (!isPromise(result)) return this.#adopt(process, result, isWatch);
     const adopted = result.then((value) => this.#adopt(process, value));
     const settled = this.#settle(process, groupWait, adopted);
     // That of `members` has a method, whose caller need not await it.
@@ -120,8 +120,11 @@ export class Callers {
     return settled;
   }
 
-  /** Follows the calls of a lock, a lease, a job, a list or a watch, too. */
-  #adopt(process: TestProcess, handle: unknown, mayEnd = true): unknown {
+  /**
+   * Follows the calls of a lock, a lease, a job, a list or a watch, too. The next change of a watch may never
+   * come, so waiting for it moves no time.
+   */
+  #adopt(process: TestProcess, handle: unknown, isWatch = false): unknown {
     const isHandle = [Symbol.asyncDispose, Symbol.asyncIterator].some((key) =>
       isMethod(propertyOf(handle, key)),
     );
@@ -130,8 +133,7 @@ export class Callers {
     if (isPromise(ready)) {
       this.#settle(process, this.#newGroupWait(process), ready).catch(ignoreError);
     }
-    const isListing = mayEnd && !isMethod(propertyOf(handle, Symbol.asyncDispose));
-    for (const name of [...handleMethods, ...(isListing ? [Symbol.asyncIterator, "next"] : [])]) {
+    for (const name of [...handleMethods, ...(isWatch ? [] : [Symbol.asyncIterator, "next"])]) {
       const method = propertyOf(handle, name);
       if (!isMethod(method)) continue;
       const value: Method = (...given) => {

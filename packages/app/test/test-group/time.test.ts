@@ -61,6 +61,17 @@ describe("time", () => {
     expect((await watch.next()).value).toMatchObject({ kind: "delete" });
   });
 
+  test("a loop over a list moves the time, if the group must first elect a leader", async () => {
+    const { group, a } = await open();
+    await a.put("k", 1);
+    for (const instance of [0, 1, 2]) await group.crash(instance);
+    for (const instance of [0, 1, 2]) await group.restart(instance);
+    const keys = [];
+    for await (const { key } of a.list()) keys.push(key);
+    expect(keys).toEqual(["k"]);
+    expect(group.now).toBeGreaterThan(start);
+  });
+
   test("after skipped time, a read that needs a recent heartbeat gets one", async () => {
     const { group } = await open();
     for (const store of group.stores) {
