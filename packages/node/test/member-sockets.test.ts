@@ -40,6 +40,17 @@ function keepInode(folder: string): void {
   onTestFinished(() => fs.closeSync(fd));
 }
 
+test("a member whose sandbox hides its user says which permission it needs", async () => {
+  needs("POSIX files");
+  const directory = await temporaryDirectory();
+  const getuid = vi.spyOn(process as Required<typeof process>, "getuid");
+  getuid.mockImplementation(() => {
+    throw new Error('Requires sys access to "uid"');
+  });
+  onTestFinished(() => getuid.mockRestore());
+  await expect(memberIn(directory)).rejects.toThrow(/cannot reach .*--allow-sys=uid/);
+});
+
 longTest("a running member makes its folder private again", async () => {
   const directory = await temporaryDirectory();
   const { folder, warnings } = await memberIn(directory);

@@ -18,7 +18,7 @@ if (process.versions.bun !== undefined) {
   await witnessEnds(withFlags("--preload", "./agent.cjs"), ["exit"]);
   await witnessEnds(inspected, ["exit"]);
   await witnessEnds([program, "eval", source], ["exit"]);
-  const narrow = ["--allow-read=.", "--allow-write=.", "--allow-net"];
+  const narrow = ["--allow-read=.", "--allow-write=.", "--allow-net", "--allow-sys=uid"];
   const variables = "--allow-env=QUORATE_*,WITNESS_*";
   const confined = [program, "run", "--no-prompt", ...narrow, variables, "application.mjs"];
   await witnessEnds(confined, ["exit", "throw", "reject"], { freesLead: true });

@@ -151,12 +151,13 @@ async function listenAt(
 function unreachable(directory: string, label: string, cause: unknown): RaftError {
   const who = label === controlLabel ? '"quorate continue"' : "scripts and commands";
   const reason = cause instanceof RaftError ? cause.reason : messageOf(cause);
-  return new RaftError(
-    "storage_failed",
-    `${who} cannot reach this process through ${directory}: ${punctuated(reason)} Remove ` +
-      `${socketsFolderName} there, check that the file system keeps owners and modes, and restart the process`,
-    { cause },
-  );
+  const why =
+    !isWindows() && userId() === undefined
+      ? "it may not read its user id. In Deno, add --allow-sys=uid"
+      : `${punctuated(reason)} Remove ${socketsFolderName} there, check that the file system keeps ` +
+        "owners and modes, and restart the process";
+  const message = `${who} cannot reach this process through ${directory}: ${why}`;
+  return new RaftError("storage_failed", message, { cause });
 }
 
 /**
