@@ -6,9 +6,11 @@ import {
   decodeCatalog,
   decodeChanges,
   decodeCopyQuestion,
+  decodeNumber,
   encodeBackupRequest,
   encodeCatalog,
   encodeChanges,
+  encodeNumber,
   newCatalogState,
 } from "@quorate/host";
 import { type Target, target } from "./target.ts";
@@ -84,5 +86,6 @@ export const catalogTargets: readonly Target[] = [
     codes,
     encode: encodeBackupRequest,
   }),
+  target(decodeNumber, [0, 1, 2 ** 40].map(encodeNumber), { codes, encode: encodeNumber }),
   target(decodeCopyQuestion, [Buffer.from(JSON.stringify(question))], { codes: ["malformed"] }),
 ];

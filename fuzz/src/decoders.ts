@@ -5,6 +5,7 @@ import { newDiskTargets } from "./disk-targets.ts";
 import { etcdPortTargets } from "./etcd-port-targets.ts";
 import { type Extent, over } from "./extent.ts";
 import { flightTargets } from "./flight-targets.ts";
+import { instanceDecoders } from "./instance-targets.ts";
 import { linkTargets } from "./link-targets.ts";
 import { newDraw } from "./mutation.ts";
 import { nodeTargets } from "./node-targets.ts";
@@ -30,6 +31,7 @@ export async function tryDecoders(
     ...wireTargets,
     ...(await newDiskTargets()),
     ...replicaTargets,
+    ...Object.values(instanceDecoders),
     ...linkTargets,
     ...routeTargets,
     ...catalogTargets,

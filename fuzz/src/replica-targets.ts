@@ -34,7 +34,6 @@ import {
 } from "@quorate/runtime";
 import type * as replica from "@quorate/runtime";
 import { flight } from "./flight-targets.ts";
-import { instanceDecoders } from "./instance-targets.ts";
 import { type DecoderOf, type Target, target } from "./target.ts";
 import { entries, table } from "./wire-samples.ts";
 
@@ -77,7 +76,6 @@ const results = [
 
 /** All decoders that the package uses internally. If one is missing here, this does not compile. */
 const decoders: Readonly<Record<DecoderOf<typeof replica>, Target>> = {
-  ...instanceDecoders,
   decodeChangeMembers: target(
     decodeChangeMembers,
     changes.map((wish) => encodeChangeMembers({ wish, ifIndex: 7 })),

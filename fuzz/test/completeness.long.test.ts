@@ -20,6 +20,12 @@ const exempt: Readonly<Record<string, string>> = {
   "packages/runtime/src/options/read.ts readDemandOf": "checks options",
   "packages/runtime/src/sessions/records.ts readSessionRecords":
     "collects the records; `decodeSessionRecord` reads them",
+  "packages/host/src/backups/save.ts readBackup": "passes on a stream without reading it",
+  "packages/node/src/host/restore-files.ts readBackupFolder":
+    "finds files; `openSnapshot` reads them",
+  "packages/node/src/host/restore-files.ts readHead": "finds the file; `openSnapshot` reads it",
+  "packages/sim/src/whole/hosts/backup.ts readBackupFile":
+    "checks what a simulated host has written",
   "packages/wal/src/log/read.ts readEntries": "finds the batches; a `SegmentReader` reads them",
   "packages/server/src/http/request-body.ts readBody":
     "reads a stream; the live ports are attacked",

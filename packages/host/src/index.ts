@@ -9,7 +9,12 @@ export type {
   ShardsOptions,
 } from "./api/host.ts";
 export type { GroupBackup, HostBackups, RestoredName, SavedState } from "./api/backups.ts";
-export { decodeBackupRequest, encodeBackupRequest } from "./backups/messages.ts";
+export {
+  decodeBackupRequest,
+  decodeNumber,
+  encodeBackupRequest,
+  encodeNumber,
+} from "./backups/messages.ts";
 export { type GroupId, hostOf, nodeIdOf } from "./api/ids.ts";
 export { catalogName } from "./copies/directories.ts";
 export type { HostSettings, OpenHostOptions } from "./api/options.ts";
