@@ -148,7 +148,7 @@ class Limiter implements FastifyLimitStore {
     if (!punishes || count <= max || count === 1) return window;
     const restart = await this.#windows.restart(path, windowMs, { by: 0, min: 1, max: countMax });
     if (restart?.succeeded !== true) return window;
-    // As in the plugin's own store, a backoff lengthens the wait that is announced, and not the window.
+    // A backoff lengthens only the wait that is announced, as the plugin's own store did up to 11.3.0.
     const leftMs = continueExceeding ? windowMs : windowMs * 2 ** (count - max - 1);
     return { count, leftMs: Math.min(leftMs, Number.MAX_SAFE_INTEGER) };
   }

@@ -3,7 +3,7 @@ import type { FastifyInstance } from "fastify";
 import { expect, test } from "vitest";
 import { fastifyLimitStore } from "../../src/index.ts";
 import { fastifyApp } from "./apps.ts";
-import { Beside } from "./beside.ts";
+import { Beside, visit } from "./beside.ts";
 
 function beside(
   options: RateLimitPluginOptions,
@@ -87,8 +87,11 @@ test("with exponentialBackoff, each refusal doubles the wait that is announced",
     expect((await both.one()).headers["retry-after"]).toBe(seconds);
   }
   await both.statuses(40);
+  // The plugin's own store keeps the visitor out for all of that wait. The adapter's comment says that it does not.
   await both.group.advance("62s");
-  expect(await both.statuses(2)).toBe("200 429");
+  const statuses = [];
+  for (const url of both.urls) statuses.push((await visit(url)).status);
+  expect(statuses).toEqual([200, 429, 429]);
 });
 
 test.for([[{ max: 2 }], [undefined]])(
