@@ -3,12 +3,15 @@
 import { syncBuiltinESMExports } from "node:module";
 import threads from "node:worker_threads";
 
-/** This follows the thread's own program. */
+/**
+ * This follows the thread's own program. Node.js 24 and 26 cannot terminate an optimized loop that only calls
+ * `new Array(length)`, and let it grow beyond the limit of its heap, so the loop here calls `Array.from`.
+ */
 const listener = `
 new (require("node:worker_threads").BroadcastChannel)("faults").onmessage = ({ data }) => {
   if (data === "throw") throw new Error("the thread has a bug");
   if (data === "exit") process.exit(9);
-  for (const kept = []; ; ) kept.push(new Array(1024).fill(0.5));
+  for (const kept = []; ; ) kept.push(Array.from({ length: 1024 }, Math.random));
 };`;
 
 threads.Worker = class extends threads.Worker {
