@@ -13,7 +13,7 @@ const hangMs = 120_000;
 const lastLine = "(the program has reached its last line)";
 
 /** The one line that a correct first start prints on standard error, or gives to `onError`. */
-const founding = /this instance has founded the group \w+ with an empty store\. Its data/;
+const founding = /this instance has founded the group \w+ with an empty (store|state)\. Its data/;
 
 /**
  * Runs `block` of `page` in a process, waits for its promised output and its last line, and stops it. Rejects

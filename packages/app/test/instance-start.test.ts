@@ -37,7 +37,7 @@ describe("an instance", () => {
     const aborts = [await seek({ dataDir }), await seek({ dataDir: `${dataDir}-2` })];
     expect(process.listenerCount("SIGTERM")).toBe(count + 1);
     await expect(openStore({ ...seeker, dataDir })).rejects.toThrow(
-      /locked: .* QUORATE_DATA_DIR of its own, or .* QUORATE_DISCOVER=local/,
+      /locked: .* its own QUORATE_DATA_DIR, or .* QUORATE_DISCOVER=local/,
     );
     for (const abort of aborts) expect(await abort()).toMatchObject({ code: "aborted" });
     expect(process.listenerCount("SIGTERM")).toBe(count);

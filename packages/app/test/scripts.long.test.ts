@@ -137,7 +137,7 @@ describe.concurrent("another process with the directory", { timeout: 360_000 }, 
     const old = pod.script("serve");
     await old.printed(/^member$/m, timeoutMs);
     const [next, refused] = [pod.script("serve"), pod.script("serve")];
-    await refused.printed(/DATA_DIR of its own.*has the same command line/, timeoutMs);
+    await refused.printed(/its own QUORATE_DATA_DIR.*has the same command line/, timeoutMs);
     await next.kill();
     const successor = pod.script("serve");
     await successor.printed(/^opening$/m, timeoutMs);
@@ -239,7 +239,10 @@ describe.concurrent("another process with the directory", { timeout: 360_000 }, 
     const pod = await newPod(context);
     const app = await pod.instance().ready();
     const stranger = pod.script("put a", { QUORATE_CLUSTER_ID: "other" });
-    await stranger.printed(/locked: .*DATA_DIR of its own.*belongs to another group/, timeoutMs);
+    await stranger.printed(
+      /locked: .*its own QUORATE_DATA_DIR.*belongs to another group/,
+      timeoutMs,
+    );
     context.expect(await app.ask("keys")).toBe("");
   });
 });
