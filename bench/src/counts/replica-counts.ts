@@ -24,6 +24,8 @@ const collectionFlags: readonly string[] = [
   "--expose-gc",
   "--min-semi-space-size=256",
   "--max-semi-space-size=256",
+  // Optimized code allocates less, and a busy machine would otherwise compile it late.
+  "--no-concurrent-recompilation",
   // Otherwise V8 collects by the clock, so a count that takes long on a busy machine would fail.
   "--no-memory-reducer",
 ];

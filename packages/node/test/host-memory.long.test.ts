@@ -8,6 +8,9 @@ const program = fileURLToPath(new URL("host-memory-child.mjs", import.meta.url))
 /** Without these, the result would depend on when V8's other threads compile code and free buffers. */
 const flags = ["--expose-gc", "--no-opt", "--no-flush-bytecode", "--single-threaded-gc"];
 
+/** A copy takes about 73,500 bytes on Node.js 20, and 80,000 to 82,500 on Node.js 26. Each limit is 9 % above that. */
+const heapBytesLimit = process.versions.node.startsWith("20.") ? 80_000 : 90_000;
+
 test("a copy of typed state that was written to keeps little memory", async () => {
   const addresses = await freeAddresses(3);
   const cluster = Object.fromEntries(addresses.map((address, at) => [at + 1, address]));
@@ -15,5 +18,5 @@ test("a copy of typed state that was written to keeps little memory", async () =
   const line = await startProgram(program, [setup], flags).firstLine();
   const { heapBytes, bufferBytes } = JSON.parse(line) as { heapBytes: number; bufferBytes: number };
   expect(bufferBytes).toBeLessThan(7000);
-  expect(heapBytes).toBeLessThan(80_000);
+  expect(heapBytes).toBeLessThan(heapBytesLimit);
 });

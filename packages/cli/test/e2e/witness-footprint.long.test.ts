@@ -20,6 +20,9 @@ const totalBytes = sized(640 * mebi, 640 * mebi, 10e9);
  */
 const round = { commandCount: 8, commandBytes: mebi, msMin: 200 };
 
+/** The same witness takes 140 MB on Node.js 20, and 185 MB on Node.js 26. Each limit is 7 to 8 % above that. */
+const memoryBytesLimit = process.versions.node.startsWith("20.") ? 150e6 : 200e6;
+
 async function bytesIn(directory: string): Promise<number> {
   const sizes = (await readdir(directory)).map((name) =>
     stat(join(directory, name)).then(
@@ -60,6 +63,6 @@ test(`a witness follows ${totalBytes} bytes of writes with little memory and dis
     await pause;
   }
   const memoryBytesMax = await residentBytesMaxOf(group.processOf(3).pid);
-  expect(memoryBytesMax).toBeLessThan(150e6);
+  expect(memoryBytesMax).toBeLessThan(memoryBytesLimit);
   expect(diskBytesMax).toBeLessThan(400 * mebi);
 });
