@@ -2,6 +2,7 @@ import { builtinModules } from "node:module";
 import { relative } from "node:path";
 import type { BuildOptions, Plugin, PreRenderedChunk } from "rolldown";
 import { esmExternalRequirePlugin } from "rolldown/plugins";
+import { parseSync, Visitor } from "rolldown/utils";
 import { licensePlugin } from "rolldown-license-plugin";
 import { dts } from "rolldown-plugin-dts";
 import { root } from "../tree.ts";
@@ -9,6 +10,7 @@ import { inAscii } from "./ascii.ts";
 import { bundle } from "./bundler.ts";
 import { commonJsChunks, loadedOnCall, moduleChunks, typeChunks } from "./chunks.ts";
 import { asCommonJs, exportedFunctions, refuseCycles } from "./commonjs.ts";
+import { type Edit, edited } from "./edits.ts";
 import {
   builtTexts,
   embed,
@@ -42,6 +44,7 @@ function commonJs(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
     input: { ...sources, ...programs },
     plugins: [
       withoutUnused(),
+      withoutCronDescriptions(),
       embed(texts),
       notices(texts),
       requireAnywhere(),
@@ -65,6 +68,7 @@ function modules(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
     input: sources,
     plugins: [
       withoutUnused(),
+      withoutCronDescriptions(),
       embed(texts),
       // A `require` that `createRequire` has made would not survive webpack.
       esmExternalRequirePlugin({ external: [...builtinModules] }),
@@ -98,6 +102,28 @@ function shakeable(): Plugin {
         const isLibrary = file.moduleIds.some((id) => relative(root, id).includes("node_modules"));
         if (!isLibrary) file.code = withPureDeclarations(file.code);
       }
+    },
+  };
+}
+
+/** Removes Croner's method `describe`, which we never call. It would add 4 kB to a minified bundle. */
+function withoutCronDescriptions(): Plugin {
+  return {
+    name: "without-cron-descriptions",
+    transform: {
+      filter: { id: /node_modules[/\\]croner[/\\]/ },
+      handler(text) {
+        const { program } = parseSync("croner.js", text);
+        const edits: Edit[] = [];
+        new Visitor({
+          MethodDefinition({ key, start, end }) {
+            const isDescribe = key.type === "Identifier" && key.name === "describe";
+            if (isDescribe) edits.push({ start, end, text: "" });
+          },
+        }).visit(program);
+        if (edits.length !== 1) this.error("Croner no longer has exactly one method `describe`");
+        return edited(text, { start: 0, end: text.length }, edits);
+      },
     },
   };
 }
