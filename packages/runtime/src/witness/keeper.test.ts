@@ -413,6 +413,16 @@ test("a first witness is called, and may vote, once the other members have answe
   expect(keeper.checkVoters([1, 2, 9])).toBeUndefined();
 });
 
+test("a first witness that has the whole log still gets no vote until the members have answered", () => {
+  const { node, keeper, answer } = kept([1, 2]);
+  node.confState = { ...node.confState, learners: [9] };
+  keeper.onTicks(1);
+  answer(9, 1_000_000);
+  expect(keeper.checkVoters([1, 2, 9])?.reason).toBe("node 2 has not said that it knows witnesses");
+  answer(2);
+  expect(keeper.checkVoters([1, 2, 9])).toBeUndefined();
+});
+
 test.each([{ role: "follower" }, { term: 3 }])(
   "a keeper ignores an answer that comes after its term: %o",
   (change) => {
