@@ -32,3 +32,7 @@ test.for(cases)(
     ).toEqual([known.cause]);
   },
 );
+
+test("a member that closes during a read of a range leaves no timer", async () => {
+  expect(await run("store", 644_565_012_362)).toBeDefined();
+});
