@@ -25,7 +25,7 @@ import { systemCode } from "../system/system-code.ts";
 import { unlessRefused } from "../system/unless-refused.ts";
 import { giveNewSocket, otherOwnerOf } from "./owner.ts";
 import { giveNewFolder, restrict } from "./private-files.ts";
-import { listenAtPath, openShortPath, type ShortPath } from "./socket-paths.ts";
+import { listenAtPath, openShortPath, relativeShortPath, type ShortPath } from "./socket-paths.ts";
 
 /** The name of that folder. */
 export const socketsFolderName = ".sockets";
@@ -262,7 +262,12 @@ interface Addresses extends Pick<ShortPath, "close"> {
 
 async function addressesIn(folder: string): Promise<Addresses> {
   if (isWindows()) return { of: (name) => `\\\\.\\pipe\\quorate-${name}`, close: async () => {} };
-  const short = await openShortPath(folder, nameBytesMax);
+  const short = await openShortPath(folder, nameBytesMax).catch((error: unknown) => {
+    // A sandbox, such as Deno's, may forbid both /proc and the temporary directory.
+    const relative = relativeShortPath(folder, nameBytesMax);
+    if (relative === undefined) throw error;
+    return relative;
+  });
   return { of: (name) => join(short.path, name), close: () => short.close() };
 }
 

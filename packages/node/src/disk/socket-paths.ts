@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import fs from "node:fs/promises";
 import type net from "node:net";
-import { join, resolve } from "node:path";
+import { join, relative, resolve } from "node:path";
 import { temporaryDirectory } from "../system/machine.ts";
 import { unlessRefused } from "../system/unless-refused.ts";
 
@@ -20,8 +20,7 @@ export interface ShortPath {
  * open file, which needs no place anywhere, and elsewhere a symbolic link from a temporary directory.
  */
 export async function openShortPath(directory: string, nameBytesMax: number): Promise<ShortPath> {
-  const fits = (path: string): boolean =>
-    Buffer.byteLength(path) + 1 + nameBytesMax <= socketPathBytesMax;
+  const fits = (path: string): boolean => isShort(path, nameBytesMax);
   if (fits(directory)) return { path: directory, close: async () => {} };
   if (process.platform === "linux") {
     const opened = await fs.open(directory);
@@ -37,6 +36,21 @@ export async function openShortPath(directory: string, nameBytesMax: number): Pr
   const path = join(temporary, "d");
   await fs.symlink(resolve(directory), path);
   return { path, close: () => fs.rm(temporary, { recursive: true, force: true }) };
+}
+
+/**
+ * The path to `directory` from the working directory, if that is short enough. It needs no permissions beyond
+ * the directory, but is wrong if the application changes its working directory while the path is in use.
+ */
+export function relativeShortPath(directory: string, nameBytesMax: number): ShortPath | undefined {
+  const path = unlessRefused(() => relative(process.cwd(), directory));
+  return path !== undefined && isShort(path, nameBytesMax)
+    ? { path, close: async () => {} }
+    : undefined;
+}
+
+function isShort(path: string, nameBytesMax: number): boolean {
+  return Buffer.byteLength(path) + 1 + nameBytesMax <= socketPathBytesMax;
 }
 
 /** Listens in this very process, even in a worker of `node:cluster`, without keeping the process alive. */
