@@ -114,6 +114,10 @@ async function serve() {
     change: () => watch.next().then(({ value }) => value.key, String),
     wasRestored: () => store.raw.status().restoredRevision !== undefined,
     voters: () => store.replica.status().voters.length,
+    settledVoters() {
+      const { voters, votersOutgoing } = store.replica.status().confState;
+      return votersOutgoing.length === 0 ? voters.length : "joint";
+    },
     addresses: () =>
       store.replica.members
         .list()

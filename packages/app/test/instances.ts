@@ -40,8 +40,9 @@ export class App {
     return until(`${line}: ${answer}`, async () => (await this.ask(line)) === answer, timeoutMs);
   }
 
+  /** Also waits for the end of a joint configuration, in which the group still needs its former voters. */
   seesVoters(count: number): Promise<void> {
-    return this.answers("voters", `${count}`);
+    return this.answers("settledVoters", `${count}`);
   }
 
   /**

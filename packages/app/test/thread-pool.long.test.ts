@@ -87,7 +87,8 @@ describe.concurrent("while the thread pool is full", { timeout: 600_000 }, () =>
     await until(
       "the follower has ended its threads for snapshots and backups",
       async () => {
-        await leader.ask("snapshot");
+        // Only the leader keeps its thread for backups, and a busy machine can move leadership.
+        for (const name of ["lead", "snapshot"]) await leader.ask(name);
         return threadCountOf(follower) <= threadCountOf(leader) - 2;
       },
       300_000,
