@@ -1,9 +1,12 @@
 // The branches for macOS and Windows, as far as another system can take them.
-import { mkdir } from "node:fs/promises";
-import { expect, onTestFinished, test } from "vitest";
+import { existsSync } from "node:fs";
+import fs, { mkdir } from "node:fs/promises";
+import { dirname } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { needs } from "../../../scripts/suite/needs.ts";
 import { findHolder, lockDirectory } from "../src/disk/directory-lock.ts";
 import { connectInDirectory, listenInDirectory } from "../src/disk/member-sockets.ts";
+import { openShortPath } from "../src/disk/socket-paths.ts";
 import { processTable } from "../src/system/process-table.ts";
 import { shellWord } from "../src/system/shell-word.ts";
 import { startProgram, temporaryDirectory } from "./processes.ts";
@@ -28,6 +31,16 @@ test("on macOS, a directory with a long relative path has its lock and its socke
   const { socket, label } = await connectInDirectory(directory);
   socket.destroy();
   expect(label).toBe("ab");
+});
+
+test("on macOS, a sandbox that forbids links is left without a temporary folder", async () => {
+  needs("POSIX files");
+  pretendToBe("darwin");
+  const symlink = vi.spyOn(fs, "symlink").mockRejectedValue(new Error("links are forbidden"));
+  onTestFinished(() => symlink.mockRestore());
+  await expect(openShortPath("/long".repeat(30), 36)).rejects.toThrow("links are forbidden");
+  const folders = symlink.mock.calls.map(([, link]) => dirname(String(link)));
+  expect(folders.map((folder) => existsSync(folder))).toEqual([false]);
 });
 
 test("on macOS, a process has ended once its id is unused", async () => {

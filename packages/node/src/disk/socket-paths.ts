@@ -34,8 +34,14 @@ export async function openShortPath(directory: string, nameBytesMax: number): Pr
   const base = fits(join(usual, "q-123456", "d")) ? usual : "/tmp";
   const temporary = await fs.mkdtemp(join(base, "q-")).catch(() => fs.mkdtemp("/tmp/q-"));
   const path = join(temporary, "d");
-  await fs.symlink(resolve(directory), path);
-  return { path, close: () => fs.rm(temporary, { recursive: true, force: true }) };
+  const close = (): Promise<void> => fs.rm(temporary, { recursive: true, force: true });
+  try {
+    await fs.symlink(resolve(directory), path);
+  } catch (error) {
+    await close();
+    throw error;
+  }
+  return { path, close };
 }
 
 /**
