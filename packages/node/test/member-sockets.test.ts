@@ -40,15 +40,26 @@ function keepInode(folder: string): void {
   onTestFinished(() => fs.closeSync(fd));
 }
 
-test("a member whose sandbox hides its user says which permission it needs", async () => {
-  needs("POSIX files");
-  const directory = await temporaryDirectory();
+function hideUser(): void {
   const getuid = vi.spyOn(process as Required<typeof process>, "getuid");
   getuid.mockImplementation(() => {
     throw new Error('Requires sys access to "uid"');
   });
   onTestFinished(() => getuid.mockRestore());
+}
+
+test("a member whose sandbox hides its user says which permission it needs", async () => {
+  needs("POSIX files");
+  const directory = await temporaryDirectory();
+  hideUser();
   await expect(memberIn(directory)).rejects.toThrow(/cannot reach .*--allow-sys=uid/);
+});
+
+test("a script whose sandbox hides its user says which permission it needs", async () => {
+  const directory = await temporaryDirectory();
+  await memberIn(directory);
+  hideUser();
+  await expect(connectInDirectory(directory)).rejects.toThrow(/--allow-sys=uid/);
 });
 
 longTest("a running member makes its folder private again", async () => {

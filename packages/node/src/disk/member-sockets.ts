@@ -152,12 +152,17 @@ function unreachable(directory: string, label: string, cause: unknown): RaftErro
   const who = label === controlLabel ? '"quorate continue"' : "scripts and commands";
   const reason = cause instanceof RaftError ? cause.reason : messageOf(cause);
   const why =
-    !isWindows() && userId() === undefined
-      ? "it may not read its user id. In Deno, add --allow-sys=uid"
-      : `${punctuated(reason)} Remove ${socketsFolderName} there, check that the file system keeps ` +
-        "owners and modes, and restart the process";
+    hiddenUserProblem() ??
+    `${punctuated(reason)} Remove ${socketsFolderName} there, check that the file system keeps ` +
+      "owners and modes, and restart the process";
   const message = `${who} cannot reach this process through ${directory}: ${why}`;
   return new RaftError("storage_failed", message, { cause });
+}
+
+/** Without its user id, a process cannot check who owns the folder. Undefined if it has that id. */
+function hiddenUserProblem(): string | undefined {
+  if (isWindows() || userId() !== undefined) return undefined;
+  return "this process may not read its user id. In Deno, add --allow-sys=uid";
 }
 
 /**
@@ -176,7 +181,9 @@ export async function connectInDirectory(
       const [, pid, label = ""] = socketName.exec(name) ?? [];
       if ((/^[0-9a-f]*$/.test(label) ? "http" : label) !== kind) continue;
       if (nearby === undefined && !(await isPrivate(folder))) {
-        reason = `${folder} is not a directory of this user alone, so its sockets are not trusted`;
+        reason =
+          hiddenUserProblem() ??
+          `${folder} is not a directory of this user alone, so its sockets are not trusted`;
         break;
       }
       nearby ??= await addressesIn(folder);
