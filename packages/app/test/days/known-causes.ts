@@ -1,6 +1,7 @@
 // The confirmed causes for which a day is worse than in a release. `docs/internals/ordinary-days.md` says how
 // to add one.
-import { type Day, idleWriteMsOf, type Load, type Phase } from "./day.ts";
+import { at } from "@quorate/core";
+import { type Day, graceMsOf, idleWriteMsOf, type Load, type Phase } from "./day.ts";
 import { waitMsOf } from "./draw.ts";
 import {
   bytesOf,
@@ -11,9 +12,10 @@ import {
   ofTallies,
   writesResume,
 } from "./suspect.ts";
+import { tallyAt } from "./tally.ts";
 
 /** How many new days the frequencies were measured with. */
-const among = 1214;
+const among = 1464;
 
 /** The most bytes that one burst of `phase` has. */
 function burstBytesOf(phase: Phase | undefined): number {
@@ -89,6 +91,25 @@ export const knownCauses: readonly KnownCause[] = [
         load.timeoutMs <= 4 * idleWriteMsOf(day) + 10 &&
         ours.failed.length > 0 &&
         ours.failed.every((ordinal) => ordinal < 4),
+    ),
+  },
+  {
+    name: "first-long-calls",
+    cause:
+      "If each call of apply takes over a second whatever its size, a new leader lets in few commands for " +
+      "several calls. Its first steady load then takes twice as long as in 0.8.0.",
+    since: "0.9.0",
+    day: "ordinary:15229371",
+    frequency: { count: 1, among },
+    explains: ofLoad(
+      ({ day, earlier, load, codes, factor }) =>
+        earlier.length === 0 &&
+        day.service !== "store" &&
+        day.callMs > 1000 &&
+        load.kind === "steady" &&
+        load.isRead !== true &&
+        codes === "" &&
+        factor <= 2.5,
     ),
   },
   {
@@ -259,13 +280,41 @@ export const knownCauses: readonly KnownCause[] = [
     ),
   },
   {
+    name: "narrow-member-forwards",
+    cause:
+      "A former leader whose links are all narrow forwards more large commands than those links carry within " +
+      "their timeout. Its small writes time out behind them, where 0.7.0 refuses more large ones and serves some.",
+    since: "0.8.0",
+    day: "bad:15229344",
+    frequency: { count: 1, among },
+    explains: ofFault((fault, { day, alarm, ours }) => {
+      if (fault.kind !== "narrow" || alarm.name !== "late-to-serve") return false;
+      const phase = day.phases.findIndex((one) => one.fault === fault);
+      const { loads } = at(day.phases, phase);
+      const fillsLink = (load: Load): boolean =>
+        load.at === "leader" &&
+        load.kind === "steady" &&
+        load.perSecond * load.bytes > 125_000 * fault.linkMbitPerSecond;
+      // The callers at the other members must not have waited.
+      const isBounded = (load: Load, place: number): boolean =>
+        tallyAt(ours.tallies, { phase, place }).outageMs <=
+        (load.at === "leader" ? 1.5 * fault.forMs : graceMsOf(day));
+      return (
+        fault.peer === "all" &&
+        fault.at === "leader" &&
+        loads.some(fillsLink) &&
+        loads.every(isBounded)
+      );
+    }),
+  },
+  {
     name: "disk-at-the-threshold",
     cause:
       "A disk whose syncs take only 50 ms longer than the others is not reported, if the processes are " +
       "throttled for as long.",
     since: "0.8.0",
     day: "bad:158678170",
-    frequency: { count: 0, among },
+    frequency: { count: 1, among },
     explains: ofFault(
       (fault, { day, alarm }) =>
         fault.kind === "slow-disk" &&
@@ -296,7 +345,7 @@ export const knownCauses: readonly KnownCause[] = [
       "Only a read that keeps failing is a finding, so nothing reports the leader's bad sector.",
     since: "0.9.0",
     day: "bad:1765632729",
-    frequency: { count: 2, among },
+    frequency: { count: 5, among },
     explains: ofFault(
       (fault, { day, alarm, ours }) =>
         day.hasWitness === true &&
