@@ -116,7 +116,7 @@ export default defineConfig({
     bindImportsPlugin,
     {
       name: "transpiler-settings",
-      configureVitest({ experimental_defineCacheKeyGenerator: addToKey }) {
+      configureVitest({ defineCacheKeyGenerator: addToKey }) {
         const settings = transpilerSettings();
         addToKey(() => settings);
       },
@@ -145,7 +145,7 @@ export default defineConfig({
     teardownTimeout: 30_000,
     sequence: { sequencer: Sequencer },
     // Projects and runs share what is transpiled, in node_modules.
-    experimental: { fsModuleCache: true },
+    fsModuleCache: true,
     // The bundle needs no transpiling.
     server: { deps: { external: [/\/dist\/[^/]+\.c?js$/] } },
     projects: projects.map((test) => ({ extends: true, test })),

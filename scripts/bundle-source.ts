@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "rolldown";
-import { root } from "./tree.ts";
+import { root, scratchFolder } from "./tree.ts";
 
 /**
  * Bundles the module at `input` with the source of the packages in the checkout `tree`. Returns the path of the
@@ -9,7 +9,7 @@ import { root } from "./tree.ts";
  */
 export async function bundleSource(input: string, name: string, tree: string): Promise<string> {
   // The scripts in the bundle find the repository from the place of their file.
-  const file = join(root, `scripts/dist/${name}-${process.pid}.js`);
+  const file = join(scratchFolder(), `${name}-${process.pid}.js`);
   process.once("exit", () => rmSync(file, { force: true }));
   // Without a listener, the signal would end the process without that event.
   process.once("SIGINT", () => process.exit(130));

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { runTool } from "./child.ts";
 import { commentsOf, isShipped, lineAt, parse, type SourceText } from "./tidy/source.ts";
-import { root } from "./tree.ts";
+import { root, scratchFolder } from "./tree.ts";
 
 /** A fenced code block in a page or in a doc comment. */
 export interface Example {
@@ -114,7 +114,7 @@ export type Folder = ReadonlyMap<string, Example>;
 export async function compileFolders(folders: readonly Folder[]): Promise<readonly string[]> {
   if (folders.length === 0) return [];
   // Inside the repository, so that packages can be resolved, and among the builds, so that git ignores it.
-  const builds = join(root, "scripts/dist");
+  const builds = scratchFolder();
   mkdirSync(builds, { recursive: true });
   const folder = mkdtempSync(join(builds, "examples-"));
   try {

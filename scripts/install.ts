@@ -6,7 +6,7 @@ import { installInto } from "./install/application.ts";
 try {
   const [folder = "", ...others] = process.argv.slice(2);
   if (folder === "" || folder.startsWith("-") || others.length > 0) {
-    throw new RangeError("usage: node scripts/dist/install.js FOLDER");
+    throw new RangeError("usage: node scripts/install.ts FOLDER");
   }
   await installInto(resolve(folder));
 } catch (error) {

@@ -8,9 +8,9 @@ import { expect, test } from "vitest";
 import { knownCauses } from "../packages/sim/test/swarm/known-causes.ts";
 import { testProcesses } from "./processes/of-test.ts";
 import { needs } from "./suite/needs.ts";
-import { root } from "./tree.ts";
+import { root, scratchFolder } from "./tree.ts";
 
-const script = join(root, "scripts/dist/swarm.js");
+const script = join(root, "scripts/swarm.ts");
 const seed = knownCauses.find(({ service }) => service === "witness")?.seeds[0];
 
 test.for([
@@ -36,7 +36,7 @@ test("after Ctrl-C, a swarm judges the seeds that have run, and leaves no files"
     if (line.startsWith("the campaign begins")) process.kill(-Number(child.pid), "SIGINT");
   }
   await closed;
-  expect(readdirSync(join(root, "scripts/dist"))).not.toContain(`swarm-${child.pid}.js`);
+  expect(readdirSync(scratchFolder())).not.toContain(`swarm-${child.pid}.js`);
   expect(readdirSync(folder).filter((name) => name.startsWith("quorate-swarm-"))).toEqual([]);
   expect(await output).toMatch(/^The swarm (passes|fails): \d+ seeds/m);
 });

@@ -1,15 +1,16 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { SourceText } from "./tidy/source.ts";
 
-/** The root of the repository, for the source as well as for the build. */
-export const root: string = fileURLToPath(new URL("..", packageFolder()));
+/** The root of the repository. */
+export const root: string = fileURLToPath(new URL("..", import.meta.url));
 
-/** The folder of this package. The build is one folder deeper than the source. */
-function packageFolder(): URL {
-  const here = new URL(".", import.meta.url);
-  return here.pathname.endsWith("/dist/") ? new URL("..", here) : here;
+/** A folder for what scripts build for a moment. Code in it finds the repository and its libraries. */
+export function scratchFolder(): string {
+  const folder = join(root, ".scratch");
+  mkdirSync(folder, { recursive: true });
+  return folder;
 }
 
 const skipped = new Set(["node_modules", "dist", "target", "coverage", "results", "data"]);

@@ -133,24 +133,27 @@ class Linker {
       .map(({ start, end }): Edit => ({ start, end, text: "" }));
     const text = edited(file.text, statement, [...renamed, ...comments]).replace(/\s+$/gm, "");
     // One line for each member of an interface or a class, and for each object in a union.
-    if ("body" in statement && statement.body !== null) {
-      return text.replace(/\n(?: {4,}| {2}(?=[})\]]))/g, " ");
-    }
-    return text.replace(/\n */g, " ").replaceAll("} | {", "}\n  | {");
+    const isBlock = "body" in statement && statement.body !== null;
+    const joined = text
+      .replace(isBlock ? /\n(?: {4,}| {2}(?=[{})\]]))/g : /\n */g, " ")
+      .replace(/(?<=\S) {2,}/g, " ");
+    return isBlock ? joined : joined.replaceAll("} | {", "}\n  | {");
   }
 }
 
 function fileOf(text: string): DeclarationFile {
   const { program, comments } = parseDeclarations(text);
   const file: DeclarationFile = { text, comments, bindings: new Map(), exports: new Map() };
-  for (const statement of program.body) {
+  for (const outer of program.body) {
+    const statement = (outer.type === "ExportNamedDeclaration" && outer.declaration) || outer;
     const name = idOf(statement)?.name;
+    if (statement !== outer && name !== undefined) file.exports.set(name, name);
     if (statement.type === "ImportDeclaration") {
       for (const each of statement.specifiers) {
         const imported = each.type === "ImportSpecifier" ? spelled(each.imported) : "default";
         file.bindings.set(each.local.name, { name: imported, from: statement.source.value });
       }
-    } else if (statement.type === "ExportNamedDeclaration" && statement.declaration === null) {
+    } else if (statement.type === "ExportNamedDeclaration") {
       for (const { local, exported } of statement.specifiers) {
         file.exports.set(spelled(exported), spelled(local));
       }

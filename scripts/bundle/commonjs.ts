@@ -1,14 +1,14 @@
-// Node.js gets CommonJS too. It could `require` the ES modules (the condition `module-sync`), but that fails
-// in 20.19.0 if the program imports them too, and in 22 and 24 while an `import()` of them is under way. It
-// also warns in 22.12, and mocks cannot replace what it returns. The price is that a bundler for Node.js that
-// does not know the condition `module` leaves out little.
+// Node.js gets CommonJS, although it can `require` an ES module. Jest cannot do that by default, mocks cannot
+// replace what such a module exports, and the call fails while an `import()` of the module is under way. Only
+// CommonJS can also load code at the first synchronous call. The price is that a bundler for Node.js that does
+// not know the condition `module` leaves out little.
 import { isBuiltin } from "node:module";
 import { compileFunction } from "node:vm";
 import { type ESTree, parseSync, Visitor } from "rolldown/utils";
 import { type Edit, edited } from "./edits.ts";
 
 // The bundler can write CommonJS too, but then each use of another chunk's name goes through a getter, also
-// on hot paths. Here such a name is a constant.
+// on hot paths, and the package takes twice as long to load. Here such a name is a constant.
 // That is the same program as long as no chunk changes a name that it exports, and no two import each other.
 
 /**
@@ -30,6 +30,11 @@ export function asCommonJs(
     ImportExpression(node) {
       const path = node.source.type === "Literal" ? String(node.source.value) : "";
       if (path.startsWith("./")) replace(node, `Promise.resolve().then(()=>${required(path)})`);
+    },
+    VariableDeclaration(node) {
+      // The bundler declares this for libraries that use it, but CommonJS has it already.
+      const isDirname = code.startsWith("var __dirname = import.meta.dirname;", node.start);
+      if (isDirname) replace(node, "");
     },
     MemberExpression(node) {
       if (code.slice(node.start, node.end) !== "import.meta.url") return;

@@ -2,15 +2,13 @@ import { builtinModules } from "node:module";
 import { relative } from "node:path";
 import type { BuildOptions, Plugin, PreRenderedChunk } from "rolldown";
 import { esmExternalRequirePlugin } from "rolldown/plugins";
-import { parseSync, Visitor } from "rolldown/utils";
 import { licensePlugin } from "rolldown-license-plugin";
 import { dts } from "rolldown-plugin-dts";
 import { root } from "../tree.ts";
 import { inAscii } from "./ascii.ts";
-import { bundle } from "./bundler.ts";
+import { bundle, oldestNode } from "./bundler.ts";
 import { commonJsChunks, loadedOnCall, moduleChunks, typeChunks } from "./chunks.ts";
 import { asCommonJs, exportedFunctions, refuseCycles } from "./commonjs.ts";
-import { type Edit, edited } from "./edits.ts";
 import {
   builtTexts,
   embed,
@@ -44,7 +42,6 @@ function commonJs(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
     input: { ...sources, ...programs },
     plugins: [
       withoutUnused(),
-      withoutCronDescriptions(),
       embed(texts),
       notices(texts),
       requireAnywhere(),
@@ -68,7 +65,6 @@ function modules(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
     input: sources,
     plugins: [
       withoutUnused(),
-      withoutCronDescriptions(),
       embed(texts),
       // A `require` that `createRequire` has made would not survive webpack.
       esmExternalRequirePlugin({ external: [...builtinModules] }),
@@ -102,28 +98,6 @@ function shakeable(): Plugin {
         const isLibrary = file.moduleIds.some((id) => relative(root, id).includes("node_modules"));
         if (!isLibrary) file.code = withPureDeclarations(file.code);
       }
-    },
-  };
-}
-
-/** Removes Croner's method `describe`, which we never call. It would add 4 kB to a minified bundle. */
-function withoutCronDescriptions(): Plugin {
-  return {
-    name: "without-cron-descriptions",
-    transform: {
-      filter: { id: /node_modules[/\\]croner[/\\]/ },
-      handler(text) {
-        const { program } = parseSync("croner.js", text);
-        const edits: Edit[] = [];
-        new Visitor({
-          MethodDefinition({ key, start, end }) {
-            const isDescribe = key.type === "Identifier" && key.name === "describe";
-            if (isDescribe) edits.push({ start, end, text: "" });
-          },
-        }).visit(program);
-        if (edits.length !== 1) this.error("Croner no longer has exactly one method `describe`");
-        return edited(text, { start: 0, end: text.length }, edits);
-      },
     },
   };
 }
@@ -173,6 +147,12 @@ function onlyAscii(): Plugin {
   };
 }
 
+/** Without this, an older Node.js would fail later, at the first call of a function that it lacks. */
+const versionCheck =
+  `if(parseInt(globalThis.process?.versions?.node)<${oldestNode})throw Object.assign(new Error(` +
+  `"Quorate needs Node.js ${oldestNode} or newer, and this is "+process.versions.node+"."),` +
+  `{code:"unsupported_version"});`;
+
 /** Writes each chunk as CommonJS, and the files that lead from one form of a subpath to the other. */
 function toCommonJs(): Plugin {
   return {
@@ -192,6 +172,7 @@ function toCommonJs(): Plugin {
       for (const chunk of chunks) {
         chunk.code = asCommonJs(chunk.code, atStart.has(chunk.fileName) ? onCall : undefined);
         if (!chunk.isEntry || !(chunk.name in sources)) continue;
+        chunk.code = chunk.code.replace('"use strict";', `$&${versionCheck}`);
         const emit = (fileName: string, source: string): string =>
           this.emitFile({ type: "asset", fileName, source });
         const [names, isMain] = [chunk.exports.join(", "), chunk.name === "index"];
@@ -242,7 +223,13 @@ function declarations(): Promise<readonly BuiltFile[]> {
     input: sources,
     plugins: [
       toSources(),
-      dts({ cwd: root, tsconfig: false, oxc: { stripInternal: true }, emitDtsOnly: true }),
+      dts({
+        cwd: root,
+        tsconfig: false,
+        generator: "oxc",
+        oxc: { stripInternal: true },
+        dtsOnly: true,
+      }),
     ],
     output: {
       minifyInternalExports: false,

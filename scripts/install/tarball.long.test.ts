@@ -56,7 +56,7 @@ describe("the command that installs from a clone", () => {
     { args: ["my", "app"], message: "usage: " },
     { args: [root], message: "and not that of Quorate" },
   ])("refuses wrong arguments (%#) with: $message", async ({ args, message }) => {
-    const installer = join(root, "scripts/dist/install.js");
+    const installer = join(root, "scripts/install.ts");
     const { how, output } = await runScript(installer, args, { folder: scratch });
     expect(output).toContain(message);
     expect(how).toBe("exited with status 2");

@@ -10,7 +10,7 @@ import { root } from "../tree.ts";
 import { commandToGet, newestNpm, type Npm, typeCommands } from "./npm.ts";
 
 const tutorial = "docs/start/tutorial.md";
-const installer = `node "${join(root, "scripts/dist/install.js")}"`;
+const installer = `node "${join(root, "scripts/install.ts")}"`;
 
 /** npm 11 and 12 warn of the script `prepare` of a git URL, of a folder, and of what `npm pack` has made. */
 const ofPrepare = /^npm warn install-scripts/;
@@ -20,7 +20,7 @@ const load = `node --input-type=module --eval 'import { RaftNode } from "quorate
 
 /** The line of the README that installs Quorate from a clone. */
 function lineOfReadme(): string {
-  const part = "scripts/dist/install.js";
+  const part = "scripts/install.ts";
   const lines = commandsIn("README.md", part).split("\n");
   return lines.find((line) => line.includes(part)) ?? "";
 }

@@ -29,7 +29,7 @@ export function publicOptions(): Record<keyof typeof sources, PublicOption[][]> 
     {
       module: ts.ModuleKind.NodeNext,
       customConditions: ["@quorate/source"],
-      lib: ["lib.es2023.d.ts"],
+      lib: ["lib.esnext.d.ts"],
       types: [],
       strict: true,
     },

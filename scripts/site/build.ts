@@ -4,7 +4,7 @@ import { Application, ReflectionKind, type TypeDocOptions, TSConfigReader } from
 import { specifierOf, stemOf, subpaths } from "../bundle/subpaths.ts";
 import { format } from "../tidy.ts";
 import { linksResolve, pathsExist } from "../tidy/links.ts";
-import { readTree, root } from "../tree.ts";
+import { readTree, root, scratchFolder } from "../tree.ts";
 import { brokenLinks } from "./broken-links.ts";
 import { type Chapter, chaptersOf, homePath, indexPaths, linkedFiles } from "./pages.ts";
 import { searchBySection } from "./search.ts";
@@ -68,7 +68,7 @@ export async function buildSite(outDir: string): Promise<readonly string[]> {
   if (problems.length > 0) return problems;
 
   // Inside the repository, so that packages can be resolved, and among the builds, so that git ignores it.
-  const folder = mkdtempSync(join(root, "scripts/dist/site-"));
+  const folder = mkdtempSync(join(scratchFolder(), "site-"));
   const input: Input = (path, content) => {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     writeFileSync(join(folder, path), content);

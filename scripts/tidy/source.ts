@@ -30,7 +30,7 @@ const parsed = new WeakMap<SourceText, ts.SourceFile>();
 export function parse(file: SourceText): ts.SourceFile {
   let tree = parsed.get(file);
   if (tree === undefined) {
-    tree = ts.createSourceFile(file.path, file.text, ts.ScriptTarget.ES2023, true);
+    tree = ts.createSourceFile(file.path, file.text, ts.ScriptTarget.Latest, true);
     parsed.set(file, tree);
   }
   return tree;

@@ -52,14 +52,14 @@ export function outsideOf(stages: readonly TierStage[], inventory: Inventory): r
     among.flatMap(({ command }) => (command.join(" ").startsWith(start) ? command : []));
   const longFor = (releases: string): readonly string[] =>
     wordsAfter(
-      "node scripts/dist/tiers/vitest.js long",
+      "node scripts/tiers/vitest.ts long",
       stages.filter(({ env }) => (env?.["RELEASES"] ?? releases) === releases),
     );
   const older = new Set(longFor("older"));
   const run = new Set([
     ...longFor("last").filter((path) => older.has(path)),
-    ...wordsAfter("node scripts/dist/platforms.js"),
-    ...wordsAfter("node scripts/dist/check.js"),
+    ...wordsAfter("node scripts/platforms.ts"),
+    ...wordsAfter("node scripts/check.ts"),
     ...wordsAfter("python3"),
     ...(wordsAfter("npm test").length > 0 ? ["npm test", "types"] : []),
   ]);

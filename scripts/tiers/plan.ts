@@ -236,7 +236,7 @@ function stage(
 }
 
 function script(name: string, ...args: string[]): Work {
-  return { command: ["node", `scripts/dist/${name}.js`, ...args], reads: [`scripts/${name}.ts`] };
+  return { command: ["node", `scripts/${name}.ts`, ...args], reads: [`scripts/${name}.ts`] };
 }
 
 function reading({ command, reads }: Work, ...more: string[]): Work {
@@ -275,7 +275,7 @@ function onRealPlatform(name: string): Work {
 }
 
 function conformance(name: string): Work {
-  const command = ["node", `conformance/dist/${name}/main.js`];
+  const command = ["node", `conformance/src/${name}/main.ts`];
   return onProduct({ command, reads: [`conformance/src/${name}/main.ts`] });
 }
 

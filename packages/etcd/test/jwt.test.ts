@@ -1,4 +1,4 @@
-import { generateKeyPairSync, type KeyPairKeyObjectResult } from "node:crypto";
+import { generateKeyPairSync, type KeyObject } from "node:crypto";
 import { decodeJwt, SignJWT, UnsecuredJWT } from "jose";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
@@ -15,7 +15,7 @@ const curve = (namedCurve: string) => generateKeyPairSync("ec", { namedCurve });
 const keys = curve("P-256");
 
 /** The options that name the files of `pair`. */
-async function saved({ privateKey, publicKey }: KeyPairKeyObjectResult) {
+async function saved({ privateKey, publicKey }: Record<"privateKey" | "publicKey", KeyObject>) {
   const files = await SecretFiles.create();
   const format = "pem";
   return {

@@ -8,7 +8,7 @@ import { until } from "../until.ts";
 
 // Checks that the namespaces of the real platforms keep their conditions, and that the base image works.
 
-const module = new URL("inside.js", import.meta.url);
+const module = new URL("inside.ts", import.meta.url);
 
 async function tryInside(processes: ProcessGroup): Promise<Verdict> {
   const folder = processes.directory();

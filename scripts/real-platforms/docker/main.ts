@@ -62,7 +62,7 @@ const ok = await ProcessGroup.with(async (processes) => {
     layers: [...base.layers, cache.layer],
     config: { ...base.config, Env: [...(base.config.Env ?? []), ...cache.variables] },
   });
-  const module = new URL("inside.js", import.meta.url);
+  const module = new URL("inside.ts", import.meta.url);
   const args = process.argv.slice(2);
   return runConfined(processes, { module, args, folder, path, print: console.log });
 });

@@ -12,7 +12,7 @@ import { programFolders } from "./programs.ts";
 // Tries the three shipped manifests on a real Kubernetes, with the package as it was last built.
 //
 //   npm run test:all -- --only kubernetes
-//   node scripts/dist/real-platforms/kubernetes/main.js --only drain   # the first deploy, and these steps
+//   node scripts/real-platforms/kubernetes/main.ts --only drain   # the first deploy, and these steps
 //
 // `inside.ts` has the steps, and `cluster.ts` says what the cluster consists of.
 
@@ -55,7 +55,7 @@ const ok = await ProcessGroup.with(async (processes) => {
   const folder = processes.directory();
   await prepare(folder, processes.directory());
   return runConfined(processes, {
-    module: new URL("inside.js", import.meta.url),
+    module: new URL("inside.ts", import.meta.url),
     args: process.argv.slice(2),
     folder,
     path: [join(folder, "base/usr/local/bin"), ...path],

@@ -16,8 +16,9 @@ export type Proxies = Partial<Record<(typeof schemes)[number], Readonly<Record<s
 export function currentProxies(): Proxies {
   const proxies: Proxies = {};
   for (const scheme of schemes) {
-    const agent: Agent & { options?: AgentOptions & { proxyEnv?: NodeJS.Dict<string> } } =
-      process.getBuiltinModule(`node:${scheme}`).globalAgent;
+    const agent: Agent & { options?: AgentOptions } = process.getBuiltinModule(
+      `node:${scheme}`,
+    ).globalAgent;
     const variables = agent.options?.proxyEnv;
     const valueOf = (name: string): string =>
       variables?.[name] || variables?.[name.toUpperCase()] || "";

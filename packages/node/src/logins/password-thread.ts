@@ -1,5 +1,5 @@
 import { Worker } from "node:worker_threads";
-import { RaftError } from "@quorate/core";
+import { messageOf, RaftError } from "@quorate/core";
 import { passwordProgram } from "./password-program.ts";
 
 /** A password to hash, or to compare with a hash. */
@@ -82,7 +82,7 @@ export class PasswordThread {
       this.#next();
     });
     worker.on("error", (error) => {
-      if (worker === this.#worker) this.#end(`its thread failed: ${error.message}`);
+      if (worker === this.#worker) this.#end(`its thread failed: ${messageOf(error)}`);
     });
     worker.unref();
     return worker;
