@@ -4,7 +4,7 @@ import { syncBuiltinESMExports } from "node:module";
 import threads from "node:worker_threads";
 
 /**
- * This follows the thread's own program. Node.js 24 and 26 cannot terminate an optimized loop that only calls
+ * This follows the thread's own program. Node.js cannot terminate an optimized loop that only calls
  * `new Array(length)`, and let it grow beyond the limit of its heap, so the loop here calls `Array.from`.
  */
 const listener = `

@@ -1,14 +1,11 @@
 import { connectStore } from "@quorate/client";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { temporaryDirectory } from "../../node/test/processes.ts";
 import { freeAddresses } from "../../node/test/tcp-nodes.ts";
 import { hastenLooksAtJobs, unscheduledJob } from "../../node/test/unscheduled-job.ts";
 import { until } from "../../node/test/until.ts";
 import { createLog } from "../src/logging/log.ts";
 import { operateNode } from "../src/serve/node.ts";
-
-// It would change the flags of V8 for the whole process.
-vi.mock("../src/serve/compiler.ts", () => ({ compileSooner: () => {} }));
 
 test("a server logs a job that no process schedules", async () => {
   hastenLooksAtJobs();

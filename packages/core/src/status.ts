@@ -116,7 +116,6 @@ export function statusOf(state: RaftState): Status {
     transferBegun: isLeader && role.transferBegun,
     stepDownReason: state.stepDownReason,
     progress: isLeader ? [...role.peers].map(([id, peer]) => peerStatusOf(state, id, peer)) : [],
-    // Node.js 20 is slow to add the fields that follow a spread.
     ...(doubted && { doubted: idOf(doubted) }),
   };
 }

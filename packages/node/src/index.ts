@@ -144,7 +144,6 @@ export { der, newCertificate } from "./tls/new-certificate.ts";
 export { peerName, urisOf } from "./tls/peer-certificate.ts";
 export type { PeerTlsOptions } from "./tls/peers.ts";
 export { newSecret } from "./tls/secret.ts";
-export { warmUpTls } from "./tls/warm-up.ts";
 export { secretsIn } from "./tls/secret-text.ts";
 export { certificatesOf, type Pem, privateKeyOf, usablePem } from "./tls/pem.ts";
 export {

@@ -51,15 +51,11 @@ const endings: Readonly<Record<string, (socket: Socket) => unknown>> = {
   silence: () => {},
 };
 
-/** Starts a server for each ending at each point of each route that `hasProxies` allows. */
-export function startBrokenServers(
-  certified: Certified,
-  hasProxies: boolean,
-): Promise<BrokenServer[]> {
+/** Starts a server for each ending at each point of each route. */
+export function startBrokenServers(certified: Certified): Promise<BrokenServer[]> {
   const context = createSecureContext(certified);
-  const usable = routes.filter(({ proxy }) => hasProxies || proxy === undefined);
   return Promise.all(
-    usable.flatMap((route) =>
+    routes.flatMap((route) =>
       scriptsOf(route).flatMap((script) =>
         Object.keys(endings).map((ending) => start(route, script, ending, context)),
       ),

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { Writable } from "node:stream";
 import { encodeFrame, FrameReader, Runs, RunWriter } from "@quorate/wire";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { nodeBuffers } from "../src/network/buffers.ts";
 import { SendQueue } from "../src/network/send-queue.ts";
 
@@ -26,28 +26,13 @@ test("a buffer is unsent until its write has ended, or its socket has closed", a
   expect(unsent()).toEqual([false, false, false, false]);
 });
 
-/** Returns the port, on Node.js 20 with a substitute for the method that it lacks. */
-function newPort() {
-  if (!("transfer" in ArrayBuffer.prototype)) {
-    Reflect.defineProperty(ArrayBuffer.prototype, "transfer", {
-      configurable: true,
-      value(this: ArrayBuffer) {
-        return structuredClone(this, { transfer: [this] });
-      },
-    });
-    onTestFinished(() => void Reflect.deleteProperty(ArrayBuffer.prototype, "transfer"));
-  }
-  const port = nodeBuffers();
-  if (port === undefined) throw new Error("Node.js has a port for buffers");
-  return port;
-}
+const port = nodeBuffers() ?? expect.unreachable("Node.js has a port for buffers");
 
 test.each([
   ["fills a chunk", 1, Infinity, false],
   ["is split between chunks", 1, 5000, true],
   ["is a small part of a chunk", 3, Infinity, true],
 ])("of a frame that %s, only a copy is freed", (_, count, cut, isCopied) => {
-  const port = newPort();
   const frames = Array.from({ length: count }, () => encodeFrame("raft", [new Uint8Array(20_000)]));
   const stream = new Uint8Array(Buffer.concat(frames.flat()));
   const chunks = [stream.slice(0, cut), stream.slice(cut)];
@@ -60,17 +45,15 @@ test.each([
 });
 
 test.each([5000, 50_000])("of a command of %i bytes, only the copy is freed", (length) => {
-  const port = newPort();
   const command = new Uint8Array(length);
   const copy = new RunWriter(new Runs()).copy(command, 1, 1);
   for (const { buffer } of [command, copy]) port.free(buffer);
   expect([command.length, copy.length]).toEqual([length, 0]);
 });
 
-test("a witness frees its buffers on every version of Node.js, also twice", () => {
+test("a buffer may be freed twice", () => {
   const copy = new RunWriter(new Runs()).copy(new Uint8Array(50_000), 1, 1);
-  const port = nodeBuffers(true);
-  port?.free(copy.buffer);
-  port?.free(copy.buffer);
+  port.free(copy.buffer);
+  port.free(copy.buffer);
   expect(copy.length).toBe(0);
 });

@@ -4,7 +4,6 @@ import { fileURLToPath } from "node:url";
 import { at } from "@quorate/core";
 import type { ReplicaStatus } from "@quorate/runtime";
 import { expect, test } from "vitest";
-import { olderRuntimes } from "../../../scripts/platforms/runtimes.ts";
 import type { Subprocess } from "../../../scripts/processes/group.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { Authority } from "./certificates.ts";
@@ -13,7 +12,6 @@ import { until } from "./until.ts";
 
 const ids = [1, 2, 3];
 const script = fileURLToPath(new URL("freeing-child.mjs", import.meta.url));
-const runtime = olderRuntimes.find(({ name }) => name === "node-24") ?? expect.unreachable();
 /** Some of these commands share a buffer, and some span several chunks of a socket. */
 const lengths = [4096, 600, 7000, 20_000, 4096, 150_000, 30, 9000];
 
@@ -59,7 +57,7 @@ class Chains {
       snapshotTailBytes: 1,
       snapshotKeepBytesMax: 1,
     });
-    const child = this.#processes.start(await runtime.program(), [script, options], { ipc: true });
+    const child = this.#processes.start(process.execPath, [script, options], { ipc: true });
     this.#children.set(id, child);
     await child.nextMessage();
   }

@@ -8,8 +8,8 @@ const program = fileURLToPath(new URL("host-memory-child.mjs", import.meta.url))
 /** Without these, the result would depend on when V8's other threads compile code and free buffers. */
 const flags = ["--expose-gc", "--no-opt", "--no-flush-bytecode", "--single-threaded-gc"];
 
-/** A copy takes about 73,500 bytes on Node.js 20, and 80,000 to 82,500 on Node.js 26. Each limit is 9 % above that. */
-const heapBytesLimit = process.versions.node.startsWith("20.") ? 80_000 : 90_000;
+/** A copy takes 80,000 to 82,500 bytes, and the limit is 9 % above that. */
+const heapBytesLimit = 90_000;
 
 test("a copy of typed state that was written to keeps little memory", async () => {
   const addresses = await freeAddresses(3);

@@ -1,5 +1,4 @@
-// Takes the lock of a directory, says so or says why not, and keeps it until it is killed. Plain
-// JavaScript over the built package, which `npm test` builds first: Node.js 20 runs no TypeScript.
+// Takes the lock of a directory, says so or says why not, and keeps it until it is killed.
 // With a second argument it waits until that time (milliseconds since 1970), so that several race.
 import { lockDirectory } from "quorate";
 

@@ -37,7 +37,6 @@ const handleMethods = ["release", "leave", "revoke", "stop", "toArray", Symbol.a
 export class Callers {
   readonly #driver: Driver;
   readonly #storage = new AsyncLocalStorage<Flow>();
-  readonly #flows = new Set<Flow>();
 
   constructor(driver: Driver) {
     this.#driver = driver;
@@ -46,11 +45,6 @@ export class Callers {
   /** The process in whose job, lock or lead the running code is. */
   get process(): TestProcess | undefined {
     return this.#storage.getStore()?.process;
-  }
-
-  /** Forgets all work, which may never end. */
-  close(): void {
-    for (const flow of this.#flows) this.#leave(flow);
   }
 
   /** Lets time pass for the running code, until `passing` has settled. */
@@ -187,19 +181,12 @@ export class Callers {
       const attend = (): void => void ends.push(this.#driver.attend(flow));
       if (method === "schedule" || method === "update") attend();
       else if (isAbortable(signal)) ends.push(whenAborted(signal, attend));
-      this.#flows.add(flow);
       try {
         return await this.#storage.run(flow, body, ...given);
       } finally {
         for (const end of ends) end();
-        this.#leave(flow);
       }
     };
-  }
-
-  /** Before Node.js 24, a storage that is enabled slows down every promise of the process. */
-  #leave(flow: Flow): void {
-    if (this.#flows.delete(flow) && this.#flows.size === 0) this.#storage.disable();
   }
 
   /** Says that `flow` waits for the group, until the returned function is called, once. */

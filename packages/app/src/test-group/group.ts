@@ -234,7 +234,6 @@ class Group {
     await this.#changed;
     crashAll();
     await this.#driver.settle();
-    this.#callers.close();
   }
 
   /** Throws `invalid_argument` or `closed`. */

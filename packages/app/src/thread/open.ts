@@ -15,7 +15,6 @@ import {
   memberSecretsOf,
   memberTlsOf,
   secretsIn,
-  warmUpTls,
   type Warn,
 } from "@quorate/node";
 import { allEnded, checkWanted, setCallTimeout } from "@quorate/runtime";
@@ -67,13 +66,13 @@ export async function runOnThread(
     LinkedThread.start(text, ports.platform.clock, signal, usesS3),
   );
   // This thread has nothing else to do while the other starts.
-  const preparing = allEnded([program]).then(() => prepare(options));
-  const [started, prepared] = await Promise.allSettled([starting, preparing]);
-  if (prepared.status === "rejected") {
+  const claiming = allEnded([program]).then(() => claim(options));
+  const [started, locked] = await Promise.allSettled([starting, claiming]);
+  if (locked.status === "rejected") {
     if (started.status === "fulfilled") await started.value.stop();
-    throw prepared.reason;
+    throw locked.reason;
   }
-  const claimed = prepared.value;
+  const claimed = locked.value;
   if (started.status === "rejected") {
     await claimed?.release();
     if (hasCode(started.reason, "aborted")) checkWanted(signal);
@@ -112,14 +111,6 @@ export async function runWithoutThread(
 async function loadProgram(): Promise<string> {
   const { storeProgram } = await import("./program.ts");
   return storeProgram;
-}
-
-/** Does the part of a member's start that needs no member. Resolves with the directory, if it locks one. */
-async function prepare(options: AnyStoreOptions): Promise<ClaimedDirectory | undefined> {
-  const claimed = await claim(options);
-  const hasTls = (options.tls ?? options.secret) !== undefined;
-  if (hasTls || (discovers(options) && options.insecure !== true)) warmUpTls();
-  return claimed;
 }
 
 /**

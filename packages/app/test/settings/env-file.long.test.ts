@@ -3,7 +3,6 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { node24, oldestNode, ownRuntime } from "../../../../scripts/platforms/runtimes.ts";
 import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 
 const library = createRequire(import.meta.url).resolve("quorate");
@@ -14,17 +13,12 @@ const calling = (call: string): string[] => [
 ];
 
 /** Runs Node.js with a file of variables as Windows saves it, and resolves with the output. */
-async function run(
-  lines: readonly string[],
-  words: readonly string[],
-  runtime = ownRuntime,
-): Promise<string> {
+async function run(lines: readonly string[], words: readonly string[]): Promise<string> {
   const processes = testProcesses();
   const cwd = processes.directory();
   writeFileSync(join(cwd, ".env"), `\uFEFF${lines.join("\r\n")}\r\n`);
   const inherits = (name: string): boolean => !name.startsWith("QUORATE_");
-  await processes.start(await runtime.program(), ["--env-file=.env", ...words], { cwd, inherits })
-    .exited;
+  await processes.start(process.execPath, ["--env-file=.env", ...words], { cwd, inherits }).exited;
   return processes.log;
 }
 
@@ -38,25 +32,9 @@ test("the default store backs up to the target that follows a byte order mark", 
   expect(output).toContain("a byte order mark before QUORATE_BACKUP");
 });
 
-test.for(["  # Backups", "   "])(
-  "on Node.js 20, it backs up to the target that follows %j",
-  async (line) => {
-    const target = testProcesses().directory();
-    const output = await run(
-      ["PORT=1", "QUORATE_DISCOVER=local", line, `QUORATE_BACKUP=${target}`],
-      calling("defaultStore()"),
-      oldestNode,
-    );
-    expect(readdirSync(target)).not.toEqual([]);
-    expect(output).toContain("misreads before QUORATE_BACKUP");
-  },
-);
-
-test("on Node.js 24, it warns of a target that has become the value of an empty variable", async () => {
+test("it warns of a target that has become the value of an empty variable", async () => {
   const lines = ["PORT=1", "QUORATE_DISCOVER=local", "EMPTY= ", "QUORATE_BACKUP=backups"];
-  expect(await run(lines, calling("defaultStore()"), node24)).toContain(
-    "QUORATE_BACKUP is not set",
-  );
+  expect(await run(lines, calling("defaultStore()"))).toContain("QUORATE_BACKUP is not set");
 });
 
 test.each([

@@ -7,7 +7,6 @@ import { type Duplex, pipeline } from "node:stream";
 import { createServer as createTlsServer } from "node:tls";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
-import { node24 } from "../../../../scripts/platforms/runtimes.ts";
 import { installedClient, startMinio } from "../../../../scripts/processes/minio.ts";
 import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 import { Authority } from "../../../node/test/certificates.ts";
@@ -29,10 +28,9 @@ function relay(socket: Duplex, port: number): void {
 /** Starts a bucket, and a proxy that leads to that bucket whatever it is asked for. */
 async function setUp() {
   const processes = testProcesses();
-  const [{ bucket, variables }, cwd, node, authority] = await Promise.all([
+  const [{ bucket, variables }, cwd, authority] = await Promise.all([
     startMinio(processes),
     installedClient(),
-    node24.program(),
     Authority.create(),
   ]);
   const port = Number(new URL(variables["AWS_ENDPOINT_URL_S3"] ?? "").port);
@@ -60,7 +58,7 @@ async function setUp() {
   writeFileSync(NODE_EXTRA_CA_CERTS, authority.ca);
   const start = (env: Record<string, string>, options: object = {}, flags: string[] = []) => {
     const all = { backup: `s3://${bucket}`, dataDir: processes.directory(), ...options };
-    return processes.start(node, [...flags, child, JSON.stringify(all)], {
+    return processes.start(process.execPath, [...flags, child, JSON.stringify(all)], {
       cwd,
       inherits: (name) => name === "PATH",
       env: { NODE_EXTRA_CA_CERTS, ...variables, ...env },

@@ -6,7 +6,6 @@ import { pipeline } from "node:stream";
 import { createServer } from "node:tls";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
-import { newestLts } from "../../../../scripts/platforms/runtimes.ts";
 import { installedClient, startMinio } from "../../../../scripts/processes/minio.ts";
 import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 import { needs } from "../../../../scripts/suite/needs.ts";
@@ -26,9 +25,9 @@ async function behindTls(url: string, authority: Authority): Promise<string> {
 }
 
 test("with --use-system-ca, the thread reaches a bucket that only the system trusts", async () => {
-  // On Linux, `SSL_CERT_FILE` names the system's authorities. Node.js 20 lacks the option.
+  // On Linux, `SSL_CERT_FILE` names the system's authorities.
   needs("Linux");
-  const [processes, node] = [testProcesses(), await newestLts.program()];
+  const processes = testProcesses();
   const [cwd, authority] = [processes.directory(), await Authority.create()];
   symlinkSync(join(await installedClient(), "node_modules"), join(cwd, "node_modules"));
   writeFileSync(join(cwd, "ca.pem"), authority.ca);
@@ -42,7 +41,7 @@ test("with --use-system-ca, the thread reaches a bucket that only the system tru
   };
   const start = (flags: readonly string[], NODE_OPTIONS = ""): App =>
     new App(
-      processes.start(node, [...flags, application], {
+      processes.start(process.execPath, [...flags, application], {
         cwd,
         inherits: () => false,
         env: { ...env, NODE_OPTIONS, QUORATE_DATA_DIR: processes.directory() },

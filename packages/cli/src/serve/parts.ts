@@ -28,7 +28,6 @@ import { logFindings } from "../logging/findings.ts";
 import { logFormat } from "../logging/format.ts";
 import { refusalLogger } from "../logging/refusals.ts";
 import { CommandError } from "../shell/exit-status.ts";
-import { compileSooner } from "./compiler.ts";
 import type { Home } from "./flight-signal.ts";
 import type { NodeProcess } from "./process.ts";
 import { replicaOptionsIn, reportOn } from "./reporting.ts";
@@ -168,7 +167,6 @@ export class NodeParts {
     const where = { http: this.#httpAddress, etcd: etcd?.urls.join(","), dataDir: home.dataDir };
     log.info({ version, pid: process.pid, ...where }, `node ${replica.id} serves`);
     void etcd?.ready.then((isReady) => isReady && log.info("ready to serve client requests"));
-    compileSooner();
     return runNode({ replica, store, http, etcd, log, stop, ...duties })
       .finally(stopFindings)
       .finally(stopFormat);

@@ -12,16 +12,13 @@ const mebi = 1024 * 1024;
 const totalBytes = sized(640 * mebi, 640 * mebi, 10e9);
 
 /**
- * A witness keeps the writes of the last seconds, so its disk is bounded only for a given rate.
- *
- * With `THOROUGH=1`, on Node.js 20 and two busy cores, the witness took at most 146 MB of resident memory and
- * 136 MB of disk. Entries stay in memory until they are committed, so bursts of 32 MiB took it to about
- * 160 MB.
+ * A witness keeps the writes of the last seconds, so its disk is bounded only for a given rate. Entries stay in
+ * memory until they are committed, so larger bursts also take more memory.
  */
 const round = { commandCount: 8, commandBytes: mebi, msMin: 200 };
 
-/** The same witness takes 140 MB on Node.js 20, and 185 MB on Node.js 26. Each limit is 7 to 8 % above that. */
-const memoryBytesLimit = process.versions.node.startsWith("20.") ? 150e6 : 200e6;
+/** The witness takes 185 MB of resident memory, and the limit is 8 % above that. */
+const memoryBytesLimit = 200e6;
 
 async function bytesIn(directory: string): Promise<number> {
   const sizes = (await readdir(directory)).map((name) =>

@@ -32,7 +32,7 @@ export interface S3Library {
 }
 
 const packageName = "@aws-sdk/client-s3";
-/** The version that the tests use. Later ones may need a newer Node.js than this library does. */
+/** The version that the tests use. */
 const testedVersion = "3.1194.0";
 
 /**

@@ -16,7 +16,7 @@ export interface ShortPath {
 }
 
 /**
- * The directory itself or, since long socket paths are silently truncated, another way to it: on Linux its
+ * The directory itself or, since the path of a socket must be short, another way to it: on Linux its
  * open file, which needs no place anywhere, and elsewhere a symbolic link from a temporary directory.
  */
 export async function openShortPath(directory: string, nameBytesMax: number): Promise<ShortPath> {

@@ -76,9 +76,9 @@ export interface DiscoverOptions extends FormingOptions {
    *
    * A bucket is reached through the proxy that Node.js uses, but members never are. Set `HTTPS_PROXY`,
    * or `HTTP_PROXY` for an endpoint without TLS. Then turn the proxy on with `NODE_USE_ENV_PROXY=1` or
-   * `--use-env-proxy`, or call `http.setGlobalProxyFromEnv()` before the store opens. Node.js 20 has
-   * none of these, and Node.js 22 lacks that function. Only the hosts in `NO_PROXY` are reached
-   * directly, so even `localhost` and the address of EC2's credentials must be listed there.
+   * `--use-env-proxy`, or call `http.setGlobalProxyFromEnv()` before the store opens. Only the hosts in
+   * `NO_PROXY` are reached directly, so even `localhost` and the address of EC2's credentials must be
+   * listed there.
    *
    * @default none, so the data ends with the last instance
    */

@@ -69,18 +69,9 @@ function textOf(bytes: string | Uint8Array): string {
 
 function newFlow<Value>(): Flow<Value> {
   const storage = new AsyncLocalStorage<Value>();
-  let runningCount = 0;
   return {
     current: () => storage.getStore(),
-    async run(value, work) {
-      runningCount += 1;
-      try {
-        return await storage.run(value, work);
-      } finally {
-        // Before Node.js 24, a storage that is enabled slows down every promise of the process.
-        if (--runningCount === 0) storage.disable();
-      }
-    },
+    run: async (value, work) => storage.run(value, work),
   };
 }
 

@@ -121,7 +121,7 @@ async function start<Query, Answer>(
     address: advertise ?? own,
     clusterId,
     network,
-    buffers: nodeBuffers(isForWitness(rest)),
+    buffers: nodeBuffers(),
     clock: mayEnd ? new GuestClock() : new NodeClock(),
   });
   if (mayEnd) network.unref();

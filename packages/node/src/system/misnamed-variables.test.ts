@@ -42,14 +42,16 @@ test.each([
   ["  # ", undefined],
   [" \n#", undefined],
   ["  # Formerly:\n  # export ", undefined],
-])("after another variable and %j, the variable is %s on every Node.js", (before, value) => {
+])("after another variable and %j, the variable is %s", (before, value) => {
   const variables: NodeJS.Dict<string> = { ...parseEnv(`PORT=1\n${before}QUORATE_BACKUP=/mnt\n`) };
   restoreNames(variables);
   expect(variables["QUORATE_BACKUP"]).toBe(value);
 });
 
-test("the warning of a misread line names the variable, and shows nothing of the line before", () => {
-  expect(restoreNames({ "# hidden\nQUORATE_SECRET": "hidden", "\nAWS_REGION": "hidden" })).toEqual([
+test("the warning of a misread line names the variable, and shows no value", () => {
+  expect(
+    restoreNames({ "export\tQUORATE_SECRET": "hidden", "\u00A0AWS_REGION": "hidden" }),
+  ).toEqual([
     expect.stringMatching(/^(?!.*hidden).*misreads before QUORATE_SECRET\. Quorate has set/s),
     expect.stringMatching(/^(?!.*hidden).*misreads before AWS_REGION\. That line has no effect/s),
   ]);

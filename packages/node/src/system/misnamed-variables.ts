@@ -1,10 +1,9 @@
 // `node --env-file` can misread a file that looks right. It takes a byte order mark, with which editors on
-// Windows begin a file, for a part of the next name. Node.js 20 does the same with a tab, an indented
-// comment, a line of spaces and any other line without "=". In all these cases, "export" becomes a part of
-// the name too.
-const misnamed = /^(?:.*\n)?\s*(?:export\s+)?(\w+)$/s;
+// Windows begin a file, for a part of the next name. It does the same with a no-break space, and with a tab
+// after "export". In all these cases, "export" becomes a part of the name too.
+const misnamed = /^\s*(?:export\s+)?(\w+)$/;
 
-// If only spaces follow "=", Node.js 22 and later take the next line for the value.
+// If only spaces follow "=", Node.js takes the next line for the value.
 const swallowed = /^(?:export +)?(QUORATE_\w+)=\S+$/;
 
 /** The variables that decide how a bucket is reached. The application shares them, so none is changed. */
@@ -29,10 +28,7 @@ export function restoreNames(variables: Variables): string[] {
       : "That line has no effect";
     const [cause, remedy] = given.includes("\uFEFF")
       ? ["a byte order mark", "Save the file as UTF-8 without BOM"]
-      : [
-          "spaces or a line that Node.js misreads",
-          "Remove all indentation, and all other lines without = or #",
-        ];
+      : ["a space that Node.js misreads", "Use only plain spaces in that line"];
     warnings.push(`a file of variables has ${cause} before ${name}. ${effect}. ${remedy}`);
   }
   return warnings;

@@ -6,11 +6,11 @@ const mebi = 1024 * 1024;
 /** In MiB, on a machine of 10,000. */
 function oldMb(heapMb: number, flags: string, rest: Partial<HeapSettings> = {}): number {
   const sizes = { heapBytes: heapMb * mebi, machineBytes: 10_000 * mebi };
-  const settings = { ...sizes, flags: flags.split(" "), worker: {}, version: 13, ...rest };
+  const settings = { ...sizes, flags: flags.split(" "), worker: {}, ...rest };
   return oldGenerationBytes(settings) / mebi;
 }
 
-// The sizes of heaps are those that Node.js 20, 22, 24 or 26 reports with these settings.
+// The sizes of heaps are those that versions of V8 report with these settings.
 test.each([
   [112, "--max-old-space-size=64", 64],
   [256, "--max-old-space-size=64", 64],
@@ -30,18 +30,15 @@ test.each([
 });
 
 test.each([
-  [11, 259, 256],
-  [11, 1148, 1100],
-  [11, 4144, 4096],
-  [13, 348, 300],
-  [13, 646, 550],
-  [13, 1292, 1100],
-  [13, 4288, 4096],
-  [14, 598, 550],
-  [14, 4192, 4096],
-])("V8 %d divides %d MiB by itself: a little less than %d is safe", (version, heapMb, trueMb) => {
-  expect(oldMb(heapMb, "", { version })).toBeLessThanOrEqual(trueMb);
-  expect(oldMb(heapMb, "", { version })).toBeGreaterThan(0.9 * trueMb);
+  [348, 300],
+  [646, 550],
+  [1292, 1100],
+  [4288, 4096],
+  [598, 550],
+  [4192, 4096],
+])("V8 divides %d MiB by itself: a little less than %d is safe", (heapMb, trueMb) => {
+  expect(oldMb(heapMb, "")).toBeLessThanOrEqual(trueMb);
+  expect(oldMb(heapMb, "")).toBeGreaterThan(0.9 * trueMb);
 });
 
 test("a worker has its own limits, unless flags override them, which it may not see", () => {

@@ -15,8 +15,6 @@ export interface HeapSettings {
   readonly flags: readonly string[];
   /** The `resourceLimits` of a worker thread, which flags override. Empty in the main thread. */
   readonly worker: Readonly<ResourceLimits>;
-  /** The major version of V8. */
-  readonly version: number;
 }
 
 /** The settings of this thread, given the two sizes. */
@@ -27,7 +25,6 @@ export function heapSettings(heapBytes: number, machineBytes: number): HeapSetti
     machineBytes,
     flags: isDeno() ? denoFlags() : [...inherited, ...process.execArgv],
     worker: resourceLimits,
-    version: Number.parseInt(process.versions.v8, 10),
   };
 }
 
@@ -58,21 +55,19 @@ export function oldGenerationBytes(settings: HeapSettings): number {
   if (youngBytes !== undefined && youngBytes < heapBytes) return heapBytes - youngBytes;
   const { maxOldGenerationSizeMb: oldMb, maxYoungGenerationSizeMb: youngMb } = worker;
   if (oldMb === undefined || youngMb === undefined || isSumSet) {
-    return heapBytes - chosenYoungBytes(settings);
+    return heapBytes - chosenYoungBytes(heapBytes);
   }
   // A worker with an `execArgv` of its own does not see the flags that override one of its limits.
   const restBytes = heapBytes - youngBytesOf((youngMb * mebi) / 3);
   return Math.min(oldMb * mebi, restBytes > 0 ? restBytes : heapBytes / 2);
 }
 
-/** The largest young generation that V8 chooses by itself, from version 13 on, and before. */
+/** The largest young generation that V8 chooses by itself. */
 const chosenYoungBytesMax = 192 * mebi;
-const formerYoungBytesMax = 48 * mebi;
 
 /** The most that V8 gives the young generation by itself: less than a sixth of the heap. */
-function chosenYoungBytes({ heapBytes, version }: HeapSettings): number {
-  const bytes = youngBytesOf(heapBytes / 6 / 3) / 2;
-  return Math.min(bytes, version < 13 ? formerYoungBytesMax : chosenYoungBytesMax);
+function chosenYoungBytes(heapBytes: number): number {
+  return Math.min(youngBytesOf(heapBytes / 6 / 3) / 2, chosenYoungBytesMax);
 }
 
 /** A young generation is two semi-spaces, and as much as one for large objects; each a power of two. */

@@ -9,12 +9,12 @@ import { environmentVariable } from "../system/variables.ts";
 
 /** The options that a thread gets in every runtime, and without which it does not start. */
 const required =
-  /^--((experimental-)?permission(-audit)?|allow-.+|dns-result-order|tls-m(in|ax)-.+|no-warnings)(=|$)/;
+  /^--(permission(-audit)?|allow-.+|dns-result-order|tls-m(in|ax)-.+|no-warnings)(=|$)/;
 
 /** A thread of Node.js inherits every other option that `NODE_OPTIONS` may contain, except these. */
 const withheld = [
   // They load the application's agents and loaders, or change how the thread's program is loaded.
-  /^--(require|import|loader|conditions|input-type|entry-url|snapshot-blob|policy-integrity)$/,
+  /^--(require|import|loader|conditions|input-type|entry-url|snapshot-blob)$/,
   /^--(experimental-(?!package-map).+|strip-types|frozen-intrinsics|localstorage-file)$/,
   // They run or observe the application.
   /^--(inspect|debug|watch|test|bench|prof|cpu-prof|heap-prof|heapsnapshot|report|trace-(?!tls))/,

@@ -24,7 +24,7 @@ export interface StateMachine<Query, Answer> {
    * kilobytes. An array that you have kept nevertheless becomes empty. A result may be a part of a command.
    * Copy what you keep with `new Uint8Array(data)`, since a `subarray` is not a copy.
    *
-   * Only `startReplica` on Node.js 22 or newer frees commands. `exactlyOnce` passes the setting on; a
+   * Only `startReplica` on Node.js frees commands. `exactlyOnce` passes the setting on; a
    * wrapper of your own must keep the promise too. In `simulateApp`, and with a `ManualClock`, `apply` gets
    * copies that are filled with 0xdd once it has ended, so that a mistake shows at once.
    *

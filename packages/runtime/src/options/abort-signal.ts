@@ -21,7 +21,10 @@ interface AbortListeners {
   readonly tell: () => void;
 }
 
-/** One listener serves all calls with the same signal: Node.js warns of a leak if there are more than ten. */
+/**
+ * One listener serves all calls with the same signal. Node.js searches the listeners of a signal whenever one is
+ * added, so with one for each call, thousands of waiting calls would take quadratic time.
+ */
 const audiences = new WeakMap<AbortSignalLike, AbortListeners>();
 
 /**

@@ -9,7 +9,7 @@ export class OverwritingBuffers implements BufferPort {
   readonly bufferBytesMin = 0;
   readonly commandBytesMin = 0;
   freedCount = 0;
-  /** Whether a freed buffer also loses its length, as in production. This has no effect on Node.js 20. */
+  /** Whether a freed buffer also loses its length, as in production. */
   detaches = false;
   readonly #held = new Set<readonly Uint8Array[]>();
 
@@ -39,7 +39,6 @@ export class OverwritingBuffers implements BufferPort {
   free(buffer: ArrayBufferLike): void {
     this.freedCount += 1;
     new Uint8Array(buffer).fill(0xdb);
-    const transfer: unknown = Reflect.get(buffer, "transfer");
-    if (this.detaches && typeof transfer === "function") Reflect.apply(transfer, buffer, [0]);
+    if (this.detaches && buffer instanceof ArrayBuffer) buffer.transfer(0);
   }
 }

@@ -90,10 +90,7 @@ export async function serveWeb(handler: VisitHandler, request: Request): Promise
   return new Response(webStreamOf(body), { status, headers });
 }
 
-/**
- * `Readable.toWeb` of Node.js 20 throws in a later iteration of the event loop if the reader cancels while
- * data arrives.
- */
+/** Unlike `Readable.toWeb`, this ends the stream without an error if `body` is cut short. */
 function webStreamOf(body: Readable): ReadableStream<Uint8Array> {
   const chunks: AsyncIterator<Uint8Array, undefined> = body[Symbol.asyncIterator]();
   return new ReadableStream({

@@ -48,7 +48,7 @@ export interface MemoryDiskOptions {
   readonly copiesOnWrite?: boolean;
   /**
    * Whether a file that is removed while it is open keeps its name and its space until it is closed, and
-   * cannot be opened, renamed or removed again: as on Windows with Node.js 20, or with FAT.
+   * cannot be opened, renamed or removed again: as on Windows with FAT.
    *
    * @default false
    * @internal
