@@ -1,5 +1,6 @@
 import { checkFields, invalid } from "@quorate/coordinate";
 import { inSection, RaftError, shown } from "@quorate/core";
+import { Alerts } from "@quorate/runtime";
 import { onError } from "../shared.ts";
 import {
   countMax,
@@ -88,16 +89,12 @@ export function nestLimitStore(
     throw invalid(`ttlUnit must be "milliseconds" or "seconds": got ${shown(ttlUnit)}`);
   }
   const windows = new VisitorWindows(store, prefix, tolerance);
-  // With `Alerts`, the bundle of this adapter would exceed its limit.
-  const hasWarned = { ofUnit: false, ofOutage: false };
+  const failures = new Alerts();
   return {
     onModuleInit: () => windows.prepare(),
     async increment(key, ttl, limit, blockDuration = 0, throttlerName) {
       const mayBeSeconds = limit === undefined && ttlUnit === undefined && ttl % 1000 !== 0;
-      if (mayBeSeconds && !hasWarned.ofUnit) {
-        hasWarned.ofUnit = true;
-        warnOfMiscount(unclearUnit(ttl));
-      }
+      if (mayBeSeconds && failures.note("unit")) warnOfMiscount(unclearUnit(ttl));
       const windowMs = ttlUnit === "seconds" ? 1000 * ttl : ttl;
       const path = `${segmentOf(throttlerName)}/${segmentOf(key)}`;
       try {
@@ -108,14 +105,11 @@ export function nestLimitStore(
           Math.floor(limit ?? countMax),
           blockDuration,
         );
-        hasWarned.ofOutage = false;
+        failures.clear("store");
         return hits;
       } catch (error) {
         if (options.passOnStoreError !== true) throw error;
-        if (!hasWarned.ofOutage) {
-          hasWarned.ofOutage = true;
-          onError(passing(error));
-        }
+        if (failures.note("store")) onError(passing(error));
         return hitsOf(0, 0, false);
       }
     },

@@ -10,7 +10,7 @@ import {
 } from "@quorate/coordinate";
 import { ignoreError, inSection, RaftError, shown } from "@quorate/core";
 import { UnfakedClock } from "@quorate/node";
-import { allEnded } from "@quorate/runtime";
+import { Alerts, allEnded } from "@quorate/runtime";
 import {
   counterIn,
   type Increment,
@@ -97,8 +97,7 @@ export class VisitorWindows {
   readonly #corrections = new Map<string, Promise<unknown>>();
   /** The lengths that `declare` was given, by folder. */
   readonly #lengths = new Map<string, number>();
-  /** Flags are enough here, and `Alerts` would add 2 kB to the bundle of an adapter. */
-  readonly #hasWarned = { ofExactness: false, ofClash: false };
+  readonly #alerts = new Alerts();
   #opening: Promise<Store> | undefined;
   #store: LimitedStore | undefined;
 
@@ -233,8 +232,7 @@ export class VisitorWindows {
   }
 
   #warnOfExactness(): void {
-    if (this.#hasWarned.ofExactness) return;
-    this.#hasWarned.ofExactness = true;
+    if (!this.#alerts.note("limit")) return;
     const reason =
       `the limiter ${shown(this.#prefix)} is exact in spite of its tolerance. A tolerance needs a number ` +
       "as the limit in Express, no ban or exponentialBackoff in Fastify, and throttler 6 or later in NestJS";
@@ -242,8 +240,7 @@ export class VisitorWindows {
   }
 
   #warnOfClash(windowMs: number, otherMs: string): void {
-    if (this.#hasWarned.ofClash) return;
-    this.#hasWarned.ofClash = true;
+    if (!this.#alerts.note("length")) return;
     const reason =
       `limiters with windows of ${windowMs} ms and of ${otherMs} ms share the prefix ` +
       `${shown(this.#prefix)}, so both count wrongly. Give each limiter its own adapter and prefix. ` +
