@@ -1,8 +1,7 @@
 import { none } from "@quorate/core";
 import { overheadBytes } from "../src/admission/admission.ts";
 import { CommandQueue, type Queued } from "../src/queues/command-queue.ts";
-import { leaderQueueMs } from "../src/queues/command-window.ts";
-import { ReplicaWindow } from "../src/queues/replica-window.ts";
+import { CommandWindow, leaderQueueMs } from "../src/queues/command-window.ts";
 import { BatchSize } from "../src/state/batch-size.ts";
 
 /** What a link, a disk and a state machine take, one after the other. Rates are per second. */
@@ -63,7 +62,7 @@ export class Pipeline {
   readonly #disk = new Batcher();
   readonly #machine = new Batcher();
   readonly #batchSize = new BatchSize(12.5);
-  readonly #queue: CommandQueue<Command, ReplicaWindow>;
+  readonly #queue: CommandQueue<Command>;
   readonly #travelling: Command[] = [];
   #now = 0;
   #sequence = 0;
@@ -77,7 +76,7 @@ export class Pipeline {
       return this.#queue.waiting.delete(command);
     };
     this.#queue = new CommandQueue(
-      new ReplicaWindow({ queueMs: leaderQueueMs, apply: this.#batchSize }),
+      new CommandWindow({ queueMs: leaderQueueMs, apply: this.#batchSize }),
       { pass: (command) => this.#admit(command), refuse },
     );
   }

@@ -21,7 +21,7 @@ import {
 } from "./decode.ts";
 import type { Reply } from "./exchange.ts";
 import { type ClientRequest, jsonBody } from "./request.ts";
-import { NodeRequests } from "./node-requests.ts";
+import { ClientRequests } from "./requests.ts";
 
 /** Options of a client. */
 export interface ClientOptions extends ClientCredentials {
@@ -149,11 +149,11 @@ export interface Found {
  * Every method rejects with an `ApiError`: `outcome` says whether the call may have had an effect.
  */
 export class Client {
-  readonly #requests: NodeRequests;
+  readonly #requests: ClientRequests;
 
   /** Throws `invalid_argument` for unusable endpoints or credentials. Makes no connection yet. */
   constructor(options: ClientOptions) {
-    this.#requests = new NodeRequests(options);
+    this.#requests = new ClientRequests(options);
   }
 
   /** Puts `value` at `key`. Resolves once this is committed. */

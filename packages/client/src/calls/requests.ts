@@ -9,7 +9,14 @@ import { ClientConnections } from "./connections.ts";
 import type { ClientCredentials } from "./credentials.ts";
 import { decodeRefusal } from "./decode.ts";
 import { EndpointChoice, parseEndpoint } from "./endpoint-choice.ts";
-import { exchange, type Exchange, ExchangeError, type Reply } from "./exchange.ts";
+import {
+  download,
+  type DownloadOptions,
+  exchange,
+  type Exchange,
+  ExchangeError,
+  type Reply,
+} from "./exchange.ts";
 import { EndpointLoad } from "./load.ts";
 import { Outage } from "./outage.ts";
 import {
@@ -50,9 +57,9 @@ const idleMs = 1_000;
 const timerMsMax = 21 * 24 * 60 * 60 * 1000;
 
 /**
- * The path of every request, of `Client` and of the store alike, to any node that can serve it. A request that
- * certainly had no effect is retried on another node until the deadline; one with an unknown outcome is
- * retried only if it is marked as repeatable.
+ * The path of every request, of `Client` and of the store alike: to any node that can serve it, or to a
+ * particular node. A request that certainly had no effect is retried on another node until the deadline; one
+ * with an unknown outcome is retried only if it is marked as repeatable.
  */
 export class ClientRequests {
   readonly #timeoutMs: number;
@@ -61,7 +68,7 @@ export class ClientRequests {
   readonly #retriesGateways: boolean;
   readonly #outage: Outage;
   readonly #batches: Batches;
-  protected readonly connections: ClientConnections;
+  readonly #connections: ClientConnections;
   readonly choice: EndpointChoice;
   readonly #load = new EndpointLoad();
   /** A write keeps its place in the window while it is retried, so retries do not add to an overload. */
@@ -75,14 +82,14 @@ export class ClientRequests {
     if (!Array.isArray(endpoints)) {
       throw new ApiError("invalid_argument", "endpoints must be a list of URLs");
     }
-    this.connections = new ClientConnections(options, idleMs, policy.context);
-    this.choice = new EndpointChoice(endpoints.map(parseEndpoint), this.connections);
+    this.#connections = new ClientConnections(options, idleMs, policy.context);
+    this.choice = new EndpointChoice(endpoints.map(parseEndpoint), this.#connections);
     this.#timeoutMs = timeoutMs;
     this.#attemptMs = attemptMs;
     this.#onRetry = inCurrentContext({ captureContext }, onRetry);
     this.#retriesGateways = retriesGateways;
     this.#outage = new Outage(warn);
-    this.#batches = new Batches(this.connections);
+    this.#batches = new Batches(this.#connections);
   }
 
   /**
@@ -101,8 +108,69 @@ export class ClientRequests {
     return networkScope(options.signal, this.timeoutMsOf(options));
   }
 
+  /** How long a server may take for a change in a call with `options`, in milliseconds. */
+  serverTimeoutMsOf(options: AttemptOptions): number {
+    return serverTimeoutMs(this.timeoutMsOf(options), adminTimeoutMsMax);
+  }
+
+  /** Sends a request to the node at `endpoint`, once. Rejects with any refusal. */
+  async askOne(endpoint: string, request: ClientRequest, options: AttemptOptions): Promise<Reply> {
+    const { signal } = options;
+    const timeoutMs = this.timeoutMsOf(options);
+    const call = { ...request, endpoint: parseEndpoint(endpoint), timeoutMs, signal };
+    const reply = await this.#attempt(call, timeoutMs);
+    if (reply instanceof ApiError) throw reply;
+    if (reply.status !== 200) throw decodeRefusal(reply);
+    return reply;
+  }
+
+  /**
+   * Sends a `GET` request that needs no leader to the node at `endpoint`, once. The node has `answerMs` to
+   * answer, once its address is known.
+   */
+  async lookAt(
+    endpoint: string,
+    path: string,
+    options: AttemptOptions & { readonly answerMs?: number | undefined },
+  ): Promise<Reply> {
+    const { signal, answerMs } = options;
+    const wholeMs = this.timeoutMsOf(options);
+    const timeoutMs = Math.min(wholeMs, answerMs ?? wholeMs);
+    const call = { endpoint: parseEndpoint(endpoint), method: "GET", path } as const;
+    try {
+      const reply = await exchange(this.#connections, { ...call, timeoutMs, wholeMs, signal });
+      if (reply.status !== 200) throw decodeRefusal(reply);
+      return reply;
+    } catch (error) {
+      if (!(error instanceof ExchangeError)) throw error;
+      throw new ApiError("unavailable", error.message, { cause: error });
+    }
+  }
+
+  /**
+   * Reads the resource `path` of the node at `endpoint`, chunk by chunk. Gives up when nothing arrives for
+   * the timeout of a call. Resolves with the length, or with undefined if the answer is not wanted.
+   */
+  async download(
+    endpoint: string,
+    path: string,
+    take: (chunk: Uint8Array) => Promise<void>,
+    options: AttemptOptions & Pick<DownloadOptions, "request" | "isWanted">,
+  ): Promise<number | undefined> {
+    const target = { endpoint: parseEndpoint(endpoint), path };
+    const stallMs = this.timeoutMsOf(options);
+    try {
+      const copied = await download(this.#connections, target, { ...options, stallMs }, take);
+      if (copied.kind === "whole") return copied.bytes;
+      if (copied.kind === "unwanted") return undefined;
+      throw decodeRefusal(copied.reply);
+    } catch (error) {
+      throw error instanceof ExchangeError ? unavailable(error.message) : error;
+    }
+  }
+
   get isClosed(): boolean {
-    return this.connections.isClosed;
+    return this.#connections.isClosed;
   }
 
   /** `endpoint` has failed after it had answered: the next call looks for a node again. */
@@ -113,7 +181,7 @@ export class ClientRequests {
   /** Closes all connections. Calls in progress fail. */
   close(): void {
     this.#writes.fail(unavailable("the client was closed"));
-    this.connections.close();
+    this.#connections.close();
     this.#outage.end();
   }
 
@@ -148,7 +216,7 @@ export class ClientRequests {
     const host = {
       choice: this.choice,
       load: this.#load,
-      send: (call: ClientRequest & Exchange, attemptMs: number) => this.attempt(call, attemptMs),
+      send: (call: ClientRequest & Exchange, attemptMs: number) => this.#attempt(call, attemptMs),
       isClosed: () => this.isClosed,
       onFailure: (reason: string) => {
         if (needsGroup) this.#outage.note(reason);
@@ -166,10 +234,7 @@ export class ClientRequests {
    * One attempt at one endpoint: the answer, or the error if there was none. A repeatable request is overdue
    * after `attemptMs`, and ends then unless the call has `onOverdue`.
    */
-  protected async attempt(
-    call: ClientRequest & Exchange,
-    attemptMs: number,
-  ): Promise<Reply | ApiError> {
+  async #attempt(call: ClientRequest & Exchange, attemptMs: number): Promise<Reply | ApiError> {
     const wholeMs = call.timeoutMs;
     const timeoutMs = isRepeatable(call) ? Math.min(wholeMs, attemptMs) : wholeMs;
     const isPost = call.method === "POST";
@@ -184,7 +249,7 @@ export class ClientRequests {
       const sent = { ...call, timeoutMs, wholeMs, headers };
       const reply = await (call.isBatchable === true
         ? this.#batches.exchange(sent)
-        : exchange(this.connections, sent));
+        : exchange(this.#connections, sent));
       const { status } = reply;
       if (status < 429 && call.need === "ready") this.#outage.end();
       if (status === 200) return reply;
@@ -227,11 +292,11 @@ function faultOf(error: unknown): "busy" | "unanswered" | undefined {
 }
 
 /** Slightly less than the client waits, so that the server's own verdict still arrives. */
-export function serverTimeoutMs(timeoutMs: number, mostMs: number): number {
+function serverTimeoutMs(timeoutMs: number, mostMs: number): number {
   return Math.min(mostMs, Math.max(1, Math.floor(timeoutMs * 0.9)));
 }
 
 /** The error when there was no answer in time, and nothing was done. */
-export function unavailable(reason: string): ApiError {
+function unavailable(reason: string): ApiError {
   return new ApiError("unavailable", reason);
 }

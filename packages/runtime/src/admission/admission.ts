@@ -8,13 +8,13 @@ import { CommandQueue, marginMsOf, type Queued, type QueueOwner } from "../queue
 import type { Load } from "../queues/load.ts";
 import {
   callerQueueMs,
-  leaderQueueMs,
+  CommandWindow,
   type CommandWindowOptions,
+  leaderQueueMs,
 } from "../queues/command-window.ts";
 import type { Flight } from "../queues/in-flight.ts";
 import { queuedMsMin } from "../queues/latency-estimator.ts";
 import { RefusalMeter } from "../queues/refusal-meter.ts";
-import { ReplicaWindow } from "../queues/replica-window.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 
 /** What a command takes on links and disks besides its own bytes: about the header of its record. */
@@ -82,7 +82,7 @@ type UsedComponents = ComponentsWith<
 export class Admission<Command extends Candidate> implements QueueOwner<Command> {
   readonly #holder: Holder<Command>;
   readonly #components: UsedComponents;
-  readonly #queue: CommandQueue<Command, ReplicaWindow>;
+  readonly #queue: CommandQueue<Command>;
   readonly #refusals = new RefusalMeter();
   /** Created by the first burst that needs it, since a host has thousands of replicas. */
   #bandwidthTest: BandwidthTest | undefined;
@@ -105,7 +105,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   constructor(components: UsedComponents, holder: Holder<Command>) {
     this.#holder = holder;
     this.#components = components;
-    this.#queue = new CommandQueue(new ReplicaWindow(followerWindow), this);
+    this.#queue = new CommandQueue(new CommandWindow(followerWindow), this);
   }
 
   get heldCount(): number {
@@ -129,7 +129,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   }
 
   /** Returns the congestion window for the present leader. A new leader or term begins a new window. */
-  ensureWindow(): ReplicaWindow {
+  ensureWindow(): CommandWindow {
     const { leader, term } = this.#components.node;
     if (term !== this.#term || (leader !== this.#leader && !this.#missesLeader())) {
       this.#beginWindow(leader, term);
@@ -153,7 +153,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     this.#isStalled = false;
     const apply = this.#components.state.pace.batchSize;
     const options = this.#leads() ? { queueMs: leaderQueueMs, apply } : followerWindow;
-    this.#queue.window = new ReplicaWindow(options);
+    this.#queue.window = new CommandWindow(options);
   }
 
   /**

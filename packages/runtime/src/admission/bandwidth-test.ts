@@ -3,7 +3,7 @@ import type { Timer } from "../api/ports.ts";
 import { spareVoters } from "../base/majority.ts";
 import type { ComponentsWith } from "../base/components.ts";
 import { smallFrameBytesMax } from "../network/overtaking.ts";
-import { fastLinkMsMax } from "../queues/replica-window.ts";
+import { fastLinkMsMax } from "../queues/command-window.ts";
 
 /**
  * The time between two polls of the links, in milliseconds. Polling is needed, since the peers' confirmations of

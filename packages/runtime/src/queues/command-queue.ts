@@ -1,7 +1,6 @@
 import { none } from "@quorate/core";
 import { type InLane, Lanes } from "./lanes.ts";
 import { Load } from "./load.ts";
-import type { ReplicaWindow } from "./replica-window.ts";
 import type { CommandWindow } from "./command-window.ts";
 import type { Flight } from "./in-flight.ts";
 
@@ -47,20 +46,20 @@ export interface QueueOwner<Command> {
  * have a margin of time. Latencies that were measured under an earlier load may make a command wait, but only
  * those of the present load get it refused. `docs/internals/overload.md` has a worked example.
  */
-export class CommandQueue<Command extends Queued, Limit extends CommandWindow = CommandWindow> {
+export class CommandQueue<Command extends Queued> {
   readonly waiting: Lanes<Command> = new Lanes();
   readonly load: Load = new Load();
   /** A replica replaces the window, and so forgets its flights and samples, when commands go to another leader. */
-  window: Limit;
+  window: CommandWindow;
   readonly #owner: QueueOwner<Command>;
 
-  constructor(window: Limit, owner: QueueOwner<Command>) {
+  constructor(window: CommandWindow, owner: QueueOwner<Command>) {
     this.window = window;
     this.#owner = owner;
   }
 
   /** The commands up to `position` are served. Returns their cost in bytes. */
-  serveUpTo(this: CommandQueue<Command, ReplicaWindow>, position: number, now: number): number {
+  serveUpTo(position: number, now: number): number {
     const endsStall = this.#isStalled(now);
     const costBytes = this.window.serveUpTo(position, now);
     if (costBytes > 0) this.load.onServed(costBytes, now, endsStall);

@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { leaderQueueMs } from "./command-window.ts";
-import { burstCountOf, ReplicaWindow } from "./replica-window.ts";
+import { burstCountOf, CommandWindow, leaderQueueMs } from "./command-window.ts";
 import { LatencyModel } from "./latency-model.ts";
 
 const clock = { now: () => 0 };
@@ -8,12 +7,12 @@ const clock = { now: () => 0 };
 type Call = readonly [count: number, ms: number];
 
 /** A leader's window with a base latency of 200 ms and ten commands in flight, after two calls of `apply`. */
-function windowInUse(first: Call = [1, 1], second: Call = [100, 100]): ReplicaWindow {
+function windowInUse(first: Call = [1, 1], second: Call = [100, 100]): CommandWindow {
   const model = new LatencyModel();
   model.observe(...first);
   model.observe(...second);
   const apply = { model, workShare: 1, wasStall: false };
-  const window = new ReplicaWindow({ queueMs: leaderQueueMs, apply });
+  const window = new CommandWindow({ queueMs: leaderQueueMs, apply });
   window.serve(window.enter(100, 0), 200);
   const flight = window.enter(100, 200);
   window.join(flight, 100, 2);
@@ -43,7 +42,7 @@ test("under overload, a command with no time to spare joins no queue", () => {
 });
 
 test("a first round trip that met a stall does not make the weight seem free", () => {
-  const window = new ReplicaWindow({ queueMs: leaderQueueMs });
+  const window = new CommandWindow({ queueMs: leaderQueueMs });
   let now = 0;
   for (const [count, ms] of [
     [10, 1100],
@@ -58,7 +57,7 @@ test("a first round trip that met a stall does not make the weight seem free", (
 });
 
 test("answers that come in two parts do not make the rate seem higher", () => {
-  const window = new ReplicaWindow({ queueMs: leaderQueueMs });
+  const window = new CommandWindow({ queueMs: leaderQueueMs });
   // Throughout, a round trip takes 50 ms, and a disk writes 4,000 bytes a millisecond.
   window.serve(window.enter(4000, 0), 51);
   const first = window.enter(2_000_000, 51);
@@ -76,7 +75,7 @@ test("commands that arrive within a moment do not leave one over for a second ca
   const model = new LatencyModel();
   model.observe(1, 500);
   const apply = { model, workShare: 1, wasStall: false };
-  const window = new ReplicaWindow({ queueMs: leaderQueueMs, apply });
+  const window = new CommandWindow({ queueMs: leaderQueueMs, apply });
   window.serve(window.enter(100, 0), 500);
   while (window.admits(100, 2000, { now: () => 500.1 })) window.enter(100, 500);
   expect(window.count).toBe(burstCountOf(model));
@@ -84,7 +83,7 @@ test("commands that arrive within a moment do not leave one over for a second ca
 
 test("small commands that wait for one another's syncs do not lower the known rate", () => {
   const apply = { model: new LatencyModel(), workShare: 1, wasStall: false };
-  const window = new ReplicaWindow({ queueMs: leaderQueueMs, apply });
+  const window = new CommandWindow({ queueMs: leaderQueueMs, apply });
   window.serve(window.enter(40, 0), 150);
   const burst = window.enter(2_000_000, 150);
   window.join(burst, 2_000_000, 0);
@@ -97,7 +96,7 @@ test("small commands that wait for one another's syncs do not lower the known ra
 });
 
 test("a longer fixed delay is not taken for a lower rate, although all commands are large", () => {
-  const window = new ReplicaWindow({ queueMs: leaderQueueMs });
+  const window = new CommandWindow({ queueMs: leaderQueueMs });
   let now = 0;
   /** Lets in as many commands as fit, up to `countMax`, and serves them after `ms`. */
   function trip(costBytes: number, countMax: number, ms: number): number {
@@ -118,7 +117,7 @@ test("a longer fixed delay is not taken for a lower rate, although all commands 
 });
 
 test("a light load gets no allowance while commands take half as long as the next one may", () => {
-  const window = new ReplicaWindow({ queueMs: leaderQueueMs });
+  const window = new CommandWindow({ queueMs: leaderQueueMs });
   window.serve(window.enter(100, 0), 1);
   const flight = window.enter(25_000, 1);
   window.join(flight, 25_000, 0);
@@ -130,7 +129,7 @@ test("a light load gets no allowance while commands take half as long as the nex
 });
 
 test("a stall that later commands have shared does not make their weight seem free", () => {
-  const window = new ReplicaWindow({ queueMs: leaderQueueMs });
+  const window = new CommandWindow({ queueMs: leaderQueueMs });
   window.serve(window.enter(40, 0), 6);
   const earlier = window.enter(500_000, 6);
   window.join(earlier, 500_000, 0);
@@ -142,7 +141,7 @@ test("a stall that later commands have shared does not make their weight seem fr
 });
 
 test("a standing queue limits the bytes by the throughput that has been reached", () => {
-  const window = new ReplicaWindow({ queueMs: leaderQueueMs });
+  const window = new CommandWindow({ queueMs: leaderQueueMs });
   window.setState("burst", 0);
   let now = 0;
   // A single command would become the reference sample, so each flight has two.

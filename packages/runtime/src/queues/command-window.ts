@@ -2,14 +2,14 @@ import { none } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import { type Flight, InFlight, type SharedPath } from "./in-flight.ts";
 import { type ApplyLatency, LatencyEstimator, negligibleBytes } from "./latency-estimator.ts";
-import { baseLatencySpread } from "./latency-model.ts";
+import { baseLatencySpread, type LatencyModel } from "./latency-model.ts";
 import type { LoadState } from "./load.ts";
 
 /**
  * The initial window in bytes. A light load does not show the capacity, so this much may be in flight until a
  * queue is seen. A link of 2 Mbit/s carries those bytes within the default timeout.
  */
-export const initialBytes: number = 1024 * 1024;
+const initialBytes = 1024 * 1024;
 
 /**
  * The target delay of an overloaded leader: for how many milliseconds commands in flight may queue.
@@ -20,10 +20,10 @@ export const leaderQueueMs = 400;
 export const callerQueueMs: number = 2 * leaderQueueMs;
 
 /** The target delay during a burst. Reads and renewals of leases behind that queue still finish in time. */
-export const burstQueueMs = 1000;
+const burstQueueMs = 1000;
 
 /** The target delay also includes this many base latencies, so that most of a round trip goes to work. */
-export const baseLatencyFactor = 3;
+const baseLatencyFactor = 3;
 
 /**
  * The share of its remaining time, beyond the base latency, that a command may be expected to queue. The value is
@@ -48,10 +48,48 @@ const probeFactor = 40;
 /** The group has stalled if no command ends for two round trips and this default election timeout. */
 export const stallMs = 1000;
 
+/**
+ * The most commands that a leader admits before it has measured large calls of `apply`. A state machine that
+ * takes 9 ms for each command applies them within the default timeout. The limit is lower as soon as a call
+ * suggests that so many would take longer than the target delay.
+ */
+const initialCount = 512;
+
+/**
+ * A first burst takes several round trips, each of two syncs or more. If its commands have less time than this
+ * many round trips of a single command, most of those that wait would be refused. Such a burst may get a larger
+ * initial window.
+ */
+const burstTripCountMin = 8;
+
+/**
+ * Links are fast if they carry `initialBytes` within this many milliseconds. The leader's `BandwidthTest` finds
+ * that out by watching its send queues drain. The disks are then assumed to be as fast as the links. The value is
+ * empirical.
+ */
+export const fastLinkMsMax = 125;
+
+/** With so many commands in flight, some call of `apply` gets two, which shows what a command costs. */
+const fitCount = 4;
+
+/**
+ * Until `apply` has shown that commands are costly, a steady load may exceed `fitCount`, since it looks the same
+ * at first as the beginning of an overload. The limit ramps up by so many commands in each round trip of a single
+ * command, for two round trips, and so to 68. The value is empirical.
+ */
+const rampUpCount = 32;
+
 /** The target delay under `load`. `overloadedMs` is the part of it that a window has chosen for overload. */
-export function queueMsOf(load: LoadState, overloadedMs: number, baseLatencyMs: number): number {
+function queueMsOf(load: LoadState, overloadedMs: number, baseLatencyMs: number): number {
   const queueMs = overloadedMs + baseLatencyFactor * baseLatencyMs;
   return load === "overloaded" ? queueMs : Math.max(queueMs, burstQueueMs);
+}
+
+/** The most commands that a leader admits during a burst, if `model` describes its calls of `apply`. */
+export function burstCountOf(model: LatencyModel): number {
+  const ms = queueMsOf("burst", leaderQueueMs, model.baseLatencyMs);
+  const countMin = model.hasFit ? 1 : Math.max(fitCount, model.fitAmountMin);
+  return Math.max(countMin, model.amountWithin(ms, initialCount));
 }
 
 /**
@@ -89,11 +127,10 @@ export interface CommandWindowOptions {
  * - The window retransmits nothing, and a command that times out has an unknown outcome. So each command is
  *   admitted only if it is also expected to finish before its own deadline.
  * - There are two limits. That in bytes protects links and disks, and counts a command's *cost in bytes*, which
- *   is its length plus a constant overhead. That in commands protects a leader's state machine, and is in
- *   `ReplicaWindow`.
+ *   is its length plus a constant overhead. That in commands protects a leader's state machine.
  * - There is no slow start from a few packets, since a round trip may include syncs of hundreds of milliseconds.
  *   The initial window is large, and the model trusts up to 64 times the largest amount that it has measured.
- *   If a first burst has too little time even so, `ReplicaWindow` enlarges the initial window to up to 8 MiB,
+ *   If a first burst has too little time even so, the initial window grows to up to 8 MiB,
  *   provided that the leader's send queues have drained the first mebibyte within 125 ms.
  *
  * Each limit comes from a `LatencyModel`, a straight line `latency = base latency + amount * slope`. A model *has
@@ -110,19 +147,19 @@ export interface CommandWindowOptions {
  * `docs/internals/overload.md` has a worked example.
  */
 export class CommandWindow extends InFlight {
-  protected readonly options: CommandWindowOptions;
-  protected readonly estimator: LatencyEstimator;
-  protected load: LoadState = "calm";
+  readonly #options: CommandWindowOptions;
+  readonly #estimator: LatencyEstimator;
+  #load: LoadState = "calm";
   /** The initial window of this burst if the links have proved fast; otherwise 0. */
-  protected largerInitialBytes = 0;
+  #largerInitialBytes = 0;
   #probeAt = Infinity;
   /** Whether a probe is due or in flight. Nothing else is admitted meanwhile. */
   #isProbing = false;
 
   constructor(options: CommandWindowOptions) {
     super(options.path);
-    this.options = options;
-    this.estimator = new LatencyEstimator(this, options.apply);
+    this.#options = options;
+    this.#estimator = new LatencyEstimator(this, options.apply);
   }
 
   // The decision.
@@ -134,10 +171,10 @@ export class CommandWindow extends InFlight {
     const { baseLatencyMs } = this;
     const spareMs = this.#spareMs(leftMs, baseLatencyMs);
     // A second command keeps the group busy while the first is answered, so only its deadline counts.
-    const queueMs = count === 1 ? Infinity : this.queueMs(baseLatencyMs);
+    const queueMs = count === 1 ? Infinity : this.#queueMs(baseLatencyMs);
     return (
       this.#fitsBytes(costBytes, Math.min(queueMs, spareMs), leftMs, clock) &&
-      this.fitsApply(queueMs, spareMs, baseLatencyMs, clock)
+      this.#fitsApply(queueMs, spareMs, baseLatencyMs, clock)
     );
   }
 
@@ -146,19 +183,19 @@ export class CommandWindow extends InFlight {
    * group is overloaded, it may always join a queue that is short beside the base latency.
    */
   #spareMs(leftMs: number, baseLatencyMs: number): number {
-    if (this.load === "overloaded") return overloadedShare * (leftMs - baseLatencyMs);
+    if (this.#load === "overloaded") return overloadedShare * (leftMs - baseLatencyMs);
     return Math.max(queuedShare * (leftMs - baseLatencyMs), (1 - queuedShare) * baseLatencyMs);
   }
 
-  protected queueMs(baseLatencyMs: number = this.baseLatencyMs): number {
-    return queueMsOf(this.load, this.options.queueMs, baseLatencyMs);
+  #queueMs(baseLatencyMs: number = this.baseLatencyMs): number {
+    return queueMsOf(this.#load, this.#options.queueMs, baseLatencyMs);
   }
 
   // The limit in bytes.
 
   #phase(): Phase {
-    if (this.load === "overloaded" || this.estimator.hasStandingQueue) return "congested";
-    return this.estimator.hasSeenQueue ? "steady" : "initial";
+    if (this.#load === "overloaded" || this.#estimator.hasStandingQueue) return "congested";
+    return this.#estimator.hasSeenQueue ? "steady" : "initial";
   }
 
   /** Whether links and disks take another `costBytes` within `queueMs`. */
@@ -169,7 +206,7 @@ export class CommandWindow extends InFlight {
     clock: Pick<Clock, "now">,
   ): boolean {
     if (this.#isBelowMinimum()) return true;
-    const { model } = this.estimator;
+    const { model } = this.#estimator;
     const bytes = this.costBytes + costBytes;
     const fitsModel = bytes <= model.amountWithin(queueMs);
     switch (this.#phase()) {
@@ -189,7 +226,7 @@ export class CommandWindow extends InFlight {
   #isBelowMinimum(): boolean {
     const { costBytes } = this;
     if (costBytes < negligibleBytes) return true;
-    return costBytes < this.largerInitialBytes && this.isCapacityUnknown();
+    return costBytes < this.#largerInitialBytes && this.#isCapacityUnknown();
   }
 
   /**
@@ -198,7 +235,7 @@ export class CommandWindow extends InFlight {
    */
   #fitsInitial(leftMs: number, clock: Pick<Clock, "now">): boolean {
     if (!this.isWithinInitialWindow) return false;
-    const { model, latencyMs } = this.estimator;
+    const { model, latencyMs } = this.#estimator;
     if (!model.isSteep) return true;
     const longestBaseMs = baseLatencySpread * this.baseLatencyMs;
     const queuedMs = Math.max(latencyMs, this.oldestMs(clock.now())) - longestBaseMs;
@@ -210,53 +247,100 @@ export class CommandWindow extends InFlight {
    * fit, twice that size may be in flight, unless the group is overloaded.
    */
   #givesFit(bytes: number, leftMs: number): boolean {
-    const { model, latestMs } = this.estimator;
-    if (model.hasFit || this.load === "overloaded" || model.referenceMs === 0) return false;
+    const { model, latestMs } = this.#estimator;
+    if (model.hasFit || this.#load === "overloaded" || model.referenceMs === 0) return false;
     return bytes <= 2 * model.largestAmount && leftMs > 4 * latestMs;
   }
 
   /** One command at a time would never give the model a fit, so even a congested window admits a second one. */
   #givesFitAsPair(leftMs: number): boolean {
-    const { model, latestMs } = this.estimator;
+    const { model, latestMs } = this.#estimator;
     return this.count === 1 && !model.hasFit && leftMs > 2 * latestMs;
   }
 
   /** Whether no round trip has shown a queue yet, and none has carried a whole initial window. */
-  protected isCapacityUnknown(): boolean {
-    const { hasSeenQueue, model } = this.estimator;
+  #isCapacityUnknown(): boolean {
+    const { hasSeenQueue, model } = this.#estimator;
     return !hasSeenQueue && model.largestAmount < initialBytes;
   }
 
   /** Whether the bytes in flight are below this window's share of the initial window. */
   get isWithinInitialWindow(): boolean {
-    return this.costBytes * (this.options.path?.userCount ?? 1) < initialBytes;
+    return this.costBytes * (this.#options.path?.userCount ?? 1) < initialBytes;
   }
 
-  /** The limit in commands. Only a leader has one, so `ReplicaWindow` overrides this. */
-  protected fitsApply(
-    _queueMs: number,
-    _spareMs: number,
-    _baseLatencyMs: number,
-    _clock: Pick<Clock, "now">,
+  /**
+   * Whether the initial window is full, and a command with `leftMs` would time out before further round trips
+   * have measured the capacity. The leader's `Admission` then runs a `BandwidthTest`, the only direct measurement
+   * of the links that the window uses, and calls `onFastLinks` if they pass.
+   */
+  needsLargerInitialWindow(leftMs: number): boolean {
+    const isShortOfTime = leftMs < burstTripCountMin * this.#estimator.model.referenceMs;
+    return this.#isCapacityUnknown() && !this.isWithinInitialWindow && isShortOfTime;
+  }
+
+  /** Enlarges the initial window to what fast links carry in `leftMs`, or in a second if that is less. */
+  onFastLinks(leftMs: number): void {
+    this.#largerInitialBytes = (initialBytes * Math.min(leftMs, burstQueueMs)) / fastLinkMsMax;
+  }
+
+  /** The bytes that the model expects to stay within the target delay, whatever the phase and the deadlines. */
+  get costBytesMax(): number {
+    return this.#estimator.model.amountWithin(this.#queueMs());
+  }
+
+  // The limit in commands.
+
+  /** Whether the state machine takes another command in time. Only a leader has this limit. */
+  #fitsApply(
+    queueMs: number,
+    spareMs: number,
+    baseLatencyMs: number,
+    clock: Pick<Clock, "now">,
   ): boolean {
-    return true;
+    const { apply } = this.#options;
+    if (apply === undefined) return true;
+    const { model, workShare } = apply;
+    const { count } = this;
+    // If the measured cost of a command may be mere jitter, only a larger call of `apply` can show that. So a
+    // short timeout must not keep the calls small.
+    const mayBeJitter = model.hasFit && !model.isSteep && this.#load !== "overloaded";
+    const workMs = mayBeJitter
+      ? Math.max(spareMs, baseLatencyFactor * baseLatencyMs)
+      : workShare * spareMs;
+    if (count + 1 <= model.amountWithin(Math.min(queueMs, workMs), initialCount)) return true;
+    if (!model.hasFit && count < fitCount) return true;
+    return !model.isSteep && count < fitCount + this.#rampUp(clock.now());
+  }
+
+  /**
+   * How many commands may be admitted beyond `fitCount` while they are not known to be costly. If they cost
+   * nothing, none stays in flight for longer than two round trips of a single command. So once one does, or once
+   * commands wait for admission, the allowance is 0.
+   */
+  #rampUp(now: number): number {
+    const tripCount = this.oldestMs(now) / this.#estimator.model.referenceMs;
+    const count = this.#load === "calm" && tripCount <= 2 ? rampUpCount * tripCount : 0;
+    // A burst takes a moment to arrive too. One more of its commands would cost a whole call of `apply`.
+    return count < 1 ? 0 : count;
   }
 
   // What is in flight, and how long it takes.
 
-  /** The part of the latency that does not depend on the load. */
+  /** The part of the latency that does not depend on the load. At a leader, that includes the overhead of `apply`. */
   get baseLatencyMs(): number {
-    return this.estimator.model.baseLatencyMs;
+    const applyMs = this.#options.apply?.model.baseLatencyMs ?? 0;
+    return Math.max(this.#estimator.model.baseLatencyMs, applyMs);
   }
 
   /** See `LatencyEstimator.latencyMs`. */
   get latencyMs(): number {
-    return this.estimator.latencyMs;
+    return this.#estimator.latencyMs;
   }
 
   /** Whether two round trips in a row have shown a queue. */
   get hasStandingQueue(): boolean {
-    return this.estimator.hasStandingQueue;
+    return this.#estimator.hasStandingQueue;
   }
 
   /**
@@ -264,8 +348,8 @@ export class CommandWindow extends InFlight {
    * unless the window has shrunk since, or the command is larger than the measured ones.
    */
   predictedLatencyMs(costBytes: number): number {
-    const { model, latencyMs } = this.estimator;
-    const queueMs = this.#isProbing ? model.slopeMs * this.costBytes : this.queueMs();
+    const { model, latencyMs } = this.#estimator;
+    const queueMs = this.#isProbing ? model.slopeMs * this.costBytes : this.#queueMs();
     const ownMs = model.slopeMs * costBytes;
     const fullMs = model.longestMs(0) + Math.max(queueMs, 2 * ownMs);
     return Math.max(Math.min(latencyMs, fullMs), model.knownMs(costBytes));
@@ -273,14 +357,14 @@ export class CommandWindow extends InFlight {
 
   /** The least time in which a command of `costBytes` can be done, according to the last round trips. */
   leastLatencyMs(costBytes: number): number {
-    const { model, latencyMs } = this.estimator;
+    const { model, latencyMs } = this.#estimator;
     return Math.max(Math.min(latencyMs, model.referenceMs), model.knownMs(costBytes));
   }
 
   /** Whether no command has ended for far too long since the first flight was admitted, or since the last. */
   isStalled(now: number, since: "first" | "last"): boolean {
     const enteredAt = (since === "first" ? this.first : this.last)?.enteredAt ?? now;
-    return now - Math.max(this.doneAt, enteredAt) > stallMs + 2 * this.estimator.latencyMs;
+    return now - Math.max(this.doneAt, enteredAt) > stallMs + 2 * this.#estimator.latencyMs;
   }
 
   // The events. A `Flight` is one command, or several that were admitted together and are timed as one.
@@ -288,8 +372,8 @@ export class CommandWindow extends InFlight {
   /** Records an admitted command. Its `position`, a log index or request id, is later than all before it. */
   enter(costBytes: number, now: number, position: number = none): Flight {
     const isEmpty = this.count === 0;
-    if (isEmpty && this.load === "calm") this.estimator.onIdle();
-    const flight = this.open(now, this.estimator.latestMs, isEmpty && this.#isProbing);
+    if (isEmpty && this.#load === "calm") this.#estimator.onIdle();
+    const flight = this.open(now, this.#estimator.latestMs, isEmpty && this.#isProbing);
     this.join(flight, costBytes, position);
     return flight;
   }
@@ -298,19 +382,39 @@ export class CommandWindow extends InFlight {
   serve(flight: Flight, now: number): void {
     const { count } = this;
     this.complete(flight, now);
-    this.measure(flight, flight, count, now);
+    this.#measure(flight, flight, count, now);
+  }
+
+  /** The commands up to `position` are served, as by a cumulative acknowledgement. Returns their cost in bytes. */
+  serveUpTo(position: number, now: number): number {
+    const { first: oldest, servedBytes, count } = this;
+    if (oldest === undefined || oldest.position > position) return 0;
+    let newest = oldest;
+    while (this.first !== undefined && this.first.position <= position) {
+      newest = this.first;
+      this.complete(newest, now);
+    }
+    this.#measure(oldest, newest, count, now);
+    return this.servedBytes - servedBytes;
+  }
+
+  /** The flight that ends at `position`, if any. This takes a step for each flight before it. */
+  flightAt(position: number): Flight | undefined {
+    let flight = this.first;
+    while (flight !== undefined && flight.position < position) flight = flight.next;
+    return flight?.position === position ? flight : undefined;
   }
 
   /** `flight` has had no answer in time. That says something only if it has waited beyond the target delay. */
   lose(flight: Flight, now: number): void {
     const ms = now - flight.enteredAt;
     this.drop(flight, now);
-    if (ms > this.queueMs()) this.estimator.onTimeout(flight, ms);
+    if (ms > this.#queueMs()) this.#estimator.onTimeout(flight, ms);
   }
 
-  protected measure(oldest: Flight, newest: Flight, count: number, now: number): void {
-    const isSample = this.estimator.onServed(oldest, newest, count, now, this.load);
-    if (isSample && oldest.isProbe && this.load === "overloaded") this.#planProbe(now);
+  #measure(oldest: Flight, newest: Flight, count: number, now: number): void {
+    const isSample = this.#estimator.onServed(oldest, newest, count, now, this.#load);
+    if (isSample && oldest.isProbe && this.#load === "overloaded") this.#planProbe(now);
   }
 
   /**
@@ -320,12 +424,12 @@ export class CommandWindow extends InFlight {
    */
   setState(load: LoadState, now: number): void {
     const drainingMs = Math.max(now - this.#probeAt, this.oldestMs(now));
-    const isOverdue = drainingMs > 3 * Math.max(this.estimator.latencyMs, this.options.queueMs);
+    const isOverdue = drainingMs > 3 * Math.max(this.#estimator.latencyMs, this.#options.queueMs);
     if (load !== "overloaded") this.#probeAt = Infinity;
-    else if (this.load !== load) this.#planProbe(now - probeMs);
+    else if (this.#load !== load) this.#planProbe(now - probeMs);
     else if (now >= this.#probeAt && isOverdue) this.#planProbe(now);
-    if (load !== "burst") this.largerInitialBytes = 0;
-    this.load = load;
+    if (load !== "burst") this.#largerInitialBytes = 0;
+    this.#load = load;
     this.#isProbing = now >= this.#probeAt;
   }
 

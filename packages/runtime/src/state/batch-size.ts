@@ -1,6 +1,5 @@
 import { sampleRatioMin, LatencyModel, baseLatencySpread } from "../queues/latency-model.ts";
-import { stallMs } from "../queues/command-window.ts";
-import { burstCountOf } from "../queues/replica-window.ts";
+import { burstCountOf, stallMs } from "../queues/command-window.ts";
 import type { ApplyLatency } from "../queues/latency-estimator.ts";
 
 /** A call may get so many commands after one cheap command. At 30 ms each, they block for a second. */
