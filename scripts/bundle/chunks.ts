@@ -71,7 +71,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   shell:
     /\/commander\/|cli\/src\/(shell\/(?!address|data|help|native|error-text|near|status-hint)|keys\/(single|arguments|lines|with))/,
   "group-commands":
-    /picocolors\/|cli\/src\/(group\/|shell\/(?!error-text|near|status-hint)|campaigns\/settings)/,
+    /cli\/src\/(group\/|shell\/(?!error-text|near|status-hint)|campaigns\/settings)/,
   "key-commands": /cli\/src\/keys\//,
   "oversight-commands": /cli\/src\/oversight\//,
   // `--help` loads what describes these commands, but not the simulator.

@@ -1,12 +1,8 @@
+import { styleText } from "node:util";
 import { type NodeId, pointerTo } from "@quorate/core";
-import { deservesNotice, type Finding, sectionOfFinding, type Severity } from "@quorate/runtime";
-import colors from "picocolors";
+import { deservesNotice, type Finding, sectionOfFinding } from "@quorate/runtime";
 
-const paint: Record<Severity, (text: string) => string> = {
-  error: colors.red,
-  warning: colors.yellow,
-  info: colors.cyan,
-};
+const colors = { error: "red", warning: "yellow", info: "cyan" } as const;
 
 /** What is the case, what to do and, if something is wrong, where the manual helps: a line for each. */
 export function linesOf(
@@ -14,7 +10,7 @@ export function linesOf(
   saidBy: readonly NodeId[],
 ): string[] {
   const source = saidBy.length < 2 ? "" : ` (reported by nodes ${saidBy.join(", ")})`;
-  const lines = [`${paint[severity](severity)} ${code}: ${message}${source}`];
+  const lines = [`${styleText(colors[severity], severity)} ${code}: ${message}${source}`];
   if (remedy !== "") lines.push(`  to do: ${remedy}`);
   if (deservesNotice({ code, severity })) lines.push(`  see: ${pointerTo(sectionOfFinding(code))}`);
   return lines;

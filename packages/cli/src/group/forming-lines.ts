@@ -1,3 +1,4 @@
+import { styleText } from "node:util";
 import type { NodeStatus } from "@quorate/client";
 import {
   arbiterInWords,
@@ -8,7 +9,6 @@ import {
   type InstanceWithRole,
 } from "@quorate/runtime";
 import Table from "cli-table3";
-import colors from "picocolors";
 import { printable } from "../shell/printable.ts";
 import type { NodeReport } from "./node-report.ts";
 
@@ -19,8 +19,8 @@ type Said = Pick<
 
 const healthText: Record<InstanceWithRole["health"], () => string> = {
   healthy: () => "healthy",
-  behind: () => colors.yellow("catching up"),
-  silent: () => colors.red("silent"),
+  behind: () => styleText("yellow", "catching up"),
+  silent: () => styleText("red", "silent"),
 };
 
 /**

@@ -1,9 +1,9 @@
 // What `status`, `member list` and `group list` show of hosts.
+import { styleText } from "node:util";
 import { ApiError } from "@quorate/client";
 import { none } from "@quorate/core";
 import type { HostsAnswer } from "@quorate/server/internal";
 import Table from "cli-table3";
-import colors from "picocolors";
 import type { ClientSettings } from "../shell/client.ts";
 import { exitStatus } from "../shell/exit-status.ts";
 import { printable } from "../shell/printable.ts";
@@ -57,7 +57,7 @@ export function renderHostsReports(reports: readonly HostsReport[]): string {
   const lines = reports.map((report) =>
     report.kind === "host"
       ? openingOf(report.status)
-      : colors.red(`${report.endpoint} is unreachable: ${report.reason}`),
+      : styleText("red", `${report.endpoint} is unreachable: ${report.reason}`),
   );
   const statuses = reports.flatMap((report) => (report.kind === "host" ? [report.status] : []));
   const shown = statuses.find((status) => !isHealthy(status)) ?? statuses[0];
@@ -72,7 +72,7 @@ function openingOf({ id, isReady, hosts, groups, findings }: HostsAnswer): strin
   const answered = hosts.filter(({ hasAnswered }) => hasAnswered).length;
   const troubled = groups.filter(({ tone }) => tone !== "good").length;
   return (
-    `Host ${id} is ${isReady ? colors.green("ready") : colors.yellow("not ready")}. ` +
+    `Host ${id} is ${isReady ? styleText("green", "ready") : styleText("yellow", "not ready")}. ` +
     `Hosts that answer: ${answered} of ${hosts.length}. Groups with trouble: ${troubled} of ${groups.length}. ` +
     `Findings: ${findings.length === 0 ? "none" : findings.length}.`
   );
@@ -96,7 +96,7 @@ export function hostTable({ hosts }: HostsAnswer): string {
     style,
   });
   for (const { id, address, isAlive, hasAnswered, isDrained, copies, leaders, moves } of hosts) {
-    const life = hasAnswered ? "up" : colors.red(isAlive ? "does not answer" : "down");
+    const life = hasAnswered ? "up" : styleText("red", isAlive ? "does not answer" : "down");
     const drain = copies > 0 ? ", draining" : ", drained";
     table.push([id, address || "unknown", life + (isDrained ? drain : ""), copies, leaders, moves]);
   }
@@ -110,7 +110,11 @@ export function groupTable(groups: HostsAnswer["groups"]): string {
     colAligns: ["right", "left", "left", "right", "left"],
     style,
   });
-  const health = { good: "good", warning: colors.yellow("warning"), error: colors.red("error") };
+  const health = {
+    good: "good",
+    warning: styleText("yellow", "warning"),
+    error: styleText("red", "error"),
+  };
   for (const { id, name, hosts, leader, tone, isMoving } of groups) {
     const state = health[tone] + (isMoving ? ", moving" : "");
     table.push([id, printable(name), hosts.join(", "), leader === none ? "none" : leader, state]);

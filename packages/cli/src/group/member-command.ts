@@ -1,8 +1,8 @@
+import { styleText } from "node:util";
 import type { MembersAnswer, PlanAnswer, StepAnswer } from "@quorate/client/internal";
 import type { ConfState } from "@quorate/core";
 import type { GroupOrigin, MemberWish } from "@quorate/runtime";
 import Table from "cli-table3";
-import colors from "picocolors";
 import { exitStatus } from "../shell/exit-status.ts";
 import { type ClientSettings, withClient } from "../shell/client.ts";
 
@@ -88,7 +88,8 @@ function renderStep(step: StepAnswer, number: number): string[] {
     );
   }
   lines.push(`   then: ${describeConfState(confState)}; tolerates ${failures(faultsTolerated)}`);
-  for (const { message } of step.warnings) lines.push(colors.yellow(`   warning: ${message}`));
+  for (const { message } of step.warnings)
+    lines.push(styleText("yellow", `   warning: ${message}`));
   return lines;
 }
 

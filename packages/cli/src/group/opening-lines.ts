@@ -1,8 +1,8 @@
+import { styleText } from "node:util";
 import type { NodeStatus } from "@quorate/client";
 import { membersOf, type NodeId, none } from "@quorate/core";
 import {
   conditionOf,
-  type Cost,
   type Finding,
   type GroupUpdate,
   healthOf,
@@ -12,15 +12,9 @@ import {
   nextLoss,
   overdueMs,
 } from "@quorate/runtime";
-import colors from "picocolors";
 import { printable } from "../shell/printable.ts";
 
-const paint: Record<Cost["tone"], (text: string) => string> = {
-  good: colors.green,
-  warning: colors.yellow,
-  error: colors.red,
-  muted: String,
-};
+const colors = { good: "green", warning: "yellow", error: "red", muted: [] } as const;
 
 /** Whether the group is healthy, and what the next loss would cost, in the words of the dashboard. */
 export function openingLines(
@@ -30,7 +24,10 @@ export function openingLines(
   const update = updateOf(statuses, findings);
   if (update === undefined) {
     return [
-      colors.red("The health of the group is not known, since no running member has reported it."),
+      styleText(
+        "red",
+        "The health of the group is not known, since no running member has reported it.",
+      ),
     ];
   }
   const index = Math.max(...update.members.map(({ status }) => status?.commitIndex ?? none));
@@ -42,8 +39,8 @@ export function openingLines(
   );
   const jobs = hasJobTrouble ? " At least one job needs attention." : "";
   return [
-    paint[condition.tone](printable(health.text) + jobs),
-    `next loss: ${paint[next.tone](next.text)}`,
+    styleText(colors[condition.tone], printable(health.text) + jobs),
+    `next loss: ${styleText(colors[next.tone], next.text)}`,
     ...next.notes.map((note) => `  ${printable(note)}`),
   ];
 }

@@ -1,3 +1,4 @@
+import { styleText } from "node:util";
 import { ApiError, Client, type NodeStatus } from "@quorate/client";
 import { directoryOf, endpointIn, parseEndpoint, SilenceError } from "@quorate/client/internal";
 import { RaftError } from "@quorate/core";
@@ -5,7 +6,6 @@ import { askInDirectory, NodeClock } from "@quorate/node";
 import { explainGroup, type Finding, Scope } from "@quorate/runtime";
 import Table from "cli-table3";
 import type { Command } from "commander";
-import colors from "picocolors";
 import { callTimeoutMs, type ClientSettings } from "../shell/client.ts";
 import { readCredentials } from "../shell/credentials.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
@@ -150,8 +150,8 @@ export function renderReports(reports: readonly NodeReport[]): string {
     if (report.kind === "unreachable") {
       const content =
         report.waitsFor === undefined
-          ? colors.red(`unreachable: ${report.reason}`)
-          : colors.yellow("is not ready");
+          ? styleText("red", `unreachable: ${report.reason}`)
+          : styleText("yellow", "is not ready");
       table.push(["?", report.endpoint, { content, colSpan: 8 }]);
       continue;
     }
@@ -206,7 +206,7 @@ function roleOf(status: NodeStatus): string {
   const { voters, votersOutgoing, learners } = confState;
   const votes = voters.includes(id) || votersOutgoing.includes(id);
   const other = learners.includes(id) ? "learner" : "not a member";
-  const name = role === "leader" ? colors.green(role) : votes ? role : other;
+  const name = role === "leader" ? styleText("green", role) : votes ? role : other;
   const notes: string[] = status.isWitness === true ? ["witness"] : [];
   if (state !== "running") {
     notes.push(diskLacks === undefined ? state : `${state}: no room for ${lacked[diskLacks]}`);

@@ -1,8 +1,8 @@
 import { join } from "node:path";
+import { styleText } from "node:util";
 import { Client, type NodeStatus } from "@quorate/client";
 import { ignoreError, type NodeId, type Term } from "@quorate/core";
 import { formatAddress, isUnused, NodeClock, shellWord } from "@quorate/node";
-import colors from "picocolors";
 import { Scope } from "@quorate/runtime";
 import { fetchReports } from "../group/status-command.ts";
 import type { LogLevel } from "../logging/log.ts";
@@ -66,7 +66,7 @@ export class LocalCluster {
           logLevel: options.logLevel,
           logFormat: "pretty",
         },
-        (line) => say(`${colors.dim(`node ${id} |`)} ${line}`),
+        (line) => say(`${styleText("dim", `node ${id} |`)} ${line}`),
       );
       const peers = addresses.peers.get(id);
       const where = peers === undefined ? "" : `  peers ${formatAddress(peers)}`;
@@ -75,7 +75,7 @@ export class LocalCluster {
       node.exited.then((exit) => this.#onExit(node, exit)).catch(ignoreError);
       return node;
     });
-    say(colors.dim(`\n${otherPortsHint()}\n`));
+    say(styleText("dim", `\n${otherPortsHint()}\n`));
   }
 
   /** Asks all nodes to stop. Safe to call again. */
@@ -137,7 +137,7 @@ export class LocalCluster {
     const known = this.#leader;
     if (known !== undefined && known.term >= term) return;
     this.#leader = { id, term };
-    this.#say(colors.green(`Node ${id} leads, in term ${term}.`));
+    this.#say(styleText("green", `Node ${id} leads, in term ${term}.`));
     if (known === undefined) this.#say(this.#suggestions(id, pid));
   }
 
@@ -147,7 +147,7 @@ export class LocalCluster {
     const etcd = this.#nodes.flatMap(({ options }) => options.etcd ?? []).map(formatAddress);
     return [
       "",
-      `See the group in your browser: ${colors.bold(colors.cyan(`${this.#viewpoint(leader)}/`))}`,
+      `See the group in your browser: ${styleText(["bold", "cyan"], `${this.#viewpoint(leader)}/`)}`,
       ...(this.#nodes.length > 1 ? ["The other nodes serve the same page."] : []),
       "",
       "Try, in another terminal:",
@@ -182,14 +182,17 @@ export class LocalCluster {
         : `was killed by ${exit.signal}`;
     if (exit.status === exitStatus.removed) {
       this.#say(
-        colors.yellow(`The group has removed node ${id} for good, and carries on without it.`),
+        styleText(
+          "yellow",
+          `The group has removed node ${id} for good, and carries on without it.`,
+        ),
       );
     } else if (this.#leader === undefined && exit.signal === null) {
-      this.#say(colors.red(`Node ${id} could not start; stopping all nodes.`));
+      this.#say(styleText("red", `Node ${id} could not start; stopping all nodes.`));
       this.#failedStart = exit.status === exitStatus.usage ? exitStatus.usage : exitStatus.failed;
     } else {
       this.#gone.add(id);
-      this.#say(colors.yellow(`Node ${id} (pid ${node.pid}) ${how}.`));
+      this.#say(styleText("yellow", `Node ${id} (pid ${node.pid}) ${how}.`));
       this.#say(`Start it again, in another terminal:\n\n  ${restartCommand(node.options)}\n`);
     }
     this.#scope.wake();

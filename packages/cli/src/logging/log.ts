@@ -1,5 +1,5 @@
+import { type InspectColor, styleText } from "node:util";
 import { Option } from "commander";
-import { createColors } from "picocolors";
 import { pino, stdTimeFunctions, type Logger } from "pino";
 
 /** The format of log lines. `json`: one object per line, for machines. `pretty`: for people at a terminal. */
@@ -10,6 +10,14 @@ const logLevels = ["fatal", "error", "warn", "info", "debug"] as const;
 
 /** One of `logLevels`. */
 export type LogLevel = (typeof logLevels)[number];
+
+const levelStyles: Readonly<Record<string, InspectColor>> = {
+  fatal: "red",
+  error: "red",
+  warn: "yellow",
+  info: "green",
+  debug: "dim",
+};
 
 /** The option for the log level; the default is `level`. */
 export function logLevelOption(level: LogLevel): Option {
@@ -54,14 +62,6 @@ export function createLog(
 export function prettyLine(line: string, color: boolean): string {
   const fields: unknown = JSON.parse(line);
   if (typeof fields !== "object" || fields === null) return line;
-  const colors = createColors(color);
-  const paints: Record<string, (text: string) => string> = {
-    fatal: colors.red,
-    error: colors.red,
-    warn: colors.yellow,
-    info: colors.green,
-    debug: colors.dim,
-  };
   let [time, level, message, rest] = ["", "", "", ""];
   for (const [name, value] of Object.entries(fields)) {
     const text = visible(typeof value === "string" ? value : JSON.stringify(value));
@@ -72,8 +72,9 @@ export function prettyLine(line: string, color: boolean): string {
     else if (name === "err") rest += `\n  ${describeError(value)}`;
     else rest += ` ${name}=${text}`;
   }
-  const paint = paints[level] ?? String;
-  return `${colors.dim(time)} ${paint(level.padEnd(5))} ${message}${colors.dim(rest)}\n`;
+  const paint = (style: InspectColor | undefined, text: string): string =>
+    color && style !== undefined ? styleText(style, text, { validateStream: false }) : text;
+  return `${paint("dim", time)} ${paint(levelStyles[level], level.padEnd(5))} ${message}${paint("dim", rest)}\n`;
 }
 
 /** Escapes control characters: a stranger may have sent them to forge lines, or to confuse a terminal. */

@@ -1,7 +1,7 @@
 import { createReadStream } from "node:fs";
 import process from "node:process";
 import type { Readable } from "node:stream";
-import { TextDecoder } from "node:util";
+import { styleText, TextDecoder } from "node:util";
 import { encodingOf } from "@quorate/client/internal";
 import { messageOf } from "@quorate/core";
 import {
@@ -11,7 +11,6 @@ import {
   type HistoryReport,
   historyTextMax,
 } from "@quorate/sim";
-import colors from "picocolors";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
 import type { CheckSettings } from "./check-settings.ts";
 
@@ -44,8 +43,8 @@ export async function checkCommand(path: string, settings: CheckSettings): Promi
 
 function coloured(report: HistoryReport): string {
   const { verdict } = report;
-  const paint = { ok: colors.green, illegal: colors.red, unknown: colors.yellow }[verdict];
-  return paint(verdict) + describeReport(report).slice(verdict.length);
+  const color = ({ ok: "green", illegal: "red", unknown: "yellow" } as const)[verdict];
+  return styleText(color, verdict) + describeReport(report).slice(verdict.length);
 }
 
 async function readText(path: string): Promise<string> {
