@@ -5,7 +5,7 @@ import { root } from "./tree.ts";
 await build({
   cwd: root,
   input: "fuzz/src/main.ts",
-  external: ["prom-client", "selfsigned"],
+  external: ["@prometheus-io/client", "selfsigned"],
   platform: "node",
   tsconfig: false,
   resolve: { conditionNames: ["@quorate/source", "node", "default"] },

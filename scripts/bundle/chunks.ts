@@ -85,7 +85,7 @@ export const moduleChunks: readonly CodeSplittingGroup[] = chunksOf({
   croner: /node_modules\/croner\//,
   jose: /node_modules\/jose\//,
   protobuf: /node_modules\/@bufbuild\//,
-  "prom-client": /node_modules\/prom-client\//,
+  prometheus: /node_modules\/@prometheus-io\//,
 });
 
 /** Declarations. Those that need the types of Node.js stay apart from those that do not. */

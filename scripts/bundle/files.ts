@@ -102,18 +102,21 @@ function shakeable(): Plugin {
   };
 }
 
-/** Empties what prom-client loads for features that we do not use. OpenTelemetry is only for exemplars. */
+/**
+ * Empties what Prometheus's client loads for features that we do not use. OpenTelemetry is only for exemplars.
+ * The utilization of the event loop would cost each registry a timer that fires every 100 ms and cannot be ended.
+ */
 function withoutUnused(): Plugin {
   const empty = "\0unused.cjs";
   return {
     name: "without-unused",
     resolveId: {
       filter: {
-        id: /^(@opentelemetry\/api|\.\/lib\/(summary|pushgateway|cluster|metricAggregators))$/,
+        id: /^(@opentelemetry\/api|\.\/lib\/(summary|pushgateway|cluster|worker)|\.\/metrics\/eventLoopUtilization)$/,
       },
-      handler: (_, importer = "") => (importer.includes("prom-client") ? empty : undefined),
+      handler: (_, importer = "") => (importer.includes("@prometheus-io") ? empty : undefined),
     },
-    load: (id) => (id === empty ? "module.exports = {};" : undefined),
+    load: (id) => (id === empty ? "module.exports = () => {};" : undefined),
   };
 }
 

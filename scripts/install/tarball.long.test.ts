@@ -140,7 +140,14 @@ describe("a project that installs the tarball of quorate", () => {
 
   test("gets the licences of what is bundled, also of what that depends on", () => {
     const notices = readFileSync(join(installed, "dist/NOTICES.md"), "utf8");
-    for (const name of ["commander", "pino", "sonic-boom", "prom-client", "cli-table3", "preact"]) {
+    for (const name of [
+      "commander",
+      "pino",
+      "sonic-boom",
+      "@prometheus-io/client",
+      "cli-table3",
+      "preact",
+    ]) {
       expect(notices).toContain(`\n## ${name} `);
     }
     expect(notices).toContain("Permission is hereby granted");

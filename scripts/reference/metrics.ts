@@ -1,7 +1,7 @@
 // Puts the metrics of a registry and those that are promised into one form, so that a test can compare them.
 import { textOf } from "./page.ts";
 
-/** What a registry of prom-client knows of a metric. */
+/** What a registry of Prometheus's client knows of a metric. */
 interface Metric {
   readonly name: string;
 }

@@ -326,7 +326,7 @@ export const moduleLayers: ModuleLayers = {
       "holds `createDashboard`, the page in an application's server. It decides " +
       "who may ask, and passes requests on through the store or the host.",
     "metrics/":
-      "collects the metrics of a node, a host, or the calls of an application, and gives them to prom-client, to OpenTelemetry, or as a text.",
+      "collects the metrics of a node, a host, or the calls of an application, and gives them to Prometheus's client, to OpenTelemetry, or as a text.",
   },
   app: {
     "start/":

@@ -62,7 +62,7 @@ export { openSession, proposeOnce, whileLeader } from "@quorate/node";
 export { explain, explainGroup, explainIndex, findingCodes, findingKey } from "@quorate/runtime";
 export { none } from "@quorate/core";
 
-// Add the metrics of a store or a replica to those of an application, in prom-client or OpenTelemetry.
+// Add the metrics of a store or a replica to those of an application, in Prometheus's client or OpenTelemetry.
 export { metricsOf, type StoreMetrics } from "./metrics.ts";
 export type { MetricsOptions } from "@quorate/server/internal";
 

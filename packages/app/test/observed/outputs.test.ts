@@ -1,11 +1,12 @@
 // @module-tag long
-// The options of `metricsOf`, with the real prom-client and OpenTelemetry's real SDK.
+// The options of `metricsOf`, with Prometheus's real clients and OpenTelemetry's real SDK.
 import { trace } from "@opentelemetry/api";
 import { PrometheusExporter, PrometheusSerializer } from "@opentelemetry/exporter-prometheus";
 import { MeterProvider } from "@opentelemetry/sdk-metrics";
+import { ClusterRegistry, Gauge, Registry } from "@prometheus-io/client";
 import { withTracing } from "@quorate/node";
 import { NodeMetrics } from "@quorate/server";
-import { AggregatorRegistry, Gauge, Registry } from "prom-client";
+import { Registry as FormerRegistry } from "prom-client";
 import { expect, onTestFinished, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { replicaOf, World } from "../../../forming/test/world.ts";
@@ -40,6 +41,13 @@ const outputs: readonly [string, () => [MetricsOptions, () => Promise<Record<str
       "a registry",
       () => {
         const registry = new Registry();
+        return [{ registry }, async () => seriesIn(await registry.metrics())];
+      },
+    ],
+    [
+      "a registry of prom-client",
+      () => {
+        const registry = new FormerRegistry();
         return [{ registry }, async () => seriesIn(await registry.metrics())];
       },
     ],
@@ -191,7 +199,7 @@ test("of the metrics of workers, only counters and histograms are summed", async
   const sent = structuredClone(
     await Promise.all(registries.map((each) => each.getMetricsAsJSON())),
   );
-  expect(seriesIn(await AggregatorRegistry.aggregate(sent).metrics())).toMatchObject({
+  expect(seriesIn(await ClusterRegistry.aggregate(sent).metrics())).toMatchObject({
     'quorate_proposals_total{outcome="applied"}': 3,
     'quorate_disk_batch_entries_bucket{le="+Inf"}': 9,
     quorate_leader: cluster.leader.id,

@@ -1,6 +1,6 @@
 // `metricsOf` for each kind of replica that the published `startReplica` starts.
+import { Registry } from "@prometheus-io/client";
 import type { Replica } from "@quorate/runtime";
-import { Registry } from "prom-client";
 import { expect, test } from "vitest";
 import { newText } from "../../../forming/test/world.ts";
 import { freeAddresses } from "../../../node/test/tcp-nodes.ts";

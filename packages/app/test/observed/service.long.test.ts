@@ -121,7 +121,7 @@ test.for(Object.entries(roles))(
     const response = await fetchFresh(`http://${service.address}/metrics`);
     expect(response.headers.get("content-type")).toMatch(/^text\/plain; .*version=0\.0\.4/);
     const text = await response.text();
-    // The linter has objections to the names of prom-client's own metrics.
+    // The linter has objections to the names of the client's default metrics.
     const input = text.slice(text.indexOf("# HELP quorate_"));
     execFileSync(join(await prometheusFolder(), "promtool"), ["check", "metrics"], { input });
     await expectScraped(processes, service.address, [
@@ -135,7 +135,7 @@ test("the guide's service is scraped in OpenMetrics, with an exemplar of its own
   needs("Linux");
   const processes = testProcesses();
   const own = `
-    import { Counter, Registry } from "prom-client";
+    import { Counter, Registry } from "@prometheus-io/client";
     register.setContentType(Registry.OPENMETRICS_CONTENT_TYPE);
     const visits = new Counter({ name: "visits", help: "Visits.", enableExemplars: true });
     visits.inc({ value: 1, exemplarLabels: { traceId: "1" } });`;

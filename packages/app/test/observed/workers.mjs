@@ -1,10 +1,10 @@
 // A service of three workers, whose primary serves the metrics of all, as the guide on monitoring says.
 import cluster from "node:cluster";
 import { createServer } from "node:http";
-import { AggregatorRegistry, register } from "prom-client";
+import { ClusterRegistry, register } from "@prometheus-io/client";
 import { defaultStore, metricsOf } from "quorate";
 
-const aggregator = new AggregatorRegistry();
+const aggregator = new ClusterRegistry();
 if (cluster.isPrimary) {
   for (let count = 0; count < 3; count++) cluster.fork();
   createServer((_, response) => {

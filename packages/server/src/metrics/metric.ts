@@ -83,7 +83,7 @@ export function labelsOf({ labels }: Metric, values: readonly string[]): Labels 
   return Object.fromEntries(labels.map((label, at) => [label, values[at] ?? ""]));
 }
 
-/** A sum of gauges, such as of the ids of leaders, would mean nothing. The names are those of prom-client. */
+/** A sum of gauges, such as of the ids of leaders, would mean nothing. The names are those of Prometheus's client. */
 export function aggregatorOf({ type, aggregator }: Metric): keyof typeof aggregators {
   return aggregator ?? (type === "gauge" ? "max" : "sum");
 }

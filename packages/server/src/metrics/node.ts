@@ -1,9 +1,9 @@
+import { collectDefaultMetrics, Registry } from "@prometheus-io/client";
 import { RaftError, shown } from "@quorate/core";
 import type { Host } from "@quorate/host";
 import { isBun } from "@quorate/node";
 import type { ReplicaObserver, ReplicaStatus } from "@quorate/runtime";
 import type { StoreStatus } from "@quorate/store";
-import { collectDefaultMetrics, Registry } from "prom-client";
 import type { RefusedClient } from "../http/admission/connections.ts";
 import { Collection } from "./collection.ts";
 import { Counter } from "./instruments.ts";

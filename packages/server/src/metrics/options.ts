@@ -4,9 +4,10 @@ import type { Labels } from "./metric.ts";
 /** Where `metricsOf` sends the metrics. Quorate imports neither library, and uses the objects that you pass. */
 export interface MetricsOptions {
   /**
-   * A registry of prom-client, such as its `register`, which then serves Quorate's metrics with its own, in
-   * either of its formats. Across the workers of `node:cluster`, counters and histograms are summed, and of a
-   * gauge the highest value is shown, or the lowest where a low one means trouble.
+   * A registry of `@prometheus-io/client` or of its predecessor `prom-client`, such as their `register`, which
+   * then serves Quorate's metrics with its own, in either of its formats. Across the workers of `node:cluster`,
+   * counters and histograms are summed, and of a gauge the highest value is shown, or the lowest where a low one
+   * means trouble.
    *
    * `registry.resetMetrics()` leaves Quorate's counts alone. After `registry.clear()`, call `metricsOf` again.
    */
@@ -61,7 +62,9 @@ export function checkMetricsOptions(options: MetricsOptions): void {
     refuse(`metricsOf has no option ${shown(unknown)}: it takes registry, meter and labels`);
   }
   if (registry !== undefined && !hasMethods(registry, registryMethods)) {
-    refuse(`registry must be a registry of prom-client, such as register: got ${shown(registry)}`);
+    refuse(
+      `registry must be a registry of @prometheus-io/client or prom-client, such as register: got ${shown(registry)}`,
+    );
   }
   if (meter !== undefined && !hasMethods(meter, meterMethods)) {
     const wanted = 'a meter of OpenTelemetry, such as metrics.getMeter("shop")';

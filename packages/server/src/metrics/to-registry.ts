@@ -8,7 +8,7 @@ type Registry = NonNullable<MetricsOptions["registry"]>;
 const collectionKey: unique symbol = Symbol.for("quorate.metricCollection");
 
 /**
- * Lets a registry of prom-client serve the metrics of `source`, together with those of the sources that it
+ * Lets a registry of Prometheus's client serve the metrics of `source`, together with those of the sources that it
  * has. After `registry.clear()`, it has none.
  */
 export function addToRegistry(registry: Registry, source: MetricSource, labels: Labels): void {
@@ -19,7 +19,7 @@ export function addToRegistry(registry: Registry, source: MetricSource, labels: 
   }
 }
 
-/** Registers those `metrics` whose names are free, since prom-client throws at the others. */
+/** Registers those `metrics` whose names are free, since a registry throws at the others. */
 export function register(
   registry: Registry,
   metrics: readonly Metric[],
@@ -42,14 +42,14 @@ function isOurs(metric: unknown): metric is { readonly [collectionKey]: Collecti
   return typeof metric === "object" && metric !== null && collectionKey in metric;
 }
 
-/** What a registry of prom-client uses of a metric. */
+/** What a registry of Prometheus's client uses of a metric. */
 class RegisteredMetric {
   /** For OpenMetrics, the registry cuts `_total` off this field, and adds it to each line again. */
   name: string;
   readonly help: string;
   readonly type: Metric["type"];
   readonly labelNames: readonly string[];
-  /** How an `AggregatorRegistry` combines the values of the workers of `node:cluster`. */
+  /** How a `ClusterRegistry` combines the values of the workers of `node:cluster`. */
   readonly aggregator: string;
   readonly #wholeName: string;
   readonly #collection: Collection;
