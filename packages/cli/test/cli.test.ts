@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { chmod, mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -261,14 +261,41 @@ longTest("--version and --help answer on standard output with status 0", async (
 });
 
 test("a Node.js that is too old is named as such, with status 2", async () => {
-  const old = 'Object.defineProperty(process, "versions", { value: { node: "18.20.8" } })';
+  const old = 'Object.defineProperty(process, "versions", { value: { node: "24.24.0" } })';
   const env = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(old)}` };
   const { exit, stderr } = await run(["status"], { env });
   expect([exit.status, stderr]).toEqual([
     2,
-    "quorate: needs Node.js >=20.19, and this is 18.20.8\n",
+    "quorate: needs Node.js 26 or newer, and this is 24.24.0\n",
   ]);
 });
+
+test.for([
+  ["is private", 0o700, true],
+  ["others can write to", 0o777, false],
+  ["is shared like /tmp", 0o1777, false],
+  ["is missing", undefined, false],
+] as const)(
+  "with a home that %s, the command caches its code only if that is safe",
+  async ([, mode, isCached]) => {
+    needs("Linux");
+    const parent = await mkdtemp(join(directory, "homes-"));
+    const HOME = join(parent, "home");
+    if (mode !== undefined) await mkdir(HOME).then(() => chmod(HOME, mode));
+    const env = {
+      HOME,
+      TMPDIR: parent,
+      XDG_CACHE_HOME: "",
+      NODE_COMPILE_CACHE: "",
+      NODE_OPTIONS: "",
+    };
+    const { exit, stderr } = await run(["--version"], { env });
+    expect([exit.status, stderr]).toEqual([0, ""]);
+    const created = (await readdir(parent, { recursive: true })).filter((path) => path !== "home");
+    expect(created.length > 0).toBe(isCached);
+    expect(created.some((path) => /^home\/\.cache\/quorate\/.+\/./.test(path))).toBe(isCached);
+  },
+);
 
 longTest("whoever reads the output may stop before its end", async () => {
   for (const command of ["--help", "serve --help", "sim --seed 1"]) {
