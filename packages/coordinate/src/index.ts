@@ -39,7 +39,6 @@ export type { Lease, LeaseOptions } from "./front/lease.ts";
 export type { Listing, StoreGetOptions, StoreListOptions } from "./front/listing.ts";
 export {
   disposable,
-  type Disposes,
   type ExitStage,
   type Flow,
   type JobPlatform,

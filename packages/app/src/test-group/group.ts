@@ -1,10 +1,4 @@
-import {
-  announceDefault,
-  disposable,
-  type Disposes,
-  invalid,
-  type Store,
-} from "@quorate/coordinate";
+import { announceDefault, disposable, invalid, type Store } from "@quorate/coordinate";
 import { ignoreError, isError, RaftError, shownForNumber } from "@quorate/core";
 import type { Warn } from "@quorate/node";
 import { shared } from "../shared.ts";
@@ -22,7 +16,7 @@ import { durationOf, type GroupSettings, settingsOf, type TestGroupOptions } fro
  * text such as `"500ms"`, `"10s"`, `"1h30m"` or `"7d"`. Methods reject with `invalid_argument` for
  * a wrong argument, and with `closed` after `close`.
  */
-export interface TestGroup<Each = Store> extends Disposes {
+export interface TestGroup<Each = Store> extends AsyncDisposable {
   /**
    * The store of each instance, which stays valid across restarts. If a call cannot finish unless
    * time passes, as during an election or without a majority, the call moves the clock as far as it

@@ -8,7 +8,6 @@ import type { StoreEntry, Untyped } from "../front/entries.ts";
 import type { KeySelection, StoreKey } from "../front/keys.ts";
 import type { Lease, LeaseOptions } from "../front/lease.ts";
 import type { Listing, StoreGetOptions, StoreListOptions } from "../front/listing.ts";
-import type { Disposes } from "../front/platform.ts";
 import type { StoreTransaction, TransactionResult } from "../front/transaction.ts";
 import type { StoreUpdateOptions } from "../front/update.ts";
 import type { StoreChange, StoreWatchOptions, UpToDate, Watch } from "../front/watch.ts";
@@ -31,7 +30,7 @@ import type { Oversight } from "./oversight.ts";
  * Values are JSON, unless `as` chooses another encoding. Calls reject with a `RaftError`, whose
  * `outcome` says whether a write may have taken effect.
  */
-export interface Store<Value = Untyped> extends Coordination, Oversight, Disposes {
+export interface Store<Value = Untyped> extends Coordination, Oversight, AsyncDisposable {
   /**
    * The interface of this store that works with bytes instead of decoded values.
    *

@@ -19,7 +19,7 @@ import {
 import { callFields, checkFields, invalid } from "./checks.ts";
 import { CallScope, type Connection } from "./connection.ts";
 import { HeldBackError, whenHeldBack } from "./held-back.ts";
-import { type Aborter, disposable, type Disposes, type PlatformSignal } from "./platform.ts";
+import { type Aborter, disposable, type PlatformSignal } from "./platform.ts";
 
 /** Options of `lease`. The signal and the timeout apply until the lease is granted. */
 export interface LeaseOptions extends CallOptions {
@@ -48,7 +48,7 @@ export interface LeaseOptions extends CallOptions {
  * A lease that this process renews. The keys that are attached to the lease are deleted when it
  * ends.
  */
-export interface Lease extends Disposes {
+export interface Lease extends AsyncDisposable {
   readonly id: LeaseId;
   readonly ttlMs: number;
   /**

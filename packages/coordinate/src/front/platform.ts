@@ -136,24 +136,10 @@ export interface Flow<Value> {
   current(): Value | undefined;
 }
 
-type DisposeKey = SymbolConstructor extends { readonly asyncDispose: infer Key extends symbol }
-  ? Key
-  : never;
-
-/**
- * `AsyncDisposable` if the program's types declare `Symbol.asyncDispose`, and an empty type
- * otherwise.
- */
-// oxlint-disable-next-line typescript/no-generated-empty-object-type -- ES2023 has no such symbol
-export type Disposes = Record<DisposeKey, () => Promise<void>>;
-
 /** Lets `await using` end `target` with `dispose`. */
 export function disposable<T extends object>(
   target: T,
   dispose: () => Promise<void>,
-): T & Disposes {
-  const key: unknown = Reflect.get(Symbol, "asyncDispose");
-  const disposes: unknown = typeof key === "symbol" ? { [key]: dispose } : {};
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- ES2023 has no name for the key
-  return Object.assign(target, disposes as Disposes);
+): T & AsyncDisposable {
+  return Object.assign(target, { [Symbol.asyncDispose]: dispose });
 }

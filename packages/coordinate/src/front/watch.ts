@@ -5,7 +5,7 @@ import { callFields, checkFields, type Fields, invalid } from "./checks.ts";
 import type { Connection } from "./connection.ts";
 import type { Entries, KeyName, StoreEntry, Untyped } from "./entries.ts";
 import { type KeySelection, rangeOf, type StoreKey } from "./keys.ts";
-import { disposable, type Disposes } from "./platform.ts";
+import { disposable } from "./platform.ts";
 
 /**
  * Options of `watch`. The timeout applies only until the watch has begun. The signal ends the watch
@@ -58,7 +58,7 @@ export interface UpToDate {
  * The changes of the watched keys, in order and each exactly once. Iterating throws a
  * `CompactedError` if the next changes are no longer in the history.
  */
-export interface Watch<Item = StoreChange> extends AsyncIterable<Item>, Disposes {
+export interface Watch<Item = StoreChange> extends AsyncIterable<Item>, AsyncDisposable {
   /** Resolves once the watch has begun: from then on, it sees the writes of other processes too. */
   readonly ready: Promise<void>;
   /**

@@ -1,5 +1,5 @@
 import type { Finding } from "@quorate/runtime";
-import type { Disposes, PlatformSignal } from "../front/platform.ts";
+import type { PlatformSignal } from "../front/platform.ts";
 
 /** The argument that the work of a job receives for each attempt. */
 export interface JobRun {
@@ -114,7 +114,7 @@ export interface JobTrouble {
 }
 
 /** This process's participation in a job, as `schedule` returns it. */
-export interface Job extends Disposes {
+export interface Job extends AsyncDisposable {
   readonly name: string;
   /**
    * Stops scheduling the job in this process, and leaves further slots to the other processes.

@@ -1,7 +1,7 @@
 import type { RaftError } from "@quorate/core";
 import type { AbortSignalLike, CallOptions } from "@quorate/runtime";
 import type { Untyped } from "../front/entries.ts";
-import type { Disposes, PlatformSignal } from "../front/platform.ts";
+import type { PlatformSignal } from "../front/platform.ts";
 
 /** One period of holding a lock or of being the leader, as the work sees it. */
 export interface Tenure {
@@ -29,7 +29,7 @@ export interface Tenure {
 }
 
 /** A lock that this process has acquired. */
-export interface Lock extends Tenure, Disposes {
+export interface Lock extends Tenure, AsyncDisposable {
   /**
    * Releases the lock: aborts `signal`, and lets the next waiter acquire the lock. Never rejects.
    * If the group does not answer within a second, the store keeps trying in the background. Safe to
@@ -113,7 +113,7 @@ export interface JoinOptions extends CallOptions {
  * This process's entry in a list that `members` reads. If the process drops out of the list, it
  * joins again as soon as it can, with the same `id`.
  */
-export interface Presence extends Disposes {
+export interface Presence extends AsyncDisposable {
   readonly id: string;
   /** Removes this process from the list. Like the release of a lock, this call never rejects. */
   leave(): Promise<void>;

@@ -1,6 +1,5 @@
 import type { Revision } from "@quorate/store";
 import type { Untyped } from "../front/entries.ts";
-import type { Disposes } from "../front/platform.ts";
 
 /**
  * A local copy of the keys that have a prefix, as they were at one revision. The keys of the map do
@@ -18,7 +17,7 @@ import type { Disposes } from "../front/platform.ts";
  * While the keys exceed `bytesMax`, `get`, `has`, `size` and loops throw a `RaftError` with the code
  * `too_large`. In an outage they do not throw, and give the last values.
  */
-export interface Mirror<Value = Untyped> extends ReadonlyMap<string, Value>, Disposes {
+export interface Mirror<Value = Untyped> extends ReadonlyMap<string, Value>, AsyncDisposable {
   /** The revision of the store that the mirror shows. */
   readonly revision: Revision;
   /**
