@@ -13,6 +13,7 @@ import {
   testFolders,
   turnOf,
 } from "./scripts/suite/projects.ts";
+import { TallyReporter } from "./scripts/suite/reporter.ts";
 import { v8Flags } from "./scripts/suite/v8-flags.ts";
 
 const root = import.meta.dirname;
@@ -45,15 +46,15 @@ type Options = NonNullable<TestProjectInlineConfiguration["test"]>;
 
 /** Tests bring their own authorities. To read the machine's doubles the time in which Node.js starts. */
 const childEnv = { NODE_EXTRA_CA_CERTS: "" };
-const preloads = ["bytecode-cache.cjs", "late-optimizer.cjs"]
-  .map((name) => `--require ${JSON.stringify(join(root, "scripts/suite", name))}`)
-  .join(" ");
 
 /**
  * These save processor time in `npm test`. Long tests run on Node.js as users have it, and so do the tests
  * that run alone, which may measure. A thread has the flags of its process.
  */
-const patches: Options = { execArgv: [...v8Flags], env: { ...childEnv, NODE_OPTIONS: preloads } };
+const patches: Options = {
+  execArgv: [...v8Flags],
+  env: { ...childEnv, NODE_COMPILE_CACHE: join(root, "node_modules/.cache/compiled") },
+};
 
 const withProcesses: Options = {
   pool: "forks",
@@ -74,8 +75,7 @@ const projects: readonly Options[] = [
     isolate: false,
     // The second tier runs these at a low priority, at which they can take ten times as long.
     testTimeout: timeoutMs * (isLong ? 5 : 1),
-    // Each worker compiles the same hot code, which is a large part of what the quick tests cost.
-    maxWorkers: Math.ceil(availableParallelism() / (isLong ? 1 : 2)),
+    maxWorkers: availableParallelism(),
   },
   {
     ...withProcesses,
@@ -134,6 +134,8 @@ export default defineConfig({
   ssr: { resolve: { conditions, externalConditions: conditions } },
   test: {
     exclude,
+    allowOnly: false,
+    reporters: ["minimal", new TallyReporter()],
     tags: [
       { name: "long", description: "`npm test` lacks the test, or runs it at a smaller size." },
     ],

@@ -35,19 +35,12 @@ jobs:
       fail-fast: false
       matrix:
         os: [macos-latest, windows-latest]
-        node: ["20.19", "26"]
-        include:
-          - { os: ubuntu-24.04, node: "20.19" }
-          - { os: ubuntu-24.04, node: "22" }
-          - { os: ubuntu-24.04, node: "24" }
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: ${{ matrix.node }}
+          node-version-file: .node-version
           cache: npm
       - run: npm ci
       - run: npm test -- node/test/conformance.test.ts node/test/start-replica.test.ts app/test/store.test.ts
-      # These use fast-check, which needs Node.js 22.
-      - if: matrix.node != '20.19'
-        run: npm test -- core wire wal runtime typed store coordinate sim client etcd server
+      - run: npm test -- packages/core packages/wire packages/wal packages/runtime packages/typed packages/store packages/coordinate packages/sim packages/client packages/etcd packages/server

@@ -61,7 +61,7 @@ export const nodeTargets: readonly Target[] = [
     codes: ["invalid_options"],
     share: 0.2,
   }),
-  textTarget((content) => privateKeyOf({ name: "key.pem", content }), [String(key)], {
+  textTarget((content) => privateKeyOf({ name: "key.pem", content }), [key], {
     name: "privateKeyOf",
     codes: ["invalid_options"],
     share: 0.2,

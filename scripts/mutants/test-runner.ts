@@ -76,7 +76,6 @@ async function startServer(): Promise<Server> {
   const importer = `import ${JSON.stringify(join(folder, bundleName))};`;
   const load = (id: string): string | undefined => (id.endsWith(".test.ts") ? importer : undefined);
   const vitest = await createVitest(
-    "test",
     { root, config: false, watch: false },
     {
       plugins: [{ name: "bundled-tests", enforce: "pre", load }],

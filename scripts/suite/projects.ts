@@ -1,5 +1,3 @@
-import { basename } from "node:path";
-
 /**
  * How tests run. `pure` ones compute: they touch no sockets, and no real clock decides about them. `real`
  * ones use real files, sockets and processes, and often wait for them.
@@ -52,25 +50,6 @@ const waiting: readonly string[] = [
 export function turnOf(path: string): number {
   if (waiting.includes(path)) return 0;
   return places.findIndex(([folder]) => isWithin(path, folder));
-}
-
-/** What the tests in `paths` have in common with those of `project`, as paths. */
-export function partOf(paths: readonly string[], project: Project): readonly string[] {
-  return foldersOf(project).flatMap((folder) => {
-    const isWhole = paths.some((path) => isWithin(folder, path));
-    return isWhole ? [folder] : paths.filter((path) => isWithin(path, folder));
-  });
-}
-
-/**
- * The path from the root that a word of the command line stands for: `wal` → `packages/wal`, and
- * `server/src` → `packages/server/src`. Undefined if it is in no folder with tests.
- */
-export function pathNamed(word: string): string | undefined {
-  const [name, ...below] = word.replace(/^(\.\/)?(packages\/)?/, "").split("/");
-  const folder = testFolders.find((each) => basename(each) === name);
-  if (folder === undefined || below.includes("..")) return undefined;
-  return [folder, ...below.filter((part) => part !== "")].join("/");
 }
 
 const processWide = /\bvi\.(mock|doMock)\(|\buseCrc32c\(|\bprocess\.(emit\(|kill\(process\.pid,)/;

@@ -52,7 +52,7 @@ export function outsideOf(stages: readonly TierStage[], inventory: Inventory): r
     among.flatMap(({ command }) => (command.join(" ").startsWith(start) ? command : []));
   const longFor = (releases: string): readonly string[] =>
     wordsAfter(
-      "node scripts/tiers/vitest.ts long",
+      "env LONG=1 node_modules/.bin/vitest",
       stages.filter(({ env }) => (env?.["RELEASES"] ?? releases) === releases),
     );
   const older = new Set(longFor("older"));

@@ -46,8 +46,6 @@ const installation = /^scripts\/install\//;
 const demandingRates = /\/(slow-network[^/]*|app\/test\/service|footprint)\.long\./;
 const powerFailures = /^packages\/cli\/test\/e2e\/power-failures\.long\./;
 const onArm64 = /^packages\/cli\/test\/e2e\/arm64\.long\./;
-const onOldestNode =
-  /^packages\/(node\/src\/network\/|node\/test\/tcp-network\.|cli\/test\/e2e\/kill\.)/;
 
 /** The long tests with real processes. A file belongs to the first stage that matches it. */
 const realParts: readonly (readonly [name: string, files: RegExp])[] = [
@@ -85,14 +83,11 @@ export function tiersOf(paths: readonly string[]): Tiers {
 function firstTier(files: readonly string[]): readonly TierStage[] {
   // The stages before `npm test` leave time for the types, which that command then finds checked.
   const checks = ["types", "api", "format", "dead-code", "tidy", "examples", "promise", "tiers"];
-  const onOldest = onProduct(onOldestNodeOf(tests("quick", matching(files, onOldestNode))));
   return [
     {
       ...stage("last-upgrade", "waits", 20, onProduct(long(matching(files, upgrades)))),
       env: { RELEASES: "last" },
     },
-    stage("oldest-tests", "beside", 15, onOldest),
-    stage("oldest-package", "beside", 15, onPlatforms(/^node-20$/)),
     stage("package", "beside", 15, onAnyFile(long(matching(files, installation)))),
     stage("lint", "computes", 30, onAnyFile(script("check", "--only", "lint"))),
     stage("checks", "computes", 30, onAnyFile(script("check", "--only", ...checks))),
@@ -251,16 +246,11 @@ function onAnyFile({ command }: Work): Work {
   return { command };
 }
 
-function tests(mode: "quick" | "long", files: readonly string[]): Work {
-  return reading(script("tiers/vitest", mode, ...files), "vitest.config.ts", ...files);
-}
-
+/** Runs those tests of `files` that `npm test` lacks, or runs at a smaller size. */
 function long(files: readonly string[]): Work {
-  return tests("long", files);
-}
-
-function onOldestNodeOf({ command: [, ...args], reads = [] }: Work): Work {
-  return reading(script("tiers/oldest-node", ...args), ...reads);
+  if (files.length === 0) throw new RangeError("a stage has no test files");
+  const command = ["env", "LONG=1", "node_modules/.bin/vitest", "run", "--tags-filter=long"];
+  return { command: [...command, ...files], reads: ["vitest.config.ts", ...files] };
 }
 
 function onPlatforms(pattern: RegExp): Work {

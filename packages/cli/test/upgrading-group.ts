@@ -1,10 +1,9 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { brotliDecompressSync } from "node:zlib";
 import { Client } from "@quorate/client";
-import { expect, onTestFinished, vi } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import { until } from "../../node/test/until.ts";
 import { Cluster, type ClusterNode } from "./cluster.ts";
 import { KeptKeys } from "./kept-keys.ts";
@@ -19,18 +18,6 @@ export const oftenSnapshots: readonly string[] = [
   "--snapshot-tail-count",
   "5",
 ];
-
-/**
- * Makes the processes that start from now on optimize their code later, as those of `npm test` do, and
- * returns the function that ends this. An upgrade replaces most processes before the optimizing compiler
- * has earned its cost, and what the versions store and send does not depend on that compiler.
- */
-export function optimizeLate(): () => void {
-  const path = fileURLToPath(new URL("../../../scripts/suite/late-optimizer.cjs", import.meta.url));
-  const preload = `--require ${JSON.stringify(path)}`;
-  vi.stubEnv("NODE_OPTIONS", `${process.env["NODE_OPTIONS"] ?? ""} ${preload}`);
-  return () => void vi.unstubAllEnvs();
-}
 
 /** Three nodes under load, each of which runs either an earlier command or the present one. */
 export class UpgradingGroup {

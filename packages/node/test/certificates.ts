@@ -47,7 +47,7 @@ export class Authority {
       extension("extKeyUsage", sequence(oid("serverAuth"), oid("clientAuth"))),
       extension("subjectAltName", sequence(...hosts, ...uris)),
     ]);
-    return { cert, key: privateKey.export({ type: "pkcs8", format: "pem" }).toString() };
+    return { cert, key: privateKey.export({ type: "pkcs8", format: "pem" }) };
   }
 
   /** A certificate that speaks for node `id` of cluster "test", but for what is said otherwise. */

@@ -5,7 +5,7 @@ import { Authority } from "./certificates.ts";
 
 const [{ ca: one }, { ca: two }] = [await Authority.create("one"), await Authority.create("two")];
 const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-const key = String(privateKey.export({ type: "sec1", format: "pem" }));
+const key = privateKey.export({ type: "sec1", format: "pem" });
 
 /** `text` as people, editors and shells save it. */
 function saved(text: string): Readonly<Record<string, string | Uint8Array>> {
@@ -44,7 +44,7 @@ test.each([
   [privateKey.export({ type: "pkcs8", format: "pem", ...locked }), "f holds an encrypted key"],
   [privateKey.export({ type: "sec1", format: "pem", ...locked }), "f holds an encrypted key"],
 ])("the reason is named why there is no key in %#", (content, message) => {
-  expect(() => privateKeyOf({ name: "f", content: String(content) })).toThrow(message);
+  expect(() => privateKeyOf({ name: "f", content })).toThrow(message);
 });
 
 test("the reason is named why a certificate cannot be read", () => {

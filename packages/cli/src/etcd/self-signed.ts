@@ -32,6 +32,6 @@ function selfSigned(key: KeyObject): SelfSigned {
   const party = { name: "quorate", key };
   return {
     cert: newCertificate(party, party, "plain"),
-    key: key.export({ type: "pkcs8", format: "pem" }).toString(),
+    key: key.export({ type: "pkcs8", format: "pem" }),
   };
 }

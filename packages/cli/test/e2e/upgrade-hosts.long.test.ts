@@ -2,7 +2,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { HostStatus } from "quorate";
-import { beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import {
   type HostProcess,
   startHostProcess,
@@ -12,9 +12,7 @@ import { temporaryDirectory } from "../../../node/test/processes.ts";
 import { freeAddresses } from "../../../node/test/tcp-nodes.ts";
 import { until } from "../instances.ts";
 import { earlierPrograms } from "../releases.ts";
-import { optimizeLate, unpack } from "../upgrading-group.ts";
-
-beforeAll(optimizeLate);
+import { unpack } from "../upgrading-group.ts";
 
 const ids = [1, 2, 3, 4];
 

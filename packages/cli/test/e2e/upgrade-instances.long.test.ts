@@ -1,16 +1,14 @@
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Client, connectStore, type NodeStatus } from "@quorate/client";
-import { beforeAll, expect, test, type TestContext } from "vitest";
+import { expect, test, type TestContext } from "vitest";
 import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { NameServer } from "../../../../scripts/processes/name-server.ts";
 import { Instances, until } from "../instances.ts";
 import { KeptKeys } from "../kept-keys.ts";
 import { Load } from "../load.ts";
 import { earlierPrograms, programsOfSecondTier } from "../releases.ts";
-import { digestEveryCount, oftenSnapshots, optimizeLate, unpack } from "../upgrading-group.ts";
-
-beforeAll(optimizeLate);
+import { digestEveryCount, oftenSnapshots, unpack } from "../upgrading-group.ts";
 
 const flags = [...oftenSnapshots, "--digest-every-count", String(digestEveryCount)];
 

@@ -1,12 +1,10 @@
 import { pathToFileURL } from "node:url";
-import { beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { until } from "../../../node/test/until.ts";
 import { earlierPrograms, programsOfSecondTier } from "../releases.ts";
-import { optimizeLate, unpack } from "../upgrading-group.ts";
+import { unpack } from "../upgrading-group.ts";
 import { Writers } from "./witness-writers.ts";
 import { WitnessedGroup } from "./witnessed-group.ts";
-
-beforeAll(optimizeLate);
 
 const witness = 3;
 

@@ -1,14 +1,12 @@
 import { Client, connectStore } from "@quorate/client";
 import { storeFormat } from "@quorate/store";
-import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { Cluster, type ClusterNode } from "../cluster.ts";
 import { type Ended, run } from "../command-process.ts";
 import { earlierPrograms } from "../releases.ts";
 import { runHere } from "../run-here.ts";
 import { until } from "../../../node/test/until.ts";
-import { optimizeLate, unpack, UpgradingGroup } from "../upgrading-group.ts";
-
-beforeAll(optimizeLate);
+import { unpack, UpgradingGroup } from "../upgrading-group.ts";
 
 const programs = earlierPrograms();
 

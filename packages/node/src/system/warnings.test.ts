@@ -13,7 +13,7 @@ function printed(...warning: Parameters<typeof printWarning>): string {
   const spy = vi.spyOn(console, "error").mockImplementation(() => {});
   try {
     printWarning(...warning);
-    return spy.mock.calls.map((call) => format(...call)).join("\n");
+    return spy.mock.calls.map((call: unknown[]) => format(...call)).join("\n");
   } finally {
     spy.mockRestore();
   }

@@ -32,7 +32,7 @@ export function tlsOfSecrets(source: SecretSource): PeerTlsOptions {
   return {
     ca: authorities.map((authority) => newCertificate(authority, authority, "authority")).join(""),
     cert: newCertificate({ name: "instance.quorate.invalid", key }, signer, "peer"),
-    key: key.export({ type: "pkcs8", format: "pem" }).toString(),
+    key: key.export({ type: "pkcs8", format: "pem" }),
     verifyNode: false,
     isOfSecret: true,
   };
