@@ -1,12 +1,11 @@
 import { checkApi } from "./api/check.ts";
 import { updateBundle } from "./bundle/update.ts";
 import { runTool } from "./child.ts";
-import { checkDeadCode } from "./dead-code.ts";
 import { checkExamples } from "./examples.ts";
 import { checkPromise } from "./promise/check.ts";
 import { type Stage, type Verdict, verdictOf, verdictOn } from "./stage.ts";
 import { format, tidy } from "./tidy.ts";
-import { readTree, root } from "./tree.ts";
+import { readTree } from "./tree.ts";
 
 /** Everything that `npm run check` checks, in order. None of this changes a file that is tracked by git. */
 export const checks: readonly Stage[] = [
@@ -40,14 +39,15 @@ export const checks: readonly Stage[] = [
   },
   {
     name: "dead-code",
-    run: () => checkDeadCode(root),
+    async run() {
+      // The second run finds the source files that only tests import.
+      const onlyTested = ["--production", "--include", "files"];
+      return verdictOf([await runTool("knip", []), await runTool("knip", onlyTested)]);
+    },
   },
   {
     name: "tidy",
-    async run() {
-      const findings = tidy(readTree());
-      return { ...verdictOn(findings.map(format)), ok: findings.every((each) => each.isWarning) };
-    },
+    run: () => Promise.resolve(verdictOn(tidy(readTree()).map(format))),
   },
   {
     name: "examples",

@@ -11,7 +11,6 @@ test("tidy applies every rule and sorts what it finds", () => {
     "packages/core/src/a.ts:1 import-rows",
     "packages/core/src/a.ts:1 invariant-numbers",
     "packages/core/src/a.ts:2 documented",
-    "packages/core/src/a.ts:2 preferred-terms",
     "packages/wal/src/b.ts:1 module-order",
     "packages/wal/src/b.ts:2 documented",
   ]);

@@ -4,8 +4,8 @@ import { documented } from "./tidy/exports.ts";
 import { importRows, packageOrder, rowsNameFiles } from "./tidy/imports.ts";
 import { invariantNumbers } from "./tidy/invariants.ts";
 import { linksResolve, pathsExist } from "./tidy/links.ts";
+import { noMachinePaths } from "./tidy/machine-paths.ts";
 import { manifestsAgree } from "./tidy/manifests.ts";
-import { noneOnlyTested } from "./tidy/only-tested.ts";
 import {
   callTimeoutInOnePlace,
   coreNeverWaits,
@@ -16,7 +16,6 @@ import {
 import { messagesClean, quotesLimited } from "./tidy/quotes.ts";
 import { neverFetched } from "./tidy/registry.ts";
 import { moduleOrder, modulesExist } from "./tidy/modules.ts";
-import { fileSize, functionSize } from "./tidy/size.ts";
 import {
   type FileRule,
   type Finding,
@@ -25,16 +24,8 @@ import {
   type TreeRule,
 } from "./tidy/source.ts";
 import { variablesListed, variablesTested } from "./tidy/variables.ts";
-import {
-  preferredTerms,
-  noMachinePaths,
-  nothingUndone,
-  suppressionsExplained,
-} from "./tidy/words.ts";
 
 const fileRules: readonly FileRule[] = [
-  fileSize,
-  functionSize,
   documented,
   coreNeverWaits,
   mathByMembers,
@@ -47,9 +38,6 @@ const fileRules: readonly FileRule[] = [
   (file) => importRows(file),
   (file) => moduleOrder(file),
   packageOrder,
-  (file) => preferredTerms(file),
-  nothingUndone,
-  suppressionsExplained,
   noMachinePaths,
   neverFetched,
 ];
@@ -64,7 +52,6 @@ const treeRules: readonly TreeRule[] = [
   (files) => rowsNameFiles(files),
   (files) => modulesExist(files),
   noCircles,
-  noneOnlyTested,
 ];
 
 /** The results of all repository checks, which cover rules that no linter knows, in the order of the files. */

@@ -7,8 +7,6 @@ export interface Manifest {
   readonly version: string | undefined;
   readonly type: string | undefined;
   readonly license: string | undefined;
-  readonly node: string | undefined;
-  readonly isPrivate: boolean;
   readonly dependencies: ReadonlyMap<string, string>;
   readonly devDependencies: ReadonlyMap<string, string>;
 }
@@ -21,8 +19,6 @@ export function readManifest(file: SourceText): Manifest {
     version: textAt(json, "version"),
     type: textAt(json, "type"),
     license: textAt(json, "license"),
-    node: textAt(at(json, "engines"), "node"),
-    isPrivate: at(json, "private") === true,
     dependencies: textsOf(at(json, "dependencies")),
     devDependencies: textsOf(at(json, "devDependencies")),
   };

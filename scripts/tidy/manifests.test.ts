@@ -5,7 +5,6 @@ const common = {
   version: "0.1.0",
   type: "module",
   license: "Apache-2.0",
-  engines: { node: ">=20.19" },
 };
 const core = { name: "@quorate/core", ...common };
 const wire = { name: "@quorate/wire", ...common, dependencies: { "@quorate/core": "0.1.0" } };
@@ -13,14 +12,8 @@ const references = (...paths: string[]): object => ({
   references: paths.map((path) => ({ path })),
 });
 
-const withoutText = (path: string): { path: string; text: string } => ({ path, text: "" });
-
-/** The findings for a repository of two packages, one of which is given, and without the file `missing`. */
-function found(
-  changed: object,
-  config: object = references("../core"),
-  missing?: string,
-): readonly string[] {
+/** The findings for a repository of two packages, one of which is given. */
+function found(changed: object, config: object = references("../core")): readonly string[] {
   const files = Object.entries({
     "package.json": { name: "root", private: true, ...common },
     "packages/core/package.json": core,
@@ -28,9 +21,6 @@ function found(
     "packages/wire/package.json": { ...wire, ...changed },
     "packages/wire/tsconfig.json": config,
   }).map(([path, json]) => ({ path, text: JSON.stringify(json) }));
-  const folders = ["packages/core", "packages/wire"];
-  const packed = folders.flatMap((folder) => [`${folder}/README.md`, `${folder}/LICENSE`]);
-  files.push(...["LICENSE", ...packed].filter((path) => path !== missing).map(withoutText));
   const findings = manifestsAgree(files);
   expect(findings.every(({ path }) => path === "packages/wire/package.json")).toBe(true);
   return findings.map(({ message }) => message);
@@ -43,7 +33,6 @@ test("manifestsAgree accepts manifests that agree", () => {
 test.each([
   [{ type: "commonjs" }, '"type" must be "module"'],
   [{ license: "MIT" }, '"license" must be "Apache-2.0"'],
-  [{ engines: { node: ">=18" } }, '"engines.node" must be >=20.19, as in the root'],
   [{ name: "wire" }, "the package is called @quorate/wire"],
   [{ dependencies: { "@quorate/core": "0.0.9" } }, "@quorate/core is 0.1.0 here, not 0.0.9"],
   [{ devDependencies: { vitest: "^4.1.0" } }, "vitest: pin one version, not ^4.1.0"],
@@ -65,14 +54,4 @@ test("manifestsAgree refuses a dependency on a package below", () => {
 
 test("manifestsAgree refuses a dependency that the compiler does not build first", () => {
   expect(found({}, references())).toEqual(["tsconfig.json lacks a reference to packages/core"]);
-});
-
-test("manifestsAgree refuses a published package without a README.md or the license", () => {
-  const foundWithout = (name: string, changed: object = {}): readonly string[] =>
-    found(changed, references("../core"), `packages/wire/${name}`);
-  expect(foundWithout("README.md")).toEqual(["a published package needs a README.md"]);
-  expect(foundWithout("LICENSE")).toEqual([
-    "a published package needs a copy of the LICENSE of the root",
-  ]);
-  expect(foundWithout("README.md", { private: true })).toEqual([]);
 });

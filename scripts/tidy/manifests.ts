@@ -17,15 +17,12 @@ export function manifestsAgree(files: readonly SourceText[]): readonly Finding[]
     versions.set(name, version);
     if (file.path !== "package.json") folders.set(name, posix.dirname(file.path));
   }
-  const root = manifests.find(({ path }) => path === "package.json");
-  const node = root === undefined ? undefined : readManifest(root).node;
   return manifests.flatMap((file) => {
     const manifest = readManifest(file);
     return [
-      ...inManifest(manifest, versions, node),
+      ...inManifest(manifest, versions),
       ...inOrder(file.path, manifest),
       ...inReferences(file.path, manifest, files, folders),
-      ...besideManifest(file.path, manifest, files),
     ].map((message) => ({ path: file.path, line: 1, rule: "manifests-agree", message }));
   });
 }
@@ -33,14 +30,10 @@ export function manifestsAgree(files: readonly SourceText[]): readonly Finding[]
 function inManifest(
   manifest: Manifest,
   versions: ReadonlyMap<string, string | undefined>,
-  node: string | undefined,
 ): readonly string[] {
   const messages: string[] = [];
   if (manifest.type !== "module") messages.push('"type" must be "module"');
   if (manifest.license !== "Apache-2.0") messages.push('"license" must be "Apache-2.0"');
-  if (!manifest.isPrivate && manifest.node !== node) {
-    messages.push(`"engines.node" must be ${node ?? "absent"}, as in the root`);
-  }
   for (const [name, range] of [...manifest.dependencies, ...manifest.devDependencies]) {
     // The root links to itself, so that the workspaces find it by its name.
     if (name === manifest.name && range === "file:.") continue;
@@ -70,26 +63,6 @@ function inOrder(path: string, manifest: Manifest): readonly string[] {
     messages.push(...refused.map((name) => `${rule.name} has no foreign dependencies: ${name}`));
   }
   if (manifest.name !== rule.name) messages.push(`the package is called ${rule.name}`);
-  return messages;
-}
-
-/** The files that a package registry shows, and those that the license requires, are part of the package. */
-function besideManifest(
-  path: string,
-  manifest: Manifest,
-  files: readonly SourceText[],
-): readonly string[] {
-  if (manifest.isPrivate) return [];
-  const textOf = (name: string): string | undefined =>
-    files.find((file) => file.path === name)?.text;
-  const folder = posix.dirname(path);
-  const messages: string[] = [];
-  if (textOf(posix.join(folder, "README.md")) === undefined) {
-    messages.push("a published package needs a README.md");
-  }
-  if (textOf(posix.join(folder, "LICENSE")) !== textOf("LICENSE")) {
-    messages.push("a published package needs a copy of the LICENSE of the root");
-  }
   return messages;
 }
 

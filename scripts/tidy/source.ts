@@ -14,8 +14,6 @@ export interface Finding {
   readonly line: number;
   readonly rule: string;
   readonly message: string;
-  /** Whether it is only shown, and fails no check. */
-  readonly isWarning?: true;
 }
 
 /** A rule that checks each file separately. */
