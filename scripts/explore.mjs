@@ -5,7 +5,7 @@ import { parseArgs } from "node:util";
 import { Progress } from "@quorate/scripts/progress";
 import { Counterexample, describeBound, explore } from "quorate/sim";
 
-const usage = `usage: npm run explore -- [--nodes N] [--terms N] [--entries N] [--crashes N|any]
+const usage = `usage: node scripts/explore.mjs [--nodes N] [--terms N] [--entries N] [--crashes N|any]
     [--duplicates N|any] [--heartbeats N|any] [--notices] [--reads N] [--timeouts N|any] [--led]
     [--writes-max N|any] [--gather-max N] [--states-max N]`;
 

@@ -47,7 +47,7 @@ const checks: readonly Check[] = [
   }),
 ];
 
-// `npm run model`: checks the models of the arbiter with Spin. Arguments choose configurations, guards or
+// `node scripts/model.ts`: checks the models of the arbiter with Spin. Arguments choose configurations, guards or
 // histories by name. The exit status is 1 if a check fails, and 2 if none could be run.
 process.exitCode = await main(process.argv.slice(2));
 

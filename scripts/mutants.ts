@@ -20,7 +20,7 @@ import { TestRunner } from "./mutants/test-runner.ts";
 import { Progress } from "./progress.ts";
 import { root } from "./tree.ts";
 
-// `npm run mutants`: patches each bug of the catalogue into the code, and lets the simulator or the tests
+// `node scripts/mutants.ts`: patches each bug of the catalogue into the code, and lets the simulator or the tests
 // find it. The exit status is 1 if a bug that can harm users survives, or if a mutant is broken.
 process.exitCode = await main(process.argv.slice(2));
 

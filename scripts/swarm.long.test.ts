@@ -17,7 +17,7 @@ test.for([
   [["witness", `--seeds=${seed}-${seed}`], 0, `A known cause in 1 of 1 seeds (${seed})`],
   [["core", "--seeds=1-2"], 0, "The swarm passes: 2 seeds, 0 failed."],
   [["core", "--seeds=2-1"], 2, "The campaign has crashed"],
-  [["no-such-service"], 2, "Usage: npm run swarm"],
+  [["no-such-service"], 2, "Usage: node scripts/swarm.ts"],
 ] as const)("the swarm %j exits with %d", ([args, expected, text]) => {
   const { status, stdout, stderr } = spawnSync(process.execPath, [script, ...args], {
     encoding: "utf8",

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { bundleSource } from "./bundle-source.ts";
 import { root } from "./tree.ts";
 
-// `npm run swarm`: bundles the sorting of failed seeds with the plans of the simulator, and runs it.
+// `node scripts/swarm.ts`: bundles the sorting of failed seeds with the plans of the simulator, and runs it.
 
 const file = await bundleSource(join(root, "packages/sim/test/swarm/main.ts"), "swarm", root);
 const { status } = spawnSync(process.execPath, [file, ...process.argv.slice(2)], {

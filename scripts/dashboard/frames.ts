@@ -1,6 +1,6 @@
 import { withGroup } from "./group.ts";
 
-// `npm run frames`: how smoothly the dashboard plays seven nodes, idle and flooded with writes.
+// `node scripts/dashboard/frames.ts`: how smoothly the dashboard plays seven nodes, idle and flooded with writes.
 await withGroup(1, async (browser, [node]) => {
   const writes = Array.from(
     { length: 900 },

@@ -6,7 +6,7 @@ import { type Served, withGroup } from "./group.ts";
 import { withHosts } from "./hosts.ts";
 import { root } from "../tree.ts";
 
-// `npm run pictures -- [NAME…]`: takes the manual's pictures of the real page, with a real group behind it.
+// `node scripts/dashboard/pictures.ts [NAME…]`: takes the manual's pictures of the real page, with a real group behind it.
 const pictures: Readonly<Record<string, () => Promise<void>>> = {
   story: () => withGroup(1, takeStory),
   failure: () => withGroup(1, takeFailure),

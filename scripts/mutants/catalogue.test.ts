@@ -55,7 +55,7 @@ test("the test that the record has for a mutant is still defined in a file that 
     if (mutant.level !== "unit" || name === "") return [];
     return mutant.tests.some((file) => isDefined({ file, name })) ? [] : `${mutant.id}: ${name}`;
   });
-  expect(missing, "keep these tests, or name others and run `npm run mutants`").toEqual([]);
+  expect(missing, "keep these tests, or name others and run `node scripts/mutants.ts`").toEqual([]);
 });
 
 test("the test that a row has in place of a mutant is still defined", () => {

@@ -27,7 +27,7 @@ export interface MutantOptions extends CampaignOptions {
  *   record has as caught. `--json` prints the outcomes as JSON.
  */
 export const usage: string =
-  "usage: npm run mutants -- [--only ROW|LEVEL|NAME,…] [--jobs N] [--seeds N] [--statistics]" +
+  "usage: node scripts/mutants.ts [--only ROW|LEVEL|NAME,…] [--jobs N] [--seeds N] [--statistics]" +
   " [--after-test] [--json] [--write] [--resume]";
 
 /** Parses the command line. Throws `TypeError` if it is invalid. */

@@ -58,5 +58,5 @@ export function staleRecordNotice(recorded: Outcomes, outcomes: Outcomes): strin
   const stale = [...outcomes].filter(([id, { witness }]) => witness !== recorded.get(id)?.witness);
   if (stale.length === 0) return undefined;
   const ids = stale.map(([id]) => id).join();
-  return `The record is out of date. To update it: npm run mutants -- --write --only ${ids}`;
+  return `The record is out of date. To update it: node scripts/mutants.ts --write --only ${ids}`;
 }

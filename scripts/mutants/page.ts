@@ -14,16 +14,16 @@ interface Entry extends Outcome {
 /** The part of the page that does not depend on the outcomes. */
 const guide = `# Mutants
 
-<!-- Written by \`npm run mutants -- --write\`, from scripts/mutants/page.ts. -->
+<!-- Written by \`node scripts/mutants.ts --write\`, from scripts/mutants/page.ts. -->
 
 A mutant is a deliberate bug that is patched into a copy of the code, to show that the [simulator](simulator.md)
 or a test notices it. It is *caught* if one seed or test fails with the mutant, and passes without it. That shows
 that the bug can be detected, and not how soon a random search would meet it.
 
 \`\`\`sh
-npm run mutants                       # all of them
-npm run mutants -- --only R1,store    # by pitfall, level or name
-npm run mutants -- --write --resume   # those not yet caught; updates the record and this page
+node scripts/mutants.ts                       # all of them
+node scripts/mutants.ts --only R1,store    # by pitfall, level or name
+node scripts/mutants.ts --write --resume   # those not yet caught; updates the record and this page
 \`\`\`
 
 The command fails if a mutant survives, or if its run proves nothing. Only a mutant for the simulator that harms

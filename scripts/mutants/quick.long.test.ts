@@ -5,7 +5,7 @@ import { catalogue } from "./catalogue.ts";
 import { Simulator } from "./simulator.ts";
 
 // A few mutants of each kind that are caught quickly, to show that the simulator still detects them.
-// `npm run mutants` tries all of them.
+// `node scripts/mutants.ts` tries all of them.
 const quick: ReadonlySet<string> = new Set([
   "E2-term-forgotten",
   "E10-minority-is-a-quorum",

@@ -283,7 +283,7 @@ export const moduleLayers: ModuleLayers = {
   // Services know nothing of the transport, so gRPC and JSON share them.
   etcd: {
     "proto/":
-      "holds the messages and services that `npm run etcd:generate` makes from `packages/etcd/proto`.",
+      "holds the messages and services that `node scripts/generate.ts` makes from `packages/etcd/proto`.",
     "api/":
       "declares what services are made from and what they offer. It " +
       "also has the errors of etcd, and bytes and ids in both forms.",

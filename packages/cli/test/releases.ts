@@ -34,7 +34,7 @@ type Program = readonly [commit: string, path: string];
 
 /**
  * The programs to upgrade from whose code contains `word`, oldest first: those of all releases, or the one
- * that `npm run upgrade` has packed. The first tier takes the last release with `RELEASES=last`, and the
+ * that `node scripts/upgrade.ts` has packed. The first tier takes the last release with `RELEASES=last`, and the
  * second tier takes the others with `RELEASES=older`.
  */
 export function earlierPrograms(word = ""): readonly Program[] {

@@ -37,7 +37,7 @@ export class UpgradingGroup {
     onTestFinished(() => this.client.close());
   }
 
-  /** Starts all nodes with the command that `npm run upgrade` has packed into the file at `packed`. */
+  /** Starts all nodes with the command that `node scripts/upgrade.ts` has packed into the file at `packed`. */
   static async start(packed: string): Promise<UpgradingGroup> {
     const earlier = await unpack(packed);
     const cluster = await Cluster.prepare(3, oftenSnapshots);

@@ -5,7 +5,7 @@ import { runCampaign } from "./campaign.ts";
 import { knownCauses } from "./known-causes.ts";
 import { judgeCampaign, services } from "./sort.ts";
 
-const usage = `Usage: npm run swarm -- SERVICE [--minutes N] [--jobs N] [--seeds A-B]
+const usage = `Usage: node scripts/swarm.ts SERVICE [--minutes N] [--jobs N] [--seeds A-B]
 SERVICE is one of ${services.join(", ")}. Without --seeds, new seeds run for one minute by default.`;
 
 function main(): boolean {
