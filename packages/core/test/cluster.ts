@@ -333,8 +333,7 @@ export class Cluster {
 
   #renamed(text: string): string {
     return text.replaceAll(/\bread(=| )(\d{10,})/g, (_, mark: string, id: string) => {
-      const name = this.#readNames.get(id) ?? `r${this.#readNames.size + 1}`;
-      this.#readNames.set(id, name);
+      const name = this.#readNames.getOrInsertComputed(id, () => `r${this.#readNames.size + 1}`);
       return `read${mark}${name}`;
     });
   }

@@ -69,8 +69,7 @@ class Auditor {
   }
 
   *#answers({ cause, received, after, sent }: NodeStep, rule: Rule | undefined, stage: Stage) {
-    const due = this.#due.get(after.id) ?? { must: [], may: [] };
-    this.#due.set(after.id, due);
+    const due = this.#due.getOrInsertComputed(after.id, () => ({ must: [], may: [] }));
     const key = `${received?.kind}: ${rule?.name}`;
     if (key in promised) due.must.push(`${promised[key]} to ${received?.from}`);
     if (key in allowed) due.may.push(`${allowed[key]} to ${received?.from}`);

@@ -94,12 +94,10 @@ export class Health {
   }
 
   #of(id: NodeId, now: number): Watched {
-    const watched = this.#watched.get(id) ?? {
+    return this.#watched.getOrInsertComputed(id, () => ({
       watchedSince: now,
       healthySince: undefined,
       report: undefined,
-    };
-    this.#watched.set(id, watched);
-    return watched;
+    }));
   }
 }

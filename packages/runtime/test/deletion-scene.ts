@@ -31,15 +31,11 @@ export class Scene {
   }
 
   disk(id: NodeId): DeletableDisk {
-    const disk = this.#disks.get(id) ?? new DeletableDisk();
-    this.#disks.set(id, disk);
-    return disk;
+    return this.#disks.getOrInsertComputed(id, () => new DeletableDisk());
   }
 
   ledger(id: NodeId): Ledger {
-    const ledger = this.#ledgers.get(id) ?? new Ledger();
-    this.#ledgers.set(id, ledger);
-    return ledger;
+    return this.#ledgers.getOrInsertComputed(id, () => new Ledger());
   }
 
   /** Writes through node `id` five times a second for `ms`, and returns what was acknowledged. */

@@ -41,8 +41,7 @@ class Swarm {
     const isDurable = choices.below(3) === 0;
     const newMachine = (id: number): Machine => {
       if (!isDurable) return new Ledger();
-      const disk = disks.get(id) ?? { commands: [], index: 0 };
-      disks.set(id, disk);
+      const disk = disks.getOrInsertComputed(id, () => ({ commands: [], index: 0 }));
       return new DurableLedger(disk);
     };
     const chunkBytes = choices.one([1, 7, 64]);

@@ -31,8 +31,7 @@ export class Drive implements Disks {
   }
 
   async open(directory: string): Promise<Disk> {
-    const files = this.#medium.directories.get(directory) ?? new Map<string, SparseFile>();
-    this.#medium.directories.set(directory, files);
+    const files = this.#medium.directories.getOrInsertComputed(directory, () => new Map());
     function find(name: string): SparseFile {
       const file = files.get(name);
       if (file === undefined) throw new RaftError("storage_failed", `${name} does not exist`);

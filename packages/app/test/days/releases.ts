@@ -36,9 +36,7 @@ const loaded = new Map<string, Promise<Build>>();
 
 /** Loads the packed program of a release, once. */
 export function releasedBuild(version: string): Promise<Build> {
-  const build = loaded.get(version) ?? load(version);
-  loaded.set(version, build);
-  return build;
+  return loaded.getOrInsertComputed(version, () => load(version));
 }
 
 async function load(version: string): Promise<Build> {

@@ -143,11 +143,9 @@ export class EndpointChoice {
   /** Asks the node at `endpoint` whether it can serve, unless it has yet to answer that. */
   #probe(endpoint: URL, path: string): Promise<Verdict> {
     const href = `${endpoint.origin}${path}`;
-    const known = this.#probes.get(href);
-    if (known !== undefined) return known;
-    const probe = this.#ask(endpoint, path).finally(() => this.#probes.delete(href));
-    this.#probes.set(href, probe);
-    return probe;
+    return this.#probes.getOrInsertComputed(href, () =>
+      this.#ask(endpoint, path).finally(() => this.#probes.delete(href)),
+    );
   }
 
   async #ask(endpoint: URL, path: string): Promise<Verdict> {

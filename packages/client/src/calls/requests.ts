@@ -278,9 +278,7 @@ const refusals = new WeakMap<RaftError, ApiError>();
 function refusalOf(error: RaftError): ApiError {
   // A client has one code for every write that was not made in its time.
   const code = error.code === "aborted" || error.code === "busy" ? "unavailable" : error.code;
-  const refusal = refusals.get(error) ?? new ApiError(code, error.reason);
-  refusals.set(error, refusal);
-  return refusal;
+  return refusals.getOrInsertComputed(error, () => new ApiError(code, error.reason));
 }
 
 function faultOf(error: unknown): "busy" | "unanswered" | undefined {

@@ -26,9 +26,7 @@ const translated = new WeakMap<ApiError, RaftError>();
 /** The error that a member would have for an `ApiError`; anything else unchanged. */
 export function storeErrorOf(cause: unknown): unknown {
   if (!(cause instanceof ApiError)) return cause;
-  const error = translated.get(cause) ?? translate(cause);
-  translated.set(cause, error);
-  return error;
+  return translated.getOrInsertComputed(cause, () => translate(cause));
 }
 
 function translate(cause: ApiError): RaftError {

@@ -211,9 +211,7 @@ export function jobKeyOf(key: ByteString): ByteString {
  */
 export function recordsIn(all: Map<ByteString, JobRecords>, key: ByteString): JobRecords {
   const job = jobKeyOf(key);
-  const records = all.get(job) ?? new JobRecords();
-  all.set(job, records);
-  return records;
+  return all.getOrInsertComputed(job, () => new JobRecords());
 }
 
 function leaseIn(key: ByteString): LeaseId {

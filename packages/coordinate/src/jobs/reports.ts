@@ -131,9 +131,7 @@ export class Reports {
   }
 
   #alertsOf(job: JobSettings): Alerts<Kind> {
-    const alerts = this.#ofJobs.get(job) ?? new Alerts<Kind>({}, this.#platform.clock);
-    this.#ofJobs.set(job, alerts);
-    return alerts;
+    return this.#ofJobs.getOrInsertComputed(job, () => new Alerts<Kind>({}, this.#platform.clock));
   }
 }
 

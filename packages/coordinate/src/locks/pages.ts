@@ -128,9 +128,7 @@ export function grouped(
     const end = entry.key.indexOf("/", root.length);
     if (end <= root.length) continue;
     const prefix = entry.key.slice(0, end + 1);
-    const group = groups.get(prefix);
-    if (group === undefined) groups.set(prefix, [entry]);
-    else group.push(entry);
+    groups.getOrInsert(prefix, []).push(entry);
   }
   return groups;
 }

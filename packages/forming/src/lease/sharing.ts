@@ -145,13 +145,11 @@ export class SharingCheck {
   }
 
   #checkOf(id: NodeId): Check {
-    const check = this.#checks.get(id) ?? {
+    return this.#checks.getOrInsertComputed(id, () => ({
       staleCount: this.#staleCount,
       verdict: undefined,
       asked: undefined,
-    };
-    this.#checks.set(id, check);
-    return check;
+    }));
   }
 
   async #ask(id: NodeId, check: Check, claim: ClaimPlace): Promise<void> {

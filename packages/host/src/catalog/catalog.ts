@@ -87,8 +87,7 @@ export class Catalog {
    */
   submit(change: Change, isWanted: () => boolean = always): Promise<void> {
     const key = encodeChanges([change]).join();
-    const submission = this.#submissions.get(key) ?? { change, waiters: [] };
-    this.#submissions.set(key, submission);
+    const submission = this.#submissions.getOrInsertComputed(key, () => ({ change, waiters: [] }));
     if (!this.#isProposing) {
       this.#isProposing = true;
       this.#clock.defer(() => void this.#propose());

@@ -226,9 +226,7 @@ export class Copies {
   }
 
   #groupOf(id: GroupId): HostedGroup {
-    const group = this.#groups.get(id) ?? new HostedGroup(id, this.#deps);
-    this.#groups.set(id, group);
-    return group;
+    return this.#groups.getOrInsertComputed(id, () => new HostedGroup(id, this.#deps));
   }
 }
 

@@ -80,8 +80,7 @@ export function summedUp(all: readonly GroupFindings[]): Finding[] {
   for (const { name, findings } of all) {
     for (const finding of findings) {
       const key = causeOf(finding);
-      const same = byCause.get(key) ?? [];
-      byCause.set(key, same);
+      const same = byCause.getOrInsert(key, []);
       if (same.length === 0 || same.at(-1)?.name !== name) same.push({ ...finding, name });
     }
   }

@@ -93,14 +93,13 @@ export class Removals {
       const named = catalog.state.groups.get(id)?.named;
       if (named === undefined) this.#pending.delete(id);
       if (named === undefined || !isRetired(catalog.state, named)) continue;
-      const removal = this.#pending.get(named.first) ?? {
+      const removal = this.#pending.getOrInsertComputed(named.first, () => ({
         named,
         beganMs: clock.now(),
         outdated: new Set(),
         stoppedMs: undefined,
         isFreeing: false,
-      };
-      this.#pending.set(named.first, removal);
+      }));
       changed.add(removal);
     }
     for (const removal of changed) this.#review(removal);

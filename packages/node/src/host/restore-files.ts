@@ -42,11 +42,7 @@ export async function readBackupFolder(folder: string): Promise<BackupFolder> {
     const file = await readHead(path).catch(expected);
     if (file instanceof RaftError) others.push({ path, reason: file.reason });
     else if (file.info.group === undefined) others.push({ path, reason: `${path} names no group` });
-    else {
-      const files = groups.get(file.info.group.name) ?? [];
-      files.push(file);
-      groups.set(file.info.group.name, files);
-    }
+    else groups.getOrInsert(file.info.group.name, []).push(file);
   }
   return { groups, others };
 }

@@ -148,7 +148,7 @@ export function isOneGroup(a: GroupStatus, b: GroupStatus): boolean {
 }
 
 function differentGroups(statuses: readonly GroupStatus[]): readonly GroupFinding[] {
-  const byCluster = grouped(statuses, ({ clusterId }) => clusterId);
+  const byCluster = Map.groupBy(statuses, ({ clusterId }) => clusterId);
   if (byCluster.size < 2) return differentOrigins(statuses);
   const parts = Array.from(
     byCluster,
@@ -168,7 +168,7 @@ function differentGroups(statuses: readonly GroupStatus[]): readonly GroupFindin
 /** Groups of one name that began apart. */
 function differentOrigins(statuses: readonly GroupStatus[]): readonly GroupFinding[] {
   const named = statuses.filter(({ origin }) => origin !== undefined);
-  const groups = [...grouped(named, ({ origin }) => origin?.id ?? "").values()].flatMap(
+  const groups = [...Map.groupBy(named, ({ origin }) => origin?.id ?? "").values()].flatMap(
     (members) => {
       const origin = members[0]?.origin;
       return origin === undefined ? [] : [{ origin, ids: idsOf(members) }];
@@ -371,7 +371,7 @@ function differences(statuses: readonly GroupStatus[]): readonly GroupFinding[] 
       }),
     );
   }
-  const byVersion = grouped(
+  const byVersion = Map.groupBy(
     statuses.filter(({ version }) => version !== undefined),
     ({ version = "" }) => version,
   );
@@ -419,17 +419,4 @@ function idsOf(statuses: readonly GroupStatus[]): NodeId[] {
 
 function without(ids: readonly NodeId[], others: readonly NodeId[]): NodeId[] {
   return ids.filter((id) => !others.includes(id));
-}
-
-function grouped(
-  statuses: readonly GroupStatus[],
-  keyOf: (status: GroupStatus) => string,
-): ReadonlyMap<string, readonly GroupStatus[]> {
-  const groups = new Map<string, GroupStatus[]>();
-  for (const status of statuses) {
-    const group = groups.get(keyOf(status));
-    if (group === undefined) groups.set(keyOf(status), [status]);
-    else group.push(status);
-  }
-  return groups;
 }

@@ -34,11 +34,9 @@ export class Readiness {
    * writes are accepted. Rejects with the reason otherwise.
    */
   answer(consistency: Consistency): Promise<HttpAnswer> {
-    const known = this.#reads.get(consistency);
-    if (known !== undefined) return known;
-    const read = this.#read(consistency).finally(() => this.#reads.delete(consistency));
-    this.#reads.set(consistency, read);
-    return read;
+    return this.#reads.getOrInsertComputed(consistency, () =>
+      this.#read(consistency).finally(() => this.#reads.delete(consistency)),
+    );
   }
 
   async #read(consistency: Consistency): Promise<HttpAnswer> {

@@ -40,8 +40,7 @@ export function measure(subject: Subject, options: MetricsOptions): Measured["pl
   checkMetricsOptions(options);
   const labels = checkedLabels(options, options.labels === undefined ? [] : takenLabels(subject));
   const all = processWide("measuredSubjects", () => new WeakMap<object, Measured>());
-  const measured = all.get(subject.identity) ?? begin(subject);
-  all.set(subject.identity, measured);
+  const measured = all.getOrInsertComputed(subject.identity, () => begin(subject));
   const { source, plain } = measured;
   if (options.registry !== undefined) addToRegistry(options.registry, source, labels);
   if (options.meter !== undefined) addToMeter(options.meter, source, labels);

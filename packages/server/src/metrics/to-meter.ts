@@ -16,9 +16,7 @@ const ended = -1;
 /** Lets a meter of OpenTelemetry export the metrics of `source`, together with those of its other sources. */
 export function addToMeter(meter: Meter, source: MetricSource, labels: Labels): void {
   const all = processWide("meterOutputs", () => new WeakMap<Meter, MeterOutput>());
-  const output = all.get(meter) ?? new MeterOutput(meter);
-  all.set(meter, output);
-  output.add(source, labels);
+  all.getOrInsertComputed(meter, () => new MeterOutput(meter)).add(source, labels);
 }
 
 /** The instruments have the names that Prometheus knows, so that the same alerts work. */

@@ -56,14 +56,11 @@ export class MountedStore {
 
   /** Whether the store serves calls, or only `isLocal` reads. Since anybody may ask, all share one check. */
   isReady(isLocal: boolean): Promise<boolean> {
-    let check = this.#checks.get(isLocal);
-    if (check === undefined) {
-      check = this.#check(isLocal ? "local" : "linearizable")
+    return this.#checks.getOrInsertComputed(isLocal, () =>
+      this.#check(isLocal ? "local" : "linearizable")
         .catch(orElse(false))
-        .finally(() => this.#checks.delete(isLocal));
-      this.#checks.set(isLocal, check);
-    }
-    return check;
+        .finally(() => this.#checks.delete(isLocal)),
+    );
   }
 
   async #check(consistency: "local" | "linearizable"): Promise<boolean> {

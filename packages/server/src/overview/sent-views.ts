@@ -18,11 +18,9 @@ export class ViewSender {
   #lastNumber = 0;
 
   send(view: GroupView): SentView {
-    const histories = view.members.map(({ trail }) => {
-      const number = this.#numbers.get(trail) ?? ++this.#lastNumber;
-      this.#numbers.set(trail, number);
-      return number;
-    });
+    const histories = view.members.map(({ trail }) =>
+      this.#numbers.getOrInsertComputed(trail, () => ++this.#lastNumber),
+    );
     return { update: this.#cursors.updateOf(view, false), histories };
   }
 }

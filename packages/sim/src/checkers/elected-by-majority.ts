@@ -32,10 +32,8 @@ export class ElectedByMajority implements Checker {
       throw new Violation("I1", `node ${from} speaks as the leader of term ${term}, unelected`);
     }
     if (kind !== "request-vote-response" || !message.granted) return;
-    const candidates = this.#votes.get(term) ?? new Map<NodeId, Set<NodeId>>();
-    this.#votes.set(term, candidates);
-    const voters = candidates.get(to) ?? new Set<NodeId>();
-    candidates.set(to, voters);
+    const candidates = this.#votes.getOrInsertComputed(term, () => new Map());
+    const voters = candidates.getOrInsertComputed(to, () => new Set());
     if (from !== to) voters.add(from);
   }
 

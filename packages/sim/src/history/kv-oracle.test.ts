@@ -35,9 +35,7 @@ class Run {
   }
 
   #id(name: string): number {
-    const id = this.#ids.get(name) ?? this.#ids.size;
-    this.#ids.set(name, id);
-    return id;
+    return this.#ids.getOrInsert(name, this.#ids.size);
   }
 }
 

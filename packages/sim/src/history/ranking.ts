@@ -71,9 +71,7 @@ function widen<State, Input, Output>(
     if (operation === undefined || isRead(operation.input, completed?.output)) continue;
     const link = linkOf(operation.input, completed?.output);
     if (link === undefined) continue;
-    const same = changes.get(link);
-    if (same === undefined) changes.set(link, [zone]);
-    else same.push(zone);
+    changes.getOrInsert(link, []).push(zone);
   }
   for (const { operation, output, endOrder } of part.completed) {
     if (!isRead(operation.input, output)) continue;

@@ -46,9 +46,7 @@ export class MessageBag {
   /** Adds a message that was sent. */
   send(message: TlaSpoken, copy: Copy): void {
     const key = keyOf(message);
-    const waiting = this.#waiting.get(key);
-    if (waiting === undefined) this.#waiting.set(key, [copy]);
-    else waiting.push(copy);
+    this.#waiting.getOrInsert(key, []).push(copy);
     if (isRequest(message)) this.#requests.set(key, copy);
   }
 

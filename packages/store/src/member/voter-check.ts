@@ -41,8 +41,7 @@ export class VoterCheck {
   check(id: NodeId): RaftError | "wait" | undefined {
     const { format } = this.#machine;
     if (format <= formatUnsaid) return undefined;
-    const peer = this.#peers.get(id) ?? { isAsked: false, waitMs: answerMs };
-    this.#peers.set(id, peer);
+    const peer = this.#peers.getOrInsertComputed(id, () => ({ isAsked: false, waitMs: answerMs }));
     if (peer.newest !== undefined) {
       return peer.newest >= format ? undefined : voterRefusal(id, `format ${format}`, "Quorate");
     }

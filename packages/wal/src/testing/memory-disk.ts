@@ -130,11 +130,8 @@ export class MemoryDisk implements Disk {
   afterKill(): MemoryDisk {
     const next = this.#emptyCopy();
     const copies = new Map<MemoryFile, MemoryFile>();
-    const copyOf = (file: MemoryFile): MemoryFile => {
-      const copy = copies.get(file) ?? file.clone();
-      copies.set(file, copy);
-      return copy;
-    };
+    const copyOf = (file: MemoryFile): MemoryFile =>
+      copies.getOrInsertComputed(file, () => file.clone());
     for (const [name, file] of this.#names) next.#names.set(name, copyOf(file));
     for (const [name, file] of this.#durableNames) next.#durableNames.set(name, copyOf(file));
     next.#nameChanges = this.#nameChanges.map((change) => ({

@@ -108,9 +108,7 @@ export class Cluster
   }
 
   group(id: GroupId): Group {
-    const group = this.groups.get(id) ?? new Group(id, this);
-    this.groups.set(id, group);
-    return group;
+    return this.groups.getOrInsertComputed(id, () => new Group(id, this));
   }
 
   /** Lets the programs ask for `spec` from now on. */

@@ -87,8 +87,7 @@ export function testbedOnHosts(cluster: Cluster): Testbed<KvQuery> {
     async admit(id, asked) {
       const { host } = cluster.host(asked);
       assert(host !== undefined, "the operator asks a host that runs");
-      const drained = replaced.get(id) ?? at(cluster.born, replaced.size);
-      replaced.set(id, drained);
+      const drained = replaced.getOrInsertComputed(id, () => at(cluster.born, replaced.size));
       await host.members.add({ id, address: addressOf(id) });
       await host.members.drain(drained);
     },

@@ -167,9 +167,7 @@ export class Origins {
   }
 
   of(origin: string): Group {
-    const group = this.#groups.get(origin) ?? new Group(origin, this.#conditions);
-    this.#groups.set(origin, group);
-    return group;
+    return this.#groups.getOrInsertComputed(origin, () => new Group(origin, this.#conditions));
   }
 
   /**

@@ -87,8 +87,7 @@ export class SlotChecker {
     const id = `${start.slot}/${start.attempt}`;
     const claimant = this.#unstarted.get(id);
     this.#unstarted.delete(id);
-    const once = this.#once.get(group) ?? new JobChecker(this.#job.retries);
-    this.#once.set(group, once);
+    const once = this.#once.getOrInsertComputed(group, () => new JobChecker(this.#job.retries));
     once.started(start, 0);
     // A process may stall between claiming a slot and starting it, so slots have no order within a group.
     if (start.attempt === 1 && !isManual(start.slot)) this.slots.given(group, start.slot, 0);

@@ -45,8 +45,7 @@ export class TurnChecker {
 
   admitted(group: Group, holder: Holder): void {
     if (!holder.believes()) return;
-    const exclusion = this.#exclusions.get(group) ?? new LockChecker(1);
-    this.#exclusions.set(group, exclusion);
+    const exclusion = this.#exclusions.getOrInsertComputed(group, () => new LockChecker(1));
     exclusion.admitted(holder);
     this.fences.given(group, holder.fence, this.#conditions.now());
     this.#holders.set(group, holder);

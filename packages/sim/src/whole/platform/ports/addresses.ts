@@ -33,9 +33,7 @@ export class Addresses<Listener extends { readonly life: Life }> {
 
   /** The id of the computer at `address`. New addresses get the ids from 1 on, in order. */
   computerAt(address: string): NodeId {
-    const id = this.#computers.get(address) ?? this.#computers.size + 1;
-    this.#computers.set(address, id);
-    return id;
+    return this.#computers.getOrInsert(address, this.#computers.size + 1);
   }
 
   listen(listener: Listener): void {
