@@ -13,8 +13,7 @@ test("a server logs a job that no process schedules", async () => {
   const lines: string[] = [];
   const sink = { write: (line: string) => lines.push(line) };
   const log = createLog(1, { format: "json", level: "info" }, sink);
-  let stop = (_reason: string): void => {};
-  const stopped = new Promise<string>((resolve) => (stop = resolve));
+  const { promise: stopped, resolve: stop } = Promise.withResolvers<string>();
   const running = operateNode(
     {
       replica: { id: 1, cluster: { 1: own }, dataDir: await temporaryDirectory() },

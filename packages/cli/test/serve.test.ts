@@ -16,10 +16,7 @@ async function start(replica: MemoryReplica): Promise<{
   const log = createLog(1, { format: "json", level: "info" }, sink);
   const http = createHttpServer(replica);
   const port = await http.listen("127.0.0.1", 0);
-  let stop = (_reason: string): void => {};
-  const stopped = new Promise<string>((resolve) => {
-    stop = resolve;
-  });
+  const { promise: stopped, resolve: stop } = Promise.withResolvers<string>();
   return {
     node: { replica, http, log, stop: stopped },
     url: `http://127.0.0.1:${port}`,

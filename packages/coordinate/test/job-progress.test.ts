@@ -39,8 +39,7 @@ longTest.for(sampled([3, 1, 12], 1))(
 );
 
 longTest("the end of a run is recorded although its process is always overtaken", async () => {
-  let finish: ((result: unknown) => void) | undefined;
-  const slow = new Promise((resolve) => (finish = resolve));
+  const { promise: slow, resolve: finish } = Promise.withResolvers();
   const { start, until, runs, errors } = await world(
     { overlap: "skip", ttlMs: 300_000 },
     () => slow,

@@ -77,13 +77,12 @@ test.for([
   ["skip", [1, 3], 3000],
   ["allow", [1, 2, 3], 2000],
 ] as const)("overlap: %s", async ([overlap, slots, secondAt]) => {
-  let finish: ((result: unknown) => void) | undefined;
-  const slow = new Promise((resolve) => (finish = resolve));
+  const { promise: slow, resolve: finish } = Promise.withResolvers();
   const { start, until, runs, seconds } = await world({ overlap }, () => slow);
   start();
   start();
   await until(2.5);
-  finish?.(1n);
+  finish(1n);
   await until(3.5);
   expect([seconds(), runs[1]?.at]).toEqual([slots, secondAt]);
 });
@@ -221,13 +220,12 @@ test("a process that answers gets the head start, although its clock is behind",
 
 test("a retry waits for the answers of a group that has just become slow", async () => {
   const options = { ttlMs: 60_000, retries: 1, retryDelayMs: 100, onError() {} };
-  let fail: ((error: Error) => void) | undefined;
-  const failing = new Promise((_, reject) => (fail = reject));
+  const { promise: failing, reject: fail } = Promise.withResolvers();
   const { start, runs, until } = await world(options, () => failing);
   const processes = [0, 20].map((callMs) => Object.assign(start(0, "@1000"), { callMs }));
   await until(1.5);
   for (const [by, one] of processes.entries()) one.callMs = 200 + 100 * by;
-  fail?.(new Error("no database"));
+  fail(new Error("no database"));
   await until(3);
   expect(runs.map(({ by }) => by)).toEqual([0, 1]);
 });

@@ -179,8 +179,7 @@ test.for([false, true])(
   async (pauses) => {
     const world = new World(await Members.ready());
     const [period, options] = [String(10 ** 13), { ttlMs: 1000 }];
-    let end = (): void => {};
-    const held = new Promise<void>((resolve) => void (end = resolve));
+    const { promise: held, resolve: end } = Promise.withResolvers<void>();
     const store = world.client();
     const job = store.schedule(period, "job", () => held, options);
     await world.members.run(200);

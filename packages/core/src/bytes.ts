@@ -21,11 +21,7 @@ export function joinChunks(chunks: readonly Uint8Array[]): Uint8Array {
   return bytes;
 }
 
-const hexOfByte = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
-
 /** Two lowercase hexadecimal digits for each byte. */
 export function hexOf(bytes: Uint8Array): string {
-  let digits = "";
-  for (const byte of bytes) digits += hexOfByte[byte] ?? "";
-  return digits;
+  return bytes.toHex();
 }

@@ -292,9 +292,8 @@ export function isDiskFull(error: unknown): error is RaftError {
 
 /** Whether `value` is an error of any realm. Under Jest, those that Node.js makes are of another. */
 export function isError(value: unknown): value is Error {
-  if (value instanceof Error) return true;
-  const tag = Object.prototype.toString.call(value);
-  return tag === "[object Error]" || tag === "[object DOMException]";
+  // `Error.isError` is false for a proxy, and for an object that only inherits from `Error.prototype`.
+  return value instanceof Error || Error.isError(value);
 }
 
 /**

@@ -32,7 +32,7 @@ export async function drop(page: Page, name: string, bytes: Uint8Array): Promise
   const dataTransfer = await page.evaluateHandle(
     ([fileName, base64]) => {
       const data = new DataTransfer();
-      data.items.add(new File([Uint8Array.from(atob(base64), (c) => c.charCodeAt(0))], fileName));
+      data.items.add(new File([Uint8Array.fromBase64(base64)], fileName));
       return data;
     },
     [name, Buffer.from(bytes).toString("base64")] as const,

@@ -17,7 +17,5 @@ export function sourceOf(file: Buffer): Source {
 
 /** All that `chunks` give. */
 export async function gather<Item>(chunks: AsyncIterable<Item>): Promise<Item[]> {
-  const items: Item[] = [];
-  for await (const item of chunks) items.push(item);
-  return items;
+  return Array.fromAsync(chunks);
 }

@@ -131,8 +131,7 @@ export function framed(message: Uint8Array, isCompressed = false): Buffer {
 }
 
 async function onlyOf(stream: AsyncIterable<unknown>): Promise<unknown> {
-  const answers: unknown[] = [];
-  for await (const answer of stream) answers.push(answer);
+  const answers = await Array.fromAsync(stream);
   if (answers.length !== 1) throw new Error(`${answers.length} answers came, not one`);
   return answers[0];
 }

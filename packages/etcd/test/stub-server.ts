@@ -82,8 +82,7 @@ export async function openStage(stage: Stage = {}) {
 
 /** A promise that the test settles. */
 export function gate<Value = void>(): { opened: Promise<Value>; open: (value: Value) => void } {
-  let open = (_: Value): void => {};
-  const opened = new Promise<Value>((resolve) => (open = resolve));
+  const { promise: opened, resolve: open } = Promise.withResolvers<Value>();
   return { opened, open };
 }
 

@@ -287,8 +287,7 @@ longTest(
     const { cluster, saved } = await withBackup();
     const { catalog } = partsOf(cluster.node(1));
     const submit = catalog.submit.bind(catalog);
-    let answer = (): void => {};
-    const answered = new Promise<void>((resolve) => (answer = resolve));
+    const { promise: answered, resolve: answer } = Promise.withResolvers<void>();
     // A host that is cut off hears of its own change only together with those that came after it.
     catalog.submit = (change, isWanted) =>
       submit(change, isWanted).then(() => (change.kind === "finish" ? answered : undefined));

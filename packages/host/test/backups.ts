@@ -35,9 +35,7 @@ export function restore(host: Host, saved: Saved, options?: CallOptions): Promis
 }
 
 async function allOf(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> {
-  const all: Uint8Array[] = [];
-  for await (const chunk of chunks) all.push(chunk);
-  return all;
+  return Array.fromAsync(chunks);
 }
 
 async function* inThirds(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {

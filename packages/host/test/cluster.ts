@@ -24,8 +24,7 @@ export class Words implements StateMachine<undefined, string[]> {
     kind: "memory" as const,
     save: () => [encoder.encode(this.words.join(" "))],
     restore: async (chunks: AsyncIterable<Uint8Array>) => {
-      const read: Uint8Array[] = [];
-      for await (const chunk of chunks) read.push(chunk);
+      const read = await Array.fromAsync(chunks);
       this.words = decoder.decode(joinChunks(read)).match(/\S+/g) ?? [];
     },
   };

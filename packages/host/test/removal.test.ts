@@ -196,15 +196,14 @@ test("a state machine that fails while its removed copy closes is emptied for th
   const old = await open();
   await cluster.done(old.transferLeadership(1));
   await cluster.done(old.propose("old"));
-  let fail: ((error: Error) => void) | undefined;
-  const failing = new Promise<never>((_, reject) => (fail = reject));
+  const { promise: failing, reject: fail } = Promise.withResolvers<never>();
   const apply = vi.spyOn<StateMachine<undefined, string[]>, "apply">(machine, "apply");
   apply.mockReturnValueOnce(failing);
   void Promise.allSettled([old.propose("fails")]);
   await cluster.until(() => apply.mock.calls.length > 0);
 
   // The leader is still handing over when its state machine fails.
-  old.subscribe(({ kind }) => kind === "removed" && fail?.(new Error("on purpose")));
+  old.subscribe(({ kind }) => kind === "removed" && fail(new Error("on purpose")));
   await cluster.done(cluster.node(1).remove("a"));
   const fresh = await open();
   await cluster.done(fresh.propose("new"));

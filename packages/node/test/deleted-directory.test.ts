@@ -260,8 +260,7 @@ longTest("a state machine that hangs keeps no other group of its host from savin
   const place = await newPlace();
   const machine = new Ledger();
   const { busy } = await startTwoGroups(place, machine);
-  let release = (): void => {};
-  const released = new Promise<void>((resolve) => (release = resolve));
+  const { promise: released, resolve: release } = Promise.withResolvers<void>();
   vi.spyOn(machine.snapshots, "save").mockImplementation(async function* save() {
     yield released.then(() => new Uint8Array(0));
   });

@@ -14,8 +14,7 @@ class Sum {
     kind: "memory",
     save: () => [Buffer.from(String(this.#sum))],
     restore: async (chunks) => {
-      const parts = [];
-      for await (const chunk of chunks) parts.push(chunk);
+      const parts = await Array.fromAsync(chunks);
       this.#sum = Number(Buffer.concat(parts));
     },
   };

@@ -21,8 +21,7 @@ class Journal implements StateMachine<"all", readonly string[]> {
     kind: "memory" as const,
     save: (): Iterable<Uint8Array> => [Buffer.from(JSON.stringify(this.#lines))],
     restore: async (chunks: AsyncIterable<Uint8Array>): Promise<void> => {
-      const all: Uint8Array[] = [];
-      for await (const chunk of chunks) all.push(chunk);
+      const all = await Array.fromAsync(chunks);
       const lines: unknown = JSON.parse(Buffer.concat(all).toString());
       this.#lines = Array.isArray(lines) ? lines.map(String) : [];
     },

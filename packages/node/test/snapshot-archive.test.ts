@@ -45,9 +45,7 @@ async function dataDirectory(
 }
 
 async function allOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
-  const all: Uint8Array[] = [];
-  for await (const chunk of chunks) all.push(chunk);
-  return Buffer.concat(all);
+  return Buffer.concat(await Array.fromAsync(chunks));
 }
 
 /** A copy of the file of the newest snapshot in `directory`. */

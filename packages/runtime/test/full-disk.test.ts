@@ -274,8 +274,7 @@ test("a write on a full disk waits for a snapshot that takes long, and leaves it
 test("a full disk keeps room for the snapshot of a state machine that is behind", async () => {
   const machine = new LastCommand();
   machine.stateBytes = 4500;
-  let release: () => void = () => {};
-  const released = new Promise<void>((resolve) => (release = resolve));
+  const { promise: released, resolve: release } = Promise.withResolvers<void>();
   const late: StateMachine<JournalQuery, readonly string[]> = {
     apply: async (entries) => {
       await released;

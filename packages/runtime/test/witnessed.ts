@@ -17,8 +17,7 @@ export function lines(): StateMachine<JournalQuery, readonly string[]> {
       kind: "memory",
       save: () => [bytesOf(all.map((line) => `${line}\n`).join(""))],
       async restore(chunks) {
-        const read = [];
-        for await (const chunk of chunks) read.push(chunk);
+        const read = await Array.fromAsync(chunks);
         all = textOf(joinChunks(read)).split("\n").slice(0, -1);
       },
     },

@@ -166,8 +166,7 @@ test("a write that waits for a read does not carry its session into another grou
   const propose = vi.spyOn(replica, "propose");
   await world.done(store.write(put("old")));
   for (const isHeldBack of [true, false]) lifeOf(replica)?.setHeldBack(isHeldBack);
-  let resume = (): void => {};
-  const resumed = new Promise<void>((resolve) => (resume = resolve));
+  const { promise: resumed, resolve: resume } = Promise.withResolvers<void>();
   const lateRead: typeof replica.read = (query) => resumed.then(() => replica.read(query));
   vi.spyOn(replica, "read").mockImplementationOnce(lateRead).mockImplementationOnce(lateRead);
   const writing = store.write(put("new"), longCall);

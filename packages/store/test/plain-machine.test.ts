@@ -153,9 +153,7 @@ async function* chunksOf(bytes: Uint8Array, length: number): AsyncGenerator<Uint
 }
 
 async function saved(chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<Buffer> {
-  const all: Uint8Array[] = [];
-  for await (const chunk of chunks) all.push(chunk);
-  return Buffer.concat(all);
+  return Buffer.concat(await Array.fromAsync(chunks));
 }
 
 test("a store of format 1 saves the state of the moment, and restores it elsewhere, whatever comes after", async () => {

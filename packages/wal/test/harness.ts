@@ -165,9 +165,7 @@ export async function storeSnapshot(store: SnapshotStore, id: EntryId): Promise<
 export async function contentOf(store: SnapshotStore, stored: StoredSnapshot): Promise<Uint8Array> {
   const reader = await store.read(stored);
   try {
-    const chunks: Uint8Array[] = [];
-    for await (const chunk of reader.chunks()) chunks.push(chunk);
-    return new Uint8Array(Buffer.concat(chunks));
+    return new Uint8Array(Buffer.concat(await Array.fromAsync(reader.chunks())));
   } finally {
     await reader.close();
   }

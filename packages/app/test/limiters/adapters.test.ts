@@ -140,8 +140,7 @@ function withIncrement(store: Store, increment: RawStore["increment"]): Store {
 
 test("a visitor's next request does not overtake a refund", async () => {
   const store = await memoryStore();
-  let release = (): void => {};
-  const held = new Promise<void>((resolve) => (release = resolve));
+  const { promise: held, resolve: release } = Promise.withResolvers<void>();
   const slow = withIncrement(store, (step) => held.then(() => store.raw.increment(step)));
   const hits = expressLimitStore(slow, "hits/");
   await hits.increment("ann");

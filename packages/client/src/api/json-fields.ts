@@ -139,7 +139,7 @@ function refuse(problem: string): never {
 
 /** The bytes of `value` at `path`: the UTF-8 of a text, or `{"base64"}`. Throws `invalid_argument`. */
 export function bufferAt(value: unknown, path: string): Buffer {
-  if (typeof value === "string" && !/\p{Surrogate}/u.test(value)) return Buffer.from(value);
+  if (typeof value === "string" && value.isWellFormed()) return Buffer.from(value);
   if (typeof value === "object" && value !== null && "base64" in value) {
     const buffer = Buffer.from(typeof value.base64 === "string" ? value.base64 : "", "base64");
     // Node.js skips what is not base64.

@@ -3,12 +3,11 @@ import { invalid } from "./checks.ts";
 import type { StorePlatform } from "./platform.ts";
 
 const beyondAscii = /[\u0080-\uffff]/;
-const loneSurrogate = /\p{Surrogate}/u;
 
 /** The UTF-8 of `text`. Throws `invalid_argument` if it has none. */
 export function utf8Of(platform: Pick<StorePlatform, "encodeText">, text: string): Bytes {
   if (!beyondAscii.test(text)) return text;
-  if (loneSurrogate.test(text)) {
+  if (!text.isWellFormed()) {
     throw invalid("text has half of a surrogate pair, which UTF-8 cannot hold: cut it elsewhere");
   }
   return platform.encodeText(text);

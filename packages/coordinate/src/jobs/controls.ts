@@ -41,7 +41,7 @@ export class JobControls {
 
   /** An instance serves one call, whose timeout begins here. Throws `invalid_argument`. */
   constructor(connection: Connection, name: string, options: CallOptions) {
-    if (typeof name !== "string" || !/^\P{Surrogate}+$/u.test(name)) {
+    if (typeof name !== "string" || name === "" || !name.isWellFormed()) {
       throw invalid(`give the name of a job: got ${shown(name)}`);
     }
     checkFields("the options of a call about a job", options, callFields);

@@ -34,7 +34,7 @@ export function limitOf(options: StatusPageOptions): number {
   checkFields("the options of a list", options, { ...texts, limit: "other", ...callFields });
   const { name, prefix, cursor, limit = 100 } = options;
   for (const [field, value] of Object.entries({ name, prefix, cursor })) {
-    if (value === undefined || (typeof value === "string" && !/\p{Surrogate}/u.test(value))) {
+    if (value === undefined || (typeof value === "string" && value.isWellFormed())) {
       continue;
     }
     throw invalid(`${field} must be a well-formed string: got ${shown(value)}`);

@@ -5,8 +5,7 @@ const textBytesMax = 16 * 1024 * 1024;
 export async function packed(text: string): Promise<string> {
   const stream = new Blob([text]).stream().pipeThrough(new CompressionStream("deflate"));
   const bytes = new Uint8Array(await new Response(stream).arrayBuffer());
-  const base64 = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
-  return base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+  return bytes.toBase64({ alphabet: "base64url", omitPadding: true });
 }
 
 /** The text that `packed` was given. Rejects with a `RangeError` if the letters are not its result. */
@@ -14,8 +13,7 @@ export async function unpacked(letters: string): Promise<string> {
   const chunks: BlobPart[] = [];
   let length = 0;
   try {
-    const binary = atob(letters.replaceAll("-", "+").replaceAll("_", "/"));
-    const bytes = Uint8Array.from(binary, (letter) => letter.charCodeAt(0));
+    const bytes = Uint8Array.fromBase64(letters, { alphabet: "base64url" });
     const reader = new Blob([bytes])
       .stream()
       .pipeThrough(new DecompressionStream("deflate"))

@@ -103,7 +103,7 @@ export async function keepBestLog(paths: readonly string[]): ReturnType<FolderPo
  */
 function doubtOf(best: Log, logs: readonly Log[]): string | undefined {
   const voters = votersOf(best.confState);
-  const ids = [...new Set([...voters.incoming, ...voters.outgoing])];
+  const ids = [...voters.incoming.union(voters.outgoing)];
   if (ids.length === 0) {
     return "the best log in the data directory does not say who the voters were";
   }

@@ -39,8 +39,7 @@ export class DurableLedger implements StateMachine<string, number> {
       };
     },
     restore: async (chunks, index) => {
-      const parts: Uint8Array[] = [];
-      for await (const chunk of chunks) parts.push(chunk);
+      const parts = await Array.fromAsync(chunks);
       const balances = JSON.parse(Buffer.concat(parts).toString()) as Saved["balances"];
       await this.#save({ index, balances });
     },

@@ -12,8 +12,7 @@ export class MemoryLedger implements StateMachine<string, number> {
       return linesOf(copy);
     },
     restore: async (chunks) => {
-      const parts: Uint8Array[] = [];
-      for await (const chunk of chunks) parts.push(chunk);
+      const parts = await Array.fromAsync(chunks);
       const lines = Buffer.concat(parts).toString().split("\n");
       this.#balances = new Map(
         lines.slice(0, -1).map((line) => {

@@ -19,8 +19,7 @@ function newQueue() {
   };
   /** Begins a write, and returns the function that ends it. */
   const begin = (isOfElection: boolean) => {
-    let end = (): void => {};
-    const write = new Promise<void>((resolve) => (end = resolve));
+    const { promise: write, resolve: end } = Promise.withResolvers<void>();
     queue.onWrite(other, write, isOfElection);
     return async (): Promise<void> => {
       end();

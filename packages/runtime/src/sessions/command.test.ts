@@ -11,10 +11,7 @@ import { uint48Max } from "./uint48.ts";
 const hi = Uint8Array.of(0x68, 0x69);
 
 function bytesIn(hex: string): Uint8Array {
-  const digits = hex.replaceAll(" ", "");
-  return Uint8Array.from({ length: digits.length / 2 }, (_, place) =>
-    Number.parseInt(digits.slice(2 * place, 2 * place + 2), 16),
-  );
+  return Uint8Array.fromHex(hex.replaceAll(" ", ""));
 }
 
 const uint48 = fc.integer({ min: 1, max: uint48Max });

@@ -42,7 +42,7 @@ async function read(
 test("the state in the format's description has the bytes that it says", async () => {
   const empty = { logTime: 1, sessions: [] };
   const hex = "817173740100000000000a00000000000100000000";
-  const bytes = Uint8Array.from(hex.match(/../g) ?? [], (byte) => Number.parseInt(byte, 16));
+  const bytes = Uint8Array.fromHex(hex);
   expect(joined(encodeSessions(empty))).toEqual(bytes);
   expect(await read(Uint8Array.of(...bytes, 0x68, 0x69))).toEqual({
     view: empty,

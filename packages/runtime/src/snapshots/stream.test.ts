@@ -205,8 +205,7 @@ test("a follower hears of a snapshot that is held up here for long, and its turn
 });
 
 test("a state that takes long to pin and to read is not held against the follower", async () => {
-  let open = (): void => {};
-  const opening = new Promise<void>((resolve) => (open = resolve));
+  const { promise: opening, resolve: open } = Promise.withResolvers<void>();
   const { clock, source, stream, sent, told, more } = await newStream(Infinity, opening);
   for (let second = 0; second < 9; second++) clock.advance(1000);
   expect(told).toEqual([]);

@@ -209,8 +209,7 @@ test("ApplyQueue.interrupt runs between applies, ahead of what waits", async () 
 
 test("ApplyQueue applies nothing before an exclusive task has ended", async () => {
   const { queue, told } = newBench({});
-  let end = (): void => {};
-  const slow = new Promise<void>((resolve) => (end = resolve));
+  const { promise: slow, resolve: end } = Promise.withResolvers<void>();
   queue.interrupt(newExclusiveTask(told, () => slow));
   queue.push(newEntries(1, "command"));
   queue.run();

@@ -99,9 +99,7 @@ export class Reporter {
     if (reports === this.#checked) return false;
     const reported = reports.get(this.#components.node.id)?.names;
     const isRight =
-      reported?.size === names.size &&
-      [...names].every((name) => reported.has(name)) &&
-      this.#dropped().length === 0;
+      reported?.size === names.size && names.isSubsetOf(reported) && this.#dropped().length === 0;
     if (isRight) this.#checked = reports;
     return !isRight;
   }

@@ -82,8 +82,7 @@ test("a compaction waits for a read, and a read after it finds nothing", async (
   const opened = await filled(disk, 10);
   await store(opened, 1, 30);
   const open = disk.open.bind(disk);
-  let release = (): void => {};
-  const held = new Promise<void>((resolve) => (release = resolve));
+  const { promise: held, resolve: release } = Promise.withResolvers<void>();
   disk.open = (name) => held.then(() => open(name));
   const [reading, compacting] = [opened.wal.read(1), opened.wal.compact(30)];
   await new Promise((resolve) => void store(opened, 1, 30).then(resolve));

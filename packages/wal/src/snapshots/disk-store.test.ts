@@ -43,9 +43,7 @@ async function store(
 }
 
 async function allOf(reader: SnapshotReader): Promise<Uint8Array> {
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of reader.chunks()) chunks.push(chunk);
-  return new Uint8Array(Buffer.concat(chunks));
+  return new Uint8Array(Buffer.concat(await Array.fromAsync(reader.chunks())));
 }
 
 async function codeOf(call: Promise<unknown>): Promise<string> {

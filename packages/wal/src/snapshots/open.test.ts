@@ -35,8 +35,7 @@ test("openSnapshot reads a snapshot under another name, away from its log", asyn
   expect([opened.identity, opened.incarnation]).toEqual([identity, incarnation]);
   const { stored } = opened.reader;
   expect([stored.snapshot.index, stored.contentBytes, [...stored.members]]).toEqual([4, 9, [9]]);
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of opened.reader.chunks()) chunks.push(chunk);
+  const chunks = await Array.fromAsync(opened.reader.chunks());
   expect(Buffer.concat(chunks).toString()).toBe("the state");
   await opened.reader.close();
 });

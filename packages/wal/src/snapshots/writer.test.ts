@@ -27,8 +27,7 @@ interface Held {
 /** A writer that has taken 6 MiB, while its first sync has not ended. Calls on its file must not overlap. */
 async function heldWriter(beforeRemoval = async (): Promise<void> => {}): Promise<Held> {
   const disk = new MemoryDisk();
-  let release = (): void => expect.unreachable();
-  const released = new Promise<void>((done) => (release = done));
+  const { promise: released, resolve: release } = Promise.withResolvers<void>();
   let isBusy = false;
   const alone = async (call: () => Promise<void>): Promise<void> => {
     expect(isBusy).toBe(false);

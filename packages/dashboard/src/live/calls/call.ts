@@ -45,7 +45,7 @@ export async function request(path: string, signal: AbortSignal, body?: object):
 
 /** Logs this tab in as a user of the store. Throws unless it is granted. */
 export async function logIn(user: string, password: string): Promise<void> {
-  const pair = btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)));
+  const pair = new TextEncoder().encode(`${user}:${password}`).toBase64();
   const signal = AbortSignal.timeout(usualTimeoutMs + 2000);
   const response = await send("v1/login", signal, undefined, `Basic ${pair}`);
   keepToken(trusted<{ token: string }>(await response.text()).token, "login");

@@ -231,8 +231,7 @@ test("one log finds a machine that is restored to what it was before, or to what
   const log = new OneLog(countingApp(), () => {});
   const first = log.machine(1, () => {});
   const second = log.machine(2, () => {});
-  const early: Uint8Array[] = [];
-  for await (const chunk of savedBy(first, [a])) early.push(chunk);
+  const early = await Array.fromAsync(savedBy(first, [a]));
   void second.apply([a, b]);
   await expect(restore(second, iterate(early))).rejects.toThrow("having applied 2");
   const never = Uint8Array.of(0, 0, 0, 9, 9);

@@ -33,7 +33,7 @@ export class RemovalChecker {
     if (!this.#lateCalls.has(record) || !("index" in ending)) return;
     // A local read asks no other copy, so nothing can stop it on a host that is cut off.
     if (call.kind === "read" && call.consistency === "local") return;
-    if ([...this.#lateHosts].some((host) => this.#givenUp.has(host))) return;
+    if (!this.#lateHosts.isDisjointFrom(this.#givenUp)) return;
     throw new Violation(
       "contract",
       `group ${this.#group} has acknowledged call ${number}, a ${call.kind} at host ${node}, ` +
