@@ -49,12 +49,8 @@ function lastCountOf({ stdout }: Subprocess): number {
 /** Restores `snapshot` into `dataDir`, and returns its count. */
 async function countIn(snapshot: string, dataDir: string): Promise<number> {
   const { clusterId } = await restoreSnapshot({ snapshot, dataDir });
-  const store = await openStore({ dataDir, clusterId });
-  try {
-    return Number((await store.get("count", { timeoutMs }))?.value);
-  } finally {
-    await store.close();
-  }
+  await using store = await openStore({ dataDir, clusterId });
+  return Number((await store.get("count", { timeoutMs }))?.value);
 }
 
 describe.concurrent("an application whose data directory is deleted", { timeout: 360_000 }, () => {

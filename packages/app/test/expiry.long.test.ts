@@ -10,14 +10,10 @@ test("a key whose time ran out while its store was closed is gone for the first 
   await first.put("lasting", 1, { ttlMs: 3_600_000 });
   await first.close();
   await sleep(3100);
-  const second = await openStore({ dataDir });
-  try {
-    expect(await second.get("brief")).toBeUndefined();
-    const lease = (await second.get("lasting"))?.lease ?? "";
-    expect((await second.raw.lease(lease))?.leftMs).toBeLessThan(3_600_000 - 3000);
-  } finally {
-    await second.close();
-  }
+  await using second = await openStore({ dataDir });
+  expect(await second.get("brief")).toBeUndefined();
+  const lease = (await second.get("lasting"))?.lease ?? "";
+  expect((await second.raw.lease(lease))?.leftMs).toBeLessThan(3_600_000 - 3000);
 });
 
 test("a key is gone on time although its process was killed right after the put", async () => {
@@ -29,11 +25,7 @@ test("a key is gone on time although its process was killed right after the put"
     process.kill(process.pid, "SIGKILL");`;
   await testProcesses().node(["--input-type=module", "-e", script, dataDir]).exited;
   await sleep(2000);
-  const store = await openStore({ dataDir });
-  try {
-    expect(await store.get("brief")).toBeUndefined();
-    expect(store.status().revision).toBe(3);
-  } finally {
-    await store.close();
-  }
+  await using store = await openStore({ dataDir });
+  expect(await store.get("brief")).toBeUndefined();
+  expect(store.status().revision).toBe(3);
 });

@@ -1,11 +1,10 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@quorate/node";
 import { createDashboard, type Dashboard } from "@quorate/server";
 import express from "express";
 import { fastify } from "fastify";
 import { expect, onTestFinished, test } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { until } from "../../node/test/until.ts";
 import { openStore } from "../src/open-store.ts";
 import { askerOf, byCookie, firstUpdate, listening, memoryStore } from "./mounts.ts";
@@ -48,8 +47,7 @@ test("a stream ends by itself where the server cannot be seen", async () => {
 });
 
 test("a member shows the others, which have mounted nothing, and is not ready without them", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "quorate-mount-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = testProcesses().directory();
   const [one = 0, two = 0] = await freePorts(2);
   const cluster = { 1: `127.0.0.1:${one}`, 2: `127.0.0.1:${two}` };
   const open = async (id: number) => {

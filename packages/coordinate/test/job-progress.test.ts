@@ -50,7 +50,7 @@ longTest("the end of a run is recorded although its process is always overtaken"
   start();
   first.callMs = 1600;
   await until(3.5);
-  finish?.(0);
+  finish(0);
   await until(12);
   expect(runs.length).toBeGreaterThan(1);
   expect(errors.length).toBeLessThanOrEqual(2);

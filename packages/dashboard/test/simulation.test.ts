@@ -1,10 +1,10 @@
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 import { fileURLToPath } from "node:url";
 import type { Page } from "playwright-core";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { run, startCommand } from "../../cli/test/command-process.ts";
 import { until } from "../../node/test/until.ts";
@@ -181,8 +181,7 @@ function withBug(code: string): string {
 
 /** A copy of the package whose core counts the votes of earlier terms. Returns its folder. */
 function mutatedPackage(): string {
-  const folder = mkdtempSync(join(tmpdir(), "quorate-mutant-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = testProcesses().directory();
   for (const name of ["bin", "dist", "package.json"]) {
     cpSync(join(root, name), join(folder, name), { recursive: true });
   }

@@ -1,8 +1,7 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { type MemberStore, openStore } from "../../app/src/open-store.ts";
 import { elect, steady } from "../../node/test/elections.ts";
 import { Election } from "../src/proto/election_pb.ts";
@@ -15,8 +14,7 @@ import { eventsOf, Watching } from "./watching.ts";
 
 /** A group of two, of which nobody runs yet. */
 async function newGroup() {
-  const folder = await mkdtemp(join(tmpdir(), "quorate-etcd-"));
-  onTestFinished(() => rm(folder, { recursive: true, force: true }));
+  const folder = testProcesses().directory();
   const cluster = new Map((await freePorts(2)).map((port, at) => [at + 1, `127.0.0.1:${port}`]));
   return async (id: number): Promise<MemberStore> => {
     const store = await openStore({ id, cluster, dataDir: join(folder, String(id)), ...steady });

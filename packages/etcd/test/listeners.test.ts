@@ -1,10 +1,10 @@
 import { once } from "node:events";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect as connectSecurely, type TLSSocket } from "node:tls";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { reloadFiles } from "../../node/src/system/watched-files.ts";
 import { Authority } from "../../node/test/certificates.ts";
@@ -12,12 +12,6 @@ import { startProgram } from "../../node/test/processes.ts";
 import { KV } from "../src/proto/rpc_pb.ts";
 import { bytes, text } from "./client.ts";
 import { gate, openStage, type Stage } from "./stub-server.ts";
-
-async function newFolder(): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "quorate-"));
-  onTestFinished(() => rm(folder, { recursive: true, force: true }));
-  return folder;
-}
 
 /** All that comes back for `sent`, until the server hangs up. */
 async function talk(socket: ReturnType<typeof connect>, sent: string): Promise<string> {
@@ -36,7 +30,7 @@ const whoAmI: Stage["range"] = async (_, { commonName = "nobody" }) => ({
 longTest(
   "a server listens at several places, and replaces the socket of a killed process",
   async () => {
-    const path = join(await newFolder(), "s");
+    const path = join(testProcesses().directory(), "s");
     const listening = `net.createServer().listen(process.argv[1], () => console.log("listens"))`;
     const killed = startProgram(listening, [path], ["-e"]);
     expect(await killed.firstLine()).toBe("listens");
@@ -94,7 +88,7 @@ test("a client that falls silent is closed, at any stage", async () => {
 
 test("with TLS, clients need a certificate, which names their user; new files are used", async () => {
   const [ours, theirs] = await Promise.all([Authority.create("ours"), Authority.create("theirs")]);
-  const file = join(await newFolder(), "server.pem");
+  const file = join(testProcesses().directory(), "server.pem");
   const renew = async (name: string): Promise<void> => {
     const { cert, key } = await ours.issue(name);
     await writeFile(file, `${cert}\n${key}`);

@@ -19,14 +19,10 @@ export const steady = {
 /** Lets each tick count 25 times, in all cores of this process, until `condition` holds. */
 export async function fastForward(what: string, condition: () => boolean): Promise<void> {
   const { tick } = RaftNode.prototype;
-  const hasty = vi.spyOn(RaftNode.prototype, "tick").mockImplementation(function (this: RaftNode) {
+  using _hasty = vi.spyOn(RaftNode.prototype, "tick").mockImplementation(function (this: RaftNode) {
     for (let count = 0; count < 25; count++) tick.call(this);
   });
-  try {
-    await until(what, condition);
-  } finally {
-    hasty.mockRestore();
-  }
+  await until(what, condition);
 }
 
 /** The one of `replicas` that leads, once all that are connected to it follow it. */

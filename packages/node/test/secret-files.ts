@@ -1,7 +1,6 @@
-import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { onTestFinished } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import type { Certified } from "./certificates.ts";
 
 /** A directory for the secrets of one test, removed at its end. */
@@ -13,9 +12,7 @@ export class SecretFiles {
   }
 
   static async create(): Promise<SecretFiles> {
-    const directory = await mkdtemp(join(tmpdir(), "quorate-secrets-"));
-    onTestFinished(() => rm(directory, { recursive: true }));
-    return new SecretFiles(directory);
+    return new SecretFiles(testProcesses().directory());
   }
 
   path(name: string): string {

@@ -1,5 +1,4 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Client } from "@quorate/client";
 import { type ErrorCode, RaftError } from "@quorate/core";
@@ -7,6 +6,7 @@ import { freePorts, openSnapshotArchive, startReplica } from "@quorate/node";
 import { exactlyOnce } from "@quorate/runtime";
 import { StoreMachine } from "@quorate/store";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { steady } from "../../node/test/elections.ts";
 import { createHttpServer } from "../src/http/server.ts";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
@@ -317,8 +317,7 @@ test("a read says what it rests on, how old it may be, and what it must see", as
 });
 
 test("a client changes members, hands over, and copies a snapshot of a real node", async () => {
-  const directory = await mkdtemp(join(tmpdir(), "quorate-admin-"));
-  onTestFinished(() => rm(directory, { recursive: true, force: true }));
+  const directory = testProcesses().directory();
   const [port, absent] = await freePorts(2);
   const dataDir = join(directory, "1");
   const replica = await startReplica({

@@ -1,5 +1,3 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Client } from "@quorate/client";
 import { RaftError } from "@quorate/core";
@@ -7,6 +5,7 @@ import { freePorts, startReplica } from "@quorate/node";
 import { exactlyOnce } from "@quorate/runtime";
 import { StoreMachine } from "@quorate/store";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { steady } from "../../node/test/elections.ts";
 import { createHttpServer } from "../src/http/server.ts";
 import { errorOf, HttpFixture } from "./http-fixture.ts";
@@ -81,8 +80,7 @@ test("a client asks the node that it names, and no other", async () => {
 });
 
 test("a real node that leads has nobody to forget, and leads on", async () => {
-  const directory = await mkdtemp(join(tmpdir(), "quorate-leader-"));
-  onTestFinished(() => rm(directory, { recursive: true, force: true }));
+  const directory = testProcesses().directory();
   const [port] = await freePorts(1);
   const replica = await startReplica({
     id: 1,

@@ -1,11 +1,10 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectStore, type ConnectStoreOptions } from "@quorate/client";
 import { assembleMember, type Store } from "@quorate/coordinate";
 import { freePorts, startReplica, storePlatform } from "@quorate/node";
 import { storeFormat, type StoreMember } from "@quorate/store";
 import { onTestFinished } from "vitest";
+import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { elect, steady } from "../../node/test/elections.ts";
 import { until } from "../../node/test/until.ts";
 import type { KvReplica } from "../src/http/kv-calls.ts";
@@ -46,8 +45,7 @@ export async function group(
   formats: readonly number[] = [storeFormat],
   overview?: GroupOverview,
 ): Promise<[Member, ...Member[]]> {
-  const directory = await mkdtemp(join(tmpdir(), "quorate-served-"));
-  onTestFinished(() => rm(directory, { recursive: true }));
+  const directory = testProcesses().directory();
   const ports = await freePorts(formats.length);
   const cluster = Object.fromEntries(ports.map((port, at) => [at + 1, `127.0.0.1:${port}`]));
   const members = formats.map(async (formatMax, at) => {

@@ -1,7 +1,6 @@
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { readFile } from "node:fs/promises";
+import { expect, test } from "vitest";
+import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 import { needs } from "../../../../scripts/suite/needs.ts";
 import { recordOnSignal } from "./flight-signal.ts";
 import { createLog } from "../logging/log.ts";
@@ -9,8 +8,7 @@ import { until } from "../../../node/test/until.ts";
 
 test("a signal for a flight record does not end a node that is still starting", async () => {
   needs("signals");
-  const dataDir = await mkdtemp(join(tmpdir(), "quorate-flight-"));
-  onTestFinished(() => rm(dataDir, { recursive: true }));
+  const dataDir = testProcesses().directory();
   const lines: string[] = [];
   const format = { format: "json", level: "info", color: false } as const;
   const log = createLog(1, format, { write: (line) => lines.push(line) });

@@ -1,11 +1,11 @@
 import { execFileSync } from "node:child_process";
 import { closeSync, constants, openSync, writeSync } from "node:fs";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { freePorts } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
 import type { Subprocess } from "../../../../scripts/processes/group.ts";
+import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { needs } from "../../../../scripts/suite/needs.ts";
 import { until } from "../../../node/test/until.ts";
@@ -33,8 +33,7 @@ async function startNode(directory: string, setting: CommandSetting): Promise<Su
 }
 
 async function directoryWithTokens(): Promise<string> {
-  const directory = await mkdtemp(join(tmpdir(), "quorate-signals-"));
-  onTestFinished(() => rm(directory, { recursive: true }));
+  const directory = testProcesses().directory();
   await writeFile(join(directory, "tokens"), "the-first-token-of-all");
   return directory;
 }

@@ -1,9 +1,9 @@
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { freePorts } from "@quorate/node";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 import { until } from "../../../node/test/until.ts";
 import { startCommand } from "../command-process.ts";
 
@@ -19,8 +19,7 @@ const traceId = "0af7651916cd43dd8448eb211c80319c";
 const parentId = "b7ad6b7169203331";
 
 test("quorate serve goes on with the trace of a request, if a provider is registered", async () => {
-  const directory = await mkdtemp(join(tmpdir(), "quorate-trace-"));
-  onTestFinished(() => rm(directory, { recursive: true, force: true }));
+  const directory = testProcesses().directory();
   const spans = join(directory, "spans");
   const [peer, http] = await freePorts(2);
   const node = startCommand(

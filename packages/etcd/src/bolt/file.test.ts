@@ -1,13 +1,12 @@
 import { randomBytes } from "node:crypto";
-import { mkdtemp, rm, utimes, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 import { withFile } from "./file.ts";
 
 test("withFile reads within blocks, across them and beyond the end, and notices a change", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "quorate-bolt-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const folder = testProcesses().directory();
   const [path, bytes] = [join(folder, "db"), randomBytes(300_000)];
   await writeFile(path, bytes);
   await withFile(path, undefined, async (file) => {

@@ -1,12 +1,11 @@
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 import { folderWithLog } from "./earlier-folder.ts";
 
 test("an instance goes on in the folder of a fixed member, if there is only one", async () => {
-  const root = await mkdtemp(join(tmpdir(), "quorate-earlier-"));
-  onTestFinished(() => rm(root, { recursive: true }));
+  const root = testProcesses().directory();
   const logIn = (name: string): Promise<void> =>
     writeFile(join(root, name, "0000000000000001.wal"), "");
   for (const name of ["1", "2", "3"]) await mkdir(join(root, name));

@@ -1,10 +1,9 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { confStateOf, newEntry, none, snapshotAtStart } from "@quorate/core";
 import { emptyMemberTable, writeLog } from "@quorate/runtime";
 import { crc32c, encodeMembers } from "@quorate/wire";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 import { openNodeDisk } from "../disk/disk.ts";
 import { keepBestLog } from "./local-folders.ts";
 
@@ -22,8 +21,7 @@ async function doubtAbout(
   voters = [1, 2, 3],
   votersOutgoing: number[] = [],
 ): Promise<string | undefined> {
-  const root = await mkdtemp(join(tmpdir(), "quorate-folders-"));
-  onTestFinished(() => rm(root, { recursive: true }));
+  const root = testProcesses().directory();
   const snapshot = snapshotAtStart({ ...confStateOf(voters), votersOutgoing });
   const paths: string[] = [];
   for (const { id, last = 2, doubted, origin = 1 } of logs) {

@@ -1,13 +1,12 @@
-import { cpSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import type { ReplicaStatus } from "@quorate/runtime";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
+import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 import { memberProcesses, nodeProcesses } from "./processes.ts";
 
 test("a member knows that its earlier runs are over, but only while it runs", async () => {
-  const base = mkdtempSync(join(tmpdir(), "quorate-"));
-  onTestFinished(() => rmSync(base, { recursive: true }));
+  const base = testProcesses().directory();
   const [directory, copy] = [mkdtempSync(join(base, "data")), join(base, "copy")];
   cpSync(directory, copy, { recursive: true });
   const status = { clusterId: "default", state: "running" };

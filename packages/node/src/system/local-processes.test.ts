@@ -1,18 +1,17 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { chmodSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { assert } from "@quorate/core";
 import { expect, onTestFinished, test } from "vitest";
+import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 import { needs } from "../../../../scripts/suite/needs.ts";
 import { LocalProcesses, localProcesses } from "./local-processes.ts";
 import { type ProcessTable, processTable } from "./process-table.ts";
 
 /** A machine on which every process has ended, as far as its table says. */
 function machine(): ProcessTable {
-  const directory = mkdtempSync(join(tmpdir(), "quorate-"));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const directory = testProcesses().directory();
   return { scope: "boot 1, namespace 1", directory, start: 7, hasEnded: () => true };
 }
 

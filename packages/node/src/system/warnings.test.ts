@@ -10,13 +10,9 @@ function read(path: string): string {
 }
 
 function printed(...warning: Parameters<typeof printWarning>): string {
-  const spy = vi.spyOn(console, "error").mockImplementation(() => {});
-  try {
-    printWarning(...warning);
-    return spy.mock.calls.map((call: unknown[]) => format(...call)).join("\n");
-  } finally {
-    spy.mockRestore();
-  }
+  using spy = vi.spyOn(console, "error").mockImplementation(() => {});
+  printWarning(...warning);
+  return spy.mock.calls.map((call: unknown[]) => format(...call)).join("\n");
 }
 
 const see = "See quorate/docs/guides/troubleshooting.md";

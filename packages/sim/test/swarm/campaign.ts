@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Campaign, Service } from "./sort.ts";
@@ -44,20 +44,16 @@ function simulate(
   options: readonly string[],
 ): { readonly status: number | null; readonly output: string } {
   // A campaign first repeats the seeds in its file of failures, so each one gets a new file.
-  const folder = mkdtempSync(join(tmpdir(), "quorate-swarm-"));
+  using folder = mkdtempDisposableSync(join(tmpdir(), "quorate-swarm-"));
   const subject = service === "core" ? [] : ["--level=whole", `--service=${service}`];
   // Shrinking the scenario of a failed seed can take longer than a stage may.
-  const own = ["--no-shrink", `--failures=${join(folder, "failures.jsonl")}`];
-  try {
-    const args = ["bin/quorate.js", "sim", ...subject, ...own, ...options];
-    const { status, stdout, error } = spawnSync(process.execPath, args, {
-      encoding: "utf8",
-      stdio: ["ignore", "pipe", "inherit"],
-      maxBuffer: 2 ** 28,
-    });
-    if (error !== undefined) throw error;
-    return { status, output: stdout };
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  const own = ["--no-shrink", `--failures=${join(folder.path, "failures.jsonl")}`];
+  const args = ["bin/quorate.js", "sim", ...subject, ...own, ...options];
+  const { status, stdout, error } = spawnSync(process.execPath, args, {
+    encoding: "utf8",
+    stdio: ["ignore", "pipe", "inherit"],
+    maxBuffer: 2 ** 28,
+  });
+  if (error !== undefined) throw error;
+  return { status, output: stdout };
 }
