@@ -88,8 +88,9 @@ function renderStep(step: StepAnswer, number: number): string[] {
     );
   }
   lines.push(`   then: ${describeConfState(confState)}; tolerates ${failures(faultsTolerated)}`);
-  for (const { message } of step.warnings)
+  for (const { message } of step.warnings) {
     lines.push(styleText("yellow", `   warning: ${message}`));
+  }
   return lines;
 }
 
