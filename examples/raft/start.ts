@@ -5,7 +5,7 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exi
 
 function start(id: number): void {
   const flags = ["--id", `${id}`, ...process.argv.slice(2)];
-  const node = fork(new URL("server.js", import.meta.url), flags);
+  const node = fork(new URL("server.ts", import.meta.url), flags);
   const stop = (): void => void node.kill();
   process.on("exit", stop);
   node.on("exit", (status) => {

@@ -9,7 +9,7 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => stopping.ab
 
 /** Starts a member again if it is killed. One that ends by itself has failed or was removed. */
 async function keepRunning(id: number): Promise<void> {
-  const args = [join(import.meta.dirname, "server.js"), `--id=${id}`, ...process.argv.slice(2)];
+  const args = [join(import.meta.dirname, "server.ts"), `--id=${id}`, ...process.argv.slice(2)];
   const { signal } = stopping;
   while (!signal.aborted) {
     const member = spawn(process.execPath, args, { stdio: "inherit" });

@@ -39,7 +39,7 @@ const threeServers = (flags: string, requests: string) => () =>
   delete process.env.QUORATE_DISCOVER;
   for (const id of [1, 2, 3]) {
     process.argv.splice(2, Infinity, "--id=" + id, ${flags});
-    await import("./server.js?" + id);
+    await import("./server.ts?" + id);
   }
   ${requests}`;
 

@@ -1,6 +1,5 @@
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import ts from "typescript";
 import { type Example, filesBeside } from "../examples.ts";
 import type { ProcessGroup, ProcessOptions } from "../processes/group.ts";
 import { root } from "../tree.ts";
@@ -21,8 +20,8 @@ export function emptyProject(processes: ProcessGroup): string {
 
 /**
  * Saves the block that `page` marks with `<!-- file: NAME -->` in `folder`, with the page's other files
- * beside it, and returns its path. TypeScript becomes JavaScript, so `jobs.ts` is saved as `jobs.js`. Among
- * several blocks of that name, `version` chooses: 0 is the first, and the default is the last.
+ * beside it, and returns its path. Among several blocks of that name, `version` chooses: 0 is the first, and
+ * the default is the last.
  */
 export function savedBlock(
   page: string,
@@ -34,19 +33,19 @@ export function savedBlock(
   const block = blocks.filter(({ markers }) => markers?.["file"] === name).at(version);
   if (block === undefined) throw new RangeError(`${page} has no such block: ${name}`);
   saveFiles(filesBeside(block, blocks), folder, edit);
-  return join(folder, savedName(name));
+  return join(folder, name);
 }
 
-/** Saves blocks under their names. Only `.ts` is transpiled: a `.mjs` must run as it stands. */
+/** Saves blocks under their names. Node.js runs no decorator, so NestJS's mark of a service is left out. */
 export function saveFiles(
   files: ReadonlyMap<string, Pick<Example, "code">>,
   folder: string,
   edit: Edit = (code) => code,
 ): void {
   for (const [name, { code }] of files) {
-    const path = join(folder, savedName(name));
+    const path = join(folder, name);
     mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, savedName(name) === name ? `${edit(code)}\n` : transpiled(edit(code)));
+    writeFileSync(path, `${edit(code).replace(/^@Injectable\(\)$/m, "")}\n`);
   }
 }
 
@@ -58,19 +57,4 @@ export function inProject(folder: string, env: ProcessOptions["env"] = {}): Proc
     // To read the machine's authorities doubles the time in which Node.js starts.
     env: { NO_COLOR: "1", NODE_EXTRA_CA_CERTS: "", ...env },
   };
-}
-
-function savedName(name: string): string {
-  return name.replace(/\.(m?)ts$/, ".$1js");
-}
-
-function transpiled(code: string): string {
-  const compilerOptions = {
-    // Node.js 20 has no `await using`.
-    target: ts.ScriptTarget.ES2023,
-    module: ts.ModuleKind.ESNext,
-    verbatimModuleSyntax: true,
-    rewriteRelativeImportExtensions: true,
-  };
-  return ts.transpileModule(code, { compilerOptions }).outputText;
 }

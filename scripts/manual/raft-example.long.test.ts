@@ -14,7 +14,7 @@ import type { Subprocess } from "../processes/group.ts";
 import { testProcesses } from "../processes/of-test.ts";
 import { root } from "../tree.ts";
 
-const built = join(root, "examples/raft/dist");
+const example = join(root, "examples/raft");
 const ids = [1, 2, 3];
 const methods = { get: "GET", put: "PUT", append: "POST" };
 
@@ -58,7 +58,7 @@ class Service {
       `--data=${this.data}`,
       "--snapshot-every=10",
     ];
-    const node = this.#processes.node([join(built, "server.js"), ...flags]);
+    const node = this.#processes.node([join(example, "server.ts"), ...flags]);
     this.nodes.set(id, node);
     return node;
   }
@@ -204,7 +204,7 @@ test("a node refuses to run twice, or with other voters than before", async () =
 test("one command starts three nodes that redirect to their leader, restarts one, and ends all", async () => {
   const processes = testProcesses();
   const cluster = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
-  const starter = processes.node([join(built, "start.js"), `--cluster=${cluster.join()}`], {
+  const starter = processes.node([join(example, "start.ts"), `--cluster=${cluster.join()}`], {
     cwd: processes.directory(),
   });
   onTestFinished(async () => void (await starter.stop("SIGTERM")));

@@ -39,7 +39,7 @@ export async function runBlock(
     port === undefined
       ? { QUORATE_DISCOVER: opensOwn ? "" : "local" }
       : { QUORATE_ENDPOINTS: `http://127.0.0.1:${port}` };
-  const program = processes.node(["program-of-the-page.js"], inProject(folder, env));
+  const program = processes.node(["program-of-the-page.ts"], inProject(folder, env));
 
   const promised = promisedOutput(edit(block.code)).map(patternOf);
   for (let count = 1; count <= promised.length; count++) {

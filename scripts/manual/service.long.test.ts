@@ -60,7 +60,7 @@ function starterOf(name: string): (count: number) => Promise<Subprocess[]> {
   saveFiles(new Map([["main.ts", { code: block.code + controls }]]), folder);
   return async (count) => {
     const members = Array.from({ length: count }, () =>
-      processes.node(["main.js"], { ipc: true, ...inProject(folder) }),
+      processes.node(["main.ts"], { ipc: true, ...inProject(folder) }),
     );
     await Promise.all(members.map((member) => member.printed(/port: \d+ /)));
     return members;

@@ -1,6 +1,7 @@
 // @module-tag long
 // Runs the programs of the last release. check.ts describes the whole check.
 import { expect, test } from "vitest";
+import type { Example } from "../examples.ts";
 import { manualPages } from "../manual/blocks.ts";
 import { driven } from "../manual/drivers.ts";
 import { runBlock } from "../manual/run.ts";
@@ -20,8 +21,14 @@ function canRun({ main }: Program): boolean {
 }
 
 function run({ main, files }: Program, waitMs?: number): Promise<void> {
-  const beside = [...files.values()].map((file) => ({ ...file, path: main.path }));
-  return runBlock(driven(main) ?? main, beside, testProcesses(), waitMs);
+  // A program that was written for a compiler may import `a.ts` as `./a.js`, which Node.js does not find.
+  const forNode = (block: Example): Example => ({
+    ...block,
+    path: main.path,
+    code: block.code.replaceAll(/(?<="\.\/[\w-]+)\.js"/g, '.ts"'),
+  });
+  const beside = [...files.values()].map(forNode);
+  return runBlock(forNode(driven(main) ?? main), beside, testProcesses(), waitMs);
 }
 
 function textOf(program: Program): string {

@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { connectStore } from "@quorate/client";
 import { freePorts, lockDirectory } from "@quorate/node";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { runTool } from "../../../scripts/child.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { runHere } from "../../cli/test/run-here.ts";
@@ -12,7 +13,13 @@ import { claimWaitMs, defaultStore, tryDefaultStore } from "../src/default-store
 import { schedule } from "../src/schedule.ts";
 import { shared } from "../src/shared.ts";
 
-const examples = "../../../examples/services/dist";
+/** The path of a service of the examples. One for NestJS is compiled first, as their README says. */
+async function service(name: string): Promise<string> {
+  const folder = "examples/services";
+  if (!name.startsWith("nest")) return `../../../${folder}/${name}.ts`;
+  expect(await runTool("tsc", ["--project", folder])).toMatchObject({ ok: true, output: "" });
+  return `../../../${folder}/dist/${name}.js`;
+}
 
 /** Sets the variables for a group on this machine, and starts programs with them. */
 async function machine(size = 3) {
@@ -131,7 +138,8 @@ longTest("the nest example reports once, and ends in order", () => reportOnce("n
 
 async function reportOnce(name: string): Promise<void> {
   const { start, numbers } = await machine();
-  const all = [1, 2, 3].map(() => start(`${examples}/${name}.js`, { PORT: "0" }));
+  const program = await service(name);
+  const all = [1, 2, 3].map(() => start(program, { PORT: "0" }));
   await until("a report", () => numbers().length > 0);
   const reporter = all.find(({ output }) => /report \d/.test(output));
   reporter?.signal("SIGTERM");
@@ -156,9 +164,10 @@ const skewed = (ms: number): string => `
 
 async function claimOnce(name: string): Promise<void> {
   const { port, url, start, numbers } = await machine();
+  const program = await service(name);
   for (const ms of [-1000, 0, 1000]) {
     const agent = `--import=data:text/javascript,${encodeURIComponent(skewed(ms))}`;
-    start(`${examples}/${name}.js`, {
+    start(program, {
       NODE_OPTIONS: `${process.env["NODE_OPTIONS"] ?? ""} ${agent}`,
       ...(ms === 0 && { QUORATE_HTTP: `127.0.0.1:${port}` }),
     });
@@ -174,7 +183,7 @@ async function claimOnce(name: string): Promise<void> {
 
 longTest("the API example's workers share a limit, also with a replacement", async () => {
   const { port, url, start, numbers } = await machine();
-  start(`${examples}/api.js`, { PORT: `${port}`, WINDOW_MS: "3600000", QUORATE_CLUSTER: "" });
+  start(await service("api"), { PORT: `${port}`, WINDOW_MS: "3600000", QUORATE_CLUSTER: "" });
   const workers = (): number[] => numbers(/(\d+) listens/g);
   const ask = async (path = "", init: RequestInit = {}): Promise<number> =>
     (await fetch(url + path, { ...init, headers: { connection: "close" } })).status;

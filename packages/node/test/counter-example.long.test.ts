@@ -3,9 +3,8 @@ import { expect, test } from "vitest";
 import { freeRange } from "../src/addresses/free-ports.ts";
 import { startProgram } from "./processes.ts";
 
-// Runs what `npm run build` made of the example, which `npm test` does first.
 const root = resolve(import.meta.dirname, "..", "..", "..");
-const program = join(root, "examples", "counter", "dist", "counter.js");
+const program = join(root, "examples", "counter", "counter.ts");
 
 test("the counter example counts on three replicas and ends by itself", async () => {
   const counter = startProgram(program, [String(await freeRange(3))]);

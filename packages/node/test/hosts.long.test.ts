@@ -48,7 +48,7 @@ test("a fourth host takes its share under load, across a kill, and no write is l
 });
 
 test("the example of shards moves them to another host, and ends by itself", async () => {
-  const program = resolve(import.meta.dirname, "../../../examples/shards/dist/shards.js");
+  const program = resolve(import.meta.dirname, "../../../examples/shards/shards.ts");
   const example = startProgram(program, [String(await freeRange(4))]);
   expect((await example.exited).status, example.output).toBe(0);
   expect(example.output).toBe(

@@ -3,9 +3,8 @@ import { resolve } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 
-// Runs what `npm run build` made of the example, which `npm test` does first.
 const root = resolve(import.meta.dirname, "..", "..", "..");
-const program = resolve(root, "examples", "simulate-your-app", "dist", "main.js");
+const program = resolve(root, "examples", "simulate-your-app", "main.ts");
 
 test("the example finds its planted defect, and tells it in a dozen steps at most", async () => {
   const { stdout } = await promisify(execFile)(process.execPath, [program]);

@@ -108,7 +108,7 @@ const browserSession = `
   import express from "express";
   import session from "express-session";
   import { defaultStore } from "quorate";
-  import { SessionStore } from "./sessions.js";
+  import { SessionStore } from "./sessions.ts";
   const store = new SessionStore(await defaultStore());
   const server = express()
     .use(session({ store, secret: "s", resave: false, saveUninitialized: false }))
@@ -167,8 +167,7 @@ test("a slow request saves its change, although another has renewed the session"
   const { group, visit, meanwhile } = await loggedIn();
   meanwhile.mockImplementation(() => visit("/1"));
   await visit("/0/slow/cart");
-  const values: unknown[] = [];
-  for await (const { value } of group.stores[2].list("sessions/")) values.push(value);
+  const values = await Array.fromAsync(group.stores[2].list("sessions/"), ({ value }) => value);
   expect(values).toMatchObject([{ user: "ann", page: "cart" }]);
   await group.advance("62s");
   expect(await visit("/2")).toBe("nobody");
@@ -176,10 +175,8 @@ test("a slow request saves its change, although another has renewed the session"
 
 test("neither a key nor a value has the id of its session", async () => {
   const { group, id } = await loggedIn();
-  const texts: string[] = [];
-  for await (const { key, value } of group.stores[1].as("text").list("sessions/")) {
-    texts.push(`${key} ${value}`);
-  }
+  const entries = group.stores[1].as("text").list("sessions/");
+  const texts = await Array.fromAsync(entries, ({ key, value }) => `${key} ${value}`);
   expect(texts).toEqual([expect.not.stringContaining(id)]);
 });
 

@@ -12,7 +12,7 @@ import { needs } from "../../suite/needs.ts";
 import { root } from "../../tree.ts";
 
 /** The folder of the compiled example. */
-export const built: string = join(root, "examples/sqlite/dist");
+export const example: string = join(root, "examples/sqlite");
 
 /** What `faults.mjs` can make a state machine do. */
 type Fault = "hang in apply" | "die in a transaction" | "die in a restore" | "die after a restore";
@@ -73,7 +73,7 @@ export class Bank {
     const cluster = (id > 3 ? [id] : [1, 2, 3]).map((each) => `${each}=${this.address(each)}`);
     const args = [
       `--import=${new URL("faults.mjs", import.meta.url).href}`,
-      join(built, "server.js"),
+      join(example, "server.ts"),
       `--id=${id}`,
       `--cluster=${cluster.join()}`,
       `--port=${this.#ports[id + 5] ?? 0}`,

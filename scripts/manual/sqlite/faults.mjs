@@ -1,6 +1,6 @@
 // Loaded before a member of examples/sqlite. It makes the state machine misbehave as the test's messages say.
-import { SqliteMachine } from "../../../examples/sqlite/dist/state-machine.js";
-import { DatabaseFiles } from "../../../examples/sqlite/dist/files.js";
+import { SqliteMachine } from "../../../examples/sqlite/state-machine.ts";
+import { DatabaseFiles } from "../../../examples/sqlite/files.ts";
 
 let fault = process.env.FAULT;
 process.on("message", (message) => ({ fault } = message));

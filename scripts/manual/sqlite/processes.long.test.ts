@@ -5,7 +5,7 @@ import { run } from "../../../packages/cli/test/command-process.ts";
 import { until } from "../../../packages/node/test/until.ts";
 import { testProcesses } from "../../processes/of-test.ts";
 import { needs } from "../../suite/needs.ts";
-import { Bank, built, request } from "./bank.ts";
+import { Bank, example, request } from "./bank.ts";
 
 async function killLeaderInTransaction(bank: Bank): Promise<void> {
   const leader = await bank.leader();
@@ -134,7 +134,7 @@ test("one command starts three members and restarts a killed one, and a backup i
   needs("signals");
   const processes = testProcesses();
   const cluster = (await freePorts(3)).map((port, at) => `${at + 1}=127.0.0.1:${port}`);
-  const args = [join(built, "start.js"), `--cluster=${cluster.join()}`, "--port=0"];
+  const args = [join(example, "start.ts"), `--cluster=${cluster.join()}`, "--port=0"];
   const cwd = processes.directory();
   const starter = processes.node(args, { cwd });
   onTestFinished(async () => void (await starter.stop("SIGTERM")));

@@ -7,7 +7,7 @@ import { emptyProject, savedBlock } from "../../../../scripts/manual/project.ts"
 import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 import { needs } from "../../../../scripts/suite/needs.ts";
 import { until } from "../../../node/test/until.ts";
-import { built, Wallets } from "./wallets.ts";
+import { example, Wallets } from "./wallets.ts";
 
 const tenants = ["acme", "globex", "initech"];
 
@@ -30,7 +30,7 @@ test("the groups of the one host that is left are restored into new hosts, with 
   const [port] = await freePorts(1);
   const edit = (code: string): string => code.replace(":7001", `:${port}`);
   const program = savedBlock("docs/guides/groups.md", "recover.ts", folder, { edit });
-  copyFileSync(join(built, "wallet.js"), join(folder, "wallet.js"));
+  copyFileSync(join(example, "wallet.ts"), join(folder, "wallet.ts"));
   const recovery = processes.node([program, old.dataDirOf(1)], { cwd: folder });
   expect((await recovery.exited).status, recovery.output).toBe(0);
 

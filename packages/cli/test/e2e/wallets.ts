@@ -12,7 +12,7 @@ import { until } from "../../../node/test/until.ts";
 import { type Ended, run } from "../command-process.ts";
 
 /** The folder of the compiled example. */
-export const built: string = join(root, "examples/shards/dist");
+export const example: string = join(root, "examples/shards");
 
 /** What the account "bank" of each tenant begins with. */
 const capital = 1_000_000;
@@ -51,7 +51,7 @@ export class Wallets {
   /** Starts `count` hosts, with the library of the release `version` if that is given. */
   static async start(count: number, version?: string): Promise<Wallets> {
     const wallets = new Wallets(await freePorts(2 * count));
-    const folder = version === undefined ? built : wallets.#exampleWith(version);
+    const folder = version === undefined ? example : wallets.#exampleWith(version);
     await Promise.all(wallets.ids.map((id) => wallets.#launch(id, folder)));
     return wallets;
   }
@@ -79,7 +79,7 @@ export class Wallets {
   /** Starts a host again with today's library, and waits as the guide says. */
   async restart(id: number, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
     await this.stop(id, signal);
-    await this.#launch(id, built);
+    await this.#launch(id, example);
     const isWell = async (): Promise<boolean> =>
       (await this.command(id, "status")).exit.status === 0;
     await until(`host ${id} is ready, and has no findings`, isWell, patienceMs);
@@ -209,7 +209,7 @@ export class Wallets {
       `--port=${port}`,
       `--data=${this.#data}`,
     ];
-    const host = this.#processes.node([join(folder, "server.js"), ...args]);
+    const host = this.#processes.node([join(folder, "server.ts"), ...args]);
     this.#hosts.set(id, host);
     await host.printed(/listens/);
   }
@@ -219,8 +219,8 @@ export class Wallets {
     const folder = this.#processes.directory();
     const library = JSON.stringify(unpackRelease(releaseOf(version), folder));
     writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
-    for (const name of readdirSync(built).filter((each) => each.endsWith(".js"))) {
-      const code = readFileSync(join(built, name), "utf8");
+    for (const name of readdirSync(example).filter((each) => each.endsWith(".ts"))) {
+      const code = readFileSync(join(example, name), "utf8");
       writeFileSync(join(folder, name), code.replaceAll('"quorate"', library));
     }
     return folder;
