@@ -1,7 +1,7 @@
 import {
   existsSync,
   mkdirSync,
-  mkdtempSync,
+  mkdtempDisposableSync,
   readFileSync,
   realpathSync,
   rmSync,
@@ -49,11 +49,7 @@ export async function installInto(folder: string): Promise<void> {
 }
 
 async function packed(): Promise<Uint8Array> {
-  const scratch = mkdtempSync(join(tmpdir(), "quorate-pack-"));
-  try {
-    const [tarball = ""] = await pack(["."], scratch);
-    return readFileSync(tarball);
-  } finally {
-    rmSync(scratch, { recursive: true, force: true });
-  }
+  using scratch = mkdtempDisposableSync(join(tmpdir(), "quorate-pack-"));
+  const [tarball = ""] = await pack(["."], scratch.path);
+  return readFileSync(tarball);
 }

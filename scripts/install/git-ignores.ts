@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { run } from "../child.ts";
@@ -11,11 +11,7 @@ export async function gitIgnores(folder: string, name: string): Promise<boolean>
   const succeeds = async (...words: string[]): Promise<boolean> =>
     (await run("git", words, { folder })).ok;
   if (await succeeds("rev-parse")) return succeeds("check-ignore", name);
-  const empty = mkdtempSync(join(tmpdir(), "quorate-git-"));
-  try {
-    await succeeds("init", "--bare", empty);
-    return await succeeds("--git-dir", empty, "--work-tree", ".", "check-ignore", name);
-  } finally {
-    rmSync(empty, { recursive: true, force: true });
-  }
+  using empty = mkdtempDisposableSync(join(tmpdir(), "quorate-git-"));
+  await succeeds("init", "--bare", empty.path);
+  return await succeeds("--git-dir", empty.path, "--work-tree", ".", "check-ignore", name);
 }

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { publint } from "publint";
@@ -12,15 +12,15 @@ import { partsOf, programsOf } from "../promise/programs.ts";
 import { root } from "../tree.ts";
 import { newProject, pack } from "./project.ts";
 
-/** The first release of the oldest TypeScript that the guide names, and types of Node.js that it reads. */
-const oldest = ["typescript@4.7.2", "@types/node@20.11.30"];
+/** The first release of the oldest TypeScript that the guide names, and the types of Node.js. */
+const oldest = ["typescript@5.6.2", "@types/node@26.6.13"];
 
-const scratch = mkdtempSync(join(tmpdir(), "quorate install "));
+const { path: scratch, remove } = mkdtempDisposableSync(join(tmpdir(), "quorate install "));
 let tarballs: readonly string[];
 beforeAll(async () => {
   tarballs = await pack(["."], join(scratch, "tarballs"));
 });
-afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+afterAll(remove);
 
 function node(folder: string, ...args: string[]): Promise<string> {
   return outputOf(process.execPath, args, { folder, timeoutMs: 240_000 });
@@ -37,7 +37,7 @@ async function compile(
   for (const file of files) writeFileSync(join(folder, file), text);
   const args = [
     ...["--module", mode === "bundler" ? "preserve" : mode, "--moduleResolution", mode],
-    ...["--strict", "--declaration", "--target", "es2023", "--lib", "es2023"],
+    ...["--strict", "--declaration", "--target", "es2025", "--lib", "es2025"],
     ...["--singleThreaded", "--skipDefaultLibCheck"],
     ...["--types", "node", "--typeRoots", join(root, "node_modules/@types")],
   ];
@@ -175,13 +175,9 @@ describe("a project that installs the tarball of quorate", () => {
   });
 });
 
-/** Whether a block is TypeScript in a page, and needs neither newer syntax nor another package. */
+/** Whether a block is TypeScript in a page, and needs no other package. */
 function suitsOldest({ path, language, code }: Example): boolean {
-  return (
-    path.endsWith(".md") &&
-    language === "ts" &&
-    !/\busing \w+ =|\bsatisfies\b|from "(?!quorate|node:|\.)/.test(code)
-  );
+  return path.endsWith(".md") && language === "ts" && !/from "(?!quorate|node:|\.)/.test(code);
 }
 
 test("the oldest TypeScript compiles the declarations, and the programs of the manual", async () => {
@@ -200,14 +196,18 @@ test("the oldest TypeScript compiles the declarations, and the programs of the m
     for (const [name, { code }] of folderOf(main, beside)) {
       const path = join(`programs/${number}`, name);
       mkdirSync(dirname(join(folder, path)), { recursive: true });
-      // Only TypeScript 5.7 imports a file by the ending `.ts`.
-      writeFileSync(join(folder, path), code.replaceAll(/(?<="\.\/[\w-]+)\.ts"/g, '.js"'));
+      writeFileSync(join(folder, path), code);
       files.push(path);
     }
   }
   writeFileSync(join(folder, "programs/package.json"), '{ "type": "module" }');
-  const flags = "--noEmit --strict --module nodenext --target es2022 --lib es2022 --types node";
-  const args = [...flags.split(" "), "--skipDefaultLibCheck", ...files];
+  const flags = "--noEmit --strict --module nodenext --target esnext --lib esnext --types node";
+  const args = [
+    ...flags.split(" "),
+    "--allowImportingTsExtensions",
+    "--skipDefaultLibCheck",
+    ...files,
+  ];
   const compiled = await runScript("node_modules/typescript/lib/tsc.js", args, { folder });
   expect(compiled).toMatchObject({ ok: true, output: "" });
 });

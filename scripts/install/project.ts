@@ -1,4 +1,10 @@
-import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  mkdirSync,
+  mkdtempDisposableSync,
+  readdirSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { outputOf } from "../child.ts";
@@ -19,21 +25,17 @@ export async function pack(folders: readonly string[], into: string): Promise<re
 }
 
 /**
- * Packs `tarball` again without the script `prepare`. npm never runs that script for a tarball, but npm 11
- * and 12 warn of it. The clone's own manifest is not touched, so an interruption cannot leave it changed.
+ * Packs `tarball` again without the script `prepare`. npm never runs that script for a tarball, but it warns
+ * of it. The clone's own manifest is not touched, so an interruption cannot leave it changed.
  */
 async function removePrepare(tarball: string): Promise<void> {
-  const scratch = mkdtempSync(join(tmpdir(), "quorate-repack-"));
-  try {
-    // GNU tar would take the drive of a Windows path for a host, so it gets a relative path.
-    copyFileSync(tarball, join(scratch, "packed.tgz"));
-    await outputOf("tar", ["-xzf", "packed.tgz"], { folder: scratch });
-    const folder = join(scratch, "package");
-    await outputOf("npm", ["pkg", "delete", "scripts.prepare"], { folder });
-    await outputOf("npm", ["pack", "--pack-destination", dirname(tarball)], { folder });
-  } finally {
-    rmSync(scratch, { recursive: true, force: true });
-  }
+  using scratch = mkdtempDisposableSync(join(tmpdir(), "quorate-repack-"));
+  // GNU tar would take the drive of a Windows path for a host, so it gets a relative path.
+  copyFileSync(tarball, join(scratch.path, "packed.tgz"));
+  await outputOf("tar", ["-xzf", "packed.tgz"], { folder: scratch.path });
+  const folder = join(scratch.path, "package");
+  await outputOf("npm", ["pkg", "delete", "scripts.prepare"], { folder });
+  await outputOf("npm", ["pack", "--pack-destination", dirname(tarball)], { folder });
 }
 
 /** Makes a project in `folder` as a user would, and installs `packages` there. */

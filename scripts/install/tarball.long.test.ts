@@ -1,9 +1,9 @@
 import {
   existsSync,
+  mkdtempDisposableSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
-  rmSync,
+  readdirSync,
   statSync,
   writeFileSync,
 } from "node:fs";
@@ -22,8 +22,8 @@ import { gitIgnores } from "./git-ignores.ts";
 import { newProject, pack } from "./project.ts";
 import { programOf, sizeLimits } from "./sizes.ts";
 
-const scratch = mkdtempSync(join(tmpdir(), "quorate install "));
-afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+const { path: scratch, remove } = mkdtempDisposableSync(join(tmpdir(), "quorate install "));
+afterAll(remove);
 
 function node(folder: string, ...args: string[]): Promise<string> {
   return outputOf(process.execPath, args, { folder, timeoutMs: 240_000 });
@@ -46,7 +46,7 @@ describe("the command that installs from a clone", () => {
     const page = "docs/start/tutorial.md";
     const commandIn = (path: string): string | undefined =>
       /^(npm .*?install\S*) \.\.\//m.exec(readFileSync(join(root, path), "utf8"))?.[1];
-    expect(commandIn(page)).toMatch(/install\.js$/);
+    expect(commandIn(page)).toMatch(/install\.ts$/);
     expect(commandIn(page)).toBe(commandIn("README.md"));
   });
 

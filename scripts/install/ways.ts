@@ -1,18 +1,18 @@
 // Tries the manual's ways to install the package. Each function gets an empty folder, whose path has spaces.
 import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { outputOf } from "../child.ts";
 import { examplesIn } from "../examples.ts";
 import { at, parseJson, textAt } from "../json.ts";
-import { oldestNode } from "../platforms/runtimes.ts";
+import { node24 } from "../platforms/runtimes.ts";
 import { root } from "../tree.ts";
-import { commandToGet, newestNpm, type Npm, typeCommands } from "./npm.ts";
+import { commandToGet, newestNpm, type Npm, npm11, typeCommands } from "./npm.ts";
 
 const tutorial = "docs/start/tutorial.md";
 const installer = `node "${join(root, "scripts/install.ts")}"`;
 
-/** npm 11 and 12 warn of the script `prepare` of a git URL, of a folder, and of what `npm pack` has made. */
+/** npm warns of the script `prepare` of a git URL, of a folder, and of what `npm pack` has made. */
 const ofPrepare = /^npm warn install-scripts/;
 
 /** This command succeeds only if the application in the current folder can load Quorate. */
@@ -26,14 +26,12 @@ function lineOfReadme(): string {
 }
 
 /** Follows the README in a new clone of the last commit. That takes a build. */
-export async function tryUnbuiltClone(npm: Npm, folder: string): Promise<void> {
+export async function tryUnbuiltClone(folder: string): Promise<void> {
   const clone = await cloneInto(folder);
-  // Some libraries of the tests need a newer Node.js, and the build loads none of them.
-  const allowed = npm.runtime === oldestNode ? /^npm warn EBADENGINE/ : undefined;
-  await typeCommands(npm, clone, lineOfReadme(), allowed);
+  await typeCommands(newestNpm, clone, lineOfReadme());
   assert.equal(await outputOf("git", ["status", "--short"], { folder: clone }), "");
   rmSync(clone, { recursive: true });
-  await expectSelfContained(npm, join(folder, "my-app"));
+  await expectSelfContained(newestNpm, join(folder, "my-app"));
 }
 
 /** Installs the last commit by its git URL, with the newest npm. That takes a build. */
@@ -44,7 +42,7 @@ export async function installByGitUrl(folder: string): Promise<void> {
 
 /** Installs the last commit with pnpm, by its git URL and then as a tarball. That takes a build. */
 export async function tryPnpm(folder: string): Promise<void> {
-  const pnpm = await commandToGet("pnpm@12.31.0");
+  const pnpm = await commandToGet("pnpm@12.32.0");
   const own = `export XDG_DATA_HOME="$PWD/data" XDG_CACHE_HOME="$PWD/cache"`;
   const type = (commands: string): Promise<string> =>
     typeCommands(newestNpm, folder, `${pnpm}; ${own}; ${commands}\n${load}`);
@@ -62,6 +60,18 @@ export async function tryYarn1(folder: string): Promise<void> {
   await assert.rejects(add(`git+file://${root}`), /Workspaces can only be enabled/);
   await add(`./$(npm pack --silent "${root}")`);
   await typeCommands(newestNpm, folder, load);
+}
+
+/** A Node.js that is too old is told so: by the package that `folder` has installed, and in a clone. */
+export async function tryOlderNode(folder: string): Promise<void> {
+  const older = `export PATH="${dirname(await node24.program())}:$PATH"`;
+  const refusal = /needs Node\.js >=26, and this is 24\./;
+  const commands = ["npx --no-install quorate --version", load, `node --eval 'require("quorate")'`];
+  for (const command of commands) {
+    await assert.rejects(typeCommands(npm11, folder, `${older}; ${command}`), refusal);
+  }
+  const clone = await cloneInto(folder);
+  await assert.rejects(typeCommands(npm11, clone, `${older}; npm ci`), /EBADDEVENGINES.*>=26/);
 }
 
 /** Tries all that depends on the version of npm and takes no build. */
@@ -87,10 +97,6 @@ async function tryFromGitUrl(npm: Npm, repository: string, application: string):
   writeFileSync(join(application, "package.json"), "{}\n");
   const commands = commandsForGitUrl(repository, "allow-git");
   await typeCommands(npm, application, `${commands}\n${isBuilt}; npm ci; ${isBuilt}`, ofPrepare);
-  // Only npm 10 builds a git URL in spite of this flag. The cache is empty, as in the build of an image.
-  if (npm.major === 10) {
-    await typeCommands(npm, application, `npm ci --ignore-scripts --cache empty; ${isBuilt}`);
-  }
 
   // The negation overrides any rule of the developer's own.
   const change = `rm .npmrc; echo '!*.tgz' > .gitignore; ${installer} .`;

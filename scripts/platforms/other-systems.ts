@@ -4,12 +4,11 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { transformSync } from "rolldown/utils";
 import { run } from "../child.ts";
 import { examplesIn, isProgram } from "../examples.ts";
 import { ProcessGroup, type ProcessExit, type Subprocess } from "../processes/group.ts";
-import { condaProgram } from "../processes/installed.ts";
 import { root } from "../tree.ts";
+import { nodeForWindows } from "./runtimes.ts";
 import { node } from "./tools/project.ts";
 
 type Variables = Readonly<Record<string, string>>;
@@ -46,13 +45,7 @@ export async function tryWindows(folder: string): Promise<void> {
     assert(ok, `this check needs Wine for 64 bits, which ${how}\n${output}`);
     await trySystem(folder, {
       within: () => ["sh", "-c", throughFile, `${randomUUID()}.log`],
-      node: await condaProgram({
-        name: "nodejs",
-        version: "22.22.2",
-        platform: "win-64",
-        program: "node.exe",
-        variable: "WINDOWS_NODE_BIN",
-      }),
+      node: process.env["WINDOWS_NODE_BIN"] ?? (await nodeForWindows()),
       env,
       // Linux sees only the last byte of STATUS_CONTROL_C_EXIT.
       interrupted: { status: 0x3a, signal: null },
@@ -84,9 +77,9 @@ async function trySystem(folder: string, system: System): Promise<void> {
   const programs = examplesIn({ path: "README.md", text }).filter(isProgram);
   const address = `127.0.0.1:${await freeRange(1)}`;
   for (const [at, name] of ["core", "typed", "job", "store"].entries()) {
-    const { code } = transformSync(`${name}.ts`, programs[at]?.code ?? "");
+    const code = programs[at]?.code ?? "";
     const moved = code.replace(/127\.0\.0\.1:\d+/, address).replace("data/store", longPath);
-    writeFileSync(join(folder, `${name}.mjs`), moved);
+    writeFileSync(join(folder, `${name}.mts`), moved);
   }
   for (const trial of [tryReadme, tryKill, tryBackup, tryLocal]) {
     await ProcessGroup.with((processes) => trial(new Terminal(folder, system, processes)));
@@ -131,11 +124,11 @@ class Terminal {
 }
 
 async function tryReadme(terminal: Terminal): Promise<void> {
-  assert.equal((await terminal.outputOf(["core.mjs"])).match(/applies 42/g)?.length, 3);
-  assert.match(await terminal.outputOf(["typed.mjs"]), /^98 left/m);
-  assert.match(await terminal.outputOf(["typed.mjs"]), /^96 left/m);
+  assert.equal((await terminal.outputOf(["core.mts"])).match(/applies 42/g)?.length, 3);
+  assert.match(await terminal.outputOf(["typed.mts"]), /^98 left/m);
+  assert.match(await terminal.outputOf(["typed.mts"]), /^96 left/m);
 
-  const job = terminal.node(["job.mjs"], { QUORATE_DISCOVER: "local" });
+  const job = terminal.node(["job.mts"], { QUORATE_DISCOVER: "local" });
   await job.printed(/report for/, timeoutMs);
   job.signal("SIGINT");
   assert.deepEqual(await exitOf(job), terminal.system.interrupted);
@@ -145,7 +138,7 @@ async function tryReadme(terminal: Terminal): Promise<void> {
 /** The store of the README answers at its socket, and keeps its data when it is killed. */
 async function tryKill(terminal: Terminal): Promise<void> {
   for (const number of ["1", "2"]) {
-    const store = terminal.node(["store.mjs"]);
+    const store = terminal.node(["store.mts"]);
     assert.equal(await store.printed(/start number (\d+)/, timeoutMs), number);
     assert.match(await terminal.quorate(`dir:${longPath}`, "status"), /leader/);
     await store.kill();

@@ -1,12 +1,19 @@
-import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { cpSync, mkdtempDisposableSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { build } from "rolldown";
 import { run } from "../child.ts";
-import { newestNpm, npms, oldestNpm } from "../install/npm.ts";
+import { npms } from "../install/npm.ts";
 import { newProject, pack } from "../install/project.ts";
 import { sizeLimits } from "../install/sizes.ts";
-import { installByGitUrl, tryNpm, tryPnpm, tryUnbuiltClone, tryYarn1 } from "../install/ways.ts";
+import {
+  installByGitUrl,
+  tryNpm,
+  tryOlderNode,
+  tryPnpm,
+  tryUnbuiltClone,
+  tryYarn1,
+} from "../install/ways.ts";
 import { Progress } from "../progress.ts";
 import {
   counted,
@@ -20,15 +27,9 @@ import {
 import { root } from "../tree.ts";
 import { linesInBrowser } from "./browser.ts";
 import { tryMacosBranches, tryWindows } from "./other-systems.ts";
-import {
-  bun,
-  newestRuntimes,
-  offline,
-  olderRuntimes,
-  ownRuntime,
-  type Runtime,
-} from "./runtimes.ts";
+import { bun, newestRuntimes, offline, ownRuntime, type Runtime } from "./runtimes.ts";
 import { tryBundledThreads, tryBundlers } from "./tools/bundlers.ts";
+import { tryJest } from "./tools/jest.ts";
 import { tryNest } from "./tools/nest.ts";
 import { tryNextBuild, tryNextDev } from "./tools/next.ts";
 import { tryPm2, tryVitestAndTsx } from "./tools/runners.ts";
@@ -37,8 +38,9 @@ import { anywhere, threadTrials, type Trial, trials } from "./trials.ts";
 const here = join(root, "scripts/platforms");
 const timeoutMs = 300_000;
 
-const next15 = "next@15.5.31";
-const turbopack = { version: next15, flags: ["--turbopack"] };
+/** Next.js 15 calls the JavaScript API of TypeScript, which version 7 lacks. */
+const next15 = { older: ["next@15.5.31", "typescript@6.0.3"] };
+const turbopack = { ...next15, flags: ["--turbopack"] };
 const webpack = { flags: ["--webpack"] };
 
 /** Each installs the package outside the repository, and tries it in one place where it should work. */
@@ -51,25 +53,26 @@ export const platforms: readonly Stage[] = [
   ...newestRuntimes.map(inRuntime),
   stage("browser", fromTarball, tryBrowser),
   stage("git", installByGitUrl, (folder) => tryRuntime({ ...ownRuntime, name: "git" }, folder)),
-  installation("clone", (folder) => tryUnbuiltClone(newestNpm, folder)),
-  installation("clone-on-node-20", (folder) => tryUnbuiltClone(oldestNpm, folder)),
+  installation("clone", tryUnbuiltClone),
   ...npms.map((npm) => installation(`npm-${npm.major}`, (folder) => tryNpm(npm, folder))),
   installation("pnpm", tryPnpm),
   installation("yarn-1", tryYarn1),
-  ...olderRuntimes.map(inRuntime),
-  tool("next-15-dev", (folder) => tryNextDev(folder, { version: next15 })),
-  tool("next-15-build", (folder) => tryNextBuild(folder, { version: next15 })),
+  tool("older-node", tryOlderNode),
+  tool("next-15-dev", (folder) => tryNextDev(folder, next15)),
+  tool("next-15-build", (folder) => tryNextBuild(folder, next15)),
   tool("next-15-build-turbopack", (folder) => tryNextBuild(folder, turbopack)),
   tool("next-15-dev-turbopack", (folder) => tryNextDev(folder, turbopack)),
   tool("next-16-build-webpack", (folder) => tryNextBuild(folder, webpack)),
   tool("next-16-dev-webpack", (folder) => tryNextDev(folder, webpack)),
-  tool("jest-29", (folder) => tryNest(folder, "jest@29.7.0")),
+  tool("nest-11", (folder) => tryNest(folder, "11.2.15")),
+  tool("jest-30", (folder) => tryJest(folder, "30.5.2")),
+  tool("jest-29", (folder) => tryJest(folder, "29.7.0")),
   tool("bundled-threads", tryBundledThreads),
   tool("vitest-and-tsx", tryVitestAndTsx),
   tool("pm2", tryPm2),
   tool("windows", tryWindows),
   tool("macos-branches", tryMacosBranches),
-  ...[...newestRuntimes, ...olderRuntimes].map((runtime) =>
+  ...newestRuntimes.map((runtime) =>
     stage(`thread-in-${runtime.name}`, fromTarball, (folder) =>
       tryRuntime(runtime, folder, threadTrials),
     ),
@@ -100,8 +103,8 @@ async function fromTarball(folder: string): Promise<void> {
 }
 
 async function installTarball(): Promise<string> {
-  const folder = mkdtempSync(join(tmpdir(), "quorate installed "));
-  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
+  const { path: folder, remove } = mkdtempDisposableSync(join(tmpdir(), "quorate installed "));
+  process.once("exit", remove);
   await newProject(folder, await pack(["."], join(folder, "tarballs")));
   return folder;
 }
@@ -129,13 +132,9 @@ function stage(
   return {
     name,
     async run() {
-      const folder = mkdtempSync(join(tmpdir(), `quorate ${name} `));
-      try {
-        await install(folder);
-        return await tryIn(folder);
-      } finally {
-        rmSync(folder, { recursive: true, force: true });
-      }
+      using folder = mkdtempDisposableSync(join(tmpdir(), `quorate ${name} `));
+      await install(folder.path);
+      return await tryIn(folder.path);
     },
   };
 }

@@ -1,5 +1,6 @@
 // Programs and libraries that only long tests need. Each is installed when it is first needed, and kept
 // until the next `npm ci`.
+import { hash } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { outputOf, run } from "../child.ts";
@@ -11,8 +12,6 @@ const cache = join(root, "node_modules/.cache/installed");
 export interface CondaPackage {
   readonly name: string;
   readonly version: string;
-  /** By default, the build is that for this machine. */
-  readonly platform?: "win-64";
   readonly program: string;
   /** The environment variable that may name a copy of the program, so that nothing is installed. */
   readonly variable: string;
@@ -30,7 +29,6 @@ export const redis: CondaPackage = {
 export async function condaProgram({
   name,
   version,
-  platform,
   program,
   variable,
 }: CondaPackage): Promise<string> {
@@ -41,7 +39,6 @@ export async function condaProgram({
     const prefix = join(folder, "environment");
     const channel = ["--override-channels", "--channel", "conda-forge"];
     const wanted = ["--yes", "--prefix", prefix, ...channel, `${name}=${version}`];
-    if (platform !== undefined) wanted.push("--platform", platform);
     for (const tool of ["micromamba", "mamba", "conda"]) {
       if (!(await run(tool, ["--version"])).ok) continue;
       await outputOf(tool, ["create", ...wanted]);
@@ -51,7 +48,7 @@ export async function condaProgram({
       `${program} comes from conda-forge: install micromamba, or give its path in ${variable}`,
     );
   });
-  return join(environment, platform === "win-64" ? "" : "bin", program);
+  return join(environment, "bin", program);
 }
 
 /** Resolves with the folder of a checkout of `commit`, in which its own tools have built the package. */
@@ -65,6 +62,19 @@ export function builtRelease(commit: string): Promise<string> {
     rmSync(join(checkout, "node_modules"), { recursive: true });
     return checkout;
   });
+}
+
+/** Resolves with a `node_modules` that npm has filled. `words` are packages as `name@version`, and flags. */
+export async function npmPackages(...words: readonly string[]): Promise<string> {
+  const project = await installed(
+    `npm-${hash("sha256", words.join()).slice(0, 12)}`,
+    async (folder) => {
+      const flags = ["--prefer-offline", "--ignore-scripts", "--no-audit", "--no-fund"];
+      await outputOf("npm", ["install", "--prefix", folder, ...flags, ...words]);
+      return folder;
+    },
+  );
+  return join(project, "node_modules");
 }
 
 const installations = new Map<string, Promise<string>>();

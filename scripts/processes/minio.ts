@@ -2,10 +2,9 @@
 // first needed, and kept until the next `npm ci`.
 import { randomBytes } from "node:crypto";
 import { mkdirSync } from "node:fs";
-import { join } from "node:path";
-import { outputOf } from "../child.ts";
+import { dirname, join } from "node:path";
 import type { ProcessGroup } from "./group.ts";
-import { type CondaPackage, condaProgram, installed } from "./installed.ts";
+import { type CondaPackage, condaProgram, npmPackages } from "./installed.ts";
 
 /** The server that stands in for S3. */
 export const minio: CondaPackage = {
@@ -15,7 +14,7 @@ export const minio: CondaPackage = {
   variable: "MINIO_BIN",
 };
 /** The version of the client that the tests use, and that users are told to install. */
-export const clientVersion = "3.1194.0";
+export const clientVersion = "3.1204.0";
 
 /** A running MinIO with one empty bucket. */
 export interface Minio {
@@ -72,24 +71,14 @@ export function confinedTo(
 
 /** Resolves with a directory whose `node_modules` has `@aws-sdk/client-s3`. */
 export function installedClient(): Promise<string> {
-  return clientOf(clientVersion, []);
+  return clientOf(clientVersion);
 }
 
 /** The same for the oldest client that is supported, with the dependencies that it had at its release. */
 export function oldestClient(): Promise<string> {
-  return clientOf("3.729.0", ["--before", "2025-01-17"]);
+  return clientOf("3.729.0", "--before=2025-01-17");
 }
 
-function clientOf(version: string, more: readonly string[]): Promise<string> {
-  return installed(`s3-client-${version}`, async (folder) => {
-    const flags = ["--prefer-offline", "--ignore-scripts", "--no-audit", "--no-fund", ...more];
-    await outputOf("npm", [
-      "install",
-      "--prefix",
-      folder,
-      ...flags,
-      `@aws-sdk/client-s3@${version}`,
-    ]);
-    return folder;
-  });
+async function clientOf(version: string, ...flags: readonly string[]): Promise<string> {
+  return dirname(await npmPackages(`@aws-sdk/client-s3@${version}`, ...flags));
 }

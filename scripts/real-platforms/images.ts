@@ -6,8 +6,7 @@ import {
   createReadStream,
   existsSync,
   mkdirSync,
-  mkdtempSync,
-  rmSync,
+  mkdtempDisposableSync,
   symlinkSync,
   writeFileSync,
 } from "node:fs";
@@ -35,33 +34,30 @@ export interface Image {
 
 /** Writes the archive of an image to the file at `path`. */
 export async function writeImage(path: string, { names, layers, config }: Image): Promise<void> {
-  const folder = mkdtempSync(`${path}-`);
-  try {
-    const files = layers.map((_, index) => `${index}.tar`);
-    const digests: string[] = [];
-    for (const [index, layer] of layers.entries()) {
-      const file = join(folder, `${index}.tar`);
-      await outputOf("tar", ["--create", "--numeric-owner", "--file", file, "."], {
-        folder: layer,
-      });
-      const digest = createHash("sha256");
-      await pipeline(createReadStream(file), digest);
-      digests.push(`sha256:${digest.digest("hex")}`);
-    }
-    const architecture = process.arch === "x64" ? "amd64" : process.arch;
-    const rootfs = { type: "layers", diff_ids: digests };
-    const descriptions = {
-      "config.json": { architecture, os: "linux", config, rootfs },
-      "manifest.json": [{ Config: "config.json", RepoTags: names, Layers: files }],
-    };
-    for (const [name, json] of Object.entries(descriptions)) {
-      writeFileSync(join(folder, name), JSON.stringify(json));
-    }
-    const members = [...Object.keys(descriptions), ...files];
-    await outputOf("tar", ["--create", "--file", path, ...members], { folder });
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
+  using scratch = mkdtempDisposableSync(`${path}-`);
+  const folder = scratch.path;
+  const files = layers.map((_, index) => `${index}.tar`);
+  const digests: string[] = [];
+  for (const [index, layer] of layers.entries()) {
+    const file = join(folder, `${index}.tar`);
+    await outputOf("tar", ["--create", "--numeric-owner", "--file", file, "."], {
+      folder: layer,
+    });
+    const digest = createHash("sha256");
+    await pipeline(createReadStream(file), digest);
+    digests.push(`sha256:${digest.digest("hex")}`);
   }
+  const architecture = process.arch === "x64" ? "amd64" : process.arch;
+  const rootfs = { type: "layers", diff_ids: digests };
+  const descriptions = {
+    "config.json": { architecture, os: "linux", config, rootfs },
+    "manifest.json": [{ Config: "config.json", RepoTags: names, Layers: files }],
+  };
+  for (const [name, json] of Object.entries(descriptions)) {
+    writeFileSync(join(folder, name), JSON.stringify(json));
+  }
+  const members = [...Object.keys(descriptions), ...files];
+  await outputOf("tar", ["--create", "--file", path, ...members], { folder });
 }
 
 /**

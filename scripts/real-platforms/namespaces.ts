@@ -55,7 +55,7 @@ exec "$@"`;
 
 /** What runs in the namespaces. */
 export interface Confined {
-  /** A module of the built scripts. It finds all that `installed` has fetched before, and can fetch nothing. */
+  /** A module of the scripts. It finds all that `installed` has fetched before, and can fetch nothing. */
   readonly module: URL;
   readonly args?: readonly string[];
   /** Its working directory and home, from `ProcessGroup.directory`. All in it is given to the new root. */

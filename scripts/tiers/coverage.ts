@@ -18,7 +18,7 @@ const testName = /\.(test|spec)\.[cm]?[jt]sx?$|_test\.(go|py)$|(^|\/)(test_|vali
 const starters: Readonly<Record<string, string>> = {
   "examples/nest/src/invoices.service.spec.ts": "nest",
   "examples/next/lib/jobs.spec.ts": "next-16-build",
-  "examples/testing/jest.test.js": "nest",
+  "examples/testing/jest.test.js": "jest-30",
   "examples/testing/node.test.mjs": "packages/app/test/test-group/runners.long.test.ts",
   "examples/testing/vitest.test.mjs": "packages/app/test/test-group/runners.long.test.ts",
 };

@@ -123,8 +123,8 @@ function realPartOf(path: string): string | undefined {
 }
 
 function platformStages(): readonly TierStage[] {
-  const runtimes = /^(node-2[246]|deno|bun|browser|thread-in-.*)$/;
-  const tools = /^(nest|jest-29|bundlers|bundled-threads|vitest-and-tsx|pm2)$/;
+  const runtimes = /^(node-26|deno|bun|browser|thread-in-.*)$/;
+  const tools = /^(nest.*|jest-\d+|bundlers|bundled-threads|vitest-and-tsx|pm2)$/;
   const validator = "scripts/platforms/validate-files.py";
   const validate = { command: ["python3", validator], reads: [validator, "examples/deploy"] };
   return [
@@ -137,7 +137,7 @@ function platformStages(): readonly TierStage[] {
     stage("frameworks", "waits", 30, onPlatforms(tools)),
     stage("systems", "waits", 20, onPlatforms(/^(windows|macos-branches)$/), ["wine"]),
     {
-      ...stage("git", "waits", 30, onPlatforms(/^(git|clone.*|npm-\d+|pnpm|yarn-1)$/)),
+      ...stage("git", "waits", 30, onPlatforms(/^(git|clone|older-node|npm-\d+|pnpm|yarn-1)$/)),
       usesLastCommit: true,
     },
   ];

@@ -1,9 +1,9 @@
 import { Module, type OnApplicationShutdown } from "@nestjs/common";
 import { ThrottlerModule } from "@nestjs/throttler";
 import { defaultStore, nestLimitStore } from "quorate";
-import { HelloController } from "./hello.controller";
-import { InvoicesService } from "./invoices.service";
-import { Mailer } from "./mailer";
+import { HelloController } from "./hello.controller.js";
+import { InvoicesService } from "./invoices.service.js";
+import { Mailer } from "./mailer.js";
 
 @Module({
   imports: [

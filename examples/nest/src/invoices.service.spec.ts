@@ -1,7 +1,8 @@
 import { Test } from "@nestjs/testing";
 import { type TestGroup, testGroup } from "quorate/testing";
-import { InvoicesService } from "./invoices.service";
-import { Mailer } from "./mailer";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { InvoicesService } from "./invoices.service.js";
+import { Mailer } from "./mailer.js";
 
 let group: TestGroup;
 
@@ -13,7 +14,7 @@ beforeEach(async () => {
 afterEach(() => group.close());
 
 test("sends the invoices once a day", async () => {
-  const send = jest.fn();
+  const send = vi.fn();
   const providers = [InvoicesService, { provide: Mailer, useValue: { send } }];
   const app = await Test.createTestingModule({ providers }).compile();
   await app.init();

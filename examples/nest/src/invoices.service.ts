@@ -1,6 +1,6 @@
 import { Injectable, type OnModuleDestroy, type OnModuleInit } from "@nestjs/common";
 import { type Job, schedule } from "quorate";
-import { Mailer } from "./mailer";
+import { Mailer } from "./mailer.js";
 
 @Injectable()
 export class InvoicesService implements OnModuleInit, OnModuleDestroy {

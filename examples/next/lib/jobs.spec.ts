@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 import { testGroup } from "quorate/testing";
-import { startJobs } from "./jobs";
+import { startJobs } from "./jobs.ts";
 
 test("sends the invoices once a day", async () => {
   await using group = await testGroup();

@@ -12,7 +12,7 @@ const runtime = process.argv.slice(2);
 const isBun = process.versions.bun !== undefined;
 const isNode = !isBun && process.versions.deno === undefined;
 
-// Under the permission model, current versions of Node.js refuse to sync a file.
+// Under the permission model, Node.js refuses to sync a file.
 writeFileSync(
   "two-stores.mjs",
   `import { openStore } from "quorate";
@@ -80,17 +80,9 @@ for (let count = 0; count < 2; count++) {
 }
 
 if (isNode) {
-  const known = (flag) => process.allowedNodeEnvironmentFlags.has(flag);
-  if (known("--permission-audit")) {
-    await check([...runtime, "--permission-audit", "two-stores.mjs"]);
-  }
+  await check([...runtime, "--permission-audit", "two-stores.mjs"]);
   const allowed = resolve(mkdtempSync("data-"));
-  const model = [
-    known("--permission") ? "--permission" : "--experimental-permission",
-    "--allow-fs-read=*",
-    `--allow-fs-write=${allowed}`,
-    ...["--allow-net"].filter(known),
-  ];
+  const model = ["--permission", "--allow-fs-read=*", `--allow-fs-write=${allowed}`, "--allow-net"];
   await check([...runtime, ...model, "two-stores.mjs"], /restricted.*--allow-worker/);
   model.push("--allow-worker");
   const printed = await check([...runtime, ...model, "two-stores.mjs"]);

@@ -2,9 +2,8 @@ import assert from "node:assert/strict";
 import {
   copyFileSync,
   mkdirSync,
-  mkdtempSync,
+  mkdtempDisposableSync,
   readdirSync,
-  rmSync,
   statSync,
   writeFileSync,
 } from "node:fs";
@@ -17,8 +16,8 @@ import { addWitness, witness } from "./witness.ts";
 
 const bundlers = [
   "esbuild@0.28.2",
-  "webpack@5.114.3",
-  "rollup@4.67.4",
+  "webpack@5.114.6",
+  "rollup@5.2.1",
   "@rollup/plugin-node-resolve@16.1.0",
   "@rollup/plugin-commonjs@29.1.2",
 ];
@@ -36,14 +35,10 @@ export async function tryBundlers(folder: string, limits: readonly SizeLimit[]):
   for (const [at, limit] of limits.entries()) {
     writeFileSync(join(folder, `small/${at}.mjs`), programOf(limit));
   }
-  const alone = mkdtempSync(`${folder}alone`);
-  try {
-    assert.equal(await node(folder, ...v8Flags, "bundle.mjs", alone), "", "a bundler warns");
-    await checkApplication(join(alone, "app"));
-    await checkSizes(alone, limits);
-  } finally {
-    rmSync(alone, { recursive: true, force: true });
-  }
+  using alone = mkdtempDisposableSync(`${folder}alone`);
+  assert.equal(await node(folder, ...v8Flags, "bundle.mjs", alone.path), "", "a bundler warns");
+  await checkApplication(join(alone.path, "app"));
+  await checkSizes(alone.path, limits);
 }
 
 /** Bundles application.mjs in `folder` in every form, and has each witnessed where nothing is installed. */
@@ -51,20 +46,16 @@ export async function tryBundledThreads(folder: string): Promise<void> {
   await addPackages(folder, bundlers);
   addWitness(folder);
   copyFileSync(join(programs, "bundle-forms.mjs"), join(folder, "bundle-forms.mjs"));
-  const alone = mkdtempSync(`${folder}alone`);
-  try {
-    assert.equal(await node(folder, "bundle-forms.mjs", alone), "", "a bundler warns");
-    const files = scriptsIn(alone);
-    assert.equal(files.length, 14);
-    for (const ending of [".cjs", ".mjs"]) {
-      const some = files.filter((file) => file.endsWith(ending));
-      await witness(
-        folder,
-        some.map((file) => ({ args: [file], folder: alone, end: "exit", isPlain: true })),
-      );
-    }
-  } finally {
-    rmSync(alone, { recursive: true, force: true });
+  using alone = mkdtempDisposableSync(`${folder}alone`);
+  assert.equal(await node(folder, "bundle-forms.mjs", alone.path), "", "a bundler warns");
+  const files = scriptsIn(alone.path);
+  assert.equal(files.length, 14);
+  for (const ending of [".cjs", ".mjs"]) {
+    const some = files.filter((file) => file.endsWith(ending));
+    await witness(
+      folder,
+      some.map((file) => ({ args: [file], folder: alone.path, end: "exit", isPlain: true })),
+    );
   }
 }
 

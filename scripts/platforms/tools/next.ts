@@ -2,10 +2,9 @@ import assert from "node:assert/strict";
 import {
   cpSync,
   existsSync,
-  mkdtempSync,
+  mkdtempDisposableSync,
   readFileSync,
   renameSync,
-  rmSync,
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
@@ -17,8 +16,8 @@ import { addWitness, witness } from "./witness.ts";
 
 /** How examples/next is run. */
 export interface NextSetting {
-  /** Another one than the example's: `next@15.0.0`. */
-  readonly version?: string;
+  /** Packages that take the place of the example's, such as `next@15.0.0`. */
+  readonly older?: readonly string[];
   /** What chooses another bundler than that version's own. */
   readonly flags?: readonly string[];
 }
@@ -30,9 +29,9 @@ const route = "/witnessed";
 /** Runs the example in `folder` with `next dev`, and edits it meanwhile. */
 export async function tryNextDev(
   folder: string,
-  { version, flags = [] }: NextSetting,
+  { older = [], flags = [] }: NextSetting,
 ): Promise<void> {
-  await prepare(folder, version);
+  await prepare(folder, older);
   // The example imports its jobs late. The guide imports them at once, also into the edge runtime.
   const register =
     'export const register = () => process.env["NEXT_RUNTIME"] === "nodejs" && startJobs();';
@@ -68,54 +67,51 @@ export async function tryNextDev(
 /** Tests and builds the example in `folder`. Runs it with `next start`, and as a standalone server. */
 export async function tryNextBuild(
   folder: string,
-  { version, flags = [] }: NextSetting,
+  { older = [], flags = [] }: NextSetting,
 ): Promise<void> {
-  await prepare(folder, version);
-  await node(folder, "--import", "tsx", "--test", "lib/jobs.spec.ts");
+  await prepare(folder, older);
+  await node(folder, "--test", "lib/jobs.spec.ts");
   writeFileSync(join(folder, "next.config.mjs"), 'export default { output: "standalone" };\n');
   const built = await node(folder, next, "build", ...flags);
   assert.doesNotMatch(built, /quorate:|node_modules.quorate|with warnings|Module not found/, built);
   assert(!existsSync(join(folder, "quorate-data")), "next build has started a member");
 
   // Where no node_modules is above it.
-  const alone = mkdtempSync(`${folder}alone`);
-  try {
-    renameSync(join(folder, ".next/standalone"), join(alone, "app"));
-    // The example sets QUORATE_DISCOVER only for `next dev`.
-    const env = { QUORATE_DISCOVER: "local", QUORATE_DATA_DIR: join(alone, "data") };
-    await withApp({ folder, args: [next, "start", ...loopback], env }, async (first) => {
-      await checkAll(first);
-      await withApp({ folder: join(alone, "app"), args: ["server.js"], env }, async (second) => {
-        await checkLock(second, 4);
-        // As in a deploy: the second goes on alone, with what the first has stored.
-        await first.stop();
-        await checkLock(second, 7);
-        await checkPage(second);
-        await second.stop();
-      });
-      checkOutput(first);
+  using alone = mkdtempDisposableSync(`${folder}alone`);
+  renameSync(join(folder, ".next/standalone"), join(alone.path, "app"));
+  // The example sets QUORATE_DISCOVER only for `next dev`.
+  const env = { QUORATE_DISCOVER: "local", QUORATE_DATA_DIR: join(alone.path, "data") };
+  await withApp({ folder, args: [next, "start", ...loopback], env }, async (first) => {
+    await checkAll(first);
+    await withApp({ folder: join(alone.path, "app"), args: ["server.js"], env }, async (second) => {
+      await checkLock(second, 4);
+      // As in a deploy: the second goes on alone.path, with what the first has stored.
+      await first.stop();
+      await checkLock(second, 7);
+      await checkPage(second);
+      await second.stop();
     });
-    const server = {
-      folder: join(alone, "app"),
-      args: ["server.js"],
-      env: { HOSTNAME: "127.0.0.1" },
-      route,
-    };
-    const [exited] = await witness(folder, [
-      { ...server, end: "exit" },
-      { ...server, end: "wait", signal: "SIGTERM" },
-    ]);
-    assert.equal(exited?.status, 7);
-  } finally {
-    rmSync(alone, { recursive: true, force: true });
-  }
+    checkOutput(first);
+  });
+  const server = {
+    folder: join(alone.path, "app"),
+    args: ["server.js"],
+    env: { HOSTNAME: "127.0.0.1" },
+    route,
+  };
+  const [exited] = await witness(folder, [
+    { ...server, end: "exit" },
+    { ...server, end: "wait", signal: "SIGTERM" },
+  ]);
+  assert.equal(exited?.status, 7);
 }
 
-async function prepare(folder: string, version: string | undefined): Promise<void> {
-  const packages = copyExample("next", folder);
-  const own = packages.find((each) => each.startsWith("next@")) ?? "";
-  const others = packages.filter((each) => each !== own);
-  await Promise.all([addPackages(folder, [version ?? own]), addPackages(folder, others)]);
+async function prepare(folder: string, older: readonly string[]): Promise<void> {
+  const nameOf = (each: string): string => each.replace(/@\d.*/, "");
+  const packages = copyExample("next", folder).map(
+    (own) => older.find((each) => nameOf(each) === nameOf(own)) ?? own,
+  );
+  await addPackages(folder, packages);
   cpSync(join(programs, "next"), join(folder, "app"), { recursive: true });
   addWitness(folder);
   writeFileSync(

@@ -1,50 +1,13 @@
-import { createHash } from "node:crypto";
-import {
-  copyFileSync,
-  existsSync,
-  linkSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-} from "node:fs";
+import { copyFileSync, existsSync, linkSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { outputOf } from "../../child.ts";
-import { root } from "../../tree.ts";
-
-const cache = join(root, "node_modules/.cache/tools");
-const installs = new Map<string, Promise<string>>();
+import { npmPackages } from "../../processes/installed.ts";
 
 /**
  * Adds `packages`, each `name@version`, to the project in `folder`, without their peers. They are installed
  * once for all projects that ask for the same list, and kept until the next `npm ci`.
  */
 export async function addPackages(folder: string, packages: readonly string[]): Promise<void> {
-  const name = createHash("sha256").update(packages.join()).digest("hex").slice(0, 12);
-  const installing = installs.get(name) ?? install(packages, join(cache, name));
-  installs.set(name, installing);
-  link(await installing, join(folder, "node_modules"));
-}
-
-async function install(packages: readonly string[], target: string): Promise<string> {
-  if (existsSync(target)) return target;
-  mkdirSync(cache, { recursive: true });
-  const folder = mkdtempSync(join(cache, "new-"));
-  try {
-    const flags = [
-      "--prefer-offline",
-      "--ignore-scripts",
-      "--legacy-peer-deps",
-      "--no-audit",
-      "--no-fund",
-    ];
-    await outputOf("npm", ["install", "--prefix", folder, ...flags, ...packages]);
-    renameSync(join(folder, "node_modules"), target);
-    return target;
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+  link(await npmPackages("--legacy-peer-deps", ...packages), join(folder, "node_modules"));
 }
 
 /** File by file: tools follow a symbolic link to a folder, and would find the repository around it. */

@@ -1,6 +1,6 @@
 // Tools that start an application in a process or a thread of their own.
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { addPackages } from "./packages.ts";
@@ -8,7 +8,7 @@ import { addWitness, printedBy, witness, type Witnessed } from "./witness.ts";
 
 /** Runs the tests of threaded.cjs in both pools of Vitest, and an application in TypeScript with tsx. */
 export async function tryVitestAndTsx(folder: string): Promise<void> {
-  await addPackages(folder, ["vitest@4.1.12", "tsx@4.23.16"]);
+  await addPackages(folder, ["vitest@5.1.2", "vite@8.4.6", "tsx@4.23.18"]);
   addWitness(folder);
   const test = { include: ["threaded.vitest.mjs"], testTimeout: 300_000 };
   writeFileSync(join(folder, "vitest.config.mjs"), `export default ${JSON.stringify({ test })};\n`);
@@ -34,15 +34,15 @@ export async function tryVitestAndTsx(folder: string): Promise<void> {
 
 /** Lets an application die, and stops another, in each mode of PM2. No daemon outlives that. */
 export async function tryPm2(folder: string): Promise<void> {
-  await addPackages(folder, ["pm2@7.0.4"]);
+  await addPackages(folder, ["pm2@7.1.5"]);
   addWitness(folder);
   // It holds sockets, whose paths must be short.
-  const homes = mkdtempSync(join(tmpdir(), "pm2-"));
+  using homes = mkdtempDisposableSync(join(tmpdir(), "pm2-"));
   const under = (mode: string): Pick<Witnessed, "args" | "env"> => {
     const app = { script: "application.mjs", exec_mode: mode, autorestart: false };
     const apps = [{ ...app, kill_timeout: 120_000 }];
     writeFileSync(join(folder, `${mode}.json`), JSON.stringify({ apps }));
-    const home = mkdtempSync(join(homes, "home-"));
+    const home = mkdtempSync(join(homes.path, "home-"));
     // Without this file and the last variable, it would ask its makers for its latest version.
     writeFileSync(join(home, "touch"), "");
     return {
@@ -50,15 +50,11 @@ export async function tryPm2(folder: string): Promise<void> {
       env: { PM2_HOME: home, PM2_DISCRETE_MODE: "true", PM2_DISABLE_VERSION_CHECK: "true" },
     };
   };
-  try {
-    for (const mode of ["fork", "cluster"]) {
-      const [died] = await witness(folder, [
-        { ...under(mode), end: "throw", freesLead: true },
-        { ...under(mode), end: "wait", signal: "SIGINT" },
-      ]);
-      assert.match(printedBy(died), /thrown on purpose/);
-    }
-  } finally {
-    rmSync(homes, { recursive: true, force: true });
+  for (const mode of ["fork", "cluster"]) {
+    const [died] = await witness(folder, [
+      { ...under(mode), end: "throw", freesLead: true },
+      { ...under(mode), end: "wait", signal: "SIGINT" },
+    ]);
+    assert.match(printedBy(died), /thrown on purpose/);
   }
 }

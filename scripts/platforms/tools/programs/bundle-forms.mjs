@@ -21,7 +21,7 @@ async function withWebpack(filename, { format, minify }) {
   const module = format === "esm";
   const stats = await promisify(webpack)({
     entry: input,
-    target: "node20.19",
+    target: "node26",
     mode: minify ? "production" : "development",
     experiments: { outputModule: module },
     output: { path, filename, module },
