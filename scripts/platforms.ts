@@ -1,8 +1,8 @@
 import { platforms, runPlatforms } from "./platforms/stages.ts";
 import { chosenStages, summary } from "./stage.ts";
 
-// `node scripts/platforms.ts` installs the package outside the repository, and tries it wherever it should work.
-// `--only bun` tries one platform. The second tier tries all of them.
+// `npm run platforms`: installs the package outside the repository, and tries it wherever it should work.
+// `-- --only bun` tries one platform. The second tier tries all of them.
 //
 // - Small programs run in Node.js, Bun, Deno and Chromium. A new check is a file in
 //   platforms/programs, and a line in platforms/trials.ts. The check with a stalled disk holds the system

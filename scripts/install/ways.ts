@@ -65,7 +65,7 @@ export async function tryYarn1(folder: string): Promise<void> {
 /** A Node.js that is too old is told so: by the package that `folder` has installed, and in a clone. */
 export async function tryOlderNode(folder: string): Promise<void> {
   const older = `export PATH="${dirname(await node24.program())}:$PATH"`;
-  const refusal = /needs Node\.js >=26, and this is 24\./;
+  const refusal = /needs Node\.js (>=26|26 or newer), and this is 24\./;
   const commands = ["npx --no-install quorate --version", load, `node --eval 'require("quorate")'`];
   for (const command of commands) {
     await assert.rejects(typeCommands(npm11, folder, `${older}; ${command}`), refusal);

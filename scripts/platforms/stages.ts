@@ -103,10 +103,10 @@ async function fromTarball(folder: string): Promise<void> {
 }
 
 async function installTarball(): Promise<string> {
-  const { path: folder, remove } = mkdtempDisposableSync(join(tmpdir(), "quorate installed "));
-  process.once("exit", remove);
-  await newProject(folder, await pack(["."], join(folder, "tarballs")));
-  return folder;
+  const folder = mkdtempDisposableSync(join(tmpdir(), "quorate installed "));
+  process.once("exit", () => folder.remove());
+  await newProject(folder.path, await pack(["."], join(folder.path, "tarballs")));
+  return folder.path;
 }
 
 function inRuntime(runtime: Runtime): Stage {

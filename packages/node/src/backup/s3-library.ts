@@ -33,7 +33,7 @@ export interface S3Library {
 
 const packageName = "@aws-sdk/client-s3";
 /** The version that the tests use. */
-const testedVersion = "3.1194.0";
+const testedVersion = "3.1204.0";
 
 /**
  * Loads the package as the program at `programPath` would, or else a module in the current directory. Throws
