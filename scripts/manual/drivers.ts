@@ -89,11 +89,14 @@ const drivers: readonly Driver[] = [
     has: "recoverReplica(",
     drive: (code) => `
       const { startHost } = await import("quorate");
-      const host = await startHost({ id: 1, cluster: { 1: "127.0.0.1:7001" }, dataDir: "data" });
-      await wallet.on(await host.replica("acme", { stateMachine: wallet })).deposit(30);
-      (await import("node:fs")).writeFileSync("groups.json", JSON.stringify(host.status()));
-      await host.close();
-      process.argv[2] = "data";
+      const cluster = { 1: "127.0.0.1:7001", 2: "127.0.0.1:7002" };
+      const start = (id) => startHost({ id, cluster, dataDir: "data/" + id, onError() {} });
+      const hosts = await Promise.all([1, 2].map(start));
+      const [acme] = await Promise.all(hosts.map((host) => host.replica("acme", { stateMachine: wallet })));
+      await wallet.on(acme).deposit(30);
+      (await import("node:fs")).writeFileSync("groups.json", JSON.stringify(hosts[0].status()));
+      await Promise.all(hosts.map((host) => host.close()));
+      process.argv[2] = "data/1";
       ${code}
       // => quorate snapshot restore recovered/1.snap --group acme`,
   },
