@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { cp, mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { cp, mkdtempDisposable, readFile, rename, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -18,8 +18,8 @@ export function releasesWith(part: string): readonly string[] {
 
 /** Copies the folder `part` of a release's data for the running test, and returns the path of the copy. */
 export async function copyOfReleased(release: string, part: string): Promise<string> {
-  const copy = await mkdtemp(join(tmpdir(), "quorate-released-"));
-  onTestFinished(() => rm(copy, { recursive: true, force: true }));
+  const { path: copy, remove } = await mkdtempDisposable(join(tmpdir(), "quorate-released-"));
+  onTestFinished(remove);
   await cp(join(released, release, part), copy, { recursive: true });
   for (const name of readdirSync(copy).filter((one) => one.endsWith(".br"))) {
     const path = join(copy, name);

@@ -1,17 +1,21 @@
 // @module-tag long
 // What releases have stored besides the data of three fixed members: see ../released/README.md.
-import { readdir, readFile } from "node:fs/promises";
+import { glob, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { decodeCatalog } from "@quorate/host";
 import { freePorts, newSecret } from "@quorate/node";
 import {
+  type Host,
   type MemberStore,
+  openSnapshotArchive,
   openStore,
   replicated,
+  restoreGroup,
   restoreSnapshot,
   startHost,
   startReplica,
 } from "quorate";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest, sampled } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
 import { copyOfReleased, releasesWith } from "../releases.ts";
@@ -27,6 +31,12 @@ async function freeAddresses(count: number): Promise<string[]> {
 async function valuesOf(store: MemberStore): Promise<Record<string, string>> {
   const entries = await store.as("text").list("key-").toArray();
   return Object.fromEntries(entries.map(({ key, value }) => [key, value]));
+}
+
+/** The path of the only snapshot in or below `directory`. */
+async function snapshotIn(directory: string): Promise<string> {
+  const [name = ""] = await Array.fromAsync(glob("**/*.snap", { cwd: directory }));
+  return join(directory, name);
 }
 
 function numbered(count: number, valueOf: (at: number) => string): Record<string, string> {
@@ -168,37 +178,48 @@ const tally = replicated({
   queries: { all: ({ times }) => Object.fromEntries(times) },
 });
 
+const twoCopies = { stateMachine: tally, copies: 2, ...budget };
+const shardedTallies = [
+  { a: 1, 42: 1, abc: 1 },
+  { user: 1, hello: 1 },
+];
+
+/** Starts three hosts on the numbered folders in `directory`. */
+async function startHosts(directory: string): Promise<[Host, Host, Host]> {
+  const cluster = new Map((await freeAddresses(3)).map((address, at) => [at + 1, address]));
+  const start = async (id: number): Promise<Host> => {
+    const host = await startHost({
+      ...{ id, cluster, dataDir: join(directory, String(id)), tickMs: 20, onError: () => {} },
+      groups: () => ({ stateMachine: tally }),
+    });
+    onTestFinished(() => host.close());
+    return host;
+  };
+  return Promise.all([start(1), start(2), start(3)]);
+}
+
+/** The states of the two shards `tallies`, and of `room`. */
+async function talliesOf(host: Host): Promise<readonly unknown[]> {
+  const { all } = await host.shards("tallies", { ...twoCopies, count: 2 });
+  const groups = [...all, await host.replica("room", twoCopies)];
+  return Promise.all(groups.map((group) => tally.on(group, budget).all()));
+}
+
 test.for(sampled(releasesWith("hosts"), 1))(
   "hosts of %s have their groups, and none that was removed",
   async (release) => {
     const directory = await copyOfReleased(release, "hosts");
-    const cluster = new Map((await freeAddresses(3)).map((address, at) => [at + 1, address]));
-    const start = async (id: number) => {
-      const host = await startHost({
-        ...{ id, cluster, dataDir: join(directory, String(id)), tickMs: 20, onError: () => {} },
-        groups: () => ({ stateMachine: tally }),
-      });
-      onTestFinished(() => host.close());
-      return host;
-    };
     const hasRemovedCopy = async (): Promise<boolean> =>
       (await readdir(join(directory, "3/host-logs"))).includes("group-5-3");
     // Host 3 was down when that group was removed.
     expect(await hasRemovedCopy()).toBe(true);
-    const [one, two, three] = await Promise.all([start(1), start(2), start(3)]);
+    const [one, two, three] = await startHosts(directory);
     await until("host 3 has deleted its copy", async () => !(await hasRemovedCopy()));
 
-    const options = { stateMachine: tally, copies: 2, ...budget };
     for (const host of [one, two, three]) {
-      const { all } = await host.shards("tallies", { ...options, count: 2 });
-      const groups = [...all, await host.replica("room", options)];
-      expect(await Promise.all(groups.map((group) => tally.on(group, budget).all()))).toEqual([
-        { a: 1, 42: 1, abc: 1 },
-        { user: 1, hello: 1 },
-        { successor: 1 },
-      ]);
+      expect(await talliesOf(host)).toEqual([...shardedTallies, { successor: 1 }]);
     }
-    const again = tally.on(await three.replica("gone", options), budget);
+    const again = tally.on(await three.replica("gone", twoCopies), budget);
     await again.add("new");
     expect(await again.all()).toEqual({ new: 1 });
     const status = three.status();
@@ -209,6 +230,43 @@ test.for(sampled(releasesWith("hosts"), 1))(
       "4 room",
       "6 gone",
     ]);
+  },
+);
+
+test.for(releasesWith("groups"))("the backups of groups of %s restore", async (release) => {
+  // An idempotency key is forgotten after a day.
+  vi.useFakeTimers({ toFake: ["Date"], now: Date.UTC(2026, 0) });
+  onTestFinished(() => void vi.useRealTimers());
+  const directory = await copyOfReleased(release, "groups");
+  const [host] = await startHosts(directory);
+  await restoreGroup(host, directory, { name: "tallies" });
+  const restored = await restoreGroup(host, join(directory, "room.snap"));
+  expect(restored).toEqual({ name: "room", hosts: [2, 3] });
+  // What was done once is not done again.
+  const room = await host.replica("room", twoCopies);
+  await tally.on(room, { ...budget, idempotencyKey: "abc" }).add("once");
+  expect(await talliesOf(host)).toEqual([...shardedTallies, { once: 1 }]);
+});
+
+test.for(releasesWith("restoring"))(
+  "hosts of %s keep the groups that they have restored, and abandon an unfinished restore",
+  async (release) => {
+    const directory = await copyOfReleased(release, "restoring");
+    const catalog = await openSnapshotArchive(
+      await snapshotIn(join(directory, "1/host-logs/catalog")),
+    );
+    onTestFinished(() => catalog?.close());
+    const { restores } = decodeCatalog(
+      Buffer.concat(await Array.fromAsync(catalog?.content() ?? [])),
+    );
+    expect(restores.get(1)).toMatchObject({ host: 1 });
+
+    const hosts = await startHosts(directory);
+    for (const host of hosts) {
+      expect(await talliesOf(host)).toEqual([...shardedTallies, { once: 1, later: 1 }]);
+    }
+    const unfinished = hosts[0].replica("unfinished", { ...twoCopies, create: false });
+    await expect(unfinished).rejects.toMatchObject({ code: "group_not_found" });
   },
 );
 
@@ -241,9 +299,9 @@ test.for(releasesWith("rescued"))(
   "the state that a member of %s has saved after the deletion of its directory restores",
   async (release) => {
     const directory = await copyOfReleased(release, "rescued");
-    const [[name = ""], [address = ""]] = [await readdir(directory), await freeAddresses(1)];
+    const [snapshot, [address = ""]] = [await snapshotIn(directory), await freeAddresses(1)];
     const place = { id: 1, cluster: { 1: address }, dataDir: join(directory, "restored") };
-    const { clusterId } = await restoreSnapshot({ ...place, snapshot: join(directory, name) });
+    const { clusterId } = await restoreSnapshot({ ...place, snapshot });
     const replica = await startReplica({ ...quiet, ...place, clusterId, stateMachine: tally });
     onTestFinished(() => replica.close());
     expect(await tally.on(replica, budget).all()).toEqual({ before: 1, after: 1 });

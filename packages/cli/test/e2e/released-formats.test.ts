@@ -5,6 +5,7 @@ import { FlightReplay } from "@quorate/runtime";
 import { decodeBatch, decodeCall, decodeForward, decodeFrame } from "@quorate/wire";
 import { expect, test } from "vitest";
 import { isSince } from "../../../../scripts/processes/released.ts";
+import { decodeQuestion } from "../../../runtime/src/witness/messages.ts";
 import { copyOfReleased, releasesWith } from "../releases.ts";
 
 async function replayed(release: string, name: string): Promise<FlightReplay> {
@@ -18,6 +19,10 @@ async function payloadOf(folder: string, name: string): Promise<Uint8Array> {
   return decodeFrame(await readFile(join(folder, `${name}.frame`))).payload;
 }
 
+function releasesSince(version: string, part: string): readonly string[] {
+  return releasesWith(part).filter((release) => isSince(version, release));
+}
+
 const records = releasesWith("flight").flatMap((release) =>
   ["leader", "follower", "candidate"].map((role) => ({ release, role })),
 );
@@ -29,12 +34,22 @@ test.for(records)("the flight record of a $role of $release replays", async ({ r
   if (role === "candidate") expect(replay.status().electionTimeoutTicks).toBeGreaterThan(20);
 });
 
-test.for(releasesWith("flight").filter((release) => isSince("0.9.0", release)))(
+test.for(releasesSince("0.9.0", "flight"))(
   "the flight record of a candidate of %s that goes first replays",
   async (release) => {
     const replay = await replayed(release, "first");
     expect(replay.verdict).toEqual({ kind: "same" });
     expect(replay.status().role).toBe("candidate");
+    expect(replay.status().electionTimeoutTicks).toBeLessThan(20);
+  },
+);
+
+test.for(releasesSince("0.10.0", "flight"))(
+  "the flight record of a leader of %s that steps down and goes first replays",
+  async (release) => {
+    const replay = await replayed(release, "won");
+    expect(replay.verdict).toEqual({ kind: "same" });
+    expect(replay.status()).toMatchObject({ role: "follower", term: 1 });
     expect(replay.status().electionTimeoutTicks).toBeLessThan(20);
   },
 );
@@ -54,3 +69,12 @@ test.for(releasesWith("heartbeats"))("the heartbeats of %s state a promise", asy
     expect(decodeBatch(await payloadOf(folder, kind))).toMatchObject([{ kind, promiseMs: 636 }]);
   }
 });
+
+// Without that index, members would take the leader for one of an older release.
+test.for(releasesSince("0.10.0", "requests"))(
+  "a leader of %s tells a witness after which index it pauses",
+  async (release) => {
+    const call = decodeCall(await payloadOf(await copyOfReleased(release, "requests"), "witness"));
+    expect(decodeQuestion(call.payload)).toEqual({ droppableIndex: 8, pausesAfterIndex: 1 });
+  },
+);
