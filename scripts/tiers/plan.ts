@@ -198,18 +198,12 @@ function computations(files: readonly string[]): readonly TierStage[] {
   );
   const sim = within(pure, ["packages/sim"]);
   const days = reading(script("days", "--new=250", "--jobs=2"), "packages/app/test/days/main.ts");
-  const instructions = reading(
-    script("instructions", "--check"),
-    "packages/app/test/instructions/main.ts",
-    "scripts/instructions/record.json",
-  );
   const computes = (name: string, work: Work, needs?: readonly Tool[]): TierStage =>
     stage(name, "computes", computingMinutes, work, needs);
   return [
     { ...computes("models", script("model"), ["spin", "gcc"]), isSkippable: true },
     { ...computes("exploration", long(matching(files, exploration))), isSkippable: true },
     computes("mixed", conformance("mixed"), ["go"]),
-    { ...computes("instructions", onProduct(instructions), ["valgrind"]), isSkippable: true },
     computes("site", onAnyFile(script("docs"))),
     computes("listed-seeds", long(matching(files, listedSeeds))),
     computes("long-sim", long(sim)),

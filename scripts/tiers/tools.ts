@@ -18,7 +18,6 @@ export type Tool =
   | "prometheus"
   | "spin"
   | "gcc"
-  | "valgrind"
   | "wine"
   | "iptables"
   | "curl"
@@ -39,7 +38,6 @@ const installers: Readonly<Record<Tool, (env: Variables) => Promise<unknown>>> =
   spin: () => fromSystem("spin -V", ["spin"]),
   // The compilers of older systems lack C23.
   gcc: (env) => fromConda("gcc -std=c23 -fsyntax-only -x c /dev/null", "gcc", "16", env),
-  valgrind: () => fromSystem("valgrind --version", ["valgrind"]),
   wine: () => fromSystem("wine --version", ["wine", "wine64"]),
   iptables: () => fromSystem("iptables --version", ["iptables"]),
   curl: () => fromSystem("curl --version", ["curl"]),
