@@ -19,7 +19,6 @@ const options: Readonly<Record<string, readonly [value: string, about: string]>>
   quick: ["", "makes fewer and shorter rounds, which give a look and no figures"],
   dir: ["DIR", "chooses the disk to measure on (bench/results)"],
   json: ["FILE", "is where the report of the parts goes (bench/results/latest.json)"],
-  "own-runtime": ["", "measures on this Node.js even if it is older than 24"],
   only: ["WORD,...", "measures only the rows or steps with these words"],
   against: ["CHECKOUT", "compares with another built checkout of Quorate"],
   "round-trip": ["MS", "uses emulated links with this round trip instead of loopback"],
@@ -36,7 +35,6 @@ export interface Choice extends Settings {
   readonly names: readonly string[];
   readonly dir: string;
   readonly json: string;
-  readonly isOwnRuntime: boolean;
 }
 
 /** What `--help` prints. */
@@ -85,7 +83,6 @@ export function choiceOf(args: string[]): Choice {
     isQuick: "quick" in values,
     isAlone: "alone" in values,
     isAdaptive: "adaptive" in values,
-    isOwnRuntime: "own-runtime" in values,
   };
 }
 

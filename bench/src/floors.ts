@@ -78,7 +78,7 @@ function received(socket: Socket, bytes: number): Promise<void> {
 }
 
 async function withEcho<T>(use: (socket: Socket) => Promise<T>): Promise<T> {
-  const program = new URL("../dist/echo-process.js", import.meta.url);
+  const program = new URL("echo-process.ts", import.meta.url);
   return ProcessGroup.with(async (processes) => {
     const port = Number(await processes.fork([program]).nextMessage());
     const socket = connect({ port, host: "127.0.0.1", noDelay: true });

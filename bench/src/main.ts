@@ -11,7 +11,6 @@ import { measureInOrder } from "./progress.ts";
 import { formatExpiry, formatRedis, formatRequests } from "./redis/table.ts";
 import { formatReleases } from "./releases/pairs.ts";
 import { newReport, sourceOf, writeReport } from "./report.ts";
-import { isOldRuntime, rerunOnNode24 } from "./runtime.ts";
 
 type Format = (figures: readonly Figure[]) => string;
 
@@ -32,8 +31,6 @@ async function main(choice: Choice): Promise<void> {
     // The plotting library is loaded only here, to keep it out of a process that measures.
     const { writePages } = await import("./page/write-pages.ts");
     await writePages(pageDir, isQuick);
-  } else if (isOldRuntime() && !choice.isOwnRuntime) {
-    process.exitCode = await rerunOnNode24();
   } else if (names.includes("page")) {
     const chosen = Object.entries(steps).filter(([name]) => only?.includes(name) ?? true);
     await measurePage(pageDir, chosen, isQuick);

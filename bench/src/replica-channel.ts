@@ -1,8 +1,8 @@
 import type { ProcessGroup, Subprocess } from "@quorate/scripts/processes";
+import { measured } from "./measured.ts";
 import type { Command, Reply, ReplicaConfig } from "./replica-protocol.ts";
 
-/** The compiled program of a replica, for the source as well as for the build. */
-const program = new URL("../dist/replica-process.js", import.meta.url);
+const program = new URL("replica-process.ts", import.meta.url);
 
 /** Starts the processes of one replica, on this machine or on an emulated one. */
 export interface Spawner extends Pick<ProcessGroup, "start" | "fork"> {
@@ -25,7 +25,7 @@ export function forkReplica(
   config: ReplicaConfig,
   flags: readonly string[] = [],
 ): ReplicaChannel {
-  return channelTo(processes.fork([...flags, program]), config);
+  return channelTo(processes.fork([...flags, ...measured(program)]), config);
 }
 
 /** The channel to a process that has IPC, and expects `config` as its first message. */

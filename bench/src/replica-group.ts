@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempDisposableSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { freePorts } from "quorate/testing";
@@ -239,13 +239,12 @@ export async function withGroup<T>(
   start: (dir: string) => Promise<ReplicaGroup>,
   work: (group: ReplicaGroup) => Promise<T>,
 ): Promise<T> {
-  const dir = mkdtempSync(join(parent, "group-"));
-  const group = await start(dir);
+  using dir = mkdtempDisposableSync(join(parent, "group-"));
+  const group = await start(dir.path);
   try {
     return await work(group);
   } finally {
     await group.close();
-    rmSync(dir, { recursive: true, force: true });
   }
 }
 

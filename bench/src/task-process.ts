@@ -1,4 +1,5 @@
 import type { ProcessGroup, Subprocess } from "@quorate/scripts/processes";
+import { measured } from "./measured.ts";
 
 /** The longest time that a process may take to answer, in milliseconds. */
 const answerMsMax = 900_000;
@@ -20,7 +21,7 @@ export class TaskProcess<Name extends string> {
   constructor(processes: ProcessGroup, program: URL, launch: object) {
     // To read the machine's authorities doubles the time in which Node.js starts.
     const env = { NODE_EXTRA_CA_CERTS: "" };
-    this.child = processes.fork([...process.execArgv, program], { env });
+    this.child = processes.fork([...process.execArgv, ...measured(program)], { env });
     this.child.send(launch);
     this.ready = this.#answer();
   }

@@ -29,9 +29,7 @@ test("a replica in a process of its own allocates little for a lone write", asyn
   onTestFinished(() => group.close());
   const { leader, follower } = await countLoneHeap(group);
   expect(Math.min(leader, follower)).toBeGreaterThan(0);
-  // The same code allocates about a sixth more on Node.js 26 than on Node.js 20.
-  const isOldest = process.versions.node.startsWith("20.");
-  expect(leader).toBeLessThan(isOldest ? 19_000 : 22_000);
+  expect(leader).toBeLessThan(22_000);
   expect(follower).toBeLessThan(12_500);
 });
 

@@ -19,8 +19,8 @@ test("--network measures a group whose followers are of another checkout", async
   );
   const row = "link,replica,follower,0.5x,new-leader";
   const run = processes.node([
-    new URL("../dist/main.js", import.meta.url),
-    ...["--own-runtime", "--network", "--quick", "--only", row, "--against", dir],
+    new URL("../src/main.ts", import.meta.url),
+    ...["--network", "--quick", "--only", row, "--against", dir],
     ...["--dir", dir, "--json", join(dir, "report.json")],
   ]);
   expect((await run.exited).status).toBe(0);

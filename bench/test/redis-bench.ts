@@ -7,10 +7,10 @@ export async function bench(args: readonly string[], server?: string) {
   const processes = testProcesses();
   const dir = processes.directory();
   const json = join(dir, "report.json");
-  const main = new URL("../dist/main.js", import.meta.url);
+  const main = new URL("../src/main.ts", import.meta.url);
   const env = { REDIS_BIN: server ?? join(dir, "no-redis") };
   const run = processes.node(
-    [main, "--own-runtime", "--redis", "--seconds", "0.1", "--dir", dir, "--json", json, ...args],
+    [main, "--redis", "--seconds", "0.1", "--dir", dir, "--json", json, ...args],
     { env },
   );
   const { status } = await run.exited;

@@ -10,8 +10,8 @@ async function measure(only: string, options?: ProcessOptions): Promise<Report> 
   const processes = testProcesses();
   const dir = processes.directory();
   const path = join(dir, "report.json");
-  const args = ["--own-runtime", "--releases", "--quick", "--only", only, "--dir", dir];
-  const main = new URL("../dist/main.js", import.meta.url);
+  const args = ["--releases", "--quick", "--only", only, "--dir", dir];
+  const main = new URL("../src/main.ts", import.meta.url);
   expect((await processes.node([main, ...args, "--json", path], options).exited).status).toBe(0);
   return readReport(path);
 }

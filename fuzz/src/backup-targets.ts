@@ -40,8 +40,7 @@ const contents: Contents = {
 
 /** What an import reads: a database of etcd, and its log. */
 export async function newBackupTargets(): Promise<Target[]> {
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of (await planBackup(contents)).chunks()) chunks.push(chunk);
+  const chunks = await Array.fromAsync((await planBackup(contents)).chunks());
   const file = Buffer.concat(chunks.slice(0, -1));
   const pages = Array.from({ length: file.length / pageBytes }, (_, id) => {
     const page = file.subarray(id * pageBytes, (id + 1) * pageBytes);
@@ -75,8 +74,7 @@ async function importWith(original: Buffer, page: Uint8Array): Promise<void> {
     bytes: file.length,
     read: async (offset, length) => file.subarray(offset, offset + length),
   });
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of snapshotOfDatabase(database)) chunks.push(chunk);
+  const chunks = await Array.fromAsync(snapshotOfDatabase(database));
   const starts = await new StoreMachine().snapshots.restore(given(chunks)).then(
     () => true,
     () => false,

@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Transport } from "./attacker.ts";
@@ -45,25 +45,21 @@ export async function attackLivePorts(
   seed: number,
   onReport: (report: LiveReport) => void = () => {},
 ): Promise<LiveReport[]> {
-  const directory = await mkdtemp(join(tmpdir(), "quorate-fuzz-"));
+  await using directory = await mkdtempDisposable(join(tmpdir(), "quorate-fuzz-"));
   const reports: LiveReport[] = [];
-  try {
-    const secrets = await makeSecrets(directory);
-    for (const guard of [undefined, secrets]) {
-      const home = join(directory, guard === undefined ? "plain" : "secure");
-      const node = await ServeProcess.start(home, guard);
-      try {
-        for (const surface of frontsOf(node, guard)) {
-          const report = await attackFront(node, surface, extent, seed + reports.length);
-          reports.push(report);
-          onReport(report);
-        }
-      } finally {
-        await node.stop();
+  const secrets = await makeSecrets(directory.path);
+  for (const guard of [undefined, secrets]) {
+    const home = join(directory.path, guard === undefined ? "plain" : "secure");
+    const node = await ServeProcess.start(home, guard);
+    try {
+      for (const surface of frontsOf(node, guard)) {
+        const report = await attackFront(node, surface, extent, seed + reports.length);
+        reports.push(report);
+        onReport(report);
       }
+    } finally {
+      await node.stop();
     }
-  } finally {
-    await rm(directory, { recursive: true, force: true });
   }
   return reports;
 }

@@ -148,9 +148,7 @@ function apply(machine: StoreMachine, some: readonly Uint8Array[]): readonly Uin
 }
 
 async function saved(machine: StoreMachine): Promise<Uint8Array> {
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of machine.snapshots.save()) chunks.push(chunk);
-  return join(chunks);
+  return join(await Array.fromAsync(machine.snapshots.save()));
 }
 
 async function restoreStore(bytes: Uint8Array): Promise<StoreMachine> {

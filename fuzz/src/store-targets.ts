@@ -40,8 +40,7 @@ export async function newStoreTargets(): Promise<readonly Target[]> {
     commands.map((data, at) => newEntry({ term: 1, index: at + 1 }, "command", data)),
   );
   assert(machine.snapshots?.kind === "memory", "typed state is in memory");
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of machine.snapshots.save()) chunks.push(chunk);
+  const chunks = await Array.fromAsync(machine.snapshots.save());
   // After the sessions come the head, the length of the only block, and that block.
   const image = join(chunks.slice(-3));
   await readImage([image]);

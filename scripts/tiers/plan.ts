@@ -180,7 +180,7 @@ function campaigns(): readonly TierStage[] {
   ];
   const fuzz = {
     command: ["npm", "run", "fuzz", "--", "--minutes", "1"],
-    reads: ["scripts/fuzz.ts"],
+    reads: ["fuzz/src/main.ts"],
   };
   const mutants = reading(script("mutants", "--after-test"), "scripts/mutants");
   return [

@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { needs } from "../../../scripts/suite/needs.ts";
-// The application is a compiled file beside this module.
 import { footprintBaseline, footprintNames, measureFootprint } from "./measure-footprint.ts";
 import { peerRatioOf } from "../figure.ts";
 

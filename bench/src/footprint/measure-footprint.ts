@@ -9,6 +9,7 @@ import { ProcessGroup, type Subprocess } from "@quorate/scripts/processes";
 import { releaseOf } from "@quorate/scripts/released";
 import { freePorts } from "quorate/testing";
 import type { Figure } from "../figure.ts";
+import { measured } from "../measured.ts";
 import type { PeerFigures } from "../peers/peer-figures.ts";
 import { privateBytesOf } from "../process-memory.ts";
 import { pairedFigure, rotated } from "../releases/pairs.ts";
@@ -32,7 +33,7 @@ type Kind = keyof typeof footprintNames;
 /** Long enough for V8 to shrink an idle heap, and for idle threads to end, in milliseconds. */
 const settleMs = 40_000;
 
-const application = new URL("application.js", import.meta.url);
+const application = new URL("application.ts", import.meta.url);
 
 /** A build of the package, and its values turn by turn. */
 interface Build {
@@ -115,7 +116,7 @@ async function startGroup({ library }: Build, processes: ProcessGroup, parent: s
   mkdirSync(shared.QUORATE_BACKUP);
   const instances = addresses.map((address, at) => {
     const env = { ...shared, QUORATE_LISTEN: address, QUORATE_DATA_DIR: join(dir, String(at)) };
-    return processes.node([application, library], { env });
+    return processes.node([...measured(application), library], { env });
   });
   const said = await Promise.all(instances.map((one) => one.printed(/started in (\S+) ms/)));
   return { instances, startMs: said.map(Number) };

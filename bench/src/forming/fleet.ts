@@ -12,7 +12,7 @@ import type { Launch, Task } from "./instance-process.ts";
 /** A process with a store, which handles no signal. It is ready once its first write is done. */
 export type StoreProcess = TaskProcess<Task>;
 
-const program = new URL("instance-process.js", import.meta.url);
+const program = new URL("instance-process.ts", import.meta.url);
 
 /** What all instances of a fleet have in common. */
 export interface FleetOptions {

@@ -1,13 +1,13 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempDisposableSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { freePorts } from "quorate/testing";
+import { measured } from "../measured.ts";
 import { channelTo } from "../replica-channel.ts";
 import { type Launch, ReplicaGroup } from "../replica-group.ts";
 import type { HostConfig } from "./host-process.ts";
 
-/** The compiled program of a host, for the source as well as for the build. */
-const program = new URL("../../dist/hosts/host-process.js", import.meta.url);
+const program = new URL("host-process.ts", import.meta.url);
 
 /** How often to look whether leaders have come to rest, and how often at most. */
 const lookMs = 1000;
@@ -16,7 +16,7 @@ const lookCountMax = 240;
 function launcherOf(groups: number): Launch {
   return (processes, id, cluster, dataDir) => {
     const config: HostConfig = { id, cluster, dataDir, groups };
-    return channelTo(processes.fork([...process.execArgv, program]), config);
+    return channelTo(processes.fork([...process.execArgv, ...measured(program)]), config);
   };
 }
 
@@ -26,10 +26,10 @@ export async function withHosts<T>(
   parent: string,
   work: (hosts: ReplicaGroup) => Promise<T>,
 ): Promise<T> {
-  const dir = mkdtempSync(join(parent, "hosts-"));
+  using dir = mkdtempDisposableSync(join(parent, "hosts-"));
   const ports = await freePorts(3);
   const cluster = Object.fromEntries(ports.map((port, i) => [i + 1, `127.0.0.1:${port}`]));
-  const hosts = new ReplicaGroup(launcherOf(groups), cluster, dir);
+  const hosts = new ReplicaGroup(launcherOf(groups), cluster, dir.path);
   try {
     await Promise.all(hosts.ids.map((id) => hosts.startReplica(id)));
     await hosts.ask(1, { kind: "serve", groups: numbersTo(groups), isWrite: true }, "served");
@@ -37,7 +37,6 @@ export async function withHosts<T>(
     return await work(hosts);
   } finally {
     await hosts.close();
-    rmSync(dir, { recursive: true, force: true });
   }
 }
 

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { releaseOf, unpackRelease } from "@quorate/scripts/released";
 import type { Figure } from "../figure.ts";
+import { measured } from "../measured.ts";
 import { figureBeside, type Sampled } from "../peers/peer-figures.ts";
 import { forgetPeak, peakBytesOf } from "../process-memory.ts";
 import { processorSecondsOf } from "../processor-time.ts";
@@ -10,7 +11,7 @@ import { channelTo } from "../replica-channel.ts";
 import { type Launch, ReplicaGroup } from "../replica-group.ts";
 import type { LibraryConfig } from "../library-process.ts";
 
-const program = new URL("../library-process.js", import.meta.url);
+const program = new URL("../library-process.ts", import.meta.url);
 const load = { kind: "load", clients: 256, bytes: 4096, writes: 1e9, seconds: 60 } as const;
 const heaps = [
   { name: "empty heap", liveBytes: 0 },
@@ -55,7 +56,7 @@ function start(
   const launch: Launch = (processes, id, cluster, dataDir) => {
     const own = { library, keepsCommands, liveBytes };
     const config: LibraryConfig = { id, cluster, dataDir, tickMs: 100, ...own };
-    return channelTo(processes.fork(["--expose-gc", program]), config);
+    return channelTo(processes.fork(["--expose-gc", ...measured(program)]), config);
   };
   return ReplicaGroup.launch(launch, 3, dir);
 }

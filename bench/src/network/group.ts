@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { Machines } from "@quorate/scripts/machines";
 import type { ProcessGroup, Subprocess } from "@quorate/scripts/processes";
+import { measured } from "../measured.ts";
 import { etcdFlags } from "./etcd-service.ts";
 import type { Reply, Request } from "./member-process.ts";
 import type { Launch, RaftStatus, System } from "./service.ts";
@@ -31,7 +32,7 @@ interface Member {
 type AnswerTo<Task extends keyof Tasks> = Awaited<ReturnType<Tasks[Task]>>;
 
 /** Tests import this file from its source, and so the path leads to the build from both places. */
-const program = new URL("../../dist/network/member-process.js", import.meta.url);
+const program = new URL("member-process.ts", import.meta.url);
 const waitMsMax = 180_000;
 const setting = {
   keptBytes: 20_000,
@@ -96,7 +97,7 @@ export class NetworkGroup {
       library: libraries?.[id - 1],
       ...changes,
     };
-    const caller = machines.node(id, [program], { ipc: true, ...setting });
+    const caller = machines.node(id, measured(program), { ipc: true, ...setting });
     const server =
       system === "etcd" ? machines.start(id, etcd, etcdFlags(launch), setting) : caller;
     if (system === "etcd") await server.printed(/serving client traffic/, waitMsMax);

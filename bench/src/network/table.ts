@@ -9,7 +9,7 @@ export function byRow(figures: readonly Figure[]): Map<string, Map<string, Figur
   const rows = new Map<string, Map<string, Figure>>();
   for (const figure of figures.filter(({ group }) => group === "network")) {
     const [row = "", name = ""] = figure.name.split(": ");
-    rows.set(row, (rows.get(row) ?? new Map<string, Figure>()).set(name, figure));
+    rows.getOrInsert(row, new Map()).set(name, figure);
   }
   return rows;
 }

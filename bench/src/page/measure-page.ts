@@ -7,7 +7,7 @@ import { log } from "../progress.ts";
 import { readReport } from "../report.ts";
 import type { Step } from "./steps.ts";
 
-const program = new URL("../../dist/main.js", import.meta.url);
+const program = new URL("../main.ts", import.meta.url);
 /** This is more than twice the time of the longest step. */
 const stepMsMax = 20 * 60_000;
 
@@ -35,13 +35,7 @@ export async function measurePage(
     log(`\nstep ${name}: ${args}`);
     const [path, startMs] = [join(dir, `${name}.json`), performance.now()];
     rmSync(path, { force: true });
-    const words = [
-      ...args.split(" "),
-      "--own-runtime",
-      "--json",
-      path,
-      ...(isQuick ? ["--quick"] : []),
-    ];
+    const words = [...args.split(" "), "--json", path, ...(isQuick ? ["--quick"] : [])];
     const { status } = await ProcessGroup.with((processes) => {
       const child = processes.node([program, ...words, "--dir", processes.directory(dir)], {
         env,

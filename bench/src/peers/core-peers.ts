@@ -63,7 +63,7 @@ export async function measureCorePeers(rounds: number, seconds: number): Promise
 
 /** The product's core, run in the same way as its peers. */
 function newProduct(): Competitor {
-  const script = fileURLToPath(new URL("./core-process.js", import.meta.url));
+  const script = fileURLToPath(new URL("core-process.ts", import.meta.url));
   const program = { command: process.execPath, args: [script] };
   return { name: "Quorate", program, samples: new Map() };
 }

@@ -30,7 +30,6 @@ interface BuiltPeer<P> {
   readonly program: PeerProgram;
 }
 
-/** The folder of the peers, for the source as well as for the build. */
 const peersFolder = new URL("../../peers/", import.meta.url);
 
 /** The package `name` in `bench/peers/go/cmd`. */

@@ -1,9 +1,10 @@
-import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempDisposableSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Figure, Floor } from "../figure.ts";
 import { firstWrites } from "../first-writes.ts";
 import { loneWriteFloorOf, measureLoneWriteFloor } from "../floors.ts";
+import { measured } from "../measured.ts";
 import { channelTo } from "../replica-channel.ts";
 import { type Launch, type Placement, ReplicaGroup } from "../replica-group.ts";
 import { processorSecondsOf } from "../processor-time.ts";
@@ -76,13 +77,20 @@ export function librarySystem(): System {
 
 /** The product as it was built in another checkout. */
 export function checkoutSystem(path: string, settings?: ReplicaSettings): System {
-  const program = resolve(path, "bench/dist/replica-process.js");
-  if (!existsSync(program)) {
-    throw new Error(`there is no ${program}: run npm run build in that checkout of Quorate`);
+  // Up to 0.10.0, the benchmarks were compiled.
+  const isCompiled = existsSync(resolve(path, "bench/tsconfig.json"));
+  const program = resolve(
+    path,
+    "bench",
+    isCompiled ? "dist/replica-process.js" : "src/replica-process.ts",
+  );
+  if (!existsSync(program) || !existsSync(resolve(path, "dist"))) {
+    throw new Error(`${path} is not built: run npm ci there, and up to 0.10.0 also npm run build`);
   }
+  const args = ["--expose-gc", ...measured(program)];
   const tickMs = electionMs / 10;
   const launch: Launch = (processes, id, cluster, dataDir) =>
-    channelTo(processes.fork(["--expose-gc", program]), { id, cluster, dataDir, tickMs, settings });
+    channelTo(processes.fork(args), { id, cluster, dataDir, tickMs, settings });
   return newSystem("the other checkout", (at, placement) =>
     ReplicaGroup.launch(launch, voters, at, placement),
   );
@@ -109,17 +117,13 @@ export async function measureTurns(
   const floors: number[] = [];
   const failed: MissingPeer[] = [];
   for (let round = 1; round <= rounds; round++) {
-    const roundDir = mkdtempSync(join(dir, "round-"));
-    try {
-      log(`round ${round} of ${rounds}`);
-      reportShare((round - 1) / rounds);
-      for (const { name, reason } of await measureRound(systems, plan, roundDir)) {
-        failed.push({ name, reason: `in round ${round}: ${reason}` });
-      }
-      floors.push((await measureLoneWriteFloor(roundDir)) + (plan.roundTripMs ?? 0));
-    } finally {
-      rmSync(roundDir, { recursive: true, force: true });
+    using roundDir = mkdtempDisposableSync(join(dir, "round-"));
+    log(`round ${round} of ${rounds}`);
+    reportShare((round - 1) / rounds);
+    for (const { name, reason } of await measureRound(systems, plan, roundDir.path)) {
+      failed.push({ name, reason: `in round ${round}: ${reason}` });
     }
+    floors.push((await measureLoneWriteFloor(roundDir.path)) + (plan.roundTripMs ?? 0));
   }
   return { floor: loneWriteFloorOf(floors), failed };
 }

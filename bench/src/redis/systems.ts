@@ -138,7 +138,7 @@ function redisSystem(
         await server.printed(/ready to accept connections/i, 60_000);
         pids.push(server.pid);
       }
-      const entry = new URL("instance-process.js", import.meta.url);
+      const entry = new URL("instance-process.ts", import.meta.url);
       const instances = Array.from(
         { length: instanceCount },
         () => new TaskProcess<LoadTask>(processes, entry, launch),

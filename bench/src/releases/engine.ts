@@ -1,7 +1,8 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempDisposableSync } from "node:fs";
 import { join } from "node:path";
 import type { Figure } from "../figure.ts";
 import type { LibraryConfig } from "../library-process.ts";
+import { measured } from "../measured.ts";
 import type { Sampled } from "../peers/peer-figures.ts";
 import { loadFor, type Setting, voters } from "../peers/turns.ts";
 import { inSteps } from "../progress.ts";
@@ -12,7 +13,7 @@ import { tickMs } from "../whole-figures.ts";
 import type { Builds } from "./builds.ts";
 import { pairedFigure, rotated } from "./pairs.ts";
 
-const program = new URL("../library-process.js", import.meta.url);
+const program = new URL("../library-process.ts", import.meta.url);
 const settings: readonly Setting[] = [256, 1].map((clients) => ({ clients, bytes: 64 }));
 const full = { rounds: 3, turns: 5, warmUpSeconds: 3, seconds: 0.7 };
 const quick = { rounds: 1, turns: 3, warmUpSeconds: 0.3, seconds: 0.2 };
@@ -54,11 +55,12 @@ async function measureRound(
   builds: readonly Build[],
   effort: typeof full,
 ): Promise<readonly Turn[]> {
-  const dir = mkdtempSync(join(parent, "round-"));
+  using dir = mkdtempDisposableSync(join(parent, "round-"));
   const groups = new Map<Build, ReplicaGroup>();
   const turns: Turn[] = [];
   try {
-    for (const build of builds) groups.set(build, await start(build, join(dir, `${groups.size}`)));
+    for (const build of builds)
+      groups.set(build, await start(build, join(dir.path, `${groups.size}`)));
     for (const setting of settings) {
       for (const group of groups.values()) await loadFor(effort.warmUpSeconds, group, setting);
       for (let turn = 0; turn < effort.turns; turn++) {
@@ -72,7 +74,6 @@ async function measureRound(
     return turns;
   } finally {
     await Promise.all([...groups.values()].map((group) => group.close()));
-    rmSync(dir, { recursive: true, force: true });
   }
 }
 
@@ -81,7 +82,7 @@ function start({ library = "quorate" }: Build, dir: string): Promise<ReplicaGrou
   const common = { library, tickMs, keepsCommands: true, liveBytes: 0 };
   const launch: Launch = (processes, id, cluster, dataDir) => {
     const config: LibraryConfig = { id, cluster, dataDir, ...common };
-    return channelTo(processes.fork([program]), config);
+    return channelTo(processes.fork(measured(program)), config);
   };
   return ReplicaGroup.launch(launch, voters, dir);
 }

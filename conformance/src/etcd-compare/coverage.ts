@@ -7,8 +7,8 @@ export class Coverage {
 
   /** Adds `count` to the line `name` of a section of the report. */
   add(section: string, name: string, count = 1): void {
-    const lines = this.#sections.get(section) ?? new Map<string, number>();
-    this.#sections.set(section, lines.set(name, (lines.get(name) ?? 0) + count));
+    const lines = this.#sections.getOrInsert(section, new Map());
+    lines.set(name, (lines.get(name) ?? 0) + count);
   }
 
   /** Counts a step, with what etcd made of it. */

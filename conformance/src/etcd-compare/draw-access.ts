@@ -111,10 +111,10 @@ export class AccessDraws {
   /** Whether etcd may keep an old permission for `span` beside a new one, which any answer could show. */
   #mayBeDoubled(role: string, span: Message): boolean {
     const start = JSON.stringify([role, textOf(span["key"])]);
-    const ends = this.#ends.get(start) ?? new Set();
+    const ends = this.#ends.getOrInsert(start, new Set());
     const end = textOf(span["range_end"]);
     if (ends.has(end)) return ends.size > 1;
-    this.#ends.set(start, ends.add(end));
+    ends.add(end);
     return false;
   }
 }

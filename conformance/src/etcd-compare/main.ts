@@ -18,7 +18,7 @@ import { Coverage } from "./coverage.ts";
 import { describe, type Episode, type Plan, runEpisode } from "./episode.ts";
 import { recordedSeeds, saveRecording } from "./recording.ts";
 
-const usage = `Usage: npm run etcd:compare -- [options]
+const usage = `Usage: node conformance/src/etcd-compare/main.ts [options]
 
 Sends the same requests to etcd 3.6.17 and to \`quorate etcd\`, and compares the answers. Each seed is an
 episode on fresh stores. Needs Go, and the network for the first build, unless --etcd is given.
@@ -137,7 +137,7 @@ async function isDifferent(
   }
   if (again.steps.length !== steps.length) progress.print("  A second run went otherwise.");
   const options = `--seed ${seed} --steps ${plan.stepCount} --minutes 0 --verbose`;
-  progress.print(`  Repeat it with: npm run etcd:compare -- ${options}`);
+  progress.print(`  Repeat it with: node conformance/src/etcd-compare/main.ts ${options}`);
   return true;
 }
 

@@ -4,7 +4,7 @@ import { Progress } from "@quorate/scripts/progress";
 import { EtcdProcess } from "./etcd-members.ts";
 import { type MixedRun, runMixed } from "./mixed-run.ts";
 
-const usage = `Usage: npm run mixed -- [--seeds N] [--seed S]
+const usage = `Usage: node conformance/src/mixed/main.ts [--seeds N] [--seed S]
 
 Runs groups of nodes of Quorate and of etcd's raft library over a simulated network with faults, and
 checks that all agree. Needs Go, and the network for the first build.
@@ -58,7 +58,7 @@ async function runAll(etcd: EtcdProcess, first: number, count: number): Promise<
     } catch (error) {
       progress.end();
       console.error(error);
-      console.error(`Repeat it with: npm run mixed -- --seeds 1 --seed ${seed}`);
+      console.error(`Repeat it with: node conformance/src/mixed/main.ts --seeds 1 --seed ${seed}`);
       return 1;
     }
   }
