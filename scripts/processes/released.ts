@@ -1,10 +1,9 @@
 import {
   appendFileSync,
   mkdirSync,
-  mkdtempSync,
+  mkdtempDisposableSync,
   readdirSync,
   readFileSync,
-  rmSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -54,16 +53,12 @@ export function unpackRelease({ commit }: Release, dir: string): string {
 
 /** Imports a separate instance of the program of a release, with the code `appended`. The caller states its types. */
 export async function importRelease<Exports>(version: string, appended = ""): Promise<Exports> {
-  const dir = mkdtempSync(join(tmpdir(), "quorate-release-"));
-  try {
-    // Vitest would transpile these megabytes in any other folder.
-    const modules = join(dir, "node_modules");
-    mkdirSync(modules);
-    const url = unpackRelease(releaseOf(version), modules);
-    appendFileSync(new URL(url), appended);
-    // oxlint-disable-next-line typescript/no-unsafe-return -- A packed program has no types.
-    return await import(url);
-  } finally {
-    rmSync(dir, { recursive: true, force: true });
-  }
+  using dir = mkdtempDisposableSync(join(tmpdir(), "quorate-release-"));
+  // Vitest would transpile these megabytes in any other folder.
+  const modules = join(dir.path, "node_modules");
+  mkdirSync(modules);
+  const url = unpackRelease(releaseOf(version), modules);
+  appendFileSync(new URL(url), appended);
+  // oxlint-disable-next-line typescript/no-unsafe-return -- A packed program has no types.
+  return await import(url);
 }

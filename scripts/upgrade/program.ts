@@ -48,7 +48,7 @@ export async function packedProgram(commit: string, folder: string): Promise<Uin
     write: false,
     platform: "node",
     tsconfig: false,
-    transform: { target: "node20.19" },
+    transform: { target: "node26" },
     resolve: { conditionNames: ["@quorate/source", "node", "default"] },
     experimental: { attachDebugInfo: "none" },
     checks: { bundlerTimings: false },
