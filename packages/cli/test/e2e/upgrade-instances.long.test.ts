@@ -4,6 +4,7 @@ import { Client, connectStore, type NodeStatus } from "@quorate/client";
 import { expect, test, type TestContext } from "vitest";
 import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { NameServer } from "../../../../scripts/processes/name-server.ts";
+import { isSince } from "../../../../scripts/processes/released.ts";
 import { Instances, until } from "../instances.ts";
 import { KeptKeys } from "../kept-keys.ts";
 import { Load } from "../load.ts";
@@ -33,8 +34,9 @@ const withBackups = new Map(earlierPrograms("QUORATE_BACKUP"));
 // others. Up to 0.9.0, the default of `onLoss` was `auto`, so without that setting the instances differ in it.
 const cases = Object.entries({
   "a name, with a target,": earlierPrograms("QUORATE_DISCOVER"),
-  "a name, with a target and the default of onLoss,":
-    programsOfSecondTier("QUORATE_DISCOVER").slice(-1),
+  "a name, with a target and the default of onLoss,": programsOfSecondTier("QUORATE_DISCOVER")
+    .filter(([commit]) => !isSince("0.10.0", commit))
+    .slice(-1),
   "a list": programsOfSecondTier("QUORATE_DISCOVER"),
   "a name": programsOfSecondTier("QUORATE_DISCOVER").slice(-1),
 }).flatMap(([setting, programs]) =>
