@@ -123,8 +123,7 @@ test("schedule throws at once if it is called wrongly, or no group is named", as
 longTest("many jobs whose store cannot be opened print that once, and stop at once", async () => {
   await machine(1);
   vi.stubEnv("QUORATE_DATA_DIR", fileURLToPath(import.meta.url));
-  const printed = vi.spyOn(console, "error").mockImplementation(() => {});
-  onTestFinished(() => printed.mockRestore());
+  using printed = vi.spyOn(console, "error").mockImplementation(() => {});
   const onError = vi.fn<() => void>();
   const jobs = ["a", "b", "c"].map((name) => schedule("* * * * *", name, () => {}));
   jobs.push(schedule("* * * * *", "d", () => {}, { onError }));
@@ -232,8 +231,7 @@ longTest("a process that has long stood by says so once, for all its jobs", asyn
   await tryDefaultStore().catch(() => {});
   expect(told).toEqual([]);
   const now = performance.now.bind(performance);
-  const later = vi.spyOn(performance, "now").mockImplementation(() => now() + claimWaitMs);
-  onTestFinished(() => later.mockRestore());
+  using _later = vi.spyOn(performance, "now").mockImplementation(() => now() + claimWaitMs);
   await until("it says so", () => told.length > 0);
   await Promise.all(jobs.map((job) => job.stop()));
   expect(told).toEqual([

@@ -34,8 +34,7 @@ beforeEach(async () => {
 });
 
 test("a store opens and schedules jobs on a machine that tells nothing about itself", async () => {
-  const store = await openStore({ dataDir, onError: idle });
-  onTestFinished(() => store.close());
+  await using store = await openStore({ dataDir, onError: idle });
   store.schedule("@yearly", "report", idle);
   await store.lock("a");
   expect((await store.locks()).items[0]?.holders[0]?.process).toBe(`unknown:${process.pid}`);
@@ -52,7 +51,7 @@ test("a host starts there", async () => {
 longTest("an instance that is told where to listen founds its group there", async () => {
   const [port] = await freePorts(1);
   const discover = `127.0.0.1:${port}`;
-  const store = await openStore({
+  await using store = await openStore({
     discover,
     expect: 1,
     thread,
@@ -60,7 +59,6 @@ longTest("an instance that is told where to listen founds its group there", asyn
     dataDir,
     onError: idle,
   });
-  onTestFinished(() => store.close());
   await store.put("a", 1);
   expect((await store.get("a"))?.value).toBe(1);
 });

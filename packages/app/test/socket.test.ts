@@ -40,8 +40,7 @@ test("only the owner can reach the socket, which is gone with its store", async 
 
 longTest("a member gets its socket although its directory came late", async () => {
   const dataDir = (await SecretFiles.create()).path("data");
-  const making = vi.spyOn(fs, "mkdir");
-  onTestFinished(() => making.mockRestore());
+  using making = vi.spyOn(fs, "mkdir");
   const listener = new MemberListener({ discover: "local", dataDir });
   onTestFinished(() => listener.close());
   await until(

@@ -106,8 +106,7 @@ test("a watch that has ended leaves nothing in its member", async () => {
 
 test("the signal of a lease knows of a pause before any timer has fired", async () => {
   const { signal } = await (await open({ inMemory: true })).lease({ ttlMs: 60_000 });
-  const now = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 60_000);
-  onTestFinished(() => now.mockRestore());
+  using _now = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 60_000);
   expect(() => signal.throwIfAborted()).toThrow("not renewed in time");
 });
 

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
 import { hastenLooksAtJobs, unscheduledJob } from "../../node/test/unscheduled-job.ts";
@@ -9,8 +9,7 @@ test("a store tells its onError of a job that no process schedules", async () =>
   hastenLooksAtJobs();
   const told: string[] = [];
   const onError = (error: Error): number => told.push(error.message);
-  const store = await openStore({ inMemory: true, callTimeoutMs: 600_000, onError });
-  onTestFinished(() => store.close());
+  await using store = await openStore({ inMemory: true, callTimeoutMs: 600_000, onError });
   await store.as("text").put(unscheduledJob.key, unscheduledJob.value);
   await until("it is told", () => told.length > 0);
   expect(told).toEqual([expect.stringContaining('no process schedules job "report"')]);

@@ -80,8 +80,7 @@ test("the functions that open and start quote little of huge options", async () 
 });
 
 test("a cron expression may have 4096 characters, and no more", async () => {
-  const store = await openStore({ inMemory: true });
-  onTestFinished(() => store.close());
+  await using store = await openStore({ inMemory: true });
   const cron = `${"0,".repeat(2043)}30 3 * * *`;
   await store.schedule(cron, "a", idle).stop();
   expect(() => store.schedule(`0${cron}`, "a", idle)).toThrow(

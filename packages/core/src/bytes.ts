@@ -20,8 +20,3 @@ export function joinChunks(chunks: readonly Uint8Array[]): Uint8Array {
   }
   return bytes;
 }
-
-/** Two lowercase hexadecimal digits for each byte. */
-export function hexOf(bytes: Uint8Array): string {
-  return bytes.toHex();
-}

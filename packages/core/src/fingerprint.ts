@@ -1,5 +1,4 @@
 import { unreachable } from "./assert.ts";
-import { hexOf } from "./bytes.ts";
 import type { ConfState } from "./conf-state.ts";
 import type { Entry, EntryId, EntryKind } from "./entry.ts";
 import type { HardState } from "./hard-state.ts";
@@ -62,7 +61,8 @@ export function fingerprintOf(
   options: FingerprintOptions = {},
 ): string {
   const name = namer(options);
-  const data = options.commandsByLength === true ? lengthOrHex : hexOf;
+  const data =
+    options.commandsByLength === true ? lengthOrHex : (bytes: Uint8Array) => bytes.toHex();
   const { id, term, vote, log, outbox } = state;
   return [
     `${name(id)} ${confText(state.confState, name)} ${state.confIndex}`,
@@ -93,7 +93,9 @@ function doubtText({ doubt }: RaftState, name: (id: NodeId) => NodeId): string {
  * lines.
  */
 export function fingerprintMessage(message: Message, nameOf?: (id: NodeId) => NodeId): string {
-  return messageText(message, namer(nameOf === undefined ? {} : { nameOf }), hexOf);
+  return messageText(message, namer(nameOf === undefined ? {} : { nameOf }), (bytes: Uint8Array) =>
+    bytes.toHex(),
+  );
 }
 
 type Namer = (id: NodeId) => NodeId;
@@ -346,11 +348,11 @@ function pair({ term, index }: EntryId): string {
 
 /** Bytes of other implementations, if there are any. */
 function contextText(context: Uint8Array | undefined): string {
-  return context === undefined ? "" : `=${hexOf(context)}`;
+  return context === undefined ? "" : `=${context.toHex()}`;
 }
 
 function lengthOrHex(data: Uint8Array, kind: EntryKind): string {
-  return kind === "command" ? `${data.length}` : hexOf(data);
+  return kind === "command" ? `${data.length}` : data.toHex();
 }
 
 function ascending(a: number, b: number): number {

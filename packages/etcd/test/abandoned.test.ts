@@ -8,7 +8,7 @@ import { keepAlive } from "../src/lease/keep-alive.ts";
 import { KV, Watch } from "../src/proto/rpc_pb.ts";
 import { WatchStream } from "../src/watch/service.ts";
 import { framed } from "./client.ts";
-import { gate, openStage, polling, type Stage } from "./stub-server.ts";
+import { openStage, polling, type Stage } from "./stub-server.ts";
 
 const grpc = { "content-type": "application/grpc" };
 
@@ -19,17 +19,17 @@ test.for([
 ] as const)(
   "a cancelled request for %s keeps its place until it has ended",
   async ([, headers, body]) => {
-    const [begun, ended] = [gate(), gate()];
+    const [begun, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     const work = async <Result>(result: Result): Promise<Result> => {
-      begun.open();
-      await ended.opened;
+      begun.resolve();
+      await ended.promise;
       return result;
     };
     const limits = { streamCountMax: 1 };
     const { connect } = await openStage({ put: () => work({}), metrics: () => work(""), limits });
     const [connection, other] = [connect(), connect()];
     const stream = connection.session.request(headers).end(body);
-    await begun.opened;
+    await begun.promise;
     stream.close(8);
     await once(stream.resume(), "close");
     let isAnswered = false;
@@ -39,7 +39,7 @@ test.for([
       .then(() => (isAnswered = true));
     for (let round = 0; round < 5; round++) await other.client(KV).range();
     expect(isAnswered).toBe(false);
-    ended.open();
+    ended.resolve();
     await next;
   },
 );
@@ -57,10 +57,10 @@ test.for<[string, (node: EtcdNode) => NonNullable<Stage["watch"]>]>([
 ])(
   "a cancelled stream counts while %s that it has asked for is under way",
   async ([, handlerOf]) => {
-    const [asked, refused] = [gate(), gate()];
+    const [asked, refused] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     const enter = async (): Promise<never> => {
-      asked.open();
-      await refused.opened;
+      asked.resolve();
+      await refused.promise;
       throw new Error("refused");
     };
     const node = {
@@ -74,11 +74,11 @@ test.for<[string, (node: EtcdNode) => NonNullable<Stage["watch"]>]>([
     const connection = connect();
     const stream = connection.client(Watch).watch();
     stream.send({ requestUnion: { case: "createRequest", value: {} } });
-    await asked.opened;
+    await asked.promise;
     stream.cancel();
     for (let round = 0; round < 2; round++) await connection.client(KV).range();
     expect(calls.count).toBe(1);
-    refused.open();
+    refused.resolve();
     await expect.poll(() => calls.count, polling).toBe(0);
   },
 );
@@ -90,30 +90,30 @@ async function abandon(port: number, request: string): Promise<void> {
 }
 
 test("calls in JSON count after their connections are gone", async () => {
-  const applied = gate<object>();
+  const applied = Promise.withResolvers<object>();
   const { port, calls } = await openStage({
-    put: () => applied.opened,
+    put: () => applied.promise,
     limits: { callCountMax: 3 },
   });
   for (let count = 0; count < 5; count++) {
     await abandon(port, "POST /v3/kv/put HTTP/1.1\r\nhost: x\r\ncontent-length: 2\r\n\r\n{}");
   }
   expect(calls.count).toBe(3);
-  applied.open({});
+  applied.resolve({});
   await expect.poll(() => calls.count, polling).toBe(0);
 });
 
 test("pages do not pile up for a client that asks for each on a new connection", async () => {
-  const made = gate<string>();
+  const made = Promise.withResolvers<string>();
   const { port, calls } = await openStage({
-    metrics: () => made.opened,
+    metrics: () => made.promise,
     limits: { bufferedBytesMax: 20_000 },
   });
   for (let count = 0; count < 10; count++) {
     await abandon(port, "GET /metrics HTTP/1.1\r\nhost: x\r\n\r\n");
   }
   expect(Math.round(calls.bufferedBytes / 4096)).toBe(4);
-  made.open("");
+  made.resolve("");
   await expect.poll(() => calls.bufferedBytes, polling).toBe(0);
 });
 

@@ -44,8 +44,7 @@ test("a call needs a valid token, in either field of the metadata", async () => 
 });
 
 test("a member that has yet to learn of control calls a token invalid, not its caller nameless", async () => {
-  const behind = vi.spyOn(group.store.raw, "admin", "get").mockReturnValue(blankAdmin);
-  onTestFinished(() => behind.mockRestore());
+  using _behind = vi.spyOn(group.store.raw, "admin", "get").mockReturnValue(blankAdmin);
   const kv = group.client(KV, { token: "junk.5" });
   expect(await outcomeOf(kv.range(keys("a/1")))).toBe(invalidToken);
 });

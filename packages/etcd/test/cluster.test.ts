@@ -95,8 +95,7 @@ test("changes that make no sense are refused in etcd's words", async () => {
 test("an id comes from the URL and the second, and one that was removed is not given again", async () => {
   const cluster = group.client(Cluster);
   const request = { peerURLs: [await freeUrl()], isLearner: true };
-  const now = vi.spyOn(Date, "now").mockReturnValue(Date.now());
-  onTestFinished(() => now.mockRestore());
+  using _now = vi.spyOn(Date, "now").mockReturnValue(Date.now());
   const first = (await cluster.memberAdd(request)).member?.ID ?? 0n;
   expect(await outcomeOf(cluster.memberAdd(request))).toBe("9 member ID already exist");
   await cluster.memberRemove({ ID: first });

@@ -18,7 +18,6 @@ import { KV, Lease } from "../src/proto/rpc_pb.ts";
 import { bytes, type Client, Connection, text } from "./client.ts";
 import { type Group, startGroup } from "./group.ts";
 import { keys, outcomeOf, pair, polling, revisionOf, shown, within } from "./shorthand.ts";
-import { gate } from "./stub-server.ts";
 
 let group: Group;
 let kv: Client<typeof KV>;
@@ -45,18 +44,18 @@ function holdNextWrite(): {
   arrive: () => unknown;
 } {
   const stores = Object.getPrototypeOf(group.store.raw.as(anonymous)) as GuardedStore;
-  const [held, late] = [gate(), gate()];
+  const [held, late] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const write = vi.spyOn(stores, "write").mockImplementationOnce(async (...args) => {
-    held.open();
-    await late.opened;
+    held.resolve();
+    await late.promise;
     return group.store.raw.write(...args);
   });
   onTestFinished(() => write.mockRestore());
   const arrive = (): unknown => {
-    late.open();
+    late.resolve();
     return write.mock.results[0]?.value;
   };
-  return { write, held: held.opened, arrive };
+  return { write, held: held.promise, arrive };
 }
 
 describe("locks", () => {

@@ -5,7 +5,7 @@ import { text as textOf } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Health } from "../src/proto/health_pb.ts";
 import { type Group, startGroup } from "./group.ts";
-import { gate, openStage, polling } from "./stub-server.ts";
+import { openStage, polling } from "./stub-server.ts";
 
 let group: Group;
 beforeAll(async () => {
@@ -140,16 +140,16 @@ test("a request with too many fields is not parsed", async () => {
 });
 
 test("pages that are being made count, even if their client has given up", async () => {
-  const made = gate<string>();
+  const made = Promise.withResolvers<string>();
   const limits = { bufferedBytesMax: 50_000 };
-  const { connect, calls } = await openStage({ metrics: () => made.opened, limits });
+  const { connect, calls } = await openStage({ metrics: () => made.promise, limits });
   const { session } = connect();
   const get = (path: string) => session.request({ ":path": path }).resume();
   const given = Array.from({ length: 100 }, () => get("/metrics").on("error", () => {}));
   await once(get("/version"), "response");
   for (const stream of given) stream.close(8);
   const [headers] = (await once(get("/version"), "response")) as [object];
-  made.open("");
+  made.resolve("");
   expect(headers).toMatchObject({ ":status": 429 });
   await expect.poll(() => calls.bufferedBytes, polling).toBe(0);
 });

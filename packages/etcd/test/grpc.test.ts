@@ -9,7 +9,7 @@ import type { Call } from "../src/api/call.ts";
 import { EtcdError } from "../src/api/errors.ts";
 import { KV, RangeRequestSchema, Watch } from "../src/proto/rpc_pb.ts";
 import { bytes, type Connection, framed, type Metadata } from "./client.ts";
-import { gate, openStage, polling } from "./stub-server.ts";
+import { openStage, polling } from "./stub-server.ts";
 
 const key = bytes("k");
 const mebibyte = 1024 * 1024;
@@ -102,8 +102,8 @@ test("what cannot be read is refused, and the connection carries on", async () =
 });
 
 test("a request counts by its fields too, and one with too many is not decoded", async () => {
-  const applied = gate<object>();
-  const { connect, calls } = await openStage({ txn: () => applied.opened });
+  const applied = Promise.withResolvers<object>();
+  const { connect, calls } = await openStage({ txn: () => applied.promise });
   const to = connect();
   const metadata = { ":path": "/etcdserverpb.KV/Txn", "grpc-encoding": "gzip" };
   const compare = (count: number, tag = 10): Promise<string> =>
@@ -111,7 +111,7 @@ test("a request counts by its fields too, and one with too many is not decoded",
   const said = [compare(1000), compare(40_000), compare(1, 8)];
   await to.client(KV).put();
   const { bufferedBytes } = calls;
-  applied.open({});
+  applied.resolve({});
   expect(await Promise.all(said)).toEqual([
     "0",
     "3 etcdserver: too many operations in txn request",
@@ -205,11 +205,11 @@ test("a client that does not read holds up its own stream, and no other", async 
 });
 
 longTest("a handler that does not read holds up its client", async () => {
-  const reading = gate();
+  const reading = Promise.withResolvers<void>();
   const { connect, calls } = await openStage({
     async watch(requests, _, sink) {
       let count = 0n;
-      await reading.opened;
+      await reading.promise;
       for await (const __ of requests) count += 1n;
       await sink.send({ watchId: count });
     },
@@ -222,7 +222,7 @@ longTest("a handler that does not read holds up its client", async () => {
   await expect.poll(() => calls.bufferedBytes, polling).toBeGreaterThan(200_000);
   for (let round = 0; round < 20; round++) await connection.client(KV).range({ key });
   expect(calls.bufferedBytes).toBeLessThan(500_000);
-  reading.open();
+  reading.resolve();
   expect(await stream.next()).toMatchObject({ watchId: 1000n });
 });
 
@@ -258,9 +258,9 @@ longTest(
 );
 
 test("calls beyond the limit are refused, counting those whose clients have given up", async () => {
-  const busy = gate();
+  const busy = Promise.withResolvers<void>();
   const { connect, calls } = await openStage({
-    watch: () => busy.opened,
+    watch: () => busy.promise,
     limits: { callCountMax: 1 },
   });
   const connection = connect();
@@ -268,7 +268,7 @@ test("calls beyond the limit are refused, counting those whose clients have give
   await expect.poll(() => calls.count, polling).toBe(1);
   stream.cancel();
   expect(await post(connection, Buffer.of(0), {}, false)).toBe("8 etcdserver: too many requests");
-  busy.open();
+  busy.resolve();
   await connection.client(KV).range();
 });
 
@@ -321,14 +321,14 @@ test("when too much is buffered, only those who have caused it are refused", asy
 });
 
 test("answers do not pile up for a client that has asked for many, and reads none", async () => {
-  const ready = gate();
-  const range = () => ready.opened.then(() => ({ kvs: [{ value: new Uint8Array(100_000) }] }));
+  const ready = Promise.withResolvers<void>();
+  const range = () => ready.promise.then(() => ({ kvs: [{ value: new Uint8Array(100_000) }] }));
   const { connect, calls, url } = await openStage({ range, limits: { bufferedBytesMax: 500_000 } });
   const deaf = connect(url, { settings: { initialWindowSize: 0 } });
   await once(deaf.session, "localSettings");
   const said = Array.from({ length: 100 }, () => post(deaf, framed(rangeOf(1))));
   await expect.poll(() => calls.bufferedBytes, polling).toBe(100 * 259);
-  ready.open();
+  ready.resolve();
   expect(await said.at(-1)).toBe("8 etcdserver: too many requests");
   expect(calls.bufferedBytes).toBeLessThan(1_200_000);
   const page = await once(deaf.session.request({ ":path": "/metrics" }).resume(), "response");
@@ -372,8 +372,8 @@ test("a learner serves only serializable reads", async () => {
 });
 
 test("a server that stops ends streams, and lets a write finish", async () => {
-  const applied = gate<object>();
-  const stage = await openStage({ put: () => applied.opened, limits: { drainMs: 600_000 } });
+  const applied = Promise.withResolvers<object>();
+  const stage = await openStage({ put: () => applied.promise, limits: { drainMs: 600_000 } });
   const connection = stage.connect();
   const [stream, put] = [connection.client(Watch).watch(), connection.client(KV).put()];
   await connection.client(KV).range();
@@ -383,12 +383,15 @@ test("a server that stops ends streams, and lets a write finish", async () => {
     message: "etcdserver: server stopped",
   });
   expect((await told)[0]).toBe(0);
-  applied.open({});
+  applied.resolve({});
   await Promise.all([put, closed]);
 });
 
 test("a write that outlasts the stop is not called unavailable", async () => {
-  const stage = await openStage({ put: () => gate<object>().opened, limits: { drainMs: 1 } });
+  const stage = await openStage({
+    put: () => Promise.withResolvers<object>().promise,
+    limits: { drainMs: 1 },
+  });
   const kv = stage.connect().client(KV);
   const put = kv.put().catch((error: unknown) => error);
   await kv.range();

@@ -11,7 +11,7 @@ import { Authority } from "../../node/test/certificates.ts";
 import { startProgram } from "../../node/test/processes.ts";
 import { KV } from "../src/proto/rpc_pb.ts";
 import { bytes, text } from "./client.ts";
-import { gate, openStage, type Stage } from "./stub-server.ts";
+import { openStage, type Stage } from "./stub-server.ts";
 
 /** All that comes back for `sent`, until the server hangs up. */
 async function talk(socket: ReturnType<typeof connect>, sent: string): Promise<string> {
@@ -94,12 +94,12 @@ test("with TLS, clients need a certificate, which names their user; new files ar
     await writeFile(file, `${cert}\n${key}`);
   };
   await renew("first");
-  const reloaded = gate();
+  const reloaded = Promise.withResolvers<void>();
   const tls = { ca: ours.ca, cert: { file }, key: { file }, commonNameIsUser: true };
   const stage = await openStage({
     range: whoAmI,
     listen: "https://127.0.0.1:0",
-    tls: { ...tls, onChange: ({ kind }) => kind === "reloaded" && reloaded.open() },
+    tls: { ...tls, onChange: ({ kind }) => kind === "reloaded" && reloaded.resolve() },
   });
   const trust = { ca: ours.ca, servername: "localhost" };
   const alice = { ...trust, ...(await ours.issue("alice")) };
@@ -117,7 +117,7 @@ test("with TLS, clients need a certificate, which names their user; new files ar
   expect(await talk(connect(stage.port, "127.0.0.1"), getVersion)).not.toContain("etcdserver");
 
   await renew("second");
-  await Promise.all([reloadFiles(), reloaded.opened]);
+  await Promise.all([reloadFiles(), reloaded.promise]);
   const socket: TLSSocket = connectSecurely({ ...alice, host: "127.0.0.1", port: stage.port });
   await once(socket, "secureConnect");
   expect(socket.getPeerCertificate().subject.CN).toBe("second");

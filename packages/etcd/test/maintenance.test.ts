@@ -156,8 +156,7 @@ test("with access control, any user may look at the cluster, and only root may c
 });
 
 test("a member that has yet to apply the rules lets no stranger change the members", async () => {
-  const behind = vi.spyOn(group.store.raw, "admin", "get").mockReturnValue(blankAdmin);
-  onTestFinished(() => behind.mockRestore());
+  using _behind = vi.spyOn(group.store.raw, "admin", "get").mockReturnValue(blankAdmin);
   const adding = group.client(Cluster).memberAdd({ peerURLs: [group.url], isLearner: true });
   expect(await outcomeOf(adding)).toBe("3 user name is empty");
 });

@@ -80,11 +80,5 @@ export async function openStage(stage: Stage = {}) {
   };
 }
 
-/** A promise that the test settles. */
-export function gate<Value = void>(): { opened: Promise<Value>; open: (value: Value) => void } {
-  const { promise: opened, resolve: open } = Promise.withResolvers<Value>();
-  return { opened, open };
-}
-
 /** Options for `expect.poll` that give a busy machine all the time that it needs. */
 export const polling = { timeout: 60_000, interval: 5 };

@@ -4,7 +4,6 @@ import {
   ascending,
   assert,
   confStateOf,
-  hexOf,
   joiningSnapshot,
   type LogIndex,
   membersOf,
@@ -208,7 +207,7 @@ function lastMembershipOf({ snapshots, entries, last }: InspectedLog): Membershi
 }
 
 function originIn({ origin }: MemberTable): string {
-  return origin === undefined ? "" : hexOf(origin.id);
+  return origin === undefined ? "" : origin.id.toHex();
 }
 
 function writeEmptyLog(

@@ -1,4 +1,4 @@
-import { type ConfState, hexOf, isMember, type NodeId } from "@quorate/core";
+import { type ConfState, isMember, type NodeId } from "@quorate/core";
 import { type Network, type Peer, type Receiver, WrappedNetwork } from "@quorate/runtime";
 import type { Origin } from "@quorate/wire";
 
@@ -90,7 +90,7 @@ export class InstanceNetwork extends WrappedNetwork {
   }
 
   override setOrigin(origin: Origin): void {
-    this.origin = hexOf(origin.id);
+    this.origin = origin.id.toHex();
     super.setOrigin(origin);
   }
 

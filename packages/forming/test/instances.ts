@@ -1,4 +1,4 @@
-import { assert, hexOf, type NodeId, RaftError } from "@quorate/core";
+import { assert, type NodeId, RaftError } from "@quorate/core";
 import type { FormingEvent, Network, Peer, Replica } from "@quorate/runtime";
 import { LoopbackHub } from "@quorate/runtime/testing";
 import type { MemoryDisk } from "@quorate/wal/testing";
@@ -177,8 +177,8 @@ export class Instances extends MemoryGroup<Started<unknown, unknown>, [Chosen<un
       setOrigin: (origin) => {
         // After the repair of a log, the replica tells it again.
         if (below !== undefined) return;
-        const hub = this.#hubs.get(hexOf(origin.id)) ?? new LoopbackHub(this.clock);
-        this.#hubs.set(hexOf(origin.id), hub);
+        const hub = this.#hubs.get(origin.id.toHex()) ?? new LoopbackHub(this.clock);
+        this.#hubs.set(origin.id.toHex(), hub);
         this.#nodes.set(address, { hub, id });
         this.split([...this.#apart]);
         below = hub.network(id);

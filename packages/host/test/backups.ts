@@ -19,10 +19,10 @@ export async function save(host: Host, name: string, options?: CallOptions): Pro
   const states: SavedState[] = [];
   for (const backup of (await host.backups.find(name, options)).backups) {
     const disk = new MemoryDisk();
-    await (await disk.create("file")).write(0, await allOf(backup.file(options)));
+    await (await disk.create("file")).write(0, await Array.fromAsync(backup.file(options)));
     const { reader } = await openSnapshot(disk, "file");
     const { snapshot, members, contentBytes, checksum } = reader.stored;
-    const bytes = joinChunks(await allOf(reader.chunks()));
+    const bytes = joinChunks(await Array.fromAsync(reader.chunks()));
     labels.push(found(decodeGroupLabel(members)));
     states.push({ ...snapshot, contentBytes, checksum, content: () => inThirds(bytes) });
   }
@@ -32,10 +32,6 @@ export async function save(host: Host, name: string, options?: CallOptions): Pro
 /** Restores what `save` has returned. */
 export function restore(host: Host, saved: Saved, options?: CallOptions): Promise<number[]> {
   return host.backups.restore(saved.label, saved.states, options);
-}
-
-async function allOf(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> {
-  return Array.fromAsync(chunks);
 }
 
 async function* inThirds(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {

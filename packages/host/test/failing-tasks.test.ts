@@ -1,5 +1,5 @@
 import { RaftError } from "@quorate/core";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { DurableLedger, Ledger } from "../../runtime/test/ledger.ts";
 import { OpenCopy } from "../src/copies/open-copy.ts";
@@ -42,8 +42,7 @@ test("a copy whose state machine hangs at its start is reported, and lets the ho
 });
 
 longTest("the warning and the finding of a move that keeps failing name the error", async () => {
-  const open = vi.spyOn(OpenCopy, "open");
-  onTestFinished(() => open.mockRestore());
+  using open = vi.spyOn(OpenCopy, "open");
   const cluster = await Cluster.start(2);
   await cluster.onAll((host) => host.replica("orders", { ...words, copies: 1 }));
   const host = cluster.node(cluster.copyCounts.indexOf(1) + 1);

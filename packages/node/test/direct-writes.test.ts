@@ -200,8 +200,7 @@ async function expectLetters(file: DiskFile, letters: string): Promise<void> {
 
 test("a fill ends with a sync, which alone makes the new length durable in some kernels", async () => {
   const disk = await openNodeDisk(await temporaryDirectory());
-  const sync = vi.spyOn(fs, "fdatasync");
-  onTestFinished(() => sync.mockRestore());
+  using sync = vi.spyOn(fs, "fdatasync");
   await expectLetters(await filled(disk, "a"), "");
   expect(sync).toHaveBeenCalledOnce();
 });
@@ -238,8 +237,7 @@ test("many logs write at once from shared memory, and hold two descriptors for a
   const wals = await Promise.all(
     paths.map(async (path) => open(await openNodeDisk(path), 128 * 1024)),
   );
-  const allocate = vi.spyOn(Buffer, "allocUnsafeSlow");
-  onTestFinished(() => allocate.mockRestore());
+  using allocate = vi.spyOn(Buffer, "allocUnsafeSlow");
   await Promise.all(wals.map((wal, place) => append(wal, 10 + place)));
   expect(allocate.mock.calls.reduce((sum, [bytes]) => sum + bytes, 0)).toBeLessThan(mebi);
   await Promise.all(

@@ -188,8 +188,7 @@ test("dropBytes leaves what a short write did not take", () => {
 test("a sync of a directory that cannot be opened says that it has not begun", async () => {
   needs("POSIX files");
   const disk = new NodeDisk(await temporaryDirectory());
-  const open = vi.spyOn(fs, "open");
-  onTestFinished(() => open.mockRestore());
+  using open = vi.spyOn(fs, "open");
   open.mockImplementationOnce((...args: unknown[]) => {
     (args.at(-1) as (error: Error) => void)(Object.assign(new Error("told"), { code: "EMFILE" }));
   });

@@ -36,8 +36,7 @@ test("on macOS, a directory with a long relative path has its lock and its socke
 test("on macOS, a sandbox that forbids links is left without a temporary folder", async () => {
   needs("POSIX files");
   pretendToBe("darwin");
-  const symlink = vi.spyOn(fs, "symlink").mockRejectedValue(new Error("links are forbidden"));
-  onTestFinished(() => symlink.mockRestore());
+  using symlink = vi.spyOn(fs, "symlink").mockRejectedValue(new Error("links are forbidden"));
   await expect(openShortPath("/long".repeat(30), 36)).rejects.toThrow("links are forbidden");
   const folders = symlink.mock.calls.map(([, link]) => dirname(String(link)));
   expect(folders.map((folder) => existsSync(folder))).toEqual([false]);

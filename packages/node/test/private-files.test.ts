@@ -299,8 +299,7 @@ test("root keeps an old folder that takes the place of a new one", async () => {
   writeFiles(old, ["secret"]);
   const owners = pretendToBeRoot();
   owners.set(directory, 1000);
-  const spy = vi.spyOn(fs.promises, "mkdir");
-  onTestFinished(() => spy.mockRestore());
+  using spy = vi.spyOn(fs.promises, "mkdir");
   spy.mockImplementationOnce(async () => {
     fs.renameSync(old, path);
     return undefined;
@@ -339,8 +338,7 @@ test("a member starts where neither a mode nor an owner can be changed", async (
   const file = await fs.promises.open(dataDir);
   const prototype = Object.getPrototypeOf(file) as typeof file;
   await file.close();
-  const chmod = vi.spyOn(prototype, "chmod").mockRejectedValue(new Error("EPERM"));
-  onTestFinished(() => chmod.mockRestore());
+  using _chmod = vi.spyOn(prototype, "chmod").mockRejectedValue(new Error("EPERM"));
   await kinds["a fixed member"](dataDir);
   const path = join(dataDir, segment);
   expect([owners.of(path), modeOf(path)]).toEqual([0, 0o644]);

@@ -336,8 +336,7 @@ test("a new certificate is used once it is valid", async () => {
     { kind: "kept", error: { reason: expect.stringContaining("valid only from") as string } },
   ]);
   expect(await greet(one.address, others)).toEqual(before);
-  const now = vi.spyOn(Date, "now").mockReturnValue(tomorrow);
-  onTestFinished(() => now.mockRestore());
+  using _now = vi.spyOn(Date, "now").mockReturnValue(tomorrow);
   await until("it is used", () => changes.length > 1);
   expect(changes).toMatchObject([{ kind: "kept" }, { kind: "reloaded" }]);
   expect((await greet(one.address, others)).certificate).not.toBe(before.certificate);

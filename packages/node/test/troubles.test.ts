@@ -2,7 +2,7 @@ import { RaftError } from "@quorate/core";
 import { errorForHosts } from "@quorate/host";
 import { ManualClock } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { Cluster, type Member } from "../../runtime/test/cluster.ts";
 import { Ledger } from "../../runtime/test/ledger.ts";
@@ -251,8 +251,7 @@ test("a reason for refusals is told once, until its peers have connected", async
 });
 
 test("what a handler throws or rejects on is printed instead", async () => {
-  const print = vi.spyOn(console, "error").mockImplementation(() => {});
-  onTestFinished(() => print.mockRestore());
+  using print = vi.spyOn(console, "error").mockImplementation(() => {});
   const error = new RaftError("unavailable", "100% stuck");
   warnThrough(() => {})(error);
   expect(print).not.toHaveBeenCalled();

@@ -1,7 +1,7 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { explain } from "@quorate/runtime";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { startReplica } from "../src/forming/start-replica.ts";
 import { startHost } from "../src/host/start-host.ts";
@@ -21,8 +21,7 @@ function refusal(code: string, words: string): object {
 }
 
 test("a witness that waits to be added says how, and its option is known", async () => {
-  const warn = vi.spyOn(console, "error").mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
+  using warn = vi.spyOn(console, "error").mockImplementation(() => {});
   const [address = ""] = await freeAddresses(1);
   const place = { id: 4, cluster: { 4: address }, dataDir: await temporaryDirectory() };
   const witness = await untilTestEnds(startReplica({ ...place, join: true, witness: true }));

@@ -285,8 +285,7 @@ test("a learner whose apply hangs is not promoted, and does not extend the timeo
 
 test("a learner that refuses the question, as 0.5.0 does, is promoted once it has the log", async () => {
   const refusal = new RaftError("not_leader", "node 2 is not the leader");
-  const spy = vi.spyOn(PeerRequests.prototype, "onResult");
-  onTestFinished(() => spy.mockRestore());
+  using spy = vi.spyOn(PeerRequests.prototype, "onResult");
   spy.mockImplementation(function (this: PeerRequests, from, { requestId }) {
     this.settle(from, requestId, refusal);
   });

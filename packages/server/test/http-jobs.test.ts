@@ -102,10 +102,9 @@ longTest("the commands show and steer all that, and let no control character thr
   expect(await say("locks", "--json")).toContain('"holderCount":1');
   expect(await say("leaders")).toBe("0 none");
   // Once a run has been requested, a read that fails must not make the command look safe to repeat.
-  const reading = vi
+  using _reading = vi
     .spyOn(JobControls.prototype, "status")
     .mockRejectedValue(new RaftError("unavailable", ""));
-  onTestFinished(() => reading.mockRestore());
   expect(await say("jobs", "run", "ré/port", "--wait-ms", "60000")).toMatch(/^4 /);
   expect(await say("presence")).toMatch(/^0 api\n {2}[\da-f]{16} .*:\d+ since/);
   expect(await say("leases")).toContain("of 10000 ms left");

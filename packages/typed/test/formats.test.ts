@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { TypedRegistry } from "../src/machine/registry.ts";
 import { endOf, Group, type Version } from "./group.ts";
@@ -77,8 +77,7 @@ longTest.for([
 
 test("commands have the format of the group, also from a caller that began before the switch", async () => {
   const group = await Group.of(next, next, held);
-  const encode = vi.spyOn(nextFormats.at(2), "encodeCommand");
-  onTestFinished(() => encode.mockRestore());
+  using encode = vi.spyOn(nextFormats.at(2), "encodeCommand");
   await group.call(1, "add");
   expect(encode).not.toHaveBeenCalled();
   await group.start(3, next);

@@ -1,5 +1,5 @@
 import { type Companion, type CompanionHost, explain } from "@quorate/runtime";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { ReplicatedQuery } from "../src/machine/machine.ts";
 import { TypedRegistry } from "../src/machine/registry.ts";
 import { endOf, Group, type Version } from "./group.ts";
@@ -33,8 +33,7 @@ test("once all have the same commands, a call is not looked at, and nothing else
   await group.call(1, "add");
   await group.run(200);
   const lastIndex = group.node(1).replica.status().last.index;
-  const nameOf = vi.spyOn(TypedRegistry.prototype, "nameOf");
-  onTestFinished(() => nameOf.mockRestore());
+  using nameOf = vi.spyOn(TypedRegistry.prototype, "nameOf");
   expect([await group.call(1, "reset"), await group.call(1, "add")]).toEqual(["done", "done"]);
   await group.run(5000);
   expect(nameOf).not.toHaveBeenCalled();
@@ -228,10 +227,9 @@ test("a companion keeps its questions to itself", async () => {
 
 test("a report of commands that keeps being refused is a finding until it succeeds", async () => {
   const group = new Group();
-  const encode = vi
+  using encode = vi
     .spyOn(TypedRegistry.prototype, "encodeReports")
     .mockReturnValue(new Uint8Array(2000));
-  onTestFinished(() => encode.mockRestore());
   const { replica } = await group.start(1, young, { voters: [1], raft: { commandBytesMax: 1000 } });
   await group.run(36_000);
   expect(explain(replica.status())).toMatchObject([

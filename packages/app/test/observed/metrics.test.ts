@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { Store } from "@quorate/coordinate";
 import { RaftError } from "@quorate/core";
 import { freePorts } from "@quorate/node";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { promisedMetrics, withoutHelp } from "../../../../scripts/reference/metrics.ts";
 import { longTest, sampled } from "../../../../scripts/suite/effort.ts";
 import { temporaryDirectory } from "../../../node/test/processes.ts";
@@ -149,8 +149,7 @@ test("what the application's function throws is no error of the store", async ()
 
 test("a job's last success outlasts its history and every process", async () => {
   const now = Date.UTC(2030, 0, 1, 0, 30);
-  const group = await testGroup({ instances: 1, now, onError() {} });
-  onTestFinished(() => group.close());
+  await using group = await testGroup({ instances: 1, now, onError() {} });
   const [store] = group.stores;
   let isBroken = false;
   const work = async (): Promise<void> => {
@@ -239,8 +238,7 @@ longTest.for([false, true])("a member without a majority answers (thread: %s)", 
   const ports = await freePorts(2);
   const cluster = new Map(ports.map((port, at) => [at + 1, `127.0.0.1:${port}`]));
   const dataDir = join(await temporaryDirectory(), "1");
-  const store = await openStore({ id: 1, cluster, dataDir, thread, onError() {} });
-  onTestFinished(() => store.close());
+  await using store = await openStore({ id: 1, cluster, dataDir, thread, onError() {} });
   metricsOf(store);
   await expect(store.put("a", 1, { timeoutMs: 100 })).rejects.toThrow(Error);
   expect(await seriesOf(store)).toMatchObject({ leader: 0, 'call_seconds_count{method="put"}': 1 });
@@ -286,8 +284,7 @@ test("a limiter works on a proxy of a store", async () => {
 });
 
 test("the stores of tests have metrics too, and a promise is refused", async () => {
-  const group = await testGroup();
-  onTestFinished(() => group.close());
+  await using group = await testGroup();
   const [store] = group.stores;
   metricsOf(store);
   await store.put("a", 1);

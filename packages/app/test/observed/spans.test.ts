@@ -126,8 +126,7 @@ test("a span names its group at a member, and its member at a client", async () 
   expect(spanOf("put")?.attributes).toEqual({ ...ofCall, "db.namespace": "default" });
   const url = await served();
   // With two endpoints, the client has chosen none when its first call begins.
-  const client = await connectStore({ endpoints: [url, url], tracer });
-  onTestFinished(() => client.close());
+  await using client = await connectStore({ endpoints: [url, url], tracer });
   await client.put("a", 1);
   const server = { "server.address": "127.0.0.1", "server.port": Number(new URL(url).port) };
   expect(spanOf("put")?.attributes).toEqual({ ...ofCall, ...server });

@@ -1,7 +1,7 @@
 import { at } from "@quorate/core";
 import { discoverOptionsIn } from "@quorate/node";
 import { Command } from "commander";
-import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import { addServe } from "./command.ts";
 import { settleOptions } from "./discover-options.ts";
 
@@ -101,8 +101,7 @@ test("an instance is told what to ignore, and what to do at a loss, by variables
 });
 
 test("a fixed member reads only the variables of its secret, and names those that no flag replaces", () => {
-  const print = vi.spyOn(console, "error").mockImplementation(() => {});
-  onTestFinished(() => print.mockRestore());
+  using print = vi.spyOn(console, "error").mockImplementation(() => {});
   const variables = {
     DISCOVER: "local",
     INSECURE: "1",

@@ -81,8 +81,7 @@ test.concurrent("clients that know one name outlast all instances, and so does a
     group.start(place, ["--expect", "2", "--token-file", tokenFile], { env });
   // The name is stale, and its first address is that of an instance that never finds the group.
   const addresses = [1, 2, 3, 4, 5].map((place) => ({ address: `127.0.0.${place}`, family: 4 }));
-  const lookup = vi.spyOn(dns, "lookup").mockImplementation(() => delay(0, addresses as never));
-  onTestFinished(() => lookup.mockRestore());
+  using _lookup = vi.spyOn(dns, "lookup").mockImplementation(() => delay(0, addresses as never));
   start(1, { QUORATE_DISCOVER: group.address(6), QUORATE_LISTEN: group.address(6) });
   const own = { QUORATE_DISCOVER: [2, 3, 4, 5].map((place) => group.address(place)).join() };
   for (const place of [2, 3]) start(place, own);

@@ -159,10 +159,9 @@ longTest("flightRun replays few steps to move about in a long record with a long
 
 test("a step that fails is marked, and is the last", () => {
   const node = at(group(1), 0);
-  const bug = vi
+  using _bug = vi
     .spyOn(RaftNode.prototype, "tick")
     .mockImplementation(() => assert(false, "no tick"));
-  onTestFinished(() => bug.mockRestore());
   const bytes = node.flightRecord();
   const position = stepsOf(bytes).length;
   const run = flightRun(bytes);
@@ -197,8 +196,7 @@ test("the failure of the replica is marked, whether or not its core repeats it",
 
 test("the first difference is marked, and the run goes on", () => {
   const bytes = at(group(2), 0).flightRecord();
-  const other = vi.spyOn(RaftNode.prototype, "propose").mockReturnValue(0);
-  onTestFinished(() => other.mockRestore());
+  using _other = vi.spyOn(RaftNode.prototype, "propose").mockReturnValue(0);
   const position = stepsOf(bytes).find(({ result }) => result.includes("differs"))?.number ?? 0;
   const { length, marks, ending } = flightRun(bytes).outline();
   expect(length).toBeGreaterThan(position);

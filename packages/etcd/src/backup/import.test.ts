@@ -14,7 +14,7 @@ import {
 import { afterAll, assert, expect, onTestFinished, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { openStore } from "../../../app/src/open-store.ts";
-import { gather, madeByEtcd, sourceOf } from "../../test/backups.ts";
+import { madeByEtcd, sourceOf } from "../../test/backups.ts";
 import { bytes, Connection } from "../../test/client.ts";
 import { readBuckets } from "../bolt/reader.ts";
 import { type BucketSource, planFile } from "../bolt/writer.ts";
@@ -64,7 +64,7 @@ async function expectRefusal(options: ImportOptions, code: string, text: string)
 }
 
 async function backupOf(contents: StoreContents): Promise<Buffer> {
-  return Buffer.concat(await gather((await planBackup(contents)).chunks()));
+  return Buffer.concat(await Array.fromAsync((await planBackup(contents)).chunks()));
 }
 
 /** Each key is put or deleted in a revision of its own, from 2 on. */
@@ -94,7 +94,7 @@ async function databaseWith(
   const buckets = bucketsOf(contents).map(
     (one) => others.find(({ name }) => name === one.name) ?? one,
   );
-  const file = Buffer.concat(await gather((await planFile(buckets)).chunks()));
+  const file = Buffer.concat(await Array.fromAsync((await planFile(buckets)).chunks()));
   return readDatabase(sourceOf(file));
 }
 
@@ -121,7 +121,7 @@ test("importEtcd gives the keys and hashes that etcd had at each revision, its l
   await expect(store.range({ ...everything, revision: 9 })).rejects.toMatchObject({
     code: "compacted",
   });
-  expect((await gather(contents.leases())).flat()).toMatchObject([{ ttlMs: 3_600_000 }]);
+  expect((await Array.fromAsync(contents.leases())).flat()).toMatchObject([{ ttlMs: 3_600_000 }]);
   const { isEnabled, users, roles } = store.admin.access;
   expect(isEnabled).toBe(true);
   expect(users.get("ada")?.roles).toEqual(["reader"]);
@@ -146,7 +146,9 @@ test("planBackup writes the very records that etcd had written, after an import"
   for (const name of ["key", "lease", "auth", "authUsers", "authRoles"]) {
     const [expected, found] = [theirs.get(name), ours.get(name)];
     assert(expected !== undefined && found !== undefined);
-    expect((await gather(found())).flat()).toEqual((await gather(expected())).flat());
+    expect((await Array.fromAsync(found())).flat()).toEqual(
+      (await Array.fromAsync(expected())).flat(),
+    );
   }
   expect(await importEtcd(await fileWith(copy))).toMatchObject({
     revision: 15,
@@ -281,7 +283,9 @@ test("readDatabase finishes a compaction that etcd has only scheduled", async ()
     const meta = [{ key: "scheduledCompactRev", value: [revisionKey(revision, 0)] }];
     const database = await databaseWith(contents, { name: "meta", items: () => [meta] });
     expect(database).toMatchObject({ revision, compactedRevision: revision });
-    return (await gather(database.versions())).flat().map(({ modRevision }) => modRevision);
+    return (await Array.fromAsync(database.versions()))
+      .flat()
+      .map(({ modRevision }) => modRevision);
   };
   expect(await revisionsAfter(7)).toEqual([3, 7]);
   expect(await revisionsAfter(1000)).toEqual([3]);

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { afterAll, expect, test } from "vitest";
 import { longTest, sized } from "../../../../scripts/suite/effort.ts";
 import { fastForward } from "../../../node/test/elections.ts";
-import { gather, sourceOf } from "../../test/backups.ts";
+import { sourceOf } from "../../test/backups.ts";
 import { bytes } from "../../test/client.ts";
 import { startGroup } from "../../test/group.ts";
 import { Auth, KV, Maintenance } from "../proto/rpc_pb.ts";
@@ -74,7 +74,7 @@ longTest(
     await put("later");
     const [kept, ...dropped] = streams;
     for (const stream of dropped) stream.cancel();
-    const answers = [...beginnings.slice(0, 1), ...(kept ? await gather(kept) : [])];
+    const answers = [...beginnings.slice(0, 1), ...(kept ? await Array.fromAsync(kept) : [])];
     const file = Buffer.concat(answers.slice(0, -1).map(({ blob }) => blob));
     expect(Buffer.from(answers.at(-1)?.blob ?? [])).toEqual(
       createHash("sha256").update(file).digest(),
@@ -100,7 +100,7 @@ test("snapshot, hash and hashKV are for root only", async () => {
   const outcomesOf = async (name?: string): Promise<string[]> => {
     const login = name && (await auth.authenticate({ name, password: name }));
     const client = group.client(Maintenance, login ? { token: login.token } : {});
-    const calls = [gather(client.snapshot({})), client.hash({}), client.hashKV({})];
+    const calls = [Array.fromAsync(client.snapshot({})), client.hash({}), client.hashKV({})];
     const settled = await Promise.allSettled(calls);
     return [...new Set(settled.map((one) => ("reason" in one ? String(one.reason) : "done")))];
   };

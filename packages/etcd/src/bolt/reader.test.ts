@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { gather, madeByEtcd, sourceOf } from "../../test/backups.ts";
+import { madeByEtcd, sourceOf } from "../../test/backups.ts";
 import { readBuckets } from "./reader.ts";
 import { type Item, planFile } from "./writer.ts";
 
@@ -11,7 +11,7 @@ async function write(contents: Contents): Promise<Buffer> {
     return { name, items: () => [items] };
   });
   const planned = await planFile(buckets);
-  const file = Buffer.concat(await gather(planned.chunks()));
+  const file = Buffer.concat(await Array.fromAsync(planned.chunks()));
   expect(file.length).toBe(planned.bytes);
   return file;
 }
@@ -19,7 +19,7 @@ async function write(contents: Contents): Promise<Buffer> {
 async function read(file: Buffer): Promise<Contents> {
   const contents: Contents = {};
   for (const [name, items] of await readBuckets(sourceOf(file))) {
-    const found = (await gather(items())).flat();
+    const found = (await Array.fromAsync(items())).flat();
     contents[name] = found.map(({ key, value }) => [key, value.toString("latin1")]);
   }
   return contents;

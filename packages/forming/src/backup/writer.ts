@@ -1,4 +1,4 @@
-import { expected, hexOf, ignoreError, type LogIndex, RaftError } from "@quorate/core";
+import { expected, ignoreError, type LogIndex, RaftError } from "@quorate/core";
 import {
   type DiskFile,
   openSnapshotIn,
@@ -241,7 +241,7 @@ async function verifiedIndexOf(file: DiskFile, name: string, origin: string): Pr
   const { reader } = await openSnapshotIn(file, name);
   const { snapshot, members } = reader.stored;
   const recorded = decodeMembers(members).origin;
-  if (recorded === undefined || hexOf(recorded.id) !== origin) {
+  if (recorded === undefined || recorded.id.toHex() !== origin) {
     throw new RaftError("unavailable", "this instance has joined another group meanwhile");
   }
   await checkContent(reader);

@@ -1,4 +1,3 @@
-import { hexOf } from "@quorate/core";
 import type { Random } from "@quorate/runtime";
 
 // An origin is the unique id of a group. Groups with the same cluster id that were founded separately have
@@ -22,7 +21,7 @@ const timeRange = 16 ** timeDigits;
 
 /** Returns `count` random bytes in hexadecimal. */
 export function randomHex(random: Random, count: number): string {
-  return hexOf(Uint8Array.from({ length: count }, () => random.uint32() & 0xff));
+  return Uint8Array.from({ length: count }, () => random.uint32() & 0xff).toHex();
 }
 
 /** Decodes hexadecimal text into bytes. */

@@ -5,7 +5,7 @@ import {
   blankAdmin,
   type StoreMember,
 } from "@quorate/store";
-import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { Logins } from "./logins.ts";
 import { passwordQueueCountMax, PasswordThread } from "./password-thread.ts";
@@ -52,8 +52,7 @@ test("a name without a password costs a check of its own, as a wrong password do
   const { logins } = member(access);
   const check = (user: string) => logins.withPassword({ ...access, users }, user, "secret", wait);
   await check("ann");
-  const run = vi.spyOn(PasswordThread.prototype, "run");
-  onTestFinished(() => run.mockRestore());
+  using run = vi.spyOn(PasswordThread.prototype, "run");
   const names = ["bob", "cat", "dan"];
   expect(await Promise.all(names.map(check))).toEqual(names.map(() => undefined));
   const hash: unknown = expect.stringMatching(/^\$2a\$04\$.{53}$/);

@@ -1,7 +1,6 @@
 import {
   at,
   type Entry,
-  hexOf,
   ignoreError,
   type LogIndex,
   type NodeId,
@@ -137,7 +136,7 @@ export class Digests {
   onTold(from: NodeId, payload: Uint8Array): void {
     const digests = decodeDigests(payload);
     if (this.#everyCount === 0 || !this.#others().includes(from)) return;
-    const told = digests.map(({ index, term, digest }) => ({ index, term, text: hexOf(digest) }));
+    const told = digests.map(({ index, term, digest }) => ({ index, term, text: digest.toHex() }));
     this.#told.set(from, told.slice(-keptDigestCount));
     const others = new Set(this.#others());
     for (const id of this.#told.keys()) if (!others.has(id)) this.#told.delete(id);
@@ -163,7 +162,7 @@ export class Digests {
 
   #onTaken(taken: StateDigest): void {
     if (this.#isStopped) return;
-    const own = { text: hexOf(taken.digest), ...taken };
+    const own = { text: taken.digest.toHex(), ...taken };
     this.#own.push(own);
     const forgotten = this.#own.length > keptDigestCount ? this.#own.shift() : undefined;
     if (forgotten !== undefined) this.#reported.delete(forgotten.index);

@@ -1,4 +1,4 @@
-import { hexOf, type NodeId } from "@quorate/core";
+import type { NodeId } from "@quorate/core";
 import { founderCountMax, type Origin, originIdBytes } from "@quorate/wire";
 import type { GroupOrigin } from "../api/observations.ts";
 import type { Random } from "../api/ports.ts";
@@ -21,7 +21,7 @@ export function isSameOrigin(a: Origin, b: Origin): boolean {
 
 /** Converts an origin to the form that is shown to people and sent as JSON. */
 export function readableOrigin({ id, founders }: Origin): GroupOrigin {
-  return { id: hexOf(id), founders };
+  return { id: id.toHex(), founders };
 }
 
 /**

@@ -1,6 +1,5 @@
 import {
   type Entry,
-  hexOf,
   idOf,
   type LogIndex,
   type Message,
@@ -169,12 +168,12 @@ function messageOf(message: Message): object {
     case "append-entries":
       return { ...message, entries: message.entries.map(entryOf) };
     case "propose":
-      return { ...message, commands: message.commands.map(hexOf) };
+      return { ...message, commands: message.commands.map((bytes) => bytes.toHex()) };
     default:
       return message;
   }
 }
 
 function entryOf({ term, index, kind, data }: Entry): object {
-  return { term, index, kind, data: hexOf(data) };
+  return { term, index, kind, data: data.toHex() };
 }

@@ -52,8 +52,7 @@ test("a follower need not have caught up to ask", async () => {
 test("a member whose disk is full says so, and does not wait for the leader", async () => {
   const { members, store, answer } = await groupWithKey();
   const full = new RaftError("disk_full", "the disk is full");
-  const refusal = vi.spyOn(Group.prototype, "diskRefusal").mockReturnValue(full);
-  onTestFinished(() => refusal.mockRestore());
+  using _refusal = vi.spyOn(Group.prototype, "diskRefusal").mockReturnValue(full);
   await expect(members.done(store.write(expire))).rejects.toBe(full);
   expect(answer).not.toHaveBeenCalled();
 });

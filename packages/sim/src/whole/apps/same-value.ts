@@ -1,4 +1,4 @@
-import { hexOf, sameBytes } from "@quorate/core";
+import { sameBytes } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
 
 /**
@@ -25,13 +25,13 @@ const spelledBytesMax = 2048;
 
 /** A string that tells `command` from all others of a run. A long command is named by its checksum. */
 export function commandName(command: Uint8Array): string {
-  if (command.length <= spelledBytesMax) return hexOf(command);
-  return `${hexOf(command.subarray(0, 64))}… (${command.length} bytes, CRC ${crc32c(command)})`;
+  if (command.length <= spelledBytesMax) return command.toHex();
+  return `${command.subarray(0, 64).toHex()}… (${command.length} bytes, CRC ${crc32c(command)})`;
 }
 
 /** A plain value as a short string. */
 export function valueText(value: unknown): string {
-  if (value instanceof Uint8Array) return hexOf(value);
+  if (value instanceof Uint8Array) return value.toHex();
   if (value instanceof Map || value instanceof Set) return valueText([...value]);
   return JSON.stringify(value) ?? String(value);
 }

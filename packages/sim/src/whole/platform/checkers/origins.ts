@@ -1,4 +1,4 @@
-import { type ConfState, type Entry, hexOf, type LogIndex, type NodeId } from "@quorate/core";
+import type { ConfState, Entry, LogIndex, NodeId } from "@quorate/core";
 import { type FormingEvent, shortOrigin } from "@quorate/runtime";
 import { Violation } from "../../../checking/checker.ts";
 import { sameContent } from "../../../checkers/log-matching.ts";
@@ -115,7 +115,7 @@ export class Group implements StoreCheckers {
   /** I26: an id belongs to one log. The directory of that log last had one of the group `before`. */
   opened(id: NodeId, incarnation: Uint8Array, before: Group | undefined): void {
     if (this.#logs.size === 0) this.#parent = this.#source?.group ?? before;
-    const log = hexOf(incarnation);
+    const log = incarnation.toHex();
     if ((this.#logs.get(id) ?? log) !== log) {
       throw new Violation("I26", `the id ${id} is used by a second log`);
     }

@@ -1,4 +1,4 @@
-import { hexOf, type NodeId, RaftError } from "@quorate/core";
+import { type NodeId, RaftError } from "@quorate/core";
 import { type Endpoint, formingTimes } from "@quorate/forming";
 import type { Network } from "@quorate/runtime";
 import type { FrameNetwork } from "../../ports/frame-network.ts";
@@ -94,7 +94,7 @@ export class SimulatedEndpoint implements Endpoint {
     return {
       ...network,
       setOrigin(given) {
-        origin = hexOf(given.id);
+        origin = given.id.toHex();
         network.setOrigin?.(given);
       },
       open: (receiver, incarnation = new Uint8Array(0)) => {
