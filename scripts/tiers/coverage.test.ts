@@ -24,7 +24,7 @@ test("an upgrade must run from the older releases too", () => {
 });
 
 test("every service of the simulator gets new seeds in the second tier", () => {
-  const swarms = tiersOf([]).second.filter(({ command }) => command[1]?.endsWith("/swarm.js"));
+  const swarms = tiersOf([]).second.filter(({ command }) => command[1]?.endsWith("/swarm.ts"));
   const args = swarms.flatMap(({ command }) => command);
   expect(services.filter((name) => !args.includes(name))).toEqual([]);
 });
