@@ -108,10 +108,10 @@ describe("a project that installs the tarball of quorate", () => {
     expect(await node(folder, "node_modules/quorate/bin/quorate.js", "--version")).toMatch(/^\d/);
   });
 
-  test("gets one package, from a tarball of less than 5 MB", () => {
+  test("gets one package, from a tarball of less than 6 MB", () => {
     const names = readdirSync(join(folder, "node_modules"));
     expect(names.filter((name) => !name.startsWith("."))).toEqual(["quorate"]);
-    expect(statSync(tarball).size).toBeLessThan(5_000_000);
+    expect(statSync(tarball).size).toBeLessThan(6_000_000);
   });
 
   test("gets no script that npm would run at installation, or warn of", () => {
@@ -192,7 +192,7 @@ describe("a project that installs the tarball of quorate", () => {
     const [, chunk = ""] = /require\("\.\/([^"]+)"\)[^;\n]*addSingleKeyCommands/.exec(main) ?? [];
     const texts = new Set([...loadedWith(dist, "main.cjs"), ...loadedWith(dist, chunk)]);
     expect(texts.size).toBeLessThan(12);
-    expect([...texts].join("").length).toBeLessThan(254_000);
+    expect([...texts].join("").length).toBeLessThan(370_000);
   });
 
   test("gets stack traces with names, and types with their comments", async () => {

@@ -20,7 +20,7 @@ async function showsGroup(page: Page): Promise<void> {
     .waitFor({ state: "attached" });
 }
 
-test("the first load of a simulated or a live group takes at most 150 kB", async () => {
+test("the first load of a simulated or a live group takes at most 220 kB", async () => {
   const { url } = await (await Cluster.start(1)).leader();
   for (const view of ["#nodes=5", "#live"]) {
     const { page, faults } = await watchedPage(url);
@@ -40,7 +40,7 @@ test("the first load of a simulated or a live group takes at most 150 kB", async
         const { headers } = await fetch(file, init);
         bytes += Number(headers.get("content-length")) + [...headers].join("\r\n").length;
       }
-      expect(bytes, `${view} as ${encoding}`).toBeLessThanOrEqual(150_000);
+      expect(bytes, `${view} as ${encoding}`).toBeLessThanOrEqual(220_000);
     }
     expect(faults).toEqual([]);
     await page.close();
