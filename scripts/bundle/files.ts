@@ -67,7 +67,7 @@ function modules(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
       withoutUnused(),
       embed(texts),
       // A `require` that `createRequire` has made would not survive webpack.
-      esmExternalRequirePlugin({ external: [...builtinModules] }),
+      esmExternalRequirePlugin({ external: [...builtinModules, /^node:/] }),
       onlyAscii(),
       shakeable(),
       sharedTexts(texts),
