@@ -59,8 +59,9 @@ async function measureRound(
   const groups = new Map<Build, ReplicaGroup>();
   const turns: Turn[] = [];
   try {
-    for (const build of builds)
+    for (const build of builds) {
       groups.set(build, await start(build, join(dir.path, `${groups.size}`)));
+    }
     for (const setting of settings) {
       for (const group of groups.values()) await loadFor(effort.warmUpSeconds, group, setting);
       for (let turn = 0; turn < effort.turns; turn++) {

@@ -23,8 +23,9 @@ export async function saveRecording(transcripts: readonly Transcript[]): Promise
 /** What `saveRecording` was given. */
 export async function loadRecording(): Promise<readonly Transcript[]> {
   const transcripts: unknown = JSON.parse(brotliDecompressSync(await readFile(file)).toString());
-  if (!isRecording(transcripts))
+  if (!isRecording(transcripts)) {
     throw new Error("Record again: node conformance/src/etcd-compare/main.ts --record");
+  }
   return transcripts;
 }
 
