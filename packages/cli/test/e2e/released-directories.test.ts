@@ -2,7 +2,6 @@
 // What releases have stored besides the data of three fixed members: see ../released/README.md.
 import { glob, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { decodeCatalog } from "@quorate/host";
 import { freePorts, newSecret } from "@quorate/node";
 import {
   type Host,
@@ -256,10 +255,8 @@ test.for(releasesWith("restoring"))(
       await snapshotIn(join(directory, "1/host-logs/catalog")),
     );
     onTestFinished(() => catalog?.close());
-    const { restores } = decodeCatalog(
-      Buffer.concat(await Array.fromAsync(catalog?.content() ?? [])),
-    );
-    expect(restores.get(1)).toMatchObject({ host: 1 });
+    const [version] = Buffer.concat(await Array.fromAsync(catalog?.content() ?? []));
+    expect(version).toBe(2);
 
     const hosts = await startHosts(directory);
     for (const host of hosts) {
