@@ -64,7 +64,7 @@ export const platforms: readonly Stage[] = [
   tool("next-15-dev-turbopack", (folder) => tryNextDev(folder, turbopack)),
   tool("next-16-build-webpack", (folder) => tryNextBuild(folder, webpack)),
   tool("next-16-dev-webpack", (folder) => tryNextDev(folder, webpack)),
-  tool("nest-11", (folder) => tryNest(folder, "11.2.15")),
+  tool("nest-11", (folder) => tryNest(folder, "11.2.16")),
   tool("jest-30", (folder) => tryJest(folder, "30.5.2")),
   tool("jest-29", (folder) => tryJest(folder, "29.7.0")),
   tool("bundled-threads", tryBundledThreads),
