@@ -63,6 +63,8 @@ function commonJs(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
 function modules(texts: readonly Embedded[]): Promise<readonly BuiltFile[]> {
   return filesOf({
     input: sources,
+    // Otherwise an unused import of `node:module` stays in a chunk that browsers load too.
+    treeshake: { moduleSideEffects: "no-external" },
     plugins: [
       withoutUnused(),
       embed(texts),
