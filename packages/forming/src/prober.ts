@@ -216,13 +216,14 @@ export class Prober {
   ): Promise<Answer> {
     const { endpoint, signal, service } = this.#deps;
     let unlisten = (): void => {};
-    const bytes = await new Promise<Uint8Array>((resolve, reject) => {
+    const asked = new Promise<Uint8Array>((resolve, reject) => {
       const end = (): void => reject(new RaftError("deadline_exceeded", "this instance is closed"));
       if (signal.aborted) return end();
       unlisten = whenAborted(signal, end);
       endpoint.ask(address, encodeMessage(question), timeoutMs).then(resolve, reject);
-    }).finally(() => unlisten());
-    const answer = decodeAnswer(bytes);
+    });
+    // With the bytes in a variable, the minifier of webpack 5.114 moves `await` into a function that is not async.
+    const answer = decodeAnswer(await asked.finally(() => unlisten()));
     service.onAnswer(address, question.card, answer.card);
     const mismatch = mismatchOf({ ...question.card, names: service.names }, answer.card);
     if (mismatch !== undefined) throw new RaftError("wrong_identity", mismatch);
