@@ -242,7 +242,6 @@ function onAnyFile({ command }: Work): Work {
 
 /** Runs those tests of `files` that `npm test` lacks, or runs at a smaller size. */
 function long(files: readonly string[]): Work {
-  if (files.length === 0) throw new RangeError("a stage has no test files");
   const command = ["env", "LONG=1", "node_modules/.bin/vitest", "run", "--tags-filter=long"];
   return { command: [...command, ...files], reads: ["vitest.config.ts", ...files] };
 }
