@@ -85,7 +85,7 @@ export async function tryNextBuild(
     await checkAll(first);
     await withApp({ folder: join(alone.path, "app"), args: ["server.js"], env }, async (second) => {
       await checkLock(second, 4);
-      // As in a deploy: the second goes on alone.path, with what the first has stored.
+      // As in a deploy: the second goes on alone, with what the first has stored.
       await first.stop();
       await checkLock(second, 7);
       await checkPage(second);

@@ -7,7 +7,13 @@ const outcomes = await all(
       const command = [process.execPath, ...args];
       const options = { cwd: folder, env, freesLead };
       if (route !== undefined) {
-        options.prompt = ({ PORT }) => fetch(`http://127.0.0.1:${PORT}${route}`).catch(() => {});
+        // One request at a time, since each that waits for a route to compile costs Turbopack time and memory.
+        let asking;
+        options.prompt = ({ PORT }) => {
+          asking ??= fetch(`http://127.0.0.1:${PORT}${route}`)
+            .catch(() => {})
+            .finally(() => (asking = undefined));
+        };
       }
       if (signal !== undefined) options.finish = (_, child) => child.kill(signal);
       return isPlain
