@@ -24,7 +24,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
   // Small modules that import next to nothing.
   small:
-    /\/(time\/(all-ended|scope|context)|call-queue|line|sequence-window|network\/names|model\/keys)\./,
+    /\/(time\/(all-ended|scope|context)|call-queue|line|sequence-window|network\/names|model\/keys|system\/version)\./,
   "peer-texts": /runtime\/src\/api\/peer-texts\./,
   // Those of them that `quorate put` does without.
   limits: /\/(model\/limits|api\/(duration|version))\./,
@@ -61,7 +61,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   host: /packages\/(host\/src\/|node\/src\/host\/(?!start-host|group-backups))/,
   // The main entry point needs these, and must not load HTTP for them.
   connect:
-    /client\/src\/\w+\/(loopback|relay|text|user|tls|connect|dir)\.|server\/src\/(http\/.*tokens|version)\./,
+    /client\/src\/\w+\/(loopback|relay|text|user|tls|connect|dir)\.|server\/src\/http\/.*tokens\./,
   overview: /packages\/server\/src\/overview\//,
   client: /packages\/client\/src\/(index|(calls|api)\/(?!directory|store\/(?!result)))/,
   "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,

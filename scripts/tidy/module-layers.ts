@@ -307,7 +307,6 @@ export const moduleLayers: ModuleLayers = {
     "testing/": "lets fuzzers feed a listener with bytes, without sockets.",
   },
   server: {
-    "version.ts": "names the version.",
     "packed-page.ts": "holds the files of the dashboard, as one text.",
     "overview/":
       "holds `GroupOverview`, which keeps each member's recent load " +

@@ -1,6 +1,6 @@
 import { ApiError } from "@quorate/client";
 import { limitedMessage, RaftError } from "@quorate/core";
-import { version } from "@quorate/server/internal";
+import { version } from "@quorate/node";
 import { Command, CommanderError } from "commander";
 import { CommandError, type Done, exitStatus, exitStatusOf } from "./shell/exit-status.ts";
 import { generalHelp } from "./shell/general-help.ts";

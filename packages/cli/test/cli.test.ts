@@ -5,9 +5,8 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RaftError } from "@quorate/core";
-import { freePorts, freeRange } from "@quorate/node";
+import { freePorts, freeRange, version } from "@quorate/node";
 import { createHttpServer, type HttpServer } from "@quorate/server";
-import { version } from "@quorate/server/internal";
 import {
   afterAll,
   afterEach,

@@ -1,7 +1,7 @@
 import { Client } from "@quorate/client";
 import { RaftError } from "@quorate/core";
 import { NodeMetrics } from "@quorate/server";
-import { version } from "@quorate/server/internal";
+import { version } from "@quorate/node";
 import { expect, test } from "vitest";
 import { described, promisedMetrics, withoutHelp } from "../../../scripts/reference/metrics.ts";
 import { longTest } from "../../../scripts/suite/effort.ts";

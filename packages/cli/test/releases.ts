@@ -33,9 +33,9 @@ export async function copyOfReleased(release: string, part: string): Promise<str
 type Program = readonly [commit: string, path: string];
 
 /**
- * The programs to upgrade from whose code contains `word`, oldest first: those of all releases, or the one
+ * The programs to upgrade from whose code contains `word`, oldest first: those of the last two releases, or the one
  * that `node scripts/upgrade.ts` has packed. The first tier takes the last release with `RELEASES=last`, and the
- * second tier takes the others with `RELEASES=older`.
+ * second tier takes the one before it with `RELEASES=older`.
  */
 export function earlierPrograms(word = ""): readonly Program[] {
   const all = programsWith(word);
@@ -51,7 +51,9 @@ export function programsOfSecondTier(word: string): readonly Program[] {
 /** The programs whose code contains `word`, and not `laterWord`, whichever tier runs. */
 export function programsWith(word: string, laterWord?: string): readonly Program[] {
   const given = process.env["UPGRADE_FROM"];
-  const kept = releases().map(({ commit }) => join(released, `${commit}.mjs.br`));
+  const kept = releases()
+    .slice(-2)
+    .map(({ commit }) => join(released, `${commit}.mjs.br`));
   return (given === undefined ? kept : [given])
     .filter((path) => {
       const code = brotliDecompressSync(readFileSync(path));

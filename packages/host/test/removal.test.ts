@@ -141,17 +141,6 @@ longTest("a removal does not wait for copies to give up the repair of their logs
   expect([cluster.copyCounts, cluster.errors]).toEqual([[0, 0, 0], []]);
 });
 
-longTest("a removal does not wait for hosts of 0.3.0, which confirm nothing", async () => {
-  const { cluster } = await withGroup();
-  for (const id of [4, 5]) {
-    const { catalog, links } = partsOf(cluster.node(id));
-    vi.spyOn(catalog, "submit").mockReturnValue(new Promise(() => {}));
-    links.serve("route", () => Promise.reject(new RaftError("unsupported_version", "upgrade it")));
-  }
-  await cluster.done(cluster.node(1).remove("a", { timeoutMs: 5000 }));
-  expect(partsOf(cluster.node(1)).catalog.state.names.size).toBe(0);
-});
-
 test("a successor gets no state machine while the removed copy on its host still applies", async () => {
   const cluster = await Cluster.start(3);
   const onThird: string[] = [];

@@ -54,7 +54,7 @@ longTest(
     const right = new Uint8Array(16).fill(3);
     const server = net.createServer((socket) => {
       socket.on("error", () => socket.destroy());
-      socket.once("data", () => socket.write(welcomeFrame(undefined, { incarnation: right })));
+      socket.once("data", () => socket.write(welcomeFrame(0, { incarnation: right })));
     });
     server.listen(Number(cluster[3].split(":")[1]), "127.0.0.1");
     onTestFinished(() => void server.close());

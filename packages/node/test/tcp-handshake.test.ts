@@ -1,9 +1,10 @@
 import net from "node:net";
-import { RaftError } from "@quorate/core";
-import { FrameReader } from "@quorate/wire";
+import { at, RaftError } from "@quorate/core";
+import { decodeHello, decodeWelcome, FrameReader, type Hello } from "@quorate/wire";
 import { expect, onTestFinished, test } from "vitest";
 import { needs } from "../../../scripts/suite/needs.ts";
-import { readRefusal, refusalFrame } from "../src/network/handshake.ts";
+import { readRefusal, refusalFrame, welcomeFrame } from "../src/network/handshake.ts";
+import { version } from "../src/system/version.ts";
 import { withStoppedClock } from "./stopped-clock.ts";
 import {
   connectStranger,
@@ -228,3 +229,25 @@ test("hosts connect with each other, and with no plain replica of the same name"
   expect(reasonAt(plain, 1)).toMatch(reason);
   expect([one.connected.has(3), plain.connected.size]).toEqual([false, 0]);
 });
+
+test("both sides of a handshake name their release, and a peer that names none is accepted", async () => {
+  const one = await openNode(1);
+  const caller = connectStranger(one.address, helloBytes());
+  await until("it is welcomed", () => caller.received().length > 0);
+  expect(decodeWelcome(payloadOf(caller.received())).release).toBe(version);
+
+  let hello: Hello | undefined;
+  const called = await listen((socket) => {
+    socket.once("data", (bytes: Buffer) => {
+      hello = decodeHello(payloadOf(bytes));
+      socket.write(welcomeFrame());
+    });
+  });
+  pointTo(one, new Map([[3, called]]));
+  await until("it is connected", () => one.connected.has(3));
+  expect(hello?.release).toBe(version);
+});
+
+function payloadOf(bytes: Uint8Array): Uint8Array {
+  return at(new FrameReader({ frameBytesMax: 4096 }).push(bytes), 0).payload;
+}

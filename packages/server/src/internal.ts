@@ -12,7 +12,6 @@ export { relayTo, relayToOperate } from "./mount/relay.ts";
 export type { HostChange, HostsAnswer } from "./operation/host-requests.ts";
 export { createHostServer, createOperationServer } from "./operation/server.ts";
 export { GroupOverview } from "./overview/overview.ts";
-export { version } from "./version.ts";
 
 // For fuzz/.
 export { decodeChange, decodeSnapshotRequest, decodeTransfer } from "./http/admin-request.ts";

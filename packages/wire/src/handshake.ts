@@ -27,6 +27,9 @@ export function clusterIdFlaw(clusterId: unknown): string | undefined {
 /** How long an incarnation is, in bytes. */
 export const incarnationBytes = 16;
 
+/** The longest name of a release, in bytes. */
+const releaseBytesMax = 64;
+
 /** The longest error code on the wire, in bytes. */
 export const errorCodeBytesMax = 64;
 
@@ -51,20 +54,24 @@ export interface Hello {
   readonly address?: string | undefined;
   /** The origin of the caller's group, if its log records one. */
   readonly origin?: Origin | undefined;
+  /** The caller's version of Quorate, such as `0.11.0`. Releases up to 0.10.0 name none. */
+  readonly release?: string | undefined;
 }
 
 /** Accepts a `Hello`: frames may follow. It is repeated as long as the node that was called is alive. */
 export interface Welcome {
   readonly protocolVersion: number;
-  /** Identifies the log of the node that was called. Earlier versions do not send it. */
+  /** Identifies the log of the node that was called. Only the first welcome has it. */
   readonly incarnation?: Uint8Array | undefined;
   /** The origin of the called node's group, if its log records one. */
   readonly origin?: Origin | undefined;
-  /** How many bytes have arrived after the hello. Earlier versions do not send this field. */
+  /** How many bytes have arrived after the hello. Only 0.1.0 does not say. */
   readonly received?: number | undefined;
+  /** As in `Hello`, for the node that was called. Only the first welcome has it. */
+  readonly release?: string | undefined;
 }
 
-/** Tests whether large packets arrive. Sent only to nodes that say how much they have received. */
+/** Tests whether large packets arrive. */
 export interface Probe {
   /** Whether to confirm at once whatever arrives from now on. */
   readonly prompt: boolean;
@@ -83,7 +90,7 @@ export interface Refusal {
   readonly code: string;
   /** The reason for the refusal, for people. */
   readonly message: string;
-  /** Identifies the log of the node that refuses. Earlier versions do not send it. */
+  /** Identifies the log of the node that refuses, if the hello was meant for that node. */
   readonly incarnation?: Uint8Array | undefined;
   /** The origin of the refusing node's group, if its log records one. */
   readonly origin?: Origin | undefined;
@@ -104,6 +111,8 @@ export function encodeHello(hello: Hello): Uint8Array[] {
     hello.incarnation,
     hello.address === undefined ? undefined : encodeUtf8(hello.address, addressBytesMax),
     hello.origin && encodeOrigin(hello.origin),
+    undefined,
+    encodeRelease(hello.release),
   ]);
 }
 
@@ -121,9 +130,11 @@ export function decodeHello(payload: Uint8Array): Hello {
     textField(addressBytesMax),
     readOrigin,
     "forbidden",
+    textField(releaseBytesMax),
   ]);
   const [version = 0, clusterId = "", from = none, to = none, incarnation, address, origin] =
     fields;
+  const release = fields[8];
   const hello = {
     protocolVersion: version,
     clusterId,
@@ -132,10 +143,15 @@ export function decodeHello(payload: Uint8Array): Hello {
     incarnation: incarnation ?? new Uint8Array(0),
     address,
     ...(origin && { origin }),
+    ...(release !== undefined && { release }),
   };
   const problem = problemOf(hello);
   if (problem !== undefined) throw malformed(problem);
   return hello;
+}
+
+function encodeRelease(release: string | undefined): Uint8Array | undefined {
+  return release === undefined ? undefined : encodeUtf8(release, releaseBytesMax);
 }
 
 function problemOf(hello: Hello): string | undefined {
@@ -154,10 +170,16 @@ function problemOf(hello: Hello): string | undefined {
  * `incarnationBytes` long, or the origin is invalid.
  */
 export function encodeWelcome(welcome: Welcome): Uint8Array[] {
-  const { protocolVersion: version, incarnation, origin, received } = welcome;
+  const { protocolVersion: version, incarnation, origin, received, release } = welcome;
   const problem = speakerProblem(welcome);
   if (problem !== undefined) throw new RaftError("invalid_argument", problem);
-  return encodeRecord([version, incarnation, origin && encodeOrigin(origin), received]);
+  return encodeRecord([
+    version,
+    incarnation,
+    origin && encodeOrigin(origin),
+    received,
+    encodeRelease(release),
+  ]);
 }
 
 /**
@@ -165,13 +187,20 @@ export function encodeWelcome(welcome: Welcome): Uint8Array[] {
  * Throws `malformed` if the bytes are invalid.
  */
 export function decodeWelcome(payload: Uint8Array): Welcome {
-  const fields = decodeRecord(payload, ["number", "bytes", readOrigin, "number"]);
-  const [version = 0, incarnation, origin, received] = fields;
+  const fields = decodeRecord(payload, [
+    "number",
+    "bytes",
+    readOrigin,
+    "number",
+    textField(releaseBytesMax),
+  ]);
+  const [version = 0, incarnation, origin, received, release] = fields;
   const welcome = {
     protocolVersion: version,
     ...(incarnation && { incarnation }),
     ...(origin && { origin }),
     ...(received !== undefined && { received }),
+    ...(release !== undefined && { release }),
   };
   const problem = speakerProblem(welcome);
   if (problem !== undefined) throw malformed(problem);

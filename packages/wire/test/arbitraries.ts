@@ -215,6 +215,7 @@ const origins: fc.Arbitrary<Origin> = fc.record({
 
 export const hellos: fc.Arbitrary<Hello> = fc.record(
   {
+    release: fc.constantFrom("0.11.0", "1.0.0-rc.1"),
     protocolVersion: numbers,
     clusterId: fc.string({ unit: "grapheme", minLength: 1, maxLength: 20 }),
     from: ids,
@@ -227,7 +228,13 @@ export const hellos: fc.Arbitrary<Hello> = fc.record(
 );
 
 export const welcomes: fc.Arbitrary<Welcome> = fc.record(
-  { protocolVersion: numbers, incarnation: sixteenBytes, origin: origins, received: numbers },
+  {
+    protocolVersion: numbers,
+    incarnation: sixteenBytes,
+    origin: origins,
+    received: numbers,
+    release: fc.constant("0.11.0"),
+  },
   { requiredKeys: ["protocolVersion"] },
 );
 

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { version } from "@quorate/server/internal";
+import { version } from "@quorate/node";
 import type { FailureList } from "./failure-list.ts";
 import { subjectOf } from "./level.ts";
 import { hasEpisodes, type Subject } from "./settings.ts";

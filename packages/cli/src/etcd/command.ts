@@ -1,4 +1,4 @@
-import { version } from "@quorate/server/internal";
+import { version } from "@quorate/node";
 import type { Command } from "commander";
 import { exitStatus } from "../shell/exit-status.ts";
 import { usedFlags } from "./flags.ts";

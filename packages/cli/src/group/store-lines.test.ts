@@ -27,17 +27,6 @@ test("storeLines does not ask for an upgrade of a witness", () => {
   expect(remedy).toContain("Replace node 3 by a server.");
 });
 
-test("storeLines tells a node of 0.3.0 from one that is limited to its format", () => {
-  const store = storeOf({ used: 3, newest: 3, waitsFor: [] });
-  const said = ["0.3.0", "0.4.0"].map((version, at) => ({
-    id: at + 1,
-    appliedIndex: 9,
-    store,
-    version,
-  }));
-  expect(storeLines(said)[2]).toContain("Upgrade node 1. Restart node 2 without --format-max.");
-});
-
 test("storeLines believes no node that has not yet applied the switch", () => {
   const ahead = { id: 4, appliedIndex: 10, store: storeOf({ used: 4, newest: 4, waitsFor: [] }) };
   expect(storeLines([...statuses, ahead])).toEqual([expect.stringContaining("store: format 4")]);

@@ -2,9 +2,7 @@ import type { NodeStatus } from "@quorate/client";
 import type { NodeId } from "@quorate/core";
 import { storeFormat, type StoreStatus } from "@quorate/store";
 
-type Said = Pick<NodeStatus, "id" | "appliedIndex" | "store" | "witnesses"> & {
-  readonly version?: string;
-};
+type Said = Pick<NodeStatus, "id" | "appliedIndex" | "store" | "witnesses">;
 
 /** The store according to the node that has applied most, and who keeps it from using a newer format. */
 export function storeLines(statuses: readonly Said[]): string[] {
@@ -31,11 +29,9 @@ export function storeLines(statuses: readonly Said[]): string[] {
   for (const id of statuses.flatMap(({ witnesses }) => witnesses ?? [])) {
     if (holders.has(id)) holders.set(id, ["is a witness", `Replace node ${id} by a server.`]);
   }
-  // What a node says about itself is more exact. Servers of 0.2.0 give their version as 0.1.0.
-  for (const { id, version, store: own } of used < storeFormat ? statuses : []) {
-    if (own === undefined || newestFormatOf(version) === used) {
-      holders.set(id, ["runs an older version", `Upgrade node ${id}.`]);
-    } else if (own.format.newest <= used) {
+  // What a node says about itself is more exact.
+  for (const { id, store: own } of used < storeFormat ? statuses : []) {
+    if (own !== undefined && own.format.newest <= used) {
       holders.set(id, ["is limited to it", `Restart node ${id} without --format-max.`]);
     }
   }
@@ -93,10 +89,4 @@ function figuresOf(store: StoreStatus): string {
     `store: format ${format.used}, revision ${revision}, history from ${Math.max(1, compactedRevision)}, ` +
     `keys ${keyCount}, leases ${leaseCount}${restored}`
   );
-}
-
-/** The newest format that an earlier release with a store understands. Undefined for any other version. */
-function newestFormatOf(version = ""): number | undefined {
-  if (/^0\.[12]\./.test(version)) return 2;
-  return version.startsWith("0.3.") ? 3 : undefined;
 }

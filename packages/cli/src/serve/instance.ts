@@ -4,9 +4,9 @@ import {
   isEviction,
   type StartedInstance,
   startInstance,
+  version,
 } from "@quorate/node";
 import type { KvReplica } from "@quorate/server";
-import { version } from "@quorate/server/internal";
 import type { KvAnswer, KvQuery } from "@quorate/store";
 import { logArbiter } from "../logging/arbiter.ts";
 import { formingLogger } from "../logging/forming.ts";

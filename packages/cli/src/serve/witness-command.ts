@@ -1,7 +1,13 @@
 import { hasCode, messageOf } from "@quorate/core";
-import { DirectoryListener, replicaLabel, startMember, warnOfWeakSync } from "@quorate/node";
+import {
+  DirectoryListener,
+  replicaLabel,
+  startMember,
+  warnOfWeakSync,
+  version,
+} from "@quorate/node";
 import type { Replica } from "@quorate/runtime";
-import { createOperationServer, version } from "@quorate/server/internal";
+import { createOperationServer } from "@quorate/server/internal";
 import type { Command } from "commander";
 import { logFindings } from "../logging/findings.ts";
 import { parsePeerAddress } from "../shell/addresses.ts";

@@ -1,9 +1,7 @@
-import { fileURLToPath } from "node:url";
 import { Client } from "@quorate/client";
 import { expect, onTestFinished, test } from "vitest";
 import { GroupViewer } from "../../../server/test/group-viewer.ts";
 import { Cluster, type ClusterNode, isAboutLoad } from "../cluster.ts";
-import { unpack } from "../upgrading-group.ts";
 
 type Three = [ClusterNode, ClusterNode, ClusterNode];
 
@@ -71,22 +69,4 @@ test("a node shows the group from before it has joined until it is removed", asy
   const last = viewer.updates.at(-1);
   expect(last?.members.at(-1)).toMatchObject({ id: 2, role: "none", status: { state: "removed" } });
   expect(last?.findings[0]?.code).toBe("replica_removed");
-});
-
-test("members of release 0.1.0 are unseen, whether they lead or follow, and go on working", async () => {
-  const earlier = await unpack(
-    fileURLToPath(new URL("../released/2c6eb60.mjs.br", import.meta.url)),
-  );
-  const cluster = await Cluster.prepare(3, []);
-  const [one, two, three] = cluster.nodes as Three;
-  for (const node of [two, three]) node.start([], earlier);
-  await cluster.leader();
-  one.start();
-  await cluster.settled();
-  const viewer = await GroupViewer.open(one);
-  await viewer.sees("that both have refused", ({ members }) =>
-    members.slice(1).every(({ silence }) => silence?.reason.includes("another version") === true),
-  );
-  await viewer.seesMembers("1:present 2:unseen 3:unseen");
-  for (const node of [two, three]) expect((await node.status())?.state).toBe("running");
 });

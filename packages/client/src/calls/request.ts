@@ -41,8 +41,8 @@ export const resultBytesMax: number = 64 * 1024 * 1024;
 export const bodyBytesUsual: number = 512 * 1024;
 
 /**
- * Whether `status` is how a server of 0.2.0 refuses a `POST` that is newer than it: with 403 if the token may
- * only read.
+ * Whether `status` refuses a `POST` as such. A proxy that passes only some requests cannot be told from a
+ * server of 0.2.0, which lacks batches and shared streams.
  */
 export function lacksResource(status: number): boolean {
   return status === 403 || status === 404 || status === 405;

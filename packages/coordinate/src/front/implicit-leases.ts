@@ -1,13 +1,13 @@
 import { ignoreError, RaftError } from "@quorate/core";
-import { type Clock, subcodeOf } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
 import { type ByteString, type RawStore, transactionIf } from "@quorate/store";
 
 /** How often a group that has refused is asked again, in milliseconds. It may be upgraded meanwhile. */
 const probeEveryMs = 5000;
 
 /**
- * Knows whether a put may carry its own `ttlMs`. A group before format 4 refuses that, and so does a server
- * of 0.3.0. The caller then grants a lease first, and puts its key with that.
+ * Knows whether a put may carry its own `ttlMs`. A group before format 4 refuses that. The caller then
+ * grants a lease first, and puts its key with that.
  *
  * After a refusal, no real put is risked until a probe has succeeded. A client that has to repeat a put
  * cannot know that no attempt was applied, so a refusal would fail that call.
@@ -35,9 +35,7 @@ export class ImplicitLeaseSupport {
    * in the other way. One that `isNamed` by an idempotency key may be, whatever became of earlier attempts.
    */
   wasRefused(error: unknown, isNamed = false): boolean {
-    if (!(error instanceof RaftError)) return false;
-    const isUnknownField = subcodeOf(error) === "unknown_ttl";
-    if (!isUnknownField && error.code !== "unsupported_version") return false;
+    if (!(error instanceof RaftError) || error.code !== "unsupported_version") return false;
     this.#askedAt = this.#clock.now();
     return isNamed || error.outcome === "not-applied";
   }

@@ -13,7 +13,7 @@ import type { RemoteFacts } from "./facts.ts";
 import type { MachineFigures, MemberProtocol } from "./protocol.ts";
 
 /** The methods that need no state of their own, and so work as they are. */
-type Stateless = "commandFlaw" | "frees" | "mayGoBack";
+type Stateless = "commandFlaw" | "frees";
 /** What only the member's own thread uses. None of these is published. */
 type Admission = "budget" | "fitsWhenFull" | "mayUseReserve" | "addsMemory";
 type Upkeep = "needsPruning" | "prune" | "prunesAtOnce" | "rewind" | "verify";

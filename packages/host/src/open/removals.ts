@@ -1,4 +1,4 @@
-import { hasCode, ignoreError, type NodeId, RaftError, shown } from "@quorate/core";
+import { type NodeId, RaftError, shown } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { type GroupId, hostOf } from "../api/ids.ts";
 import type { Requests } from "../api/ports.ts";
@@ -7,7 +7,6 @@ import { hasLostMajority, isRetired } from "../catalog/retirement.ts";
 import { copyOn, type CopyRecord, groupIdsOf, type NameRecord } from "../catalog/state.ts";
 import { type Copies, leaseMsMaxOf, waitTimeouts } from "../copies/copies.ts";
 import type { HostWarnings } from "../copies/warnings.ts";
-import { encodeRouted } from "../routing/codec.ts";
 
 /** What removals work with. */
 export interface RemovalsDeps {
@@ -25,8 +24,6 @@ export interface RemovalsDeps {
 interface Removal {
   readonly named: NameRecord;
   readonly beganMs: number;
-  /** The hosts that run Quorate 0.3.0. They confirm nothing, and stop their copies when the name is freed. */
-  readonly outdated: Set<NodeId>;
   /** Since when the groups have been unable to commit; undefined while one of them may be able to. */
   stoppedMs: number | undefined;
   isFreeing: boolean;
@@ -39,8 +36,7 @@ interface Removal {
  * A host that has restarted counts the wait for leases from its start, with the options from `groups`, or
  * else from `limits`. Older hosts report their copies at once, so if a copy is left, the host that frees
  * the name waits too, as if all copies had the options of its own. Where options are not known, the wait is
- * `waitTimeouts`. Nobody waits for a silent host that is being removed, nor for one that runs Quorate
- * 0.3.0.
+ * `waitTimeouts`. Nobody waits for a silent host that is being removed.
  */
 export class Removals {
   readonly #deps: RemovalsDeps;
@@ -73,7 +69,6 @@ export class Removals {
     for (const removal of this.#pending.values()) {
       this.#review(removal);
       const blocking = this.#blockingHosts(removal);
-      for (const host of blocking) void this.#probe(host, removal);
       if (blocking.length === 0 || clock.now() - removal.beganMs < waitTimeouts * electionMs) {
         continue;
       }
@@ -96,7 +91,6 @@ export class Removals {
       const removal = this.#pending.getOrInsertComputed(named.first, () => ({
         named,
         beganMs: clock.now(),
-        outdated: new Set(),
         stoppedMs: undefined,
         isFreeing: false,
       }));
@@ -131,14 +125,12 @@ export class Removals {
   }
 
   /** For each group of the name that has not lost its majority, the copies that may still run. */
-  #majoritiesLeft({ named, outdated }: Removal): CopyRecord[][] {
+  #majoritiesLeft({ named }: Removal): CopyRecord[][] {
     return groupIdsOf(named).flatMap((id) => {
       const group = this.#deps.catalog.state.groups.get(id);
       if (group === undefined) return [];
       // A copy that is still new learns that the name is retired before it could open.
-      const running = group.copies.filter(
-        ({ node, state }) => state === "ready" && !outdated.has(hostOf(node)),
-      );
+      const running = group.copies.filter(({ state }) => state === "ready");
       return hasLostMajority(group, running) ? [] : [running];
     });
   }
@@ -156,17 +148,5 @@ export class Removals {
     const own = groups.filter((group) => copyOn(group, host) !== undefined);
     const limits = own.map(({ id }) => copies.find(id)?.definition?.limits).find(Boolean);
     return leaseMsMaxOf(limits, this.#deps);
-  }
-
-  /** Finds out whether `host` has confirmed nothing because it runs Quorate 0.3.0. */
-  async #probe(host: NodeId, removal: Removal): Promise<void> {
-    const { links, electionMs } = this.#deps;
-    const request = encodeRouted({ group: removal.named.first, method: "probe" });
-    await links.ask(host, "route", request, electionMs).catch((error: unknown) => {
-      ignoreError(error);
-      if (!hasCode(error, "unsupported_version")) return;
-      removal.outdated.add(host);
-      this.#review(removal);
-    });
   }
 }

@@ -21,6 +21,7 @@ import {
   protocolVersion,
 } from "@quorate/wire";
 import { isPeerAddress } from "../addresses/address.ts";
+import { version as release } from "../system/version.ts";
 
 /** The largest frame during a handshake, in bytes. Nothing larger is read before it is complete. */
 export const handshakeFrameBytesMax = 4096;
@@ -106,17 +107,17 @@ function versionOf(isHost: boolean): number {
 /** The frame with which `own` introduces itself to `peer`. */
 export function helloFrame(own: Identity, peer: NodeId): Uint8Array {
   const { id: from, isHost = false, ...said } = own;
-  const hello = { protocolVersion: versionOf(isHost), from, to: peer, ...said };
+  const hello = { protocolVersion: versionOf(isHost), from, to: peer, release, ...said };
   return Buffer.concat(encodeFrame("hello", encodeHello(hello)));
 }
 
 /**
  * The frame that accepts a peer, and that is then sent periodically: it shows that `own` is alive, and has
- * received `received` bytes after the hello.
+ * received `received` bytes after the hello. Only the first says who `own` is.
  */
-export function welcomeFrame(received?: number, own: Partial<Identity> = {}): Uint8Array {
-  const { incarnation, origin } = own;
-  const welcome = encodeWelcome({ protocolVersion, incarnation, origin, received });
+export function welcomeFrame(received = 0, own?: Partial<Identity>): Uint8Array {
+  const first = own && { incarnation: own.incarnation, origin: own.origin, release };
+  const welcome = encodeWelcome({ protocolVersion, received, ...first });
   return Buffer.concat(encodeFrame("welcome", welcome));
 }
 
@@ -125,11 +126,17 @@ export function welcomeFrame(received?: number, own: Partial<Identity> = {}): Ui
  * the payload cannot be decoded.
  */
 export function checkWelcome(payload: Uint8Array): RaftError | undefined {
-  const version = decodeWelcome(payload).protocolVersion;
-  if (version === protocolVersion) return undefined;
+  const { protocolVersion: version, received } = decodeWelcome(payload);
+  if (version !== protocolVersion) {
+    return new RaftError(
+      "unsupported_version",
+      `the peer speaks version ${version} of the protocol, not ${protocolVersion}`,
+    );
+  }
+  if (received !== undefined) return undefined;
   return new RaftError(
     "unsupported_version",
-    `the peer speaks version ${version} of the protocol, not ${protocolVersion}`,
+    `the peer runs Quorate 0.1.0, which cannot run beside ${release}: stop it, and start it with this version`,
   );
 }
 

@@ -26,7 +26,7 @@ export interface LinkSettings {
 export interface LinkEvents {
   /** The peer answered, and said this about itself. Returns why this node has nothing to say to it, if so. */
   onReached(answer: Welcome | Refusal): RaftError | undefined;
-  /** `incarnation` is the log of the peer; earlier versions do not name it. */
+  /** `incarnation` is the log of the peer, if it has named one. */
   onConnected(incarnation: Uint8Array | undefined): void;
   onDisconnected(reason: string): void;
   /**

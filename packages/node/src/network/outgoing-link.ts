@@ -296,9 +296,9 @@ export class OutgoingLink {
       throw new RaftError("malformed", `a ${frame.type} frame is not allowed here`);
     }
     const welcome = decodeWelcome(frame.payload);
-    const { received } = welcome;
+    const { received = 0 } = welcome;
     if (state.kind === "open") {
-      if (received !== undefined) state.queue.confirm(received);
+      state.queue.confirm(received);
       return;
     }
     const contradiction = checkWelcome(frame.payload) ?? this.#events.onReached(welcome);
@@ -310,22 +310,20 @@ export class OutgoingLink {
 
   #onWelcome(
     { address, socket }: LinkState & { readonly kind: "greeting" },
-    received: number | undefined,
+    received: number,
     roundTripMs: number,
   ): void {
     const { sendQueueBytesMax, snapshotQueueBytesMax } = this.#limits;
     const limits = { urgent: sendQueueBytesMax, bulk: snapshotQueueBytesMax };
     const linkProbe = this.#linkProbe;
     const sinceMs = performance.now();
-    linkProbe.begin(sinceMs, received === undefined ? undefined : roundTripMs);
+    linkProbe.begin(sinceMs, roundTripMs);
     const rate = { pieceBytesMax: linkProbe.isNarrow ? pieceBytesMax : undefined };
     const queue = new SendQueue(socket, limits, rate);
-    if (received !== undefined) {
-      queue.confirm(received);
-      queue.push(linkProbe.isNarrow ? promptFrame() : probeFrames(), "urgent");
-    }
+    queue.confirm(received);
+    queue.push(linkProbe.isNarrow ? promptFrame() : probeFrames(), "urgent");
     socket.on("data", () => linkProbe.heard());
-    const mayBeSpare = received !== undefined && !linkProbe.isNarrow;
+    const mayBeSpare = !linkProbe.isNarrow;
     const isSpare = (): boolean => mayBeSpare && this.#isSpare?.(this.#peer) === true;
     const endChecks = this.#pulse.add(
       newCheck({ socket, queue, linkProbe, isSpare }, this.#limits),

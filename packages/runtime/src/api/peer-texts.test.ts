@@ -10,7 +10,7 @@ test.each([
   ["busy", "there is no space for another idempotency key or session: the group", "no_key_space"],
   ["busy", "9 proposals are pending", undefined],
   ["unavailable", "there is no memory for this command", undefined],
-  ["invalid_argument", 'a put has no field "ttlMs"', "unknown_ttl"],
+  ["invalid_argument", 'a put has no field "ttlMs"', undefined],
   ["invalid_argument", "a key must not be empty", undefined],
 ] as const)("a peer's answer %s: %s has the subcode %s", (code, reason, subcode) => {
   expect(subcodeOf(errorOfPeer(code, reason))).toBe(subcode);

@@ -19,9 +19,7 @@ export const pinWait = "`pin` to return";
 /** The subcode of an error that another process has answered with. */
 export function subcodeOfPeer(code: string, reason: string): Subcode | undefined {
   if (code === "busy" && reason.startsWith(noMemory)) return "no_memory";
-  if (code === "busy" && reason.startsWith(noKeySpace)) return "no_key_space";
-  // A server of 0.3.0 names the field that it does not know.
-  return code === "invalid_argument" && reason.includes("ttlMs") ? "unknown_ttl" : undefined;
+  return code === "busy" && reason.startsWith(noKeySpace) ? "no_key_space" : undefined;
 }
 
 /** Creates the error that another process has answered with, including its subcode. */

@@ -100,11 +100,6 @@ export interface StateMachine<Query, Answer> {
    */
   fitsWhenFull?(command: Uint8Array, pendingBytes: number): boolean | "wait";
   /**
-   * Whether this node may still go back to 0.1.0 or 0.2.0, so that its log must stay in their format.
-   * @internal
-   */
-  mayGoBack?(): boolean;
-  /**
    * How the state is saved and restored, so that the log can be compacted. Without it, the log grows
    * forever, and this replica cannot catch up with a group whose logs have been compacted.
    *

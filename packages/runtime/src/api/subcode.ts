@@ -8,9 +8,7 @@ export type Subcode =
   /** With `busy`: the leader lacks memory for the command. Sending less does not help. */
   | "no_memory"
   /** With `busy`: the leader takes no new idempotency key for now. Other commands are not affected. */
-  | "no_key_space"
-  /** With `invalid_argument`: a server does not accept the `ttlMs` of a put. */
-  | "unknown_ttl";
+  | "no_key_space";
 
 /** All instances of the library that a process has loaded use the same key. */
 const key: unique symbol = Symbol.for("quorate.subcode");

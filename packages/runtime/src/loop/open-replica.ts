@@ -232,7 +232,6 @@ function walOptionsOf<Query, Answer>(
     coveredBytesMax: isWitness === true ? Infinity : keptWithinMemory(options).snapshotKeepBytesMax,
     tailBytes: options.logTailBytes,
     now: () => options.clock.now(),
-    keepsVersion3: () => options.stateMachine.mayGoBack?.() === true,
     canCompact: options.stateMachine.snapshots !== undefined,
     ...(segmentBytes === undefined ? {} : { segmentBytes }),
   };

@@ -10,7 +10,7 @@ class Checked {
   nowMs = 0;
   sentBytes = 0;
 
-  begin(sentBytes: number, roundTripMs: number | undefined): void {
+  begin(sentBytes: number, roundTripMs: number): void {
     this.linkProbe.begin(this.nowMs, roundTripMs);
     this.sentBytes = sentBytes;
   }
@@ -86,21 +86,17 @@ test("LinkProbe waits longer for a probe that travels far", () => {
   expect(farther.fate(0)).toEqual({ health: "probe-lost", afterMs: deadMs + confirmMs });
 });
 
-test("LinkProbe does not probe a peer that confirms nothing", () => {
-  const link = new Checked();
-  link.begin(100, undefined);
-  expect(link.fate(0).health).toBe("stuck");
-  link.begin(0, undefined);
-  expect(link.linkProbe.isNarrow).toBe(false);
-});
-
 test("LinkProbe finds a stuck connection in time although its peer confirms seldom", () => {
   const calmCount = 3;
   const linkProbe = new LinkProbe(deadMs, retryMs, calmCount);
-  linkProbe.begin(0, undefined);
+  linkProbe.begin(0, 1);
+  linkProbe.check({ sentBytes: probeBytesMin, arrivedBytes: probeBytesMin }, 0);
   const healths = Array.from({ length: deadMs / confirmMs + calmCount }, (_, count) => {
     if (count % calmCount === 0) linkProbe.heard();
-    return linkProbe.check({ sentBytes: 100, arrivedBytes: 0 }, count * confirmMs);
+    return linkProbe.check(
+      { sentBytes: probeBytesMin + 100, arrivedBytes: probeBytesMin },
+      count * confirmMs,
+    );
   });
   expect(healths.indexOf("stuck")).toBe(deadMs / confirmMs + 1);
 });

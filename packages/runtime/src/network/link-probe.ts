@@ -86,16 +86,12 @@ export class LinkProbe {
     return this.#isNarrow;
   }
 
-  /**
-   * A new connection was made. `roundTripMs` is how long the peer took to answer on it; undefined if the
-   * peer does not confirm what it receives, and so takes no probe.
-   */
-  begin(nowMs: number, roundTripMs: number | undefined): void {
-    this.#isNarrow = roundTripMs !== undefined && nowMs < this.#narrowUntilMs;
-    this.#probeCheckCount =
-      roundTripMs === undefined || this.#isNarrow
-        ? 0
-        : probeCheckCount + Math.ceil(roundTripMs / confirmMs);
+  /** A new connection was made. `roundTripMs` is how long the peer took to answer on it. */
+  begin(nowMs: number, roundTripMs: number): void {
+    this.#isNarrow = nowMs < this.#narrowUntilMs;
+    this.#probeCheckCount = this.#isNarrow
+      ? 0
+      : probeCheckCount + Math.ceil(roundTripMs / confirmMs);
     this.#isHeard = true;
     this.#silentCount = 0;
     this.#stuckCount = 0;

@@ -155,11 +155,6 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
   }
 
   /** See `StateMachine`. @internal */
-  mayGoBack(): boolean {
-    return this.#inner.mayGoBack?.() === true;
-  }
-
-  /** See `StateMachine`. @internal */
   mayUseReserve(bytes: Uint8Array): boolean {
     const command = decodeSessionCommand(bytes);
     return "command" in command && this.#inner.mayUseReserve?.(command.command) === true;

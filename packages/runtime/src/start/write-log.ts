@@ -19,11 +19,9 @@ const batchBytesMax = 1024 * 1024;
 /** Creates a log on an empty `disk`. If it rejects, as `openWal` does, part of the log may be there. */
 export async function writeLog(
   disk: Disk,
-  given: WalOptions,
+  options: WalOptions,
   { metadata, content, tail }: LogContent,
 ): Promise<void> {
-  // Only the replica that runs on this log knows whether its node may go back to an earlier release.
-  const options = { ...given, keepsVersion3: () => true };
   const isAtStart = metadata.snapshot.index === none;
   if (!isAtStart) await storeSnapshot(disk, options, metadata, content);
   // If a snapshot was stored, opening makes the log begin after it.

@@ -36,8 +36,9 @@ interface Peer {
  * Finds out which commands and formats the connected peers have. Each is asked once for each connection,
  * since another version of the program is another process.
  *
- * Quorate 0.2.0 cannot list them. But it checks a forwarded command before anything else, even whether it
- * leads. So it is sent a call of each command, in a session that does not exist, where no call is run.
+ * A peer cannot list them if its program wraps the state machine, or if it runs Quorate 0.2.0. But it checks a
+ * forwarded command before anything else, even whether it leads.
+ * So it is sent a call of each command, in a session that does not exist, where no call is run.
  * It has format 1.
  */
 export class PeerVersions {

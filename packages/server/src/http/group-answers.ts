@@ -12,6 +12,7 @@ import {
   timeoutMsOf,
 } from "@quorate/client/internal";
 import { shortened } from "@quorate/core";
+import { version } from "@quorate/node";
 import {
   type AbortSignalLike,
   type CallOptions,
@@ -20,7 +21,6 @@ import {
   ranked,
   type ReplicaStatus,
 } from "@quorate/runtime";
-import { version } from "../version.ts";
 import {
   changeMembers,
   copyFlightRecord,

@@ -1,6 +1,6 @@
 import { membersOf } from "@quorate/core";
+import { version } from "@quorate/node";
 import { bottlenecks, type ReplicaStatus } from "@quorate/runtime";
-import { version } from "../version.ts";
 import { type FigureMetric, gauge, type Sample } from "./metric.ts";
 
 const roles = ["follower", "pre-candidate", "candidate", "leader"] as const;

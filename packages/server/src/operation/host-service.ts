@@ -9,6 +9,7 @@ import {
 } from "@quorate/client/internal";
 import { isTransient, RaftError, shown } from "@quorate/core";
 import type { Host } from "@quorate/host";
+import { version } from "@quorate/node";
 import type { CallOptions } from "@quorate/runtime";
 import { HostPoller } from "../hosts/poller.ts";
 import type { Exchange } from "../http/admission/exchange.ts";
@@ -17,7 +18,6 @@ import { idleMs, stopping } from "../http/group-answers.ts";
 import { refuseOtherThanJson } from "../http/refusal.ts";
 import { BodyBudget, readBody } from "../http/request-body.ts";
 import type { HttpService, ServiceDeps } from "../http/service-port.ts";
-import { version } from "../version.ts";
 import { decodeHostChange, type HostsAnswer, RestoreBody } from "./host-requests.ts";
 
 /** What an operator may do with a host. It has no way to open a group, and so none to propose or to query. */

@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { NodeId } from "@quorate/core";
+import { version } from "@quorate/node";
 import {
   type Clock,
   explain,
@@ -11,7 +12,6 @@ import {
   reportedEventOf,
   type ToldEvent,
 } from "@quorate/runtime";
-import { version } from "../version.ts";
 import type { FormingWords } from "./forming-words.ts";
 import { eventCountMax, type MemberReport, type ReportQuestion } from "./report.ts";
 

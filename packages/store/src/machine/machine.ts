@@ -228,14 +228,6 @@ export class StoreMachine implements StateMachine<KvQuery, KvAnswer> {
     return `it is not a command of version ${storeFormat} of the key-value store: call the methods of the store`;
   }
 
-  /**
-   * Whether a release that needs the older log may still run on this state. From format 3 on, none
-   * can.
-   */
-  mayGoBack(): boolean {
-    return this.format < 3;
-  }
-
   frees(bytes: Uint8Array): boolean {
     const command = decodeStoreCommand(bytes, "views");
     return command.kind === "delete" || (command.kind === "steps" && !command.steps.some(mayGrow));

@@ -128,10 +128,6 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
     }
   }
 
-  mayGoBack(): boolean {
-    return this.#definition.formatMax === 1 && this.registry.format === 1;
-  }
-
   frees(command: Uint8Array): boolean {
     // This is asked at the limit on memory, where too few commands pass for a digest to become due.
     this.#state.measure();

@@ -98,7 +98,7 @@ export interface WalOptions {
   readonly tailBytes?: number | undefined;
   /**
    * Asked before a segment is created. With true, a log that has none of a later version gets one of version
-   * 3, so that 0.1.0 and 0.2.0 can still open it.
+   * 3. Tests thus make the logs that earlier releases have left.
    *
    * @default never
    * @internal

@@ -15,7 +15,6 @@ export function observedMachine(
     ...digestOf(machine),
     keepsCommands: false,
     snapshots: machine.snapshots,
-    mayGoBack: () => machine.mayGoBack?.() === true,
     query: (query) => machine.query(query),
     apply: (entries) => {
       // The model keeps parts of the commands, whose buffers the replica may free.
