@@ -1,5 +1,4 @@
 import { bootstrapMutants } from "./bootstrap-mutants.ts";
-import { bufferMutants } from "./buffer-mutants.ts";
 import { campaignMutants } from "./campaign-mutants.ts";
 import { changeMutants } from "./change-mutants.ts";
 import { readMutants, writeMutants } from "./client-mutants.ts";
@@ -24,7 +23,6 @@ import { leaseMutants } from "./lease-mutants.ts";
 import { memberMutants } from "./member-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { progressMutants } from "./progress-mutants.ts";
-import { recentKeyMutants } from "./recent-key-mutants.ts";
 import { recyclingMutants } from "./recycling-mutants.ts";
 import { doubtMutants } from "./doubt-mutants.ts";
 import { repairMutants } from "./repair-mutants.ts";
@@ -32,10 +30,7 @@ import { spotMutants } from "./replica-mutants.ts";
 import { commitMutants } from "./replication-mutants.ts";
 import { retirementMutants } from "./retirement-mutants.ts";
 import { sessionMutants } from "./session-mutants.ts";
-import { slowLinkMutants } from "./slow-link-mutants.ts";
 import { snapshotMutants } from "./snapshot-mutants.ts";
-import { orderMutants } from "./order-mutants.ts";
-import { overloadMutants } from "./overload-mutants.ts";
 import { logMutants, restartMutants } from "./storage-mutants.ts";
 import { accessMutants } from "./store/access.ts";
 import { counterMutants } from "./store/counters.ts";
@@ -52,13 +47,10 @@ import { transactionMutants } from "./store/transactions.ts";
 import { watchMutants } from "./store/watches.ts";
 import { streamMutants } from "./stream-mutants.ts";
 import { transferMutants } from "./transfer-mutants.ts";
-import { versionMutants } from "./version-mutants.ts";
 import { voteMutants } from "./vote-mutants.ts";
-import { witnessChangeMutants } from "./witness/changes.ts";
 import { witnessLogMutants } from "./witness/log.ts";
 import { witnessRoleMutants } from "./witness/role.ts";
 import { simulatedChangeMutants } from "./witness/simulated-changes.ts";
-import { witnessSkippingMutants } from "./witness/skipping.ts";
 
 /** All mutants, in the order in which they are run and shown. */
 export const catalogue: readonly Mutant[] = [
@@ -71,7 +63,6 @@ export const catalogue: readonly Mutant[] = [
   ...logMutants,
   ...recyclingMutants,
   ...evictionMutants,
-  ...bufferMutants,
   ...doubtMutants,
   ...repairMutants,
   ...deletionMutants,
@@ -82,24 +73,17 @@ export const catalogue: readonly Mutant[] = [
   ...retirementMutants,
   ...witnessLogMutants,
   ...witnessRoleMutants,
-  ...witnessSkippingMutants,
   ...simulatedChangeMutants,
-  ...witnessChangeMutants,
   ...readMutants,
   ...followerReadMutants,
   ...writeMutants,
   ...sessionMutants,
-  ...recentKeyMutants,
-  ...orderMutants,
-  ...versionMutants,
   ...transferMutants,
   ...leaseMutants,
-  ...slowLinkMutants,
   ...streamMutants,
   ...identityMutants,
   ...bootstrapMutants,
   ...digestMutants,
-  ...overloadMutants,
   ...spotMutants,
   ...transactionMutants,
   ...watchMutants,

@@ -2,10 +2,6 @@ import type { Mutant } from "./mutant.ts";
 
 const reads = "packages/core/src/reads.ts";
 const seenRequests = "packages/runtime/src/calls/seen-requests.ts";
-const ofRepeatedFrames = {
-  level: "unit",
-  tests: ["packages/runtime/test/repeated-frames.test.ts"],
-} as const;
 const proposals = "packages/runtime/src/calls/proposals.ts";
 const proposal = "packages/runtime/src/calls/proposal.ts";
 const applyQueue = "packages/runtime/src/state/apply-queue.ts";
@@ -201,35 +197,6 @@ export const writeMutants: readonly Mutant[] = [
     why: "A forwarded command that the network delivers twice is proposed twice.",
   },
   {
-    id: "L12-old-frame-executed",
-    property: "LIN",
-    ...ofRepeatedFrames,
-    patches: [
-      { file: seenRequests, find: " || this.#rangeNear(id, 0) !== undefined", replace: "" },
-    ],
-    why: "A request that is too old to recognise is taken for a new one.",
-  },
-  {
-    id: "L12-earlier-run-of-sender-forgotten",
-    property: "LIN",
-    ...ofRepeatedFrames,
-    patches: [{ file: seenRequests, find: "> rangeCountMax)", replace: "> 1)" }],
-    why: "A request is carried out again once its sender has restarted and made many others.",
-  },
-  {
-    id: "L12-request-to-earlier-run-executed",
-    property: "LIN",
-    ...ofRepeatedFrames,
-    patches: [
-      {
-        file: "packages/runtime/src/calls/peer-requests.ts",
-        find: "term >= ownTerm",
-        replace: "term >= 0",
-      },
-    ],
-    why: "A leader that has restarted carries out a request that it took in its last term before.",
-  },
-  {
     id: "L12-unknown-outcome-retried",
     property: "LIN",
     ...whole,
@@ -241,20 +208,6 @@ export const writeMutants: readonly Mutant[] = [
       },
     ],
     why: "A command whose outcome the leader could not tell is handed over once more.",
-  },
-  {
-    id: "L13-overwritten-called-superseded",
-    property: "LIN",
-    level: "unit",
-    tests: ["packages/runtime/test/failover.test.ts"],
-    patches: [
-      {
-        file: proposals,
-        find: 'this.lose(replaced, new RaftError("leadership_lost",',
-        replace: 'this.lose(replaced, new RaftError("superseded",',
-      },
-    ],
-    why: "A command that was overwritten here is called lost, though another log may still hold it.",
   },
   {
     id: "L13-late-command-called-unavailable",

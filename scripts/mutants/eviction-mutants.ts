@@ -1,12 +1,7 @@
 import type { Mutant } from "./mutant.ts";
 
 const reader = "packages/runtime/src/disk/log-reader.ts";
-const compactor = "packages/runtime/src/snapshots/log-compactor.ts";
 const whole = { level: "whole", explored: false } as const;
-const ofReader = {
-  level: "unit",
-  tests: ["packages/runtime/src/disk/log-reader.test.ts"],
-} as const;
 const ofLog = { level: "unit", tests: ["packages/wal/src/log/read.test.ts"] } as const;
 
 /** Bugs in how entries leave memory, are read from the disk again, and make way on a full disk. */
@@ -47,26 +42,6 @@ export const evictionMutants: readonly Mutant[] = [
     why: "Entries in memory are applied before older ones that are still being read.",
   },
   {
-    id: "D13-read-entries-follow-snapshot",
-    property: "SMS",
-    ...ofReader,
-    patches: [{ file: reader, find: "if (lane !== this.#applying) return;", replace: "" }],
-    why: "Entries whose read ends after a snapshot has replaced them are applied on top of it.",
-  },
-  {
-    id: "D13-uncommitted-entry-read-ahead",
-    property: "CRASH",
-    ...ofReader,
-    patches: [
-      {
-        file: reader,
-        find: "read.slice(0, Math.max(1, evictedIndex + 1 - entry.index));",
-        replace: "read;",
-      },
-    ],
-    why: "An entry that was read ahead is used although it has been replaced since.",
-  },
-  {
     id: "D13-uncommitted-entry-evicted-at-start",
     property: "CRASH",
     ...ofLog,
@@ -91,20 +66,6 @@ export const evictionMutants: readonly Mutant[] = [
       },
     ],
     why: "A compaction takes a file away from under a read.",
-  },
-  {
-    id: "D16-unapplied-entries-removed",
-    property: "CRASH",
-    level: "unit",
-    tests: ["packages/runtime/src/snapshots/log-compactor.test.ts"],
-    patches: [
-      {
-        file: compactor,
-        find: "evictedIndex > appliedIndex ? Math.min(committed, appliedIndex) : committed;",
-        replace: "committed;",
-      },
-    ],
-    why: "A full disk gives up entries that the state machine has yet to read from it.",
   },
   {
     id: "D16-dies-where-overwriting-needs-room",

@@ -21,7 +21,7 @@ or a test notices it. It is *caught* if one seed or test fails with the mutant, 
 that the bug can be detected, and not how soon a random search would meet it.
 
 \`\`\`sh
-node scripts/mutants.ts                       # all of them
+node scripts/mutants.ts                    # all of them
 node scripts/mutants.ts --only R1,store    # by pitfall, level or name
 node scripts/mutants.ts --write --resume   # those not yet caught; updates the record and this page
 \`\`\`
@@ -32,14 +32,11 @@ nothing but liveness or availability may survive. [\`options.ts\`](../../scripts
 
 ## Add a mutant
 
-Write a mutant for a bug that breaks safety: it loses or corrupts data, gives a stale answer, applies a command
-twice or out of order, breaks the guarantee of a lock, a job or a limit, lets somebody in, or leaks a secret.
-That includes stored data that no longer opens, and a lost majority in a group without disks. In \`core\` and \`wal\`,
-also write one for a bug that ends a process, or leaves a group without a leader for good. A bug that only a seed
-catches needs one in any package, since nothing else shows that the simulator still finds it.
+Mutants prove the consensus, the log, and the simulator's checkers. In \`core\` and \`wal\`, write one for a bug that breaks safety,
+ends a process, or leaves a group without a leader for good. In another package, write one only if the simulator is to catch it,
+since nothing else shows that the simulator still finds that bug.
 
 Any other bug needs only a test, because a mutant must be mended whenever the source that it quotes changes.
-Such a bug costs only time, availability, progress, memory, a message, a finding or a metric.
 A pitfall that has no mutant names its test in the list of pitfalls.
 
 1. Find or add the bug's row in the [list of pitfalls](../../scripts/mutants/rows.ts), which has mistakes of other

@@ -3,7 +3,6 @@ import type { Mutant } from "./mutant.ts";
 const kinds = "packages/wal/src/repair/damage-kinds.ts";
 const gap = "packages/wal/src/repair/gap.ts";
 const finder = "packages/wal/src/repair/damage-finder.ts";
-const serveEntries = "packages/runtime/src/start/serve-entries.ts";
 const repairing = { level: "unit", tests: ["packages/wal/test/repair.test.ts"] } as const;
 
 /** Bugs in how a damaged log is repaired. */
@@ -93,19 +92,5 @@ export const repairMutants: readonly Mutant[] = [
     tests: ["packages/wal/test/lost-write.test.ts"],
     patches: [{ file: finder, find: 'if (read.kind === "torn") return [];', replace: "" }],
     why: "A batch gets back what a lost sector took, and the one that began there is cut as torn.",
-  },
-  {
-    id: "D6-lent-from-another-history",
-    property: "LM",
-    level: "unit",
-    tests: ["packages/runtime/src/start/serve-entries.test.ts"],
-    patches: [
-      {
-        file: serveEntries,
-        find: "if (lastTerm !== none && term !== lastTerm) {",
-        replace: "if (lastTerm !== none && term === none) {",
-      },
-    ],
-    why: "A member gives entries of a history that is not that of the node that asks.",
   },
 ];

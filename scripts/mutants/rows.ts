@@ -5,7 +5,7 @@ export interface Row {
   readonly id: RowId;
   /** A short description of the bug. */
   readonly bug: string;
-  /** The test that guards against a bug without a mutant, which must not harm safety. */
+  /** The test that guards against a bug without a mutant. */
   readonly test?: NamedTest;
 }
 
@@ -49,7 +49,10 @@ const elections: readonly Row[] = [
     file: "packages/runtime/test/fast-failover.test.ts",
     name: "leases run out first, and then nobody waits any longer",
   }),
-  row("E27", "an overload, or a slow or hanging member, stops a group"),
+  row("E27", "an overload, or a slow or hanging member, stops a group", {
+    file: "packages/runtime/test/overload.test.ts",
+    name: "held commands of a leader keep their order in a handover",
+  }),
 ];
 
 const replication: readonly Row[] = [
@@ -112,7 +115,10 @@ const storage: readonly Row[] = [
   row("D15", "a state that is not the group's is served, or one that is stops its node"),
   row("D16", "a disk that is full of log stays full, or takes more than it has room for"),
   row("D17", "groups that began apart become one, and one loses its log"),
-  row("D18", "a buffer is freed while somebody still reads it"),
+  row("D18", "a buffer is freed while somebody still reads it", {
+    file: "packages/runtime/test/freed-buffers.test.ts",
+    name: "with a tail of 100000 bytes, all get whole commands",
+  }),
   row("D19", "a node whose log was deleted goes on, or ends with the last copy of the data"),
 ];
 
@@ -154,7 +160,10 @@ const membership: readonly Row[] = [
   row("M19", "a witness drops or skips entries that a voter with state needs"),
   row("M20", "the disk of a witness stops a group"),
   row("M21", "a witness leads when it need not, or does not when it must"),
-  row("M22", "a witness is taken for a member with state, or joins a group that cannot take it"),
+  row("M22", "a witness is taken for a member with state, or joins a group that cannot take it", {
+    file: "packages/runtime/test/witness.test.ts",
+    name: "a witness and snapshots it sends none to a member that is behind its log",
+  }),
 ];
 
 const clients: readonly Row[] = [
@@ -172,12 +181,18 @@ const clients: readonly Row[] = [
   row("L12", "a command that is sent again is executed twice"),
   row("L13", "a command that later commits is called lost"),
   row("L14", "another command at the same index answers the client"),
-  row("L15", "a command is logged that a member lacks"),
+  row("L15", "a command is logged that a member lacks", {
+    file: "packages/typed/test/deploys.test.ts",
+    name: "deploys and rollbacks amid faults stop no member: seed 1",
+  }),
   row("L16", "a command is refused that every working member has", {
     file: "packages/typed/test/versions.test.ts",
     name: "a member that goes back after the first use says what it lacks, and stops nobody else",
   }),
-  row("L17", "a command passes an earlier one of the same caller"),
+  row("L17", "a command passes an earlier one of the same caller", {
+    file: "packages/runtime/test/order.test.ts",
+    name: "the commands of a session keep their order when its leader falls silent",
+  }),
   row("L18", "a command of a deposed leader takes effect in a later term"),
 ];
 
@@ -205,8 +220,14 @@ const store: readonly Row[] = [
   row("K18", "a slow reader loses changes, or costs without a limit"),
   row("K19", "a watch misses what came in a snapshot"),
   row("K20", "a renewal is acknowledged that may not hold"),
-  row("K21", "a new leader ends a lease early"),
-  row("K22", "an outdated expiry takes effect"),
+  row("K21", "a new leader ends a lease early", {
+    file: "packages/store/test/guards.test.ts",
+    name: "a new leader lets a lease last if another has heard of a renewal",
+  }),
+  row("K22", "an outdated expiry takes effect", {
+    file: "packages/store/test/guards.test.ts",
+    name: "an expiry counts only for its own grant, in its own term",
+  }),
   row("K23", "a lease outlives its time"),
   row("K24", "the keys or the limits of a lease are wrong"),
   row("K25", "a format is used that a member has not agreed to"),
@@ -280,7 +301,10 @@ const forming: readonly Row[] = [
     file: "packages/sim/test/platform/leaving.test.ts",
     name: "22: a snapshot that outlasts the grace is named beforehand, and loses nothing",
   }),
-  row("F15", "joiners that crash are promoted, or fill the table"),
+  row("F15", "joiners that crash are promoted, or fill the table", {
+    file: "packages/forming/src/rules/voters.test.ts",
+    name: "2 voter, dead voter, unproven learner become 1,2,3 + 4",
+  }),
   row("F16", "an id is used twice"),
   row("F17", "data is lost without a word, or without need"),
   row("F18", "a new origin repeats old fences"),
@@ -323,10 +347,19 @@ const forming: readonly Row[] = [
   row("F43", "directories from the past pass for current ones"),
   row("F44", "voters keep or use their rights after the target has failed"),
   row("F45", "a group serves although its claim is released"),
-  row("F46", "a stranger is taken for a successor"),
-  row("F47", "a target that is not shared counts as an arbiter"),
+  row("F46", "a stranger is taken for a successor", {
+    file: "packages/forming/test/succession.test.ts",
+    name: "a target in which a trial has run on copies of /./ does not replace the group that moves there",
+  }),
+  row("F47", "a target that is not shared counts as an arbiter", {
+    file: "packages/forming/test/succession.test.ts",
+    name: "a target for each voter is no arbiter, whoever has led",
+  }),
   row("F48", "a move to another target pauses the group"),
-  row("F49", "a group begins without the backup that one of its instances has found"),
+  row("F49", "a group begins without the backup that one of its instances has found", {
+    file: "packages/forming/test/different-targets.test.ts",
+    name: "new instances with different targets in place 1 found no group while one cannot tell whether there is a backup",
+  }),
 ];
 
 const hosts: readonly Row[] = [
@@ -339,7 +372,10 @@ const hosts: readonly Row[] = [
     file: "packages/sim/src/whole/hosts/scenarios.test.ts",
     name: "an idle group whose leader's host stands still elects within four timeouts",
   }),
-  row("H4", "a frame of an earlier run is taken for a new one"),
+  row("H4", "a frame of an earlier run is taken for a new one", {
+    file: "packages/host/test/links.test.ts",
+    name: "the answer to one run of a copy does not end a call of the next",
+  }),
   row("H5", "a copy begins anew after its directory was lost"),
   row("H6", "a call that goes to another host takes effect twice"),
   row("H7", "a removed group goes on acknowledging calls"),

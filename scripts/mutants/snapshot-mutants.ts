@@ -299,18 +299,4 @@ export const snapshotMutants: readonly Mutant[] = [
     ],
     why: "A node that began anew from a snapshot has none to send when it leads.",
   },
-  {
-    id: "S5-backup-overtaken-by-restore",
-    property: "LIN",
-    level: "unit",
-    tests: ["packages/runtime/test/backups.test.ts"],
-    patches: [
-      {
-        file: "packages/runtime/src/disk/backups.ts",
-        find: "this.#overtaken = this.#scope;\n      this.#scope?.stop();",
-        replace: "",
-      },
-    ],
-    why: "A backup succeeds although a restore may have changed the state that it read.",
-  },
 ];

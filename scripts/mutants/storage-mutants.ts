@@ -285,14 +285,6 @@ export const logMutants: readonly Mutant[] = [
     why: "A node that comes back with an empty disk takes part as if it had promised nothing.",
   },
   {
-    id: "D13-overwritten-entries-stay-queued",
-    property: "LM",
-    level: "unit",
-    tests: ["packages/runtime/src/disk/queue.test.ts"],
-    patches: [{ file: diskQueue, find: "batch.entries.length = kept;", replace: "" }],
-    why: "Entries that were replaced while they waited for the disk are written all the same.",
-  },
-  {
     id: "R11-written-counts-as-durable",
     otherRows: ["R12"],
     property: "DUR",

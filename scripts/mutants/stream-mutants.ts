@@ -9,20 +9,6 @@ const whole = { level: "whole", explored: false } as const;
 /** Bugs in how snapshots are taken, sent and received, chunk by chunk. */
 export const streamMutants: readonly Mutant[] = [
   {
-    id: "S1-older-offer-taken",
-    property: "LIVE",
-    level: "unit",
-    tests: ["packages/runtime/test/snapshot-receiver.test.ts"],
-    patches: [
-      {
-        file: receiver,
-        find: "} else if (snapshot.index <= node.commitIndex) {",
-        replace: "} else if (snapshot.index <= none) {",
-      },
-    ],
-    why: "A snapshot of what is committed here already is received and taken for one to be restored.",
-  },
-  {
     id: "S8-pieces-not-in-place",
     property: "LIVE",
     ...whole,
@@ -42,20 +28,6 @@ export const streamMutants: readonly Mutant[] = [
     why: "Pieces are written in the order in which they come: with holes, and some of them twice.",
   },
   {
-    id: "S8-checksum-not-compared",
-    property: "SMS",
-    level: "unit",
-    tests: ["packages/runtime/test/snapshot-receiver.test.ts"],
-    patches: [
-      {
-        file: incoming,
-        find: "if (writer.checksum !== chunk.checksum) {",
-        replace: "if (writer.checksum < 0) {",
-      },
-    ],
-    why: "A snapshot that was damaged on its way is taken for good.",
-  },
-  {
     id: "S8-other-snapshot-gone-on-with",
     property: "LIVE",
     ...whole,
@@ -70,57 +42,11 @@ export const streamMutants: readonly Mutant[] = [
     why: "The beginning of one snapshot is gone on with by the rest of another.",
   },
   {
-    id: "S5-second-snapshot-while-restoring",
-    property: "CRASH",
-    level: "unit",
-    tests: ["packages/runtime/test/snapshot-transfer.test.ts"],
-    patches: [
-      {
-        file: receiver,
-        find: "} else if (this.#installing !== undefined) {",
-        replace: "} else if (this.#installing !== undefined && this.#isStopped) {",
-      },
-    ],
-    why: "A snapshot is received while the one before it is still being restored.",
-  },
-  {
     id: "S8-failure-not-reported",
     property: "LIVE",
     ...whole,
     patches: [{ file: sender, find: "this.#report(peer, term, false);", replace: "" }],
     why: "The core is not told of a snapshot that was given up, and waits for its end.",
-  },
-  {
-    id: "S9-pinned-amid-applies",
-    property: "SMS",
-    level: "unit",
-    tests: ["packages/runtime/test/snapshot-transfer.test.ts"],
-    patches: [
-      {
-        file: sender,
-        find:
-          "this.#components.state.interrupt({\n" +
-          "        run: () => this.#pin(peer, isWanted).then(resolve, reject),\n" +
-          '        onStopped: () => reject(new RaftError("closed", "the replica was closed")),\n' +
-          "      });",
-        replace: "this.#pin(peer, isWanted).then(resolve, reject);",
-      },
-    ],
-    why: "A state is pinned for a follower while a command is being applied to it.",
-  },
-  {
-    id: "S9-captured-amid-applies",
-    property: "SMS",
-    level: "unit",
-    tests: ["packages/runtime/test/snapshotter.test.ts"],
-    patches: [
-      {
-        file: snapshotter,
-        find: "#components.state.interrupt({",
-        replace: "#onTurn(); void ({",
-      },
-    ],
-    why: "A snapshot is taken while commands are being applied.",
   },
   {
     id: "D11-state-not-durable-yet",

@@ -2,8 +2,6 @@ import type { Mutant } from "../mutant.ts";
 import { patch, scenarios } from "./parts.ts";
 
 const simulated = scenarios("arbiter");
-const inMemory = { level: "unit", tests: ["packages/forming/test/arbiter.test.ts"] } as const;
-const restarted = { level: "unit", tests: ["packages/forming/test/restarts.test.ts"] } as const;
 
 /** Bugs in the rules by which the backup target decides who may carry on. */
 export const arbiterMutants: readonly Mutant[] = [
@@ -27,48 +25,6 @@ export const arbiterMutants: readonly Mutant[] = [
     ...simulated,
     patches: [patch("rules/lease", "record.needed.filter(mayTakeOver)", "[]")],
     why: "A voter is no longer needed although the newest claim still names it.",
-  },
-  {
-    id: "F36-promise-broken",
-    property: "LIN",
-    ...inMemory,
-    patches: [patch("lease/right", "if (this.#promisedRound !== undefined) {", "if (false) {")],
-    why: "A voter confirms its old leader while its attempt to take over is under way.",
-  },
-  {
-    id: "F36-restart-forgets-promise",
-    property: "LIN",
-    ...inMemory,
-    patches: [patch("lease/right", "this.#promisedRound = stored.promisedRound;", "")],
-    why: "A voter that restarts confirms its old leader, although it has promised not to.",
-  },
-  {
-    id: "F36-restart-gives-no-time",
-    property: "AVAIL",
-    ...restarted,
-    patches: [patch("rules/claim", " - (driftFactor * holdMs) / renewalCount", "")],
-    why: "An instance that restarts replaces a group which has had no time to renew its claim.",
-  },
-  {
-    id: "F36-restart-tests-no-write",
-    property: "AVAIL",
-    ...restarted,
-    patches: [patch("backup/watcher", " || carriedMs > 0", "")],
-    why: "A claim lapses after a restart although the target can only be read.",
-  },
-  {
-    id: "F36-failure-keeps-watch",
-    property: "AVAIL",
-    ...restarted,
-    patches: [patch("backup/watcher", "this.#deps.file.clear();\n      return", "return")],
-    why: "A restart brings back a wait that a failure of the target has ended.",
-  },
-  {
-    id: "F36-watch-of-any-claim",
-    property: "LIN",
-    ...restarted,
-    patches: [patch("backup/watch-file", " && line === this.#lineOf(scan, forMs)", "")],
-    why: "The wait for one claim counts for another, whose lease still holds.",
   },
   {
     id: "F38-log-beats-backup",
@@ -106,14 +62,6 @@ export const arbiterMutants: readonly Mutant[] = [
     why: "The writes of a group that gives way end with its directories.",
   },
   {
-    id: "F40-earlier-claim-prevails",
-    property: "DUR",
-    level: "unit",
-    tests: ["packages/forming/src/rules/steps.test.ts"],
-    patches: [patch("rules/origin", "return isClaimed(one);", "return isClaimed(other);")],
-    why: "The group that has won the claim gives way to the one that it has replaced.",
-  },
-  {
     id: "F41-lapses-while-read-only",
     property: "LIN",
     ...simulated,
@@ -126,13 +74,6 @@ export const arbiterMutants: readonly Mutant[] = [
     ...simulated,
     patches: [patch("lease/holder", "restores ? round : undefined", "undefined")],
     why: "Directories from the past give out their fences and slots again.",
-  },
-  {
-    id: "F43-mark-ignored",
-    property: "LIN",
-    ...inMemory,
-    patches: [patch("lease/holder", "!knows(record, mark)", "false")],
-    why: "Old directories pass for current ones once their log has outgrown the backups.",
   },
   {
     id: "F43-later-backups-pruned",

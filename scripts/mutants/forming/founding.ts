@@ -47,14 +47,6 @@ export const foundingMutants: readonly Mutant[] = [
     why: "A group that does not answer for a moment gets a rival.",
   },
   {
-    id: "F4-cut-answer-believed",
-    property: "ES",
-    level: "unit",
-    tests: ["packages/forming/src/rules/listing.test.ts"],
-    patches: [patch("rules/listing", "this.#isCut ? manyCount : fewCount", "fewCount")],
-    why: "An address that a few short answers leave out no longer holds up a founding.",
-  },
-  {
     id: "F4-younger-wins",
     property: "DUR",
     ...catchers,

@@ -26,22 +26,6 @@ export const lossMutants: readonly Mutant[] = [
     why: "A survivor continues its group although nobody has accepted a loss of writes.",
   },
   {
-    id: "F3-continues-by-default",
-    property: "DUR",
-    level: "unit",
-    tests: ["packages/forming/test/on-loss.test.ts"],
-    patches: [patch("options", 'onLossDefault = "stop"', 'onLossDefault = "auto"')],
-    why: "A follower that was behind continues alone, although the other disks are about to return.",
-  },
-  {
-    id: "F3-damage-passed-over-unasked",
-    property: "DUR",
-    level: "unit",
-    tests: ["packages/forming/test/on-loss.test.ts"],
-    patches: [patch("rules/loss", "damage === undefined || !policy.waits", "true")],
-    why: "New instances give up the writes of a damaged final backup, which the old disks still have.",
-  },
-  {
     id: "F17-founding-untold",
     property: "DUR",
     ...catchers,

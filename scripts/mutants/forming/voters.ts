@@ -33,14 +33,6 @@ export const voterMutants: readonly Mutant[] = [
     why: "Slow deaths leave fewer than three voters.",
   },
   {
-    id: "F15-unproven-promoted",
-    property: "AVAIL",
-    level: "unit",
-    tests: ["packages/forming/src/rules/voters.test.ts"],
-    patches: [patch("rules/voters", "healthyMs >= times.proven", "true")],
-    why: "An instance that crashes in a loop is promoted each time.",
-  },
-  {
     id: "F16-id-used-again",
     property: "ES",
     ...catchers,

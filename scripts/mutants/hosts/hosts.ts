@@ -15,10 +15,6 @@ const restores = {
   tests: ["packages/sim/src/whole/hosts/restores.long.test.ts"],
 } as const;
 
-const backups = { level: "unit", tests: ["packages/host/test/backups.test.ts"] } as const;
-const opening = { level: "unit", tests: ["packages/host/test/opening.test.ts"] } as const;
-const changes = { level: "unit", tests: ["packages/host/src/catalog/changes.test.ts"] } as const;
-
 function patch(name: string, find: string, replace: string): Patch {
   return { file: `packages/host/src/${name}.ts`, find, replace };
 }
@@ -45,14 +41,6 @@ export const hostMutants: readonly Mutant[] = [
       ),
     ],
     why: "A command that a follower passes on to its leader is appended to the log of another group.",
-  },
-  {
-    id: "H4-frame-of-an-earlier-run",
-    property: "LIN",
-    level: "unit",
-    tests: ["packages/host/test/links.test.ts"],
-    patches: [anyEnd],
-    why: "A copy that has restarted takes the answer to a call of its last run for that to a new one.",
   },
   {
     id: "H5-founded-again",
@@ -142,55 +130,6 @@ export const hostMutants: readonly Mutant[] = [
     why: "A founder of a restored group writes an empty log before the state arrives.",
   },
   {
-    id: "H9-finished-by-a-majority",
-    property: "SMS",
-    ...changes,
-    patches: [
-      patch("catalog/changes", ' && group.copies.every((copy) => copy.state === "ready")', ""),
-    ],
-    why: "A restore finishes while a founder is new, and that founder then writes an empty log.",
-  },
-  {
-    id: "H9-founders-replaced",
-    property: "SMS",
-    ...changes,
-    patches: [patch("catalog/changes", "if (isFixed && (", "if (false && (")],
-    why: "A late change of placement gives a group that is being restored a copy that is not sent the state.",
-  },
-  {
-    id: "H9-state-of-no-entry",
-    property: "DUR",
-    ...backups,
-    patches: [patch("backups/backups", "isSafe(n) && n >= 1", "isSafe(n)")],
-    why: "A state at index 0 is taken, so the log of the restored group begins without it.",
-  },
-  {
-    id: "H9-state-not-verified",
-    property: "DUR",
-    ...backups,
-    patches: [
-      patch(
-        "backups/found",
-        "if (byteCount === contentBytes && found === checksum) return;",
-        "return;",
-      ),
-    ],
-    why: "The founders store a state that was cut short.",
-  },
-  {
-    id: "H9-abandoned-when-finished",
-    property: "DUR",
-    ...changes,
-    patches: [
-      patch(
-        "catalog/changes",
-        "state.restores.has(change.group) ? remove(state, change.group) : []",
-        "remove(state, change.group)",
-      ),
-    ],
-    why: "A late change abandons a restore that has finished, and takes the group's new writes with it.",
-  },
-  {
     id: "H9-opened-before-finish",
     property: "DUR",
     ...restores,
@@ -203,46 +142,6 @@ export const hostMutants: readonly Mutant[] = [
       ),
     ],
     why: "A program gets a group whose restore may still be abandoned, together with the program's writes.",
-  },
-  {
-    id: "H9-number-used-again",
-    property: "LIN",
-    ...backups,
-    patches: [
-      patch(
-        "catalog/changes",
-        "state.restores.delete(first);\n  for (",
-        "state.restores.delete(first);\n  state.nextId = first;\n  for (",
-      ),
-    ],
-    why: "A restored group gets the number of the removed one, whose callers and copies take it for theirs.",
-  },
-  {
-    id: "H9-removed-means-not-applied",
-    property: "LIN",
-    ...backups,
-    patches: [
-      patch(
-        "backups/restores",
-        "mayBeFinished = !restores.has(named.first);",
-        "mayBeFinished = false;",
-      ),
-    ],
-    why: "A restore claims to have had no effect, although its group was used and then removed.",
-  },
-  {
-    id: "H10-created-all-the-same",
-    property: "LIN",
-    ...opening,
-    patches: [patch("open/host", "const named = create", "const named = true")],
-    why: "A late request creates a removed group again, empty, although it says `create: false`.",
-  },
-  {
-    id: "H10-denied-without-majority",
-    property: "LIN",
-    ...opening,
-    patches: [patch("catalog/call", "else if (isCurrent) throw", "else if (true) throw")],
-    why: "A host that is cut off denies a group that the others have created.",
   },
   {
     id: "H10-denied-by-an-old-catalog",

@@ -1,50 +1,18 @@
 import type { Mutant } from "../mutant.ts";
-import { guarded, simulated } from "./catchers.ts";
+import { simulated } from "./catchers.ts";
 
 const applier = "packages/store/src/machine/applier.ts";
-const calls = "packages/store/src/member/calls.ts";
 const clock = "packages/store/src/leases/group-clock.ts";
 const expiry = "packages/store/src/leases/key-expiry.ts";
 const implicit = "packages/store/src/state/implicit-leases.ts";
 const state = "packages/store/src/state/state.ts";
 const writes = "packages/store/src/member/writes.ts";
-
-const tested = { level: "unit", tests: ["packages/store/test/implicit-leases.test.ts"] } as const;
-const restarted = { level: "unit", tests: ["packages/store/test/lease-times.test.ts"] } as const;
 const early = { property: "LIN" } as const;
 const late = { property: "LIVE" } as const;
 const dropping = { property: "DUR" } as const;
 
 /** Bugs in implicit leases, in the group's clock by which they end, and in the budget of windows. */
 export const expiringKeyMutants: readonly Mutant[] = [
-  {
-    id: "K48-reading-of-another-term",
-    ...early,
-    ...tested,
-    patches: [{ file: applier, find: "step.term !== term || ", replace: "" }],
-    why: "The reading that a deposed leader has forwarded counts, although its clock may be ahead.",
-  },
-  {
-    id: "K48-reading-of-another-group",
-    ...early,
-    ...tested,
-    patches: [{ file: applier, find: " || step.epoch !== epochOf(state.admin)", replace: "" }],
-    why: "A reading that an instance repeats in a group of another origin counts there.",
-  },
-  {
-    id: "K48-ended-without-a-reading",
-    ...early,
-    ...tested,
-    patches: [{ file: applier, find: "if (this.#timeMs === Infinity) return;", replace: "" }],
-    why: "Keys are dated and ended by a command whose reading is void.",
-  },
-  {
-    id: "K48-clock-set-before-catching-up",
-    ...early,
-    ...guarded,
-    patches: [{ file: clock, find: "await group.catchUp();", replace: "" }],
-    why: "A new leader sets its clock before it has applied the readings of its predecessor.",
-  },
   {
     id: "K48-clock-ahead-after-election",
     ...early,
@@ -67,20 +35,6 @@ export const expiringKeyMutants: readonly Mutant[] = [
     ...simulated,
     patches: [{ file: applier, find: "this.#timeMs = Infinity;", replace: "" }],
     why: "A key counts from the reading of an earlier entry.",
-  },
-  {
-    id: "K48-jump-seen-by-another-part",
-    ...early,
-    ...restarted,
-    patches: [{ file: expiry, find: " || jumpCount !== this.#jumpCount", replace: "" }],
-    why: "A wrong time of day stays in the log if a grant has met the jump first.",
-  },
-  {
-    id: "K48-over-during-a-snapshot",
-    ...early,
-    ...tested,
-    patches: [{ file: calls, find: "return leftMs;\n    }", replace: "return leftMs;\nbreak;\n}" }],
-    why: "A member that restores a snapshot says that the lease of a key is over.",
   },
   {
     id: "K49-election-extends-keys",

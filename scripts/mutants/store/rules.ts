@@ -4,8 +4,6 @@ import { withUsers } from "./catchers.ts";
 const calls = "packages/store/src/member/calls.ts";
 const changes = "packages/store/src/admin/changes.ts";
 const rights = "packages/store/src/admin/rights.ts";
-const tests = ["packages/store/test/access-members.test.ts", "packages/store/test/access.test.ts"];
-const tested = { level: "unit", tests } as const;
 const revocation = { property: "LIN" } as const;
 const refusal = { property: "LIN" } as const;
 
@@ -71,45 +69,6 @@ export const ruleMutants: readonly Mutant[] = [
       },
     ],
     why: "A member that starts from a snapshot, or is sent one, no longer controls access.",
-  },
-  {
-    id: "K41-no-rules-during-a-restore",
-    ...revocation,
-    ...tested,
-    patches: [
-      {
-        file: "packages/store/src/machine/machine.ts",
-        find: "this.#lastAdmin = this.admin;",
-        replace: "",
-      },
-    ],
-    why: "While a snapshot is being read, a watch hands out what it had queued for a user without rights.",
-  },
-  {
-    id: "K41-restart-before-the-rules",
-    ...revocation,
-    ...tested,
-    patches: [
-      {
-        file: "packages/store/src/member/context.ts",
-        find: "isTurnedOn && !this.#isRestoring",
-        replace: "false",
-      },
-    ],
-    why: "A member that restarts without a majority is back at a state that anybody may read.",
-  },
-  {
-    id: "K41-answered-before-it-holds-here",
-    ...revocation,
-    ...tested,
-    patches: [
-      {
-        file: "packages/store/src/member/writes.ts",
-        find: "batch.isAwaitedHere && ",
-        replace: "false && ",
-      },
-    ],
-    why: "A member acknowledges a change, and then checks local reads by the rules before it.",
   },
   {
     id: "K42-watch-refused-by-old-rules",

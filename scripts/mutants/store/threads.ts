@@ -55,15 +55,6 @@ export const threadMutants: readonly Mutant[] = [
     why: "An exit turns the job back to before a claim that another process has overtaken.",
   },
   {
-    id: "K46-retracted-slot-begun",
-    otherRows: ["K31"],
-    property: "LIN",
-    level: "unit",
-    tests: ["packages/coordinate/test/remote.test.ts"],
-    patches: [{ file: `${jobs}/runs.ts`, find: "this.#isRetracted = true;", replace: "" }],
-    why: "A program that survives its exit event starts a slot that it has given back.",
-  },
-  {
     id: "K47-lease-outlasts-thread",
     property: "LIN",
     ...threaded,

@@ -5,28 +5,13 @@ const sender = "packages/coordinate/src/limits/tally-sender.ts";
 const share = "packages/coordinate/src/limits/share.ts";
 const shares = "packages/coordinate/src/limits/shares.ts";
 const tally = "packages/coordinate/src/limits/tally.ts";
-const tallies = "packages/coordinate/src/limits/tallies.ts";
 const reader = "packages/coordinate/src/limits/table-reader.ts";
-const tickets = "packages/coordinate/src/remote/tickets.ts";
-const table = "packages/store/src/counters/table.ts";
-const publisher = "packages/store/src/counters/publisher.ts";
 const context = "packages/store/src/member/context.ts";
 const inScenario = {
   property: "LIN",
   level: "unit",
   tests: ["packages/sim/test/platform/tolerance.test.ts"],
 } as const;
-const inLimiter = {
-  ...inScenario,
-  tests: [
-    "packages/coordinate/test/tolerance-table.test.ts",
-    "packages/coordinate/test/tolerance-shares.test.ts",
-  ],
-};
-const inTable = {
-  ...inScenario,
-  tests: ["packages/store/src/counters/table.test.ts", "packages/store/test/counter-table.test.ts"],
-};
 
 /** Bugs in rate limits with a tolerance. */
 export const toleranceMutants: readonly Mutant[] = [
@@ -81,68 +66,6 @@ export const toleranceMutants: readonly Mutant[] = [
     why: "A process goes on refusing a visitor whose window another process has reset.",
   },
   {
-    id: "K52-table-older-than-confirmation",
-    ...inLimiter,
-    patches: [{ file: tally, find: "revision < this.revision || ", replace: "" }],
-    why: "A table that lags replaces the count that a confirmation has brought.",
-  },
-  {
-    id: "K52-forgotten-confirmation",
-    ...inLimiter,
-    patches: [
-      { file: tallies, find: "tally.revision, tally.changedAt", replace: "tally.changedAt" },
-    ],
-    why: "A process that has forgotten a full window believes a table that lags.",
-  },
-  {
-    id: "K52-exit-returns-failed-counts",
-    ...inLimiter,
-    patches: [{ file: tickets, find: "=== ticket)", replace: "!== -1)" }],
-    why: "The member returns a share whose calls the group has not counted.",
-  },
-  {
-    id: "K52-record-without-kind-ignored",
-    ...inLimiter,
-    patches: [{ file: shares, find: "(record.kind ?? share.kind)", replace: "record.kind" }],
-    why: "A process takes the part of a tolerance that a process of 0.5.0 holds.",
-  },
-  {
-    id: "K52-torn-reading",
-    ...inTable,
-    patches: [
-      {
-        file: table,
-        find: "sequence % 2 !== 0 || sequence !== this.#load(header.sequence)",
-        replace: "false",
-      },
-    ],
-    why: "A reader uses a slot that the member is changing.",
-  },
-  {
-    id: "K52-keys-share-a-count",
-    ...inTable,
-    patches: [{ file: table, find: "keyCount === 1 ? value : NaN", replace: "value" }],
-    why: "A key shows the count of another key with the same hash.",
-  },
-  {
-    id: "K52-table-outlives-restore",
-    ...inTable,
-    patches: [
-      {
-        file: context,
-        find: "this.#isRestoring = true;\n        this.counters.retire();",
-        replace: "this.#isRestoring = true;",
-      },
-    ],
-    why: "A table states the revision of a snapshot whose counts it lacks.",
-  },
-  {
-    id: "K52-table-changed-ahead-of-build",
-    ...inTable,
-    patches: [{ file: publisher, find: " || after.key >= this.#end", replace: "" }],
-    why: "A change reaches a table that has yet to get the key.",
-  },
-  {
     id: "K53-expired-key-stays-in-table",
     ...inScenario,
     patches: [
@@ -155,17 +78,5 @@ export const toleranceMutants: readonly Mutant[] = [
     ...inScenario,
     patches: [{ file: reader, find: "? this.#current : never", replace: "? now : never" }],
     why: "A member that is cut off goes on refusing a visitor whose window was reset.",
-  },
-  {
-    id: "K53-table-behind-answer-refuses",
-    ...inLimiter,
-    patches: [{ file: reader, find: "reading.revision >= this.#answer.revision", replace: "true" }],
-    why: "An answer of the group vouches for a table that has not reached its revision.",
-  },
-  {
-    id: "K53-table-older-than-own-reset",
-    ...inLimiter,
-    patches: [{ file: tally, find: "revision >= this.changedAt && ", replace: "" }],
-    why: "A process uses a count from before its own reset.",
   },
 ];

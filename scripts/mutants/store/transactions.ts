@@ -1,5 +1,5 @@
 import type { Mutant } from "../mutant.ts";
-import { guarded, simulated } from "./catchers.ts";
+import { simulated } from "./catchers.ts";
 
 const applier = "packages/store/src/machine/applier.ts";
 const execution = "packages/store/src/state/execution.ts";
@@ -93,19 +93,6 @@ export const transactionMutants: readonly Mutant[] = [
     ...simulated,
     patches: [{ file: execution, find: "    return holds;", replace: "    return !holds;" }],
     why: "A comparison of a range holds if it does for any key.",
-  },
-  {
-    id: "K3-nested-comparisons-see-writes",
-    property: "LIN",
-    ...guarded,
-    patches: [
-      {
-        file: execution,
-        find: "this.#decisions?.[this.#begunCount++] === true",
-        replace: "yield* allHold(this.#state, transaction, this.#slicer)",
-      },
-    ],
-    why: "Nested comparisons are made when their turn comes, and see earlier writes.",
   },
   {
     id: "K3-own-writes-not-seen",

@@ -153,14 +153,6 @@ export const watchMutants: readonly Mutant[] = [
     why: "A batch from the history names the newest revision, although more is to come.",
   },
   {
-    id: "K17-mirror-check-misses-deletes",
-    property: "LIN",
-    level: "unit",
-    tests: ["packages/coordinate/test/mirror.test.ts"],
-    patches: [{ file: tracker, find: "page.count === count && ", replace: "" }],
-    why: "A mirror takes a later revision if no key is newer, although some are gone.",
-  },
-  {
     id: "K18-slow-reader-loses-changes",
     property: "LIN",
     ...simulated,

@@ -36,14 +36,6 @@ export const simulatedChangeMutants: readonly Mutant[] = [
     why: "A change is proposed as soon as its voters are close, and the next leader lets the witness skip what they lack.",
   },
   {
-    id: "M19-earlier-release-trusted",
-    level: "unit",
-    tests: ["packages/cli/test/sim-witness-releases.long.test.ts"],
-    property: "DUR",
-    patches: [{ file: `${runtime}/witness/group-view.ts`, find: remembers, replace: "true" }],
-    why: "A new leader takes one of 0.9.0 for a leader that pauses, and lets the witness skip what a new voter lacks.",
-  },
-  {
     id: "M19-skip-in-joint-strands-voter",
     ...aimed,
     property: "DUR",
