@@ -50,8 +50,9 @@ async function release(args: readonly string[]): Promise<void> {
 async function testAndPack(): Promise<readonly string[]> {
   // Each stage has its own deadline, so this one only needs to be longer than all of those.
   const options = { show: true, timeoutMs: 24 * 3_600_000 };
-  await outputOf("npm", ["run", "test:all", "--", "--first"], options);
-  await outputOf("npm", ["run", "test:all", "--", "--no-skip"], options);
+  for (const tier of [["--first"], [], ["--special"]]) {
+    await outputOf("npm", ["run", "test:all", "--", ...tier], options);
+  }
   const folder = join(root, "tarballs");
   rmSync(folder, { recursive: true, force: true });
   return pack(["."], folder);

@@ -9,7 +9,7 @@ jobs:
   # The second tier installs its tools with the apt-get, conda and pip that the runner has.
   all:
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
@@ -22,8 +22,8 @@ jobs:
       - name: Allow the user namespaces that tests need
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: npm ci
-      # The checks of real platforms need root.
-      - run: sudo --preserve-env env "PATH=$PATH" npm run test:all -- --no-skip
+      # The power failures need root.
+      - run: sudo --preserve-env env "PATH=$PATH" npm run test:all
       - uses: actions/upload-artifact@v7
         if: always()
         with:

@@ -79,7 +79,7 @@ function secondsIn(times: string): number | undefined {
 }
 
 function exit(): void {
-  console.error("\nThe run was interrupted. To go on, add --resume.");
+  console.error("\nThe run was interrupted. To run the remaining stages, name them after --only.");
   // oxlint-disable-next-line unicorn/no-process-exit -- No further stage may begin.
   process.exit(130);
 }

@@ -9,8 +9,7 @@ const upgrade = "packages/cli/test/e2e/upgrade.long.test.ts";
 test("files, platforms and checks that no stage runs are found", () => {
   const strays = ["examples/a.test.ts", "bench/a_test.go", "packages/wal/a.test.tsx"];
   const files = [...strays, upgrade, "packages/wal/a.test.ts"];
-  const { first, second } = tiersOf(files);
-  const found = outsideOf([...first, ...second], {
+  const found = outsideOf(Object.values(tiersOf(files)).flat(), {
     files,
     platforms: ["bun", "bsd"],
     checks: ["lint", "spelling"],

@@ -23,7 +23,7 @@ const starters: Readonly<Record<string, string>> = {
   "examples/testing/vitest.test.mjs": "packages/app/test/test-group/runners.long.test.ts",
 };
 
-/** Finds each test of the repository that neither tier runs. `checks` are the names of the static checks. */
+/** Finds each test of the repository that no stage runs. `checks` are the names of the static checks. */
 export function checkTiers(checks: readonly string[]): readonly string[] {
   const tree = readTree(root, (path) => /\.([cm]?[jt]sx?|go|py|rs)$/.test(path));
   const files = tree
@@ -32,13 +32,13 @@ export function checkTiers(checks: readonly string[]): readonly string[] {
         testName.test(path) || (path.endsWith(".rs") && /#\[(\w+::)?test\b/.test(text)),
     )
     .map(({ path }) => path);
-  const { first, second } = tiersOf(files);
+  const { first, second, special } = tiersOf(files);
   const callsTier = /^npm run .*test:all -- --first/m.test(
     readFileSync(join(root, ".ci/run"), "utf8"),
   );
   const inventory = { files, checks, platforms: platforms.map(({ name }) => name) };
   return [
-    ...outsideOf([...(callsTier ? first : []), ...second], inventory),
+    ...outsideOf([...(callsTier ? first : []), ...second, ...special], inventory),
     ...tree.flatMap(conditionalTests),
   ];
 }
@@ -65,5 +65,5 @@ export function outsideOf(stages: readonly TierStage[], inventory: Inventory): r
   ]);
   return ["npm test", ...inventory.files, ...inventory.platforms, ...inventory.checks]
     .filter((name) => !run.has(starters[name] ?? name))
-    .map((name) => `${name} is in neither tier: add it to scripts/tiers/plan.ts`);
+    .map((name) => `${name} is in no tier: add it to scripts/tiers/plan.ts`);
 }

@@ -1,72 +1,59 @@
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
-import { type Ended, run } from "../child.ts";
-import { runStages, type Stage, type Tally, totalOf, type Verdict } from "../stage.ts";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Ended } from "../child.ts";
+import { runStages, type Stage, summary, type Tally, type Verdict } from "../stage.ts";
 import { runCommand, type TimedEnd } from "./command.ts";
-import { type Ledger, skipReason } from "./ledger.ts";
 import type { TierStage } from "./plan.ts";
 import { provide } from "./tools.ts";
 
-/** How to run a tier. */
-export interface TierOptions {
-  /** Whether to keep the passes of the stages whose inputs have not changed. */
-  readonly resumes: boolean;
-  /** Whether to skip the stages whose passes the repository records. */
-  readonly skips: boolean;
-  /** Whether the stages record the time of each of their tests. */
-  readonly timesTests: boolean;
-  readonly print: (line: string) => void;
+/** The run of a stage. It has passed if it has no failures. */
+export interface Result extends Tally {
+  readonly name: string;
+  readonly seconds: number;
+  /** The processor time of the stage's processes; undefined if the stage has not ended by itself. */
+  readonly processorSeconds: number | undefined;
 }
 
 const progressIntervalMs = 30_000;
 const shownLineCount = 200;
 
 /**
- * Runs `stages`, and goes on after any failure but that of the build. Kept passes count in the tally, and
- * skipped stages do not.
+ * Runs `stages`, and goes on after any failure but that of the build. Each stage leaves its output in `folder`
+ * as STAGE.log, and the times of its tests as STAGE.tsv.
  */
 export async function runTier(
   stages: readonly TierStage[],
-  ledger: Ledger,
-  { resumes, skips, timesTests, print }: TierOptions,
-): Promise<Tally> {
-  const { results } = ledger;
-  const open = stages.filter(
-    (stage) => !resumes || stage.lane === "build" || !ledger.hasPassed(stage),
-  );
-  const skipped = open.filter((stage) => skips && ledger.maySkip(stage));
-  const due = open.filter((stage) => !skipped.includes(stage));
-  // After an interruption, the result of an earlier run must not pass for one of this run.
-  for (const { name } of open) results.set(name);
-  for (const { name } of skipped) print(`skip ${name}: ${skipReason}`);
-  const described = await run("git", ["describe", "--always", "--dirty", "--exclude=*"]);
-  const commit = described.ok ? described.output.trim() : "unknown";
+  folder: string,
+  print: (line: string) => void,
+): Promise<readonly Result[]> {
+  mkdirSync(folder, { recursive: true });
+  const results: Result[] = [];
   let begunCount = 0;
 
   async function runOne(stage: TierStage): Promise<Verdict> {
     const { name } = stage;
-    const label = `[${++begunCount} of ${due.length}] ${name}`;
+    const label = `[${++begunCount} of ${stages.length}] ${name}`;
     const before = performance.now();
     const seconds = (): number => Math.round((performance.now() - before) / 1000);
     print(`${label} begins`);
-    rmSync(results.timesOf(name), { force: true });
-    const env = { ...stage.env, ...(timesTests && { TIMES: results.timesOf(name) }) };
-    const ended = await attempt({ ...stage, env }, results.logOf(name), (line) =>
+    const env = { ...stage.env, TIMES: join(folder, `${name}.tsv`) };
+    rmSync(env.TIMES, { force: true });
+    const ended = await attempt({ ...stage, env }, join(folder, `${name}.log`), (line) =>
       print(`${label}, ${seconds()} s: ${line}`),
     );
     const tests = tallyIn(name, ended);
-    const { processorSeconds } = ended;
-    ledger.record(stage, { commit, seconds: seconds(), processorSeconds, ...tests });
+    results.push({ name, seconds: seconds(), processorSeconds: ended.processorSeconds, ...tests });
     const ok = tests.failures.length === 0;
     return { ok, tests, details: ok ? "" : lastLines(ended.output, shownLineCount) };
   }
 
   const lane = (wanted: TierStage["lane"]): Stage[] =>
-    due
+    stages
       .filter((stage) => stage.lane === wanted)
       .map((stage) => ({ name: stage.name, run: () => runOne(stage) }));
 
   const built = await runStages(lane("build"), print);
-  if (built.failures.length > 0) return built;
+  if (built.failures.length > 0) return results;
   const withProcesses = [runStages(lane("waits"), print), runStages(lane("beside"), print)];
   // Some stages that compute use only one core, so two of them run at a time once nothing else does.
   const computing = lane("computes").values();
@@ -75,11 +62,18 @@ export async function runTier(
     Promise.all(withProcesses).then(() => runStages(computing, print)),
   ]);
   await runStages(lane("alone"), print);
-  return totalOf(
-    stages
-      .filter((stage) => !skipped.includes(stage))
-      .map(({ name }) => results.get(name) ?? { passed: 0, failures: [name] }),
-  );
+  return results;
+}
+
+/** The table of `results`, with a row for each. */
+export function tableOf(results: readonly Result[]): string {
+  const rows = results.map((result) => {
+    const verdict = result.failures.length === 0 ? "ok  " : "FAIL";
+    const wall = `${result.seconds} s`.padStart(7);
+    const processor = `${result.processorSeconds ?? "?"} s`.padStart(9);
+    return `${verdict} ${result.name.padEnd(20)} ${wall}  ${processor}  ${summary(result)}`;
+  });
+  return [`     ${"stage".padEnd(20)}    wall  processor`, ...rows].join("\n");
 }
 
 async function attempt(
