@@ -13,7 +13,7 @@ const folder = join(root, "packages/app/test/days");
 
 /** All other files can change what a release makes of a given day, so its results are kept until one does. */
 const apartFromHarness =
-  /^(calibration|check|describe|draw|judge|keys|known-causes|main|named|replays|run|sum|suspect)\b|\.test\.ts$/;
+  /^(calibration|check|describe|draw|judge|keys|main|named|replays|run|sum)\b|\.test\.ts$/;
 
 const { values } = parseArgs({ options: { tree: { type: "string" } }, strict: false });
 const tree = typeof values.tree === "string" ? resolve(values.tree) : root;

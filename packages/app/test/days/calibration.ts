@@ -1,10 +1,9 @@
 // How often does the check fail by chance? The last release is compared with itself, and the two sides have
 // different seeds. Each day is played with five sets of seeds, whose ordered pairs make 20 runs. The runs share
 // their plays, so they are not independent, but each of them is as likely to fail as a run of its own.
-import { at } from "@quorate/core";
 import { checkDay, type Verdict } from "./check.ts";
 import type { Day } from "./day.ts";
-import { yardsticks } from "./releases.ts";
+import { lastRelease } from "./releases.ts";
 import { replayOf } from "./replays.ts";
 import { releasedVersion, type Version } from "./version.ts";
 
@@ -15,8 +14,7 @@ export const chanceFailureCountMax = 1;
 
 /** Checks `day` once for each run of the calibration. */
 export async function calibrateOn(day: Day): Promise<Verdict[]> {
-  const name = at(yardsticks, yardsticks.length - 1);
-  const release = releasedVersion(name);
+  const release = releasedVersion(lastRelease);
   // No alarm gets as far as replay 100, so the sets have no seed in common.
   const sets = Array.from({ length: setCount }, (_, set): Version => {
     return (played) => release(replayOf(played, 100 * set));
@@ -24,8 +22,7 @@ export async function calibrateOn(day: Day): Promise<Verdict[]> {
   const verdicts = [];
   for (const judged of sets) {
     for (const other of sets.filter((set) => set !== judged)) {
-      const releases = { [name]: other };
-      verdicts.push(await checkDay(day, { judged, releases, isSummed: true, causes: [] }));
+      verdicts.push(await checkDay(day, { judged, release: other, isSummed: true }));
     }
   }
   return verdicts;

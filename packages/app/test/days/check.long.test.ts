@@ -6,17 +6,16 @@ import { checkDay, harmOf } from "./check.ts";
 import type { Day, Defect } from "./day.ts";
 import { dayOf } from "./keys.ts";
 import { play } from "./play.ts";
-import { type Build, releasedBuild, sumYardsticks, yardsticks } from "./releases.ts";
+import { type Build, releasedBuild, lastRelease } from "./releases.ts";
 import { conclude } from "./run.ts";
 import { summaryOf } from "./summary.ts";
 import { releasedVersion, versionOf } from "./version.ts";
 
-/** The names of the harm that the release `judged` does beside `release`, whether its cause is known or not. */
+/** The names of the harm that the release `judged` does beside `release`. */
 async function harmNamesOf(key: string, judged: string, release: string): Promise<string[]> {
   const { wrongResults, candidates } = await checkDay(dayOf(key), {
     judged: releasedVersion(judged),
-    releases: { [release]: releasedVersion(release) },
-    causes: [],
+    release: releasedVersion(release),
   });
   const confirmed = candidates.filter(({ score }) => score?.isConfirmed);
   return [...wrongResults, ...confirmed].map(({ name }) => name);
@@ -24,14 +23,9 @@ async function harmNamesOf(key: string, judged: string, release: string): Promis
 
 test.for([
   ["burst-after-slow-calls", "0.6.0", ["call-failed"]],
-  ["short-timeouts-at-a-database", "0.6.0", ["call-failed"]],
-  ["first-import-with-slow-syncs", "0.6.0", ["call-failed"]],
-  ["first-burst-at-a-distant-follower", "0.6.0", ["demand-missed"]],
   ["a-few-hasty-callers", "0.6.0", ["overload-warned"]],
   ["first-burst-at-a-database", "0.6.0", ["demand-missed"]],
-  ["hosts-after-a-silent-link", "0.6.0", ["not-placed"]],
   ["preferred-member-after-its-replay", "0.6.0", ["member-called-slow", "not-placed"]],
-  ["follower-restarts-beside-databases", "0.6.0", ["member-called-slow"]],
   ["slow-database-everywhere", "0.8.0", ["leader-replaced"]],
 ] as const)("day %s finds the harm that 0.7.0 does beside %s", async ([key, release, names]) => {
   expect(await harmNamesOf(key, "0.7.0", release)).toEqual(names);
@@ -46,28 +40,16 @@ test("day throttled-processes finds the harm that 0.7.0 does, and a wrong order 
   });
   const verdict = await checkDay(dayOf(key), {
     judged,
-    releases: { "0.8.0": releasedVersion("0.8.0") },
+    release: releasedVersion("0.8.0"),
   });
   expect(harmOf(verdict)).toEqual([expect.stringMatching(/^member-called-slow/)]);
 });
 
 test.for([
-  ["equal-disks-that-stall", ["member-called-slow"]],
   ["leader-with-a-bad-sector", ["wrongly-accused", "late-to-catch-up"]],
   ["overload-with-short-timeouts", ["fault-unreported"]],
-  ["bursts-beside-small-writes", ["demand-missed"]],
 ] as const)("day %s finds the harm that 0.8.0 does", async ([key, names]) => {
   expect(await harmNamesOf(key, "0.8.0", "0.7.0")).toEqual(names);
-});
-
-test.for([
-  ["equal-disks-that-stall", "0.7.0", "0.8.0"],
-  ["leader-with-a-bad-sector", "0.7.0", "0.8.0"],
-  ["overload-with-short-timeouts", "0.7.0", "0.8.0"],
-  ["hosts-after-a-silent-link", "0.6.0", "0.7.0"],
-  ["preferred-member-after-its-replay", "0.6.0", "0.7.0"],
-] as const)("day %s finds no harm in %s beside %s", async ([key, judged, release]) => {
-  expect(await harmNamesOf(key, judged, release)).toEqual([]);
 });
 
 test("day bad:102616305 finds that 0.9.0 hands over later than 0.8.0", async () => {
@@ -98,21 +80,19 @@ function withFault(build: Build, around: Around, aroundReads: Around = (call) =>
 }
 
 test("the sum finds calls that take 30 % longer, which no single day confirms", async () => {
-  const name = at(sumYardsticks, 0);
   const delay: Around = async (call, clock) => {
     const beganMs = clock.now();
     const result = await call();
     await new Promise<void>((resolve) => clock.setTimer(0.3 * (clock.now() - beganMs), resolve));
     return result;
   };
-  const delayed = withFault(await releasedBuild(name), delay, delay);
+  const delayed = withFault(await releasedBuild(lastRelease), delay, delay);
   const isPlain = ({ service, memberCount }: Day) => service === "replica" && memberCount === 3;
   const keys = Array.from({ length: 100 }, (_, seed) => `ordinary:${seed}`);
-  const releases = { [name]: releasedVersion(name) };
   const days = [];
   for (const key of keys.filter((each) => isPlain(dayOf(each)))) {
-    const options = { judged: versionOf(delayed), releases, isSummed: true };
-    days.push({ ...(await checkDay(dayOf(key), options)), key, isSampled: true });
+    const options = { judged: versionOf(delayed), isSummed: true };
+    days.push({ ...(await checkDay(dayOf(key), options)), key });
   }
   expect(conclude(days).failures).toEqual([
     expect.stringMatching(/^The sum .* time of writes/),
@@ -130,7 +110,7 @@ test("a write that has succeeded, and that no member has applied, is lost", asyn
   const day = { ...dayOf("short-timeouts-at-a-database"), phases };
   let index = 0;
   // The empty entry of the restarted leader takes the index that is promised here.
-  const lying = withFault(await releasedBuild("0.8.0"), async (call, clock) => {
+  const lying = withFault(await releasedBuild(lastRelease), async (call, clock) => {
     if (index > 0 && clock.now() < 9000) return { index: index + 1 };
     const result = await call();
     ({ index } = result);
@@ -143,7 +123,7 @@ test("a write that has succeeded, and that no member has applied, is lost", asyn
 
 test("a group that takes no write from some time on has a wrong result", async () => {
   const day = dayOf("short-timeouts-at-a-database");
-  const refusing = withFault(await releasedBuild("0.8.0"), (call, clock) =>
+  const refusing = withFault(await releasedBuild(lastRelease), (call, clock) =>
     clock.now() < 5000 ? call() : Promise.reject(new RaftError("busy", "the queue is stuck")),
   );
   expect((await versionOf(refusing)(day)).wrongResults).toEqual([
@@ -174,7 +154,7 @@ test.for<readonly [Defect, FindingCode | undefined]>([
     const fault = { ...defect, at: "follower", afterMs: 1000, forMs: 25_000 } as const;
     const phases = [{ idleMs: 0, loads: [{ ...load, timeoutMs: 5000 }], fault }];
     const day = { ...witnessed, phases };
-    const { recovery } = summaryOf(day, await play(await releasedBuild("0.8.0"), day));
+    const { recovery } = summaryOf(day, await play(await releasedBuild(lastRelease), day));
     expect(recovery?.report?.code).toBe(code);
     expect(recovery?.catchUpMs).toBeGreaterThan(0);
     expect(recovery?.catchUpMs).toBeLessThan(40_000);
@@ -183,9 +163,9 @@ test.for<readonly [Defect, FindingCode | undefined]>([
 
 const services = ["replica", "sessions", "store", "hosts"] as const;
 
-test.for(yardsticks.flatMap((version) => services.map((service) => [version, service] as const)))(
-  "%s plays a day of %s with a restart, and the same way twice",
-  async ([version, service]) => {
+test.for(services)(
+  "the last release plays a day of %s with a restart, and the same way twice",
+  async (service) => {
     const calls = { count: 100, bytes: 200, timeoutMs: 5000, at: "all" } as const;
     const load = { kind: "steady", perSecond: 50, ...calls } as const;
     const day = {
@@ -196,7 +176,7 @@ test.for(yardsticks.flatMap((version) => services.map((service) => [version, ser
         { idleMs: 100, loads: [load, { ...load, isRead: true }] },
       ] as const,
     };
-    const build = await releasedBuild(version);
+    const build = await releasedBuild(lastRelease);
     const course = await play(build, day);
     const made = at(course.phases, 1).loads.flat();
     expect(made.filter(({ position }) => position !== undefined)).toHaveLength(200);

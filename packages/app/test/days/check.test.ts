@@ -6,19 +6,16 @@ import { checkDay, harmOf } from "./check.ts";
 import type { Day } from "./day.ts";
 import { dayOf } from "./keys.ts";
 import { madeUpTally } from "./made-up-tally.ts";
-import { sumYardsticks } from "./releases.ts";
 import { replayOf } from "./replays.ts";
 import { type Checked, conclude } from "./run.ts";
 import { differencesOf, sumsOf } from "./sum.ts";
 import type { Summary } from "./summary.ts";
-import type { KnownCause } from "./suspect.ts";
 import type { Tally } from "./tally.ts";
 import type { Version } from "./version.ts";
 
 const load = { kind: "steady", perSecond: 10, count: 20, bytes: 16, at: "leader" } as const;
 const phase = { idleMs: 0, loads: [{ ...load, timeoutMs: 5000 }] };
 const day: Day = { ...dayOf("first-burst-at-a-distant-follower"), phases: [phase] };
-const release = at(sumYardsticks, 0);
 
 /** A play in which the calls of each phase take `ms`, and `failedCount` of them fail. */
 function playOf({ phases }: Day, ms: number, failedCount = 0): Summary {
@@ -30,24 +27,12 @@ const taking =
   (ms: number): Version =>
   async (played) =>
     playOf(played, ms);
-const releases = { [release]: taking(200) };
+const release = taking(200);
 
-const cause: KnownCause = {
-  name: "slow",
-  cause: "Calls are slow.",
-  since: "0.9.0",
-  day: "1",
-  frequency: { count: 10, among: 1000 },
-  explains: ({ alarm }) => alarm.name === "much-slower",
-};
-
-test("a wrong result fails at once, and no known cause excuses it", async () => {
+test("a wrong result fails at once", async () => {
   const wrongResults = [{ name: "stale-read", detail: "it saw 3" }] as const;
   const judged = vi.fn<Version>(async () => ({ ...playOf(day, 900), wrongResults }));
-  const causes = [{ ...cause, explains: () => true }];
-  expect(harmOf(await checkDay(day, { judged, releases, causes }))).toEqual([
-    "stale-read: it saw 3",
-  ]);
+  expect(harmOf(await checkDay(day, { judged, release }))).toEqual(["stale-read: it saw 3"]);
   expect(judged).toHaveBeenCalledOnce();
 });
 
@@ -57,22 +42,22 @@ test("so does a wrong result in a replay, and a member that fails", async () => 
     ...playOf(day, 900),
     ...(seed === replayOf(day, 2).seed && { wrongResults }),
   });
-  expect(harmOf(await checkDay(day, { judged, releases }))).toEqual([
+  expect(harmOf(await checkDay(day, { judged, release }))).toEqual([
     "lost-write: in replay 2, it is gone",
   ]);
   const failing: Version = () => Promise.reject(new Error("member 1 has failed"));
-  expect(harmOf(await checkDay(day, { judged: failing, releases }))).toEqual([
+  expect(harmOf(await checkDay(day, { judged: failing, release }))).toEqual([
     expect.stringMatching(/^broken: .*member 1 has failed/),
   ]);
 });
 
 test("an alarm is harm only if it returns with other seeds", async () => {
   const unlucky: Version = async ({ seed }) => playOf(day, seed === day.seed ? 900 : 200);
-  const verdict = await checkDay(day, { judged: unlucky, releases });
+  const verdict = await checkDay(day, { judged: unlucky, release });
   expect(verdict.candidates).toMatchObject([{ name: "much-slower", score: { lossCount: 0 } }]);
   expect(harmOf(verdict)).toEqual([]);
-  expect(harmOf(await checkDay(day, { judged: taking(900), releases }))).toEqual([
-    expect.stringContaining(`much-slower beside ${release} (worse in 10 and better in 0 of 10`),
+  expect(harmOf(await checkDay(day, { judged: taking(900), release }))).toEqual([
+    expect.stringContaining("much-slower (worse in 10 and better in 0 of 10"),
   ]);
 });
 
@@ -83,7 +68,7 @@ test("the losses of the release count too", async () => {
       playOf(day, 200, Number(seed % 2 === rest));
   const options = {
     judged: failingWith(day.seed % 2),
-    releases: { [release]: failingWith(1 - (day.seed % 2)) },
+    release: failingWith(1 - (day.seed % 2)),
   };
   const verdict = await checkDay(day, options);
   expect(verdict.candidates[0]?.score?.winCount).toBeGreaterThan(0);
@@ -93,38 +78,23 @@ test("the losses of the release count too", async () => {
 test("a load whose calls fail with some seeds, and are late with the others, loses with all", async () => {
   const judged: Version = async ({ seed }) =>
     seed % 2 === 0 ? playOf(day, 900) : playOf(day, 200, 1);
-  const { candidates } = await checkDay(day, { judged, releases });
+  const { candidates } = await checkDay(day, { judged, release });
   expect(candidates).toMatchObject([{ score: { lossCount: 10, replayCount: 10 } }]);
-});
-
-test("a known cause explains nothing beside a release that has it too", async () => {
-  const causesOf = async (since: string) => {
-    const causes = [{ ...cause, since }];
-    const { candidates } = await checkDay(day, { judged: taking(900), releases, causes });
-    return candidates.map((one) => one.cause);
-  };
-  expect(await causesOf("0.10.0")).toEqual(["slow"]);
-  expect(await causesOf(release)).toEqual([undefined]);
 });
 
 test("in a replay, a failed call counts even if the release had little time to spare", async () => {
   const tight: Version = async ({ seed }) => playOf(day, seed === day.seed ? 200 : 4900);
   const judged: Version = async () => playOf(day, 200, 1);
-  const { candidates } = await checkDay(day, { judged, releases: { [release]: tight } });
+  const { candidates } = await checkDay(day, { judged, release: tight });
   expect(candidates).toMatchObject([{ score: { lossCount: 10, replayCount: 10 } }]);
-});
-
-test("a replay that meets a known cause is no loss", async () => {
-  const judged: Version = async ({ seed }) => playOf(day, 900, Number(seed === day.seed));
-  const { candidates } = await checkDay(day, { judged, releases, causes: [cause] });
-  expect(candidates).toMatchObject([{ name: "call-failed", score: { lossCount: 0 } }]);
 });
 
 test("an alarm that the release raises too is shown, and is no harm", async () => {
   const ownAlarms = [{ name: "leader-replaced", detail: "" }] as const;
   const judged: Version = async () => ({ ...playOf(day, 200), ownAlarms });
-  const verdict = await checkDay(day, { judged, releases: { [release]: judged } });
-  expect(verdict.candidates).toMatchObject([{ name: "leader-replaced", isShared: true }]);
+  const verdict = await checkDay(day, { judged, release: judged });
+  expect(verdict.candidates).toMatchObject([{ name: "leader-replaced" }]);
+  expect(verdict.candidates[0]?.score).toBeUndefined();
   expect(harmOf(verdict)).toEqual([]);
 });
 
@@ -133,21 +103,21 @@ test("a replay leaves out the phases after the last alarm", async () => {
     const { tallies, ...rest } = playOf(played, 200);
     return { ...rest, tallies: tallies.with(1, at(playOf(day, 900).tallies, 0)) };
   });
-  await checkDay({ ...day, phases: [phase, phase, phase] }, { judged, releases });
+  await checkDay({ ...day, phases: [phase, phase, phase] }, { judged, release });
   expect(judged.mock.calls.slice(0, 2).map(([{ phases }]) => phases.length)).toEqual([3, 2]);
 });
 
 /** Checks a sample of 100 days, whose calls take the judged version `msOf`. */
-async function runOf(msOf: (draw: Draw, offset: number) => number, causes: KnownCause[] = []) {
+async function runOf(msOf: (draw: Draw, offset: number) => number) {
   const noisy: Version = async ({ seed }) => playOf(day, new Draw(seed, 1).between(160, 240));
   const days: Checked[] = [];
   for (let offset = 0; offset < 100; offset++) {
     const judged: Version = async ({ seed }) => playOf(day, msOf(new Draw(seed, 2), offset));
-    const options = { judged, releases: { [release]: noisy }, isSummed: true, causes };
+    const options = { judged, release: noisy, isSummed: true };
     const verdict = await checkDay({ ...day, seed: offset }, options);
-    days.push({ ...verdict, key: String(offset), isSampled: true });
+    days.push({ ...verdict, key: String(offset) });
   }
-  return conclude(days, causes);
+  return conclude(days);
 }
 
 test("the sum finds a small loss on all days, but neither noise nor a gain", async () => {
@@ -164,16 +134,11 @@ test("a loss of a hundredth does not matter, however sure it is", async () => {
   expect(failures).toEqual([]);
 });
 
-test("a known cause is counted, and fails a run only if it has become more frequent", async () => {
-  const slowOn = (count: number) => (draw: Draw, offset: number) =>
-    offset < count ? 900 : 0.8 * draw.between(160, 240);
-  const { lines, failures } = await runOf(slowOn(3), [cause]);
-  expect(lines).toContainEqual(expect.stringContaining("slow was met on 3 of 100 days"));
-  expect(failures).toEqual([]);
-  expect((await runOf(slowOn(10), [cause])).failures).toEqual([
-    "The known cause slow has become more frequent.",
-  ]);
-  expect((await runOf(slowOn(1))).failures).toEqual(["Day 0 shows harm."]);
+test("one day with confirmed harm fails a run whose sum is good", async () => {
+  const { failures } = await runOf((draw, offset) =>
+    offset === 0 ? 900 : 0.8 * draw.between(160, 240),
+  );
+  expect(failures).toEqual(["Day 0 shows harm."]);
 });
 
 const report = { code: "disk_slow", seconds: 9 } as const;

@@ -3,30 +3,24 @@ import { inspect } from "node:util";
 import type { Alarm, WrongResult } from "./alarm.ts";
 import type { Day } from "./day.ts";
 import { isFlawless, judge, judgeAgain } from "./judge.ts";
-import { knownCauses } from "./known-causes.ts";
-import { sumYardsticks, yardsticksOf } from "./releases.ts";
+import { lastRelease } from "./releases.ts";
 import { describeScore, replayOf, type Score, scoreOf } from "./replays.ts";
 import { type Differences, differencesOf } from "./sum.ts";
 import type { Summary } from "./summary.ts";
-import { causeOf, type KnownCause } from "./suspect.ts";
 import { releasedVersion, type Version } from "./version.ts";
 
 /** How a day is checked. */
 export interface CheckOptions {
   /** The version that is judged. */
   readonly judged: Version;
-  /** The releases with which it is compared, by their names. By default, those are the day's yardsticks. */
-  readonly releases?: Readonly<Record<string, Version>>;
+  /** The version with which it is compared. By default, that is the last release. */
+  readonly release?: Version;
   /** Whether the day goes into the sum over all days. */
   readonly isSummed?: boolean;
-  readonly causes?: readonly KnownCause[];
 }
 
-/** An alarm beside one release. It has been replayed, unless the release shares it, or its cause is known. */
+/** An alarm. It has been replayed, unless the release shares it. */
 export interface Candidate extends Alarm {
-  readonly release: string;
-  readonly isShared: boolean;
-  readonly cause?: string | undefined;
   readonly score?: Score;
 }
 
@@ -34,11 +28,11 @@ export interface Candidate extends Alarm {
 export interface Verdict {
   readonly wrongResults: readonly WrongResult[];
   readonly candidates: readonly Candidate[];
-  /** What the day adds to the sum, by release. */
-  readonly differences: Readonly<Record<string, Differences>>;
+  /** What the day adds to the sum. */
+  readonly differences: Differences;
 }
 
-/** Plays and judges `day`, and replays it for each alarm that has no known cause. */
+/** Plays and judges `day`, and replays it for each alarm that the release does not share. */
 export async function checkDay(day: Day, options: CheckOptions): Promise<Verdict> {
   try {
     return await compare(day, options);
@@ -68,53 +62,44 @@ function demandRight(summary: Summary, replayNumber: number): Summary {
 }
 
 async function compare(day: Day, options: CheckOptions): Promise<Verdict> {
-  const { judged, releases = yardstickVersionsOf(day), isSummed, causes = knownCauses } = options;
+  const { judged, release = releasedVersion(lastRelease), isSummed = false } = options;
   const ours = demandRight(await judged(day), 0);
-  const raised: Candidate[] = [];
-  const differences: Record<string, Differences> = {};
-  for (const [release, version] of Object.entries(releases)) {
-    const isInSum = isSummed === true && sumYardsticks.includes(release);
-    if (!isInSum && isFlawless(day, ours)) continue;
-    const theirs = await playOn(version, release, day, 0);
-    if (isInSum) differences[release] = differencesOf(day, ours, theirs);
-    for (const alarm of judge(day, ours, theirs)) {
-      const isShared = judgeAgain(alarm, day, theirs, ours).length > 0;
-      const known = causeOf(causes, release, { day, alarm, ours, theirs });
-      raised.push({ ...alarm, release, isShared, cause: isShared ? undefined : known?.name });
-    }
-  }
-  const open = raised.filter(({ isShared, cause }) => !isShared && cause === undefined);
-  const scored = await replay(day, open, { judged, releases, causes });
-  const candidates = [...raised.filter((one) => !open.includes(one)), ...scored];
-  return { wrongResults: [], candidates, differences };
+  if (!isSummed && isFlawless(day, ours))
+    return { wrongResults: [], candidates: [], differences: {} };
+  const theirs = await playOn(release, "the release", day, 0);
+  const alarms = judge(day, ours, theirs);
+  const shared = alarms.filter((alarm) => judgeAgain(alarm, day, theirs, ours).length > 0);
+  const own = alarms.filter((alarm) => !shared.includes(alarm));
+  return {
+    wrongResults: [],
+    candidates: [...shared, ...(await replay(day, own, judged, release))],
+    differences: isSummed ? differencesOf(day, ours, theirs) : {},
+  };
 }
 
-/** Gives each of `candidates` its score. */
+/** Gives each of `alarms` its score. */
 async function replay(
   whole: Day,
-  candidates: readonly Candidate[],
-  { judged, releases, causes }: Required<Omit<CheckOptions, "isSummed">>,
+  alarms: readonly Alarm[],
+  judged: Version,
+  release: Version,
 ): Promise<Candidate[]> {
   // No phase can change what has become of the calls before it.
-  const phaseCount = Math.max(...candidates.map(({ load }) => (load?.phase ?? Infinity) + 1));
+  const phaseCount = Math.max(...alarms.map(({ load }) => (load?.phase ?? Infinity) + 1));
   const day = { ...whole, phases: whole.phases.slice(0, phaseCount) };
   const ourReplays = replaysOf(day, judged, "the judged version");
+  const theirReplays = replaysOf(day, release, "the release");
   const scored = [];
-  for (const [release, version] of Object.entries(releases)) {
-    const theirReplays = replaysOf(day, version, release);
-    for (const candidate of candidates.filter((one) => one.release === release)) {
-      const score = await scoreOf(async (number) => {
-        const ours = demandRight(await ourReplays(number), number);
-        const theirs = await theirReplays(number);
-        const isLost = judgeAgain(candidate, day, ours, theirs).some(
-          (alarm) => causeOf(causes, release, { day, alarm, ours, theirs }) === undefined,
-        );
-        const isWon = judgeAgain(candidate, day, theirs, ours).length > 0;
-        if (isLost === isWon) return "tie";
-        return isLost ? "loss" : "win";
-      });
-      scored.push({ ...candidate, score });
-    }
+  for (const alarm of alarms) {
+    const score = await scoreOf(async (number) => {
+      const ours = demandRight(await ourReplays(number), number);
+      const theirs = await theirReplays(number);
+      const isLost = judgeAgain(alarm, day, ours, theirs).length > 0;
+      const isWon = judgeAgain(alarm, day, theirs, ours).length > 0;
+      if (isLost === isWon) return "tie";
+      return isLost ? "loss" : "win";
+    });
+    scored.push({ ...alarm, score });
   }
   return scored;
 }
@@ -133,10 +118,6 @@ function playOn(version: Version, name: string, day: Day, number: number): Promi
   });
 }
 
-function yardstickVersionsOf(day: Day): Record<string, Version> {
-  return Object.fromEntries(yardsticksOf(day).map((name) => [name, releasedVersion(name)]));
-}
-
 /** The wrong results of a day and its confirmed alarms, each in a line that begins with its name. */
 export function harmOf({ wrongResults, candidates }: Verdict): string[] {
   return [
@@ -146,7 +127,6 @@ export function harmOf({ wrongResults, candidates }: Verdict): string[] {
 }
 
 /** A candidate, in a line that begins with its name. */
-export function describeCandidate({ name, release, detail, cause, score }: Candidate): string {
-  const unplayed = cause === undefined ? "which raises it too" : `the known cause ${cause}`;
-  return `${name} beside ${release} (${score === undefined ? unplayed : describeScore(score)}): ${detail}`;
+export function describeCandidate({ name, detail, score }: Candidate): string {
+  return `${name} (${score === undefined ? "the release raises it too" : describeScore(score)}): ${detail}`;
 }

@@ -1,4 +1,4 @@
-// A *day* is a scripted workload for one group, which the source and earlier releases each run in virtual time,
+// A *day* is a scripted workload for one group, which the source and the last release each run in virtual time,
 // so that their results can be compared. docs/internals/ordinary-days.md explains the check.
 
 /** The machines and links of a day. All members have the same. */

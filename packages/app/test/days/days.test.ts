@@ -6,7 +6,6 @@ import * as present from "./build.ts";
 import { checkDay, describeCandidate, harmOf } from "./check.ts";
 import { drawDay } from "./draw.ts";
 import { dayOf, namedDays } from "./keys.ts";
-import { knownCauses } from "./known-causes.ts";
 import { play } from "./play.ts";
 import { versionOf } from "./version.ts";
 
@@ -65,7 +64,7 @@ const names = sized(shortNames, Object.keys(namedDays));
  * replays show an alarm to be chance, and it is not about that fault, keep a replay instead, such as `bad:15/1`.
  */
 async function harmOn(key: number | string): Promise<string[]> {
-  const verdict = await checkDay(dayOf(key), { judged, causes: [] });
+  const verdict = await checkDay(dayOf(key), { judged });
   return [...harmOf(verdict), ...verdict.candidates.map(describeCandidate)];
 }
 
@@ -85,12 +84,4 @@ test("the seeds in lists go on drawing the same days", () => {
 
 test.for(sized([], mended))("%s (day %s)", async ([, key]) => {
   expect(await harmOn(key)).toEqual([]);
-});
-
-// If one of these fails, find out why. Remove the entry if its cause is mended, and keep its day in `mended`.
-// If a change has only shifted the course of the day, give the entry a replay that still raises the alarm.
-test.for(sized([], knownCauses))("day $day still shows the known cause $name", async (known) => {
-  const verdict = await checkDay(dayOf(known.day), { judged });
-  expect(verdict.candidates.map(({ cause }) => cause)).toContain(known.name);
-  expect(harmOf(verdict)).toEqual([]);
 });

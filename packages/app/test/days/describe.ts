@@ -2,7 +2,7 @@ import { at } from "@quorate/core";
 import { seconds } from "./alarm.ts";
 import { type Day, describeFault, describeGroup, describeIncident, describeLoad } from "./day.ts";
 import { type Course, play } from "./play.ts";
-import { type Build, yardsticksOf } from "./releases.ts";
+import { type Build, lastRelease } from "./releases.ts";
 import { describeRecovery, type Summary, summaryOf } from "./summary.ts";
 import { describeTally, exemptionsOf, meets, tallyAt } from "./tally.ts";
 import { releasedVersion } from "./version.ts";
@@ -10,11 +10,13 @@ import { releasedVersion } from "./version.ts";
 /** How many failed calls of one load a report lists. */
 const listedCountMax = 5;
 
-/** What `build` makes of `day`, in words, with the results of the releases beside each load. */
+/** What `build` makes of `day`, in words, with the results of the last release beside each load. */
 export async function describeDay(build: Build, day: Day): Promise<string[]> {
   const course = await play(build, day);
-  const columns: [string, Summary][] = [["judged", summaryOf(day, course)]];
-  for (const name of yardsticksOf(day)) columns.push([name, await releasedVersion(name)(day)]);
+  const columns: [string, Summary][] = [
+    ["judged", summaryOf(day, course)],
+    [lastRelease, await releasedVersion(lastRelease)(day)],
+  ];
   const lines = [describeGroup(day)];
   for (const [offset, { idleMs, loads, incident, fault }] of day.phases.entries()) {
     const played = at(course.phases, offset);

@@ -2,20 +2,21 @@
 import { parseArgs } from "node:util";
 import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
 import { asError } from "@quorate/core";
+import { releases } from "../../../../scripts/processes/released.ts";
 import { Progress } from "../../../../scripts/progress.ts";
 import * as present from "./build.ts";
 import { calibrateOn, chanceFailureCountMax } from "./calibration.ts";
 import { type Candidate, checkDay, describeCandidate } from "./check.ts";
 import { describeDay } from "./describe.ts";
 import { dayOf, namedDays } from "./keys.ts";
-import { releasedBuild, yardsticks } from "./releases.ts";
+import { lastRelease, releasedBuild } from "./releases.ts";
 import { type Checked, conclude } from "./run.ts";
 import { releasedVersion, versionOf } from "./version.ts";
 
 const usage = `Usage: npm run days -- [DAYS…] [--new N] [--kind KIND] [--jobs N]
                         [--tree PATH] [--release VERSION] [--calibrate]
 
-Plays ordinary and bad days in virtual time, and reports the harm that Quorate does on them.
+Plays ordinary and bad days in virtual time, and reports where Quorate is wrong, or worse than ${lastRelease}.
 
   DAYS               kinds with seeds, such as ordinary:7 or bad:1-100, names of days, or "named"
                      for all that have a name. A seed alone is an ordinary day without reads
@@ -25,12 +26,16 @@ Plays ordinary and bad days in virtual time, and reports the harm that Quorate d
   --kind KIND        makes all new days ordinary, or bad
   --jobs N           how many threads play (1)
   --tree PATH        judges the source of another checkout, which needs its node_modules
-  --release VERSION  judges one of ${yardsticks.join(", ")} in place of the source
+  --release VERSION  judges a release from 0.8.0 on in place of the source
   --calibrate        compares the last release with itself under other seeds, in 20 runs
 
 Named days: ${Object.keys(namedDays).join(", ")}`;
 
-type Choice = Pick<Checked, "key" | "isSampled">;
+interface Choice {
+  readonly key: string;
+  /** Whether the day is part of a random sample. Days that somebody has chosen would bias the sums. */
+  readonly isSampled: boolean;
+}
 
 /** What a thread is to do. */
 interface Task {
@@ -127,13 +132,16 @@ function parseCommandLine(): Task & { readonly jobCount: number } {
     choices,
     isCalibration,
     takenCount: new Int32Array(new SharedArrayBuffer(4)),
-    release: oneOf(yardsticks, values.release),
+    release: oneOf(
+      releases().map(({ version }) => version),
+      values.release,
+    ),
     jobCount: Math.min(choices.length, countOf(values.jobs ?? "1")),
   };
 }
 
-function wordFor({ isShared, score }: Candidate): string {
-  if (score === undefined) return isShared ? "shared" : "known";
+function wordFor({ score }: Candidate): string {
+  if (score === undefined) return "shared";
   return score.isConfirmed ? "harm" : "unconfirmed";
 }
 

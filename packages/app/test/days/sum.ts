@@ -72,10 +72,10 @@ export interface Sum {
   readonly isWorse: boolean;
 }
 
-/** A sum of random signs exceeds this in fewer than 1 of 1,000 runs, and a run has 14 sums. */
+/** A sum of random signs exceeds this in fewer than 1 of 1,000 runs, and a run has seven sums. */
 const deviationsMax = 3.2;
 
-/** A smaller loss does not matter. Such losses cannot add up, since one of the two releases stays the same. */
+/** A smaller loss does not matter. */
 const ratioMax = 1.03;
 
 /**
