@@ -3,7 +3,6 @@ import type { StateMachine } from "@quorate/runtime";
 import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import type { GroupLimits } from "../src/index.ts";
-import { partsOf } from "../src/open/host.ts";
 import { Cluster, found, Words, words } from "./cluster.ts";
 
 /** Five hosts with the group "a" on the hosts 3, 4 and 5. `old` is that group as host 4 calls it. */

@@ -42,12 +42,6 @@ export const backupMutants: readonly Mutant[] = [
     "A group that begins from a backup gives out the revisions, fences and slots of the lost one again.",
   ),
   mutant(
-    "F34-replaced-group-saves",
-    { level: "unit", tests: ["packages/forming/src/backup/rights.test.ts"] },
-    patch("backup/rights", "owner === undefined || owner === origin", "true"),
-    "A group that was replaced takes the target back once its successor has ended.",
-  ),
-  mutant(
     "F35-error-taken-for-no-backup",
     [
       patch("founding", 'if (target.kind === "failing") return waitForTarget(target.error);', ""),

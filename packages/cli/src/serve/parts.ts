@@ -11,6 +11,7 @@ import {
   type StartOptions,
   storeObjectBytesMax,
   storePlatform,
+  version,
   warnOfWeakSync,
   withTracing,
 } from "@quorate/node";
@@ -20,7 +21,6 @@ import {
   GroupOverview,
   createInstanceHttpServer,
   type InstanceHttpServer,
-  version,
 } from "@quorate/server/internal";
 import type { KvAnswer, KvQuery, StoreMemberOptions } from "@quorate/store";
 import type { Logger } from "pino";
