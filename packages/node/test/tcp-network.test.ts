@@ -1,11 +1,11 @@
 // @module-tag long
 import net from "node:net";
 import { setImmediate as nextIteration } from "node:timers/promises";
-import { confirmMs } from "@quorate/runtime";
+import { confirmMs, probeBytesMin } from "@quorate/runtime";
 import { encodeFrame } from "@quorate/wire";
 import { expect, onTestFinished, test } from "vitest";
 import { longTest, sized } from "../../../scripts/suite/effort.ts";
-import { welcomeFrame } from "../src/network/handshake.ts";
+import { probeFrames, welcomeFrame } from "../src/network/handshake.ts";
 import { TcpNetwork } from "../src/network/tcp.ts";
 import { withStoppedClock } from "./stopped-clock.ts";
 import {
@@ -139,13 +139,13 @@ test("a peer that stops reading costs no more than the limit of its queue", asyn
   });
   const two = await openNode(2);
   pointTo(two, new Map([[1, one.address]]));
-  // A peer that welcomes, again and again, and reads nothing after the hello.
+  // A peer that welcomes, again and again, and reads nothing after the probe.
   const deaf = await listen((socket) => {
     socket.once("data", () => {
       // Otherwise the kernel holds welcomes back by its own clock, which runs on.
       socket.setNoDelay(true).pause();
-      socket.write(welcomeFrame());
-      const timer = setInterval(() => socket.write(welcomeFrame()), 100);
+      socket.write(welcomeFrame(probeBytesMin));
+      const timer = setInterval(() => socket.write(welcomeFrame(probeBytesMin)), 100);
       socket.on("close", () => clearInterval(timer));
     });
   });
@@ -288,7 +288,7 @@ test("a network that is closed waits as long as somebody reads, however slowly",
     await closing;
   });
   await until("the end arrives", () => ended);
-  expect(received).toBe(32 * Buffer.concat(frame).length);
+  expect(received).toBe(Buffer.concat(probeFrames()).length + 32 * Buffer.concat(frame).length);
 });
 
 longTest(

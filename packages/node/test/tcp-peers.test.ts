@@ -2,7 +2,7 @@ import { type NodeId, RaftError } from "@quorate/core";
 import { encodeFrame, FrameReader } from "@quorate/wire";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { readRefusal, refusalFrame, welcomeFrame } from "../src/network/handshake.ts";
+import { probeFrames, readRefusal, refusalFrame, welcomeFrame } from "../src/network/handshake.ts";
 import {
   connectStranger,
   freeAddresses,
@@ -192,7 +192,7 @@ test("a peer that is let go gets all that waits for it, however long it takes", 
   expect(one.connected.has(2)).toBe(true);
   goOn();
   await until("the connection is ended", () => ended && one.disconnections.length > 0);
-  const whole = Buffer.concat(frame);
+  const whole = Buffer.concat([...probeFrames(), ...frame]);
   // What was sent while the connection lingered followed.
   expect(Buffer.concat(chunks).subarray(0, whole.length).equals(whole)).toBe(true);
   expect(one.disconnections).toEqual(["2: it is no longer a peer"]);

@@ -130,7 +130,8 @@ test("an address may have 255 bytes, or be absent", () => {
 test("decodeHello refuses what encodeHello would not make", () => {
   const bytes = joined(encodeHello(hello));
   const withField = (...field: readonly number[]): Uint8Array => Uint8Array.of(...bytes, ...field);
-  expect(decodeHello(withField(0x48, 1))).toEqual(hello);
+  expect(decodeHello(withField(0x50, 1))).toEqual(hello);
+  expect(() => decodeHello(withField(0x4a, 65, ...new Uint8Array(65)))).toThrow(malformed);
   expect(() => decodeHello(new Uint8Array(0))).toThrow(malformed);
   expect(() => decodeHello(withField(0x18, 0))).toThrow(malformed);
   expect(() => decodeHello(withField(0x20, 0))).toThrow(malformed);

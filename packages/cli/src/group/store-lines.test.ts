@@ -15,8 +15,8 @@ const statuses = [
 
 test("storeLines has a remedy for each node that holds the format back", () => {
   expect(storeLines(statuses)[2]).toContain(
-    "Upgrade node 2. Restart node 3 without --format-max. Start node 4, or remove it. " +
-      "Upgrade node 5, or restart it without --format-max.",
+    "Upgrade node 2, or restart it without --format-max. Restart node 3 without --format-max. " +
+      "Start node 4, or remove it. Upgrade node 5, or restart it without --format-max.",
   );
 });
 

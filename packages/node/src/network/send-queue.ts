@@ -59,7 +59,7 @@ export class SendQueue {
   readonly #waiting: Record<Lane, number> = { urgent: 0, bulk: 0 };
   readonly #pieceBytesMax: number | undefined;
   #takenBytes = 0;
-  #confirmedBytes: number | undefined;
+  #confirmedBytes = 0;
   /** Whether a write is in progress, or scheduled, or waits until the one before it is confirmed. */
   #busy = false;
   #isEnding = false;
@@ -113,9 +113,9 @@ export class SendQueue {
     return this.#takenBytes + this.bytes;
   }
 
-  /** Total bytes that the other side has received; if it does not say, those that the kernel has accepted. */
+  /** Total bytes that the other side has received. */
   get arrivedBytes(): number {
-    return this.#confirmedBytes ?? this.#takenBytes;
+    return this.#confirmedBytes;
   }
 
   /** The other side says that it has received `bytes` in total. */
