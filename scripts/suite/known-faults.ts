@@ -1,5 +1,4 @@
-// The long tests that fail for a fault which is not mended yet. CONTRIBUTING.md says how to add one, under
-// "Known faults", and where the known causes of failing seeds and days are listed.
+// The long tests that fail for a fault which is not mended yet. CONTRIBUTING.md says when to add one.
 //
 // A listed test stays as it is, and must fail in every run. Let it await the promise that rejects, since
 // `.resolves` cuts the message short. An entry that names no existing test fails the second tier.
