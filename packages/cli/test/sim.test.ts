@@ -104,6 +104,27 @@ test("sim replays a scenario, and says if it ends as expected", async () => {
   expect(otherwise.status).toBe(1);
 });
 
+test("sim names its services if it is asked for another", async () => {
+  const asked = await sim("--level", "whole", "--service", "hosts", "--seed", "1");
+  expect(asked.stderr).toContain("Allowed choices are registers, store.");
+  expect(asked.status).toBe(2);
+
+  const file = join(directory, "hosts.txt");
+  await writeFile(file, "level whole\nservice hosts\nexpect holds\n");
+  const replayed = await sim("--replay", file);
+  expect(replayed.stderr).toContain("no service hosts: the services are registers, store");
+  expect(replayed.status).toBe(2);
+});
+
+longTest("sim keeps the failed seeds of services that it does not have", async () => {
+  const failures = join(directory, "foreign.jsonl");
+  const line = '{"level":"whole","service":"hosts","seed":5,"commit":"0","what":"I1"}\n';
+  await writeFile(failures, line);
+  const { status } = await campaign("--level", "whole", "--seeds", "11-11", "--failures", failures);
+  expect(status).toBe(0);
+  expect(await readFile(failures, "utf8")).toBe(line);
+});
+
 longTest("sim explains what it cannot do", async () => {
   const wrong = join(directory, "wrong.txt");
   await writeFile(wrong, "level core\nfly n1\n");

@@ -13,7 +13,7 @@ export { isWholeScenario } from "./scenarios/parse.ts";
 export { nameFailure } from "./scenarios/shrink.ts";
 export { describeStep } from "./stage/step.ts";
 export { serviceOfScenario } from "./whole/scripted/scenario.ts";
-export { simulationOf } from "./whole/scripted-simulations.ts";
+export type { ScriptedSimulation } from "./whole/scripted/simulation.ts";
 export { nameWholeFailure } from "./whole/checks/failure.ts";
 export { storeCoverageKinds } from "./whole/plan/coverage.ts";
 export { wholeServiceOf } from "./whole/simulate-whole.ts";

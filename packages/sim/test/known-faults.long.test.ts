@@ -1,16 +1,8 @@
 import { messageOf } from "@quorate/core";
 import { expect, test } from "vitest";
-import { simulationOf } from "../src/whole/scripted-simulations.ts";
-import { simulateWhole } from "../src/whole/simulate-whole.ts";
-import { simulate } from "../src/world/simulate.ts";
+import { simulateService } from "./services/all.ts";
 import { knownCauses } from "./swarm/known-causes.ts";
-import { causesOf, type Service } from "./swarm/sort.ts";
-
-async function run(service: Service, seed: number): Promise<unknown> {
-  if (service === "core") return simulate(seed);
-  if (service === "registers" || service === "store") return simulateWhole(seed, { service });
-  return simulationOf(service).simulate(seed);
-}
+import { causesOf } from "./swarm/sort.ts";
 
 const passes =
   "The seed passes. If its cause is mended, remove the entry. Otherwise, list a seed that still shows it.";
@@ -22,7 +14,7 @@ const cases = knownCauses.flatMap((known) =>
 test.for(cases)(
   "seed %d of %s meets its known cause, and no other",
   async ([seed, service, known]) => {
-    const report = await run(service, seed).then(() => passes, messageOf);
+    const report = await simulateService(service, seed).then(() => passes, messageOf);
     const [line = ""] = report.split("\n");
     const ofService = knownCauses.filter((one) => one.service === service);
     const met = causesOf({ seed, line, report: () => report }, ofService);
@@ -34,5 +26,5 @@ test.for(cases)(
 );
 
 test("a member that closes during a read of a range leaves no timer", async () => {
-  expect(await run("store", 644_565_012_362)).toBeDefined();
+  expect(await simulateService("store", 644_565_012_362)).toBeDefined();
 });

@@ -1,11 +1,13 @@
 import { Worker } from "node:worker_threads";
 import { allEnded } from "@quorate/runtime";
-import type { WorkerNews, WorkerTask } from "./campaign-worker.ts";
+import type { WorkerNews, WorkerTask } from "./work.ts";
 import type { Subject } from "./settings.ts";
 
 /** Options of a campaign. */
 export interface CampaignOptions {
   readonly subject: Subject;
+  /** The program of the threads, if they need more than the built-in services. */
+  readonly worker: URL | undefined;
   readonly first: number;
   /** May be infinite. */
   readonly last: number;
@@ -77,8 +79,9 @@ export async function runCampaign(options: CampaignOptions): Promise<Tally> {
     deadline: Date.now() + lengthMs,
     shrinkCountMax: options.shrinks ? shrinkCountMax : 0,
   };
+  const program = options.worker ?? new URL("campaign-worker.cjs", import.meta.url);
   const jobs = Array.from({ length: jobCount }, (_, offset) =>
-    runWorker({ ...common, first: first + offset }, onNews, both),
+    runWorker(program, { ...common, first: first + offset }, onNews, both),
   );
   try {
     await Promise.all(jobs);
@@ -90,14 +93,13 @@ export async function runCampaign(options: CampaignOptions): Promise<Tally> {
 }
 
 function runWorker(
+  program: URL,
   task: WorkerTask,
   onNews: (news: WorkerNews) => void,
   signal: AbortSignal,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
-    const worker = new Worker(new URL("campaign-worker.cjs", import.meta.url), {
-      workerData: task,
-    });
+    const worker = new Worker(program, { workerData: task });
     const stop = (): void => void worker.terminate();
     if (signal.aborted) stop();
     signal.addEventListener("abort", stop);

@@ -1,9 +1,9 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, parse } from "node:path";
-import { decodeJson, integer, lenient, objectOf, oneOf, type Shape } from "@quorate/wire";
+import { decodeJson, integer, objectOf, oneOf, type Shape } from "@quorate/wire";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
 import { onFile } from "./on-file.ts";
-import { levels, services, type Subject } from "./settings.ts";
+import { levels, type Subject } from "./settings.ts";
 
 /** A seed that failed. */
 export interface Failure extends Subject {
@@ -76,9 +76,13 @@ export function isSameRun(one: Failure, other: Failure): boolean {
 
 const textOrEmpty: Shape<string> = (value) => (typeof value === "string" ? value : "");
 
+/** The list may come from a program with other services. A name is also used for files. */
+const serviceName: Shape<string | undefined> = (value) =>
+  typeof value === "string" && /^[a-z-]{1,40}$/.test(value) ? value : undefined;
+
 const failureShape = objectOf<Failure>({
   level: oneOf(...levels),
-  service: lenient(oneOf(...services)),
+  service: serviceName,
   seed: integer,
   commit: textOrEmpty,
   what: textOrEmpty,

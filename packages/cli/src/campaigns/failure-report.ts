@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { version } from "@quorate/node";
 import type { FailureList } from "./failure-list.ts";
 import { subjectOf } from "./level.ts";
-import { hasEpisodes, type Subject } from "./settings.ts";
+import { isBuiltIn, type Subject } from "./settings.ts";
 
 /** How many failures of a campaign are reported in full. */
 const fullCountMax = 10;
@@ -32,7 +32,8 @@ export class FailureReport {
     const level =
       failure.service === undefined ? "" : ` --level whole --service ${failure.service}`;
     const look = `\nto see it in a browser: quorate sim --seed ${seed}${level} --open`;
-    const full = `${message}\ncommit ${failure.commit}${hasEpisodes(failure.service) ? "" : look}`;
+    const isShown = failure.service === undefined || isBuiltIn(failure.service);
+    const full = `${message}\ncommit ${failure.commit}${isShown ? look : ""}`;
     this.#print(isFull ? full : what);
     this.#list.add(failure);
   }

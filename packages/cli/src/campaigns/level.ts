@@ -1,3 +1,4 @@
+import { shortened } from "@quorate/core";
 import {
   coverageKinds,
   isWholeScenario,
@@ -8,18 +9,18 @@ import {
   play,
   playWhole,
   type RunReport,
+  type ScriptedSimulation,
   serviceOfScenario,
   shrink,
   shrinkWhole,
   simulate,
   simulateWhole,
-  simulationOf,
   storeCoverageKinds,
   wholeCoverageKinds,
   wholeServiceOf,
 } from "@quorate/sim";
-import { CommandError } from "../shell/exit-status.ts";
-import { hasEpisodes, type Level, type Subject } from "./settings.ts";
+import { CommandError, exitStatus } from "../shell/exit-status.ts";
+import { isBuiltIn, type Level, services, type Simulations, type Subject } from "./settings.ts";
 import type { TraceFiles } from "./trace-files.ts";
 
 /** Receives the details of a run. */
@@ -45,18 +46,29 @@ export function subjectOf({ level, service }: Subject, seed: number): Subject {
   return level === "core" ? { level } : { level, service: service ?? wholeServiceOf(seed) };
 }
 
+/** The simulation of `service`, which is not built in. Throws a usage error if there is none. */
+function simulationOf(simulations: Simulations, service: string): ScriptedSimulation {
+  const simulation = simulations.get(service);
+  if (simulation !== undefined) return simulation;
+  const names = [...services, ...simulations.keys()].join(", ");
+  const what = `there is no service ${shortened(service)}: the services are ${names}`;
+  throw new CommandError(what, exitStatus.usage);
+}
+
 /**
  * Runs one seed. Throws if the run fails, and throws a `CommandError` if there is a problem with the files
  * of its viewer.
  */
 export async function runSeed(
+  simulations: Simulations,
   subject: Subject,
   seed: number,
   viewer: Viewer = {},
 ): Promise<RunReport> {
   const { writer, files } = viewer;
   const { level, service } = subjectOf(subject, seed);
-  if (hasEpisodes(service)) return simulationOf(service).simulate(seed, writer);
+  if (service !== undefined && !isBuiltIn(service))
+    return simulationOf(simulations, service).simulate(seed, writer);
   if (level === "whole") return simulateWhole(seed, { writer, service });
   const observe = files && (({ options }: Plan): readonly Observer[] => files.observers(options));
   try {
@@ -68,9 +80,14 @@ export async function runSeed(
 }
 
 /** The smallest scenario in which a failed seed still fails, as text; undefined if none was found. */
-export async function shrinkSeed(subject: Subject, seed: number): Promise<string | undefined> {
+export async function shrinkSeed(
+  simulations: Simulations,
+  subject: Subject,
+  seed: number,
+): Promise<string | undefined> {
   const { level, service } = subjectOf(subject, seed);
-  if (hasEpisodes(service)) return simulationOf(service).shrink(seed);
+  if (service !== undefined && !isBuiltIn(service))
+    return simulationOf(simulations, service).shrink(seed);
   return level === "core" ? (await shrink(seed))?.text : shrinkWhole(seed, undefined, service);
 }
 
@@ -83,11 +100,15 @@ export function levelOf(text: string): Level {
  * Plays a scenario of either level. Throws `ScenarioError` for an invalid text, and a `CommandError` if
  * there is a problem with the files of its viewer.
  */
-export async function playText(text: string, viewer: Viewer = {}): Promise<ScenarioEnd> {
+export async function playText(
+  simulations: Simulations,
+  text: string,
+  viewer: Viewer = {},
+): Promise<ScenarioEnd> {
   if (levelOf(text) === "whole") {
     const service = serviceOfScenario(text);
-    const { outcome, expect, failure } = await (hasEpisodes(service)
-      ? simulationOf(service).play(text, viewer.writer)
+    const { outcome, expect, failure } = await (service !== undefined && !isBuiltIn(service)
+      ? simulationOf(simulations, service).play(text, viewer.writer)
       : playWhole(text, { writer: viewer.writer }));
     return { outcome, expect, message: failure?.message };
   }
@@ -102,9 +123,9 @@ export async function playText(text: string, viewer: Viewer = {}): Promise<Scena
 }
 
 /** Everything that must have occurred in a range of runs on this level for their success to mean anything. */
-export function kindsOf({ level, service }: Subject): readonly string[] {
+export function kindsOf(simulations: Simulations, { level, service }: Subject): readonly string[] {
   if (level === "core") return coverageKinds;
   if (service === undefined) return [...new Set([...wholeCoverageKinds, ...storeCoverageKinds])];
-  if (hasEpisodes(service)) return simulationOf(service).coverageKinds;
+  if (!isBuiltIn(service)) return simulationOf(simulations, service).coverageKinds;
   return service === "store" ? storeCoverageKinds : wholeCoverageKinds;
 }

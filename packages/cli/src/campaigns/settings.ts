@@ -1,4 +1,5 @@
 import { shortened } from "@quorate/core";
+import type { ScriptedSimulation } from "@quorate/sim";
 
 /** How much of the system a simulation runs: the consensus core alone, or whole replicas. */
 export const levels = ["core", "whole"] as const;
@@ -6,38 +7,29 @@ export const levels = ["core", "whole"] as const;
 /** One level of simulation. */
 export type Level = (typeof levels)[number];
 
-/**
- * What whole replicas can run. With `deploys`, they are the stores of an application that is deployed, and
- * with `forming`, they also form their group by themselves. With `hosts`, they are the copies of many groups.
- * With `state-machines`, their state machines are slow, hang or fail. With `overload`, they have a
- * bottleneck. With `slowness`, one member or link is slow. With `witness`, one voter has no state.
- */
-export const services = [
-  "registers",
-  "store",
-  "deploys",
-  "forming",
-  "hosts",
-  "state-machines",
-  "overload",
-  "slowness",
-  "witness",
-] as const;
+/** What whole replicas can run in every build. */
+export const services = ["registers", "store"] as const;
 
-/** Whether the runs of `service` are a few episodes, which the dashboard does not show. */
-export function hasEpisodes(
-  service: string | undefined,
-): service is Exclude<(typeof services)[number], "registers" | "store"> {
-  return (
-    service !== "registers" && service !== "store" && services.some((name) => name === service)
-  );
+/** Whether `service` is one of `services`, which are also those that the dashboard shows. */
+export function isBuiltIn(service: string | undefined): service is (typeof services)[number] {
+  return services.some((name) => name === service);
+}
+
+/** Further services by their names. The runs of each are a few episodes. */
+export type Simulations = ReadonlyMap<string, ScriptedSimulation>;
+
+/** What a program adds to the command. The repository adds the services with which it tests itself. */
+export interface MoreServices {
+  readonly simulations: Simulations;
+  /** The program of a campaign's threads, which calls `workForCampaign` with the same simulations. */
+  readonly worker: URL;
 }
 
 /** What is simulated. */
 export interface Subject {
   readonly level: Level;
   /** Only at the whole level. @default the seed decides */
-  readonly service?: (typeof services)[number] | undefined;
+  readonly service?: string | undefined;
 }
 
 /** The settings of `quorate sim`. */

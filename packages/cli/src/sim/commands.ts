@@ -1,6 +1,7 @@
 import { Option, type Command } from "commander";
 import {
   levels,
+  type MoreServices,
   parseSeedRange,
   seedMax,
   services,
@@ -11,8 +12,8 @@ import { type CheckSettings, formats, models } from "./check-settings.ts";
 import { checkHelp, simHelp } from "../shell/help.ts";
 import { checked, integer } from "../shell/options.ts";
 
-/** Adds the command that runs simulations. */
-export function addSim(program: Command, done: Done): void {
+/** Adds the command that runs simulations: of the core, of the built-in services, and of `more`. */
+export function addSim(program: Command, done: Done, more?: MoreServices): void {
   program
     .command("sim")
     .description("search for bugs in Quorate itself, in simulated clusters drawn from seeds")
@@ -20,9 +21,9 @@ export function addSim(program: Command, done: Done): void {
     .addOption(
       new Option(
         "--service <name>",
-        "what whole replicas run; by default the seed picks one of the first two",
+        "what whole replicas run; by default the seed picks registers or store",
       )
-        .choices(services)
+        .choices([...services, ...(more?.simulations.keys() ?? [])])
         .conflicts("replay"),
     )
     .option("--seeds <A-B>", "run these seeds; 1-1000 by default", checked(parseSeedRange))
@@ -59,7 +60,7 @@ export function addSim(program: Command, done: Done): void {
     .action(async (settings: SimSettings) => {
       // Loaded only here, so that other commands start faster.
       const { simCommand } = await import("./run-command.ts");
-      done(await simCommand(settings));
+      done(await simCommand(settings, more));
     });
 }
 

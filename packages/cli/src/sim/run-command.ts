@@ -16,14 +16,21 @@ import {
   type Viewer,
 } from "../campaigns/level.ts";
 import { onFile } from "../campaigns/on-file.ts";
-import { hasEpisodes, type SimSettings, type Subject } from "../campaigns/settings.ts";
+import {
+  isBuiltIn,
+  type MoreServices,
+  type SimSettings,
+  type Simulations,
+  type Subject,
+} from "../campaigns/settings.ts";
 import { TraceFiles } from "../campaigns/trace-files.ts";
 import { showPage } from "../dashboard/show.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
 import { print } from "../shell/output.ts";
 
 /** Runs one seed, a scenario, or a campaign, and reports the result. */
-export async function simCommand(settings: SimSettings): Promise<number> {
+export async function simCommand(settings: SimSettings, more?: MoreServices): Promise<number> {
+  const simulations: Simulations = more?.simulations ?? new Map();
   const { seed, replay, trace, tla } = settings;
   const isOne = seed !== undefined || replay !== undefined;
   for (const name of ["print", "open"] as const) {
@@ -39,35 +46,45 @@ export async function simCommand(settings: SimSettings): Promise<number> {
   if (settings.service !== undefined && level !== "whole") {
     throw new CommandError("--service needs --level whole", exitStatus.usage);
   }
-  if (!isOne) return campaign(settings);
-  if (settings.open === true) return show(settings, scenario);
+  if (!isOne) return campaign(simulations, settings, more?.worker);
+  if (settings.open === true) return show(simulations, settings, scenario);
   const files = new TraceFiles(settings);
   const viewer: Viewer = settings.print === true ? { writer: print, files } : { files };
   try {
-    if (scenario === undefined) return await runOne(seed ?? 0, settings, viewer);
-    return await replayScenario(replay ?? "", scenario, viewer);
+    if (scenario === undefined) return await runOne(simulations, seed ?? 0, settings, viewer);
+    return await replayScenario(simulations, replay ?? "", scenario, viewer);
   } finally {
     files.close();
   }
 }
 
 /** Leads to the dashboard, which runs a seed by itself. A scenario is tried first. */
-async function show(settings: SimSettings, scenario: string | undefined): Promise<number> {
+async function show(
+  simulations: Simulations,
+  settings: SimSettings,
+  scenario: string | undefined,
+): Promise<number> {
   const { seed, level, service, replay: path = "" } = settings;
   const named = serviceOfScenario(scenario ?? "") ?? service;
-  if (hasEpisodes(named)) {
+  if (named !== undefined && !isBuiltIn(named)) {
     throw new CommandError(`the dashboard does not show ${named}: use --print`, exitStatus.usage);
   }
-  if (scenario === undefined) return showPage({ open: true, view: { seed, level, service } });
-  await replayScenario(path, scenario, {});
+  if (scenario === undefined)
+    return showPage({ open: true, view: { seed, level, service: named } });
+  await replayScenario(simulations, path, scenario, {});
   return showPage({ open: true, file: { path, bytes: Buffer.from(scenario) } });
 }
 
-async function runOne(seed: number, settings: SimSettings, viewer: Viewer): Promise<number> {
+async function runOne(
+  simulations: Simulations,
+  seed: number,
+  settings: SimSettings,
+  viewer: Viewer,
+): Promise<number> {
   const { level, service, shrink, failures, tla } = settings;
   const subject = { level, service };
   try {
-    const { hash, eventCount, tickCount } = await runSeed(subject, seed, viewer);
+    const { hash, eventCount, tickCount } = await runSeed(simulations, subject, seed, viewer);
     print(`seed ${seed}: ${eventCount} events in ${tickCount} ticks, hash ${hash}`);
     return exitStatus.ok;
   } catch (error) {
@@ -80,15 +97,20 @@ async function runOne(seed: number, settings: SimSettings, viewer: Viewer): Prom
     }
     const report = new FailureReport(subject, new FailureList(failures), print);
     report.tell(seed, messageOf(error));
-    const text = shrink ? await shrinkSeed(subject, seed) : undefined;
+    const text = shrink ? await shrinkSeed(simulations, subject, seed) : undefined;
     if (text !== undefined) report.keep(seed, text);
     return exitStatus.failed;
   }
 }
 
-async function replayScenario(path: string, text: string, viewer: Viewer): Promise<number> {
+async function replayScenario(
+  simulations: Simulations,
+  path: string,
+  text: string,
+  viewer: Viewer,
+): Promise<number> {
   try {
-    const { outcome, expect, message } = await playText(text, viewer);
+    const { outcome, expect, message } = await playText(simulations, text, viewer);
     if (message !== undefined) print(message);
     print(`${path}: ${outcome}, expected ${expect}`);
     return outcome === expect ? exitStatus.ok : exitStatus.failed;
@@ -98,7 +120,11 @@ async function replayScenario(path: string, text: string, viewer: Viewer): Promi
   }
 }
 
-async function campaign(settings: SimSettings): Promise<number> {
+async function campaign(
+  simulations: Simulations,
+  settings: SimSettings,
+  worker: URL | undefined,
+): Promise<number> {
   const { level, service, minutes, jobs, failures, shrink } = settings;
   const subject = { level, service };
   const list = new FailureList(failures);
@@ -109,7 +135,8 @@ async function campaign(settings: SimSettings): Promise<number> {
   const onInterrupt = (): void => stop.abort();
   process.once("SIGINT", onInterrupt);
   const lengthMs = minutes === undefined ? Number.POSITIVE_INFINITY : minutes * 60_000;
-  const progress = new Progress(subject, range.last - range.first + 1, lengthMs);
+  const kinds = kindsOf(simulations, subject);
+  const progress = new Progress(subject, kinds, range.last - range.first + 1, lengthMs);
   const report = new FailureReport(subject, list, (text) => {
     progress.clear();
     print(text);
@@ -117,9 +144,10 @@ async function campaign(settings: SimSettings): Promise<number> {
   // Without this line, a campaign that hangs or is killed could not be repeated.
   if (range === anywhere) process.stderr.write(`the campaign begins with seed ${range.first}\n`);
   try {
-    const failing = await tryAgain(subject, list, stop.signal);
+    const failing = await tryAgain(simulations, subject, list, stop.signal);
     const tally = await runCampaign({
       subject,
+      worker,
       ...range,
       without: failing,
       lengthMs,
@@ -131,7 +159,7 @@ async function campaign(settings: SimSettings): Promise<number> {
       onProgress: (now) => progress.show(now),
     });
     progress.clear();
-    summarize(subject, range.first, tally);
+    summarize(subject, kinds, range.first, tally);
     if (failing.size > 0) print(`${failing.size} of ${failures} still fail`);
     return tally.failureCount + failing.size > 0 ? exitStatus.failed : exitStatus.ok;
   } finally {
@@ -141,6 +169,7 @@ async function campaign(settings: SimSettings): Promise<number> {
 
 /** Runs the seeds that failed in earlier campaigns. Forgets those that are fixed, and returns the rest. */
 async function tryAgain(
+  simulations: Simulations,
   subject: Subject,
   list: FailureList,
   signal: AbortSignal,
@@ -150,6 +179,8 @@ async function tryAgain(
     // Lists of earlier versions name no service.
     const { level, seed, service = "registers" } = failure;
     if (level !== subject.level || service !== (subject.service ?? service)) continue;
+    // A seed of a service that this program lacks stays in the list.
+    if (!isBuiltIn(service) && !simulations.has(service)) continue;
     // An interrupt can be noticed only between two runs.
     await setImmediate();
     if (signal.aborted) {
@@ -157,7 +188,7 @@ async function tryAgain(
       continue;
     }
     try {
-      await runSeed({ level, service }, seed);
+      await runSeed(simulations, { level, service }, seed);
     } catch (error) {
       failing.add(seed);
       print(`failed before, and still fails: ${firstLine(messageOf(error))}`);
@@ -169,7 +200,7 @@ async function tryAgain(
   return failing;
 }
 
-function summarize(subject: Subject, first: number, tally: Tally): void {
+function summarize(subject: Subject, kinds: readonly string[], first: number, tally: Tally): void {
   const { runCount, eventCount, tickCount, elapsedMs, failureCount, coverage } = tally;
   const seconds = elapsedMs / 1000;
   print(
@@ -177,7 +208,7 @@ function summarize(subject: Subject, first: number, tally: Tally): void {
       `${rate(runCount, seconds / 60)} seeds/min, ${rate(eventCount, seconds)} events/s, ` +
       `${(tickCount / ticksPerHour).toFixed(1)} simulated hours, ${failureCount} failed`,
   );
-  const missing = kindsOf(subject).filter((kind) => !coverage.has(kind));
+  const missing = kinds.filter((kind) => !coverage.has(kind));
   for (const [kind, count] of [...coverage].sort(([a], [b]) => (a < b ? -1 : 1))) {
     print(`  ${kind.padEnd(40)} ${count}`);
   }
@@ -190,13 +221,15 @@ const ticksPerHour = 36_000;
 /** One line with the progress of a campaign, updated repeatedly. */
 class Progress {
   readonly #subject: Subject;
+  readonly #kinds: readonly string[];
   readonly #seedCount: number;
   readonly #lengthMs: number;
   #shown = 0;
 
   /** The campaign ends after `seedCount` seeds or `lengthMs`, either of which may be infinite. */
-  constructor(subject: Subject, seedCount: number, lengthMs: number) {
+  constructor(subject: Subject, kinds: readonly string[], seedCount: number, lengthMs: number) {
     this.#subject = subject;
+    this.#kinds = kinds;
     this.#seedCount = seedCount;
     this.#lengthMs = lengthMs;
   }
@@ -207,7 +240,7 @@ class Progress {
     if (now < this.#shown + (isTerminal ? 500 : 30_000)) return;
     this.#shown = now;
     const seconds = elapsedMs / 1000;
-    const kinds = kindsOf(this.#subject);
+    const kinds = this.#kinds;
     const seen = kinds.filter((kind) => coverage.has(kind)).length;
     const totalMs = Math.min(this.#lengthMs, (elapsedMs * this.#seedCount) / runCount);
     const secondsLeft = Math.max(0, totalMs / 1000 - seconds);

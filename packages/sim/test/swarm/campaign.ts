@@ -2,16 +2,24 @@ import { spawnSync } from "node:child_process";
 import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Campaign, Service } from "./sort.ts";
+import type { Campaign } from "./sort.ts";
 
 /** The line with which a campaign that has run to its end begins its summary. */
 const summary = /^(?:core|whole): (\d+) seeds from .* (\d+) failed$/m;
 
-/** Runs `quorate sim` of the working directory for `service`, and prints its output. Throws if it crashes. */
-export function runCampaign(service: Service, options: readonly string[]): Campaign {
-  const { status, output } = simulate(service, options);
+/** Runs the command `sim` of `program` for `service`, and prints its output. Throws if it crashes. */
+export function runCampaign(
+  program: string,
+  service: string,
+  options: readonly string[],
+): Campaign {
+  const { status, output } = simulate(program, service, options);
   console.log(output.trimEnd());
-  return readCampaign(status, output, (seed) => simulate(service, [`--seed=${seed}`]).output);
+  return readCampaign(
+    status,
+    output,
+    (seed) => simulate(program, service, [`--seed=${seed}`]).output,
+  );
 }
 
 /**
@@ -40,7 +48,8 @@ export function readCampaign(
 }
 
 function simulate(
-  service: Service,
+  program: string,
+  service: string,
   options: readonly string[],
 ): { readonly status: number | null; readonly output: string } {
   // A campaign first repeats the seeds in its file of failures, so each one gets a new file.
@@ -48,7 +57,7 @@ function simulate(
   const subject = service === "core" ? [] : ["--level=whole", `--service=${service}`];
   // Shrinking the scenario of a failed seed can take longer than a stage may.
   const own = ["--no-shrink", `--failures=${join(folder.path, "failures.jsonl")}`];
-  const args = ["bin/quorate.js", "sim", ...subject, ...own, ...options];
+  const args = [program, "sim", ...subject, ...own, ...options];
   const { status, stdout, error } = spawnSync(process.execPath, args, {
     encoding: "utf8",
     stdio: ["ignore", "pipe", "inherit"],

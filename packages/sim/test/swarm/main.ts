@@ -1,16 +1,20 @@
 // Runs a campaign of the simulator, and fails unless known causes explain all of its failures.
+// The first argument is the program of `npm run sim`.
 import { parseArgs } from "node:util";
 import { messageOf } from "@quorate/core";
+import { services } from "../services/all.ts";
 import { runCampaign } from "./campaign.ts";
 import { knownCauses } from "./known-causes.ts";
-import { judgeCampaign, services } from "./sort.ts";
+import { judgeCampaign } from "./sort.ts";
 
 const usage = `Usage: node scripts/swarm.ts SERVICE [--minutes N] [--jobs N] [--seeds A-B]
 SERVICE is one of ${services.join(", ")}. Without --seeds, new seeds run for one minute by default.`;
 
 function main(): boolean {
   const text = { type: "string" } as const;
+  const [program = "", ...args] = process.argv.slice(2);
   const { values, positionals } = parseArgs({
+    args,
     options: { minutes: text, jobs: text, seeds: text },
     allowPositionals: true,
   });
@@ -19,7 +23,7 @@ function main(): boolean {
   const settings = values.seeds === undefined ? { minutes: "1", ...values } : values;
   const options = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
   const causes = knownCauses.filter((one) => one.service === service);
-  const { passes, lines } = judgeCampaign(runCampaign(service, options), causes);
+  const { passes, lines } = judgeCampaign(runCampaign(program, service, options), causes);
   console.log(`\n${lines.join("\n")}`);
   return passes;
 }

@@ -2,25 +2,9 @@ import { type Frequency, isClearlyMoreFrequent } from "../../../../scripts/suite
 import type { WholeStall } from "../../src/whole/checks/liveness.ts";
 import type { Stall } from "../../src/world/liveness.ts";
 
-/** `core`, and the values of `quorate sim --service`. */
-export const services = [
-  "core",
-  "registers",
-  "store",
-  "deploys",
-  "forming",
-  "hosts",
-  "state-machines",
-  "overload",
-  "slowness",
-  "witness",
-] as const;
-
-export type Service = (typeof services)[number];
-
 /** One confirmed cause for which seeds of the simulator fail. */
 export interface KnownCause {
-  readonly service: Service;
+  readonly service: string;
   /** What is wrong with Quorate, in a sentence or two. */
   readonly cause: string;
   /** Seeds that show it. */

@@ -1,0 +1,32 @@
+import { hostsSimulation } from "../../src/whole/hosts/simulate.ts";
+import { overloadSimulation } from "../../src/whole/overload/simulate.ts";
+import { platformSimulation } from "../../src/whole/platform/episodes/simulate.ts";
+import type { ScriptedSimulation } from "../../src/whole/scripted/simulation.ts";
+import { simulateWhole } from "../../src/whole/simulate-whole.ts";
+import { slownessSimulation } from "../../src/whole/slowness/simulate.ts";
+import { stateMachinesSimulation } from "../../src/whole/state-machines/simulate.ts";
+import { witnessSimulation } from "../../src/whole/witness/simulate.ts";
+import { simulate } from "../../src/world/simulate.ts";
+
+/** The services that `npm run sim` has besides those of `quorate sim`. */
+export const simulations: ReadonlyMap<string, ScriptedSimulation> = new Map([
+  ["deploys", platformSimulation("deploys", "fixed")],
+  ["forming", platformSimulation("forming", "forming")],
+  ["hosts", hostsSimulation()],
+  ["state-machines", stateMachinesSimulation()],
+  ["overload", overloadSimulation()],
+  ["slowness", slownessSimulation()],
+  ["witness", witnessSimulation()],
+]);
+
+/** `core`, and the values of `npm run sim -- --service`. */
+export const services: readonly string[] = ["core", "registers", "store", ...simulations.keys()];
+
+/** Runs a seed of one of `services`. Throws `SimFailure`. */
+export async function simulateService(service: string, seed: number): Promise<unknown> {
+  if (service === "core") return simulate(seed);
+  if (service === "registers" || service === "store") return simulateWhole(seed, { service });
+  const simulation = simulations.get(service);
+  if (simulation === undefined) throw new RangeError(`there is no service ${service}`);
+  return simulation.simulate(seed);
+}
