@@ -1,19 +1,22 @@
 import { RaftError } from "@quorate/core";
 import {
   checkHistoryText,
+  machinesFormat,
   parseScenario,
+  parseScriptedScenario,
   parseWholeScenario,
   ScenarioError,
-  simulationOf,
 } from "@quorate/sim";
 import { type Target, textTarget } from "./target.ts";
 
 const scriptedScenario = `level whole
-service forming
-plan leaseTtlsMs=[4000]
-plan options={"onLoss":"continue"}
-expect holds
-episode "roll" # a comment
+service state-machines
+plan nodes=5
+plan isDurable=true
+expect liveness not-serving
+
+episode {"fault":"apply-blocks-per-command","on":"all","ms":5,"writers":300}
+episode {"fault":"apply-hangs","on":"leader","disturbance":"transfer"} # a comment
 `;
 
 const histories = [
@@ -105,7 +108,7 @@ export const simTargets: readonly Target[] = [
     share: 0.02,
   }),
   textTarget(
-    orMalformed((text) => simulationOf("forming").parse(text)),
+    orMalformed((text) => parseScriptedScenario(machinesFormat(), text)),
     [scriptedScenario],
     { name: "parseScriptedScenario", share: 0.02 },
   ),

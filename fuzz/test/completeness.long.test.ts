@@ -24,8 +24,6 @@ const exempt: Readonly<Record<string, string>> = {
   "packages/node/src/host/restore-files.ts readBackupFolder":
     "finds files; `openSnapshot` reads them",
   "packages/node/src/host/restore-files.ts readHead": "finds the file; `openSnapshot` reads it",
-  "packages/sim/src/whole/hosts/backup.ts readBackupFile":
-    "checks what a simulated host has written",
   "packages/wal/src/log/read.ts readEntries": "finds the batches; a `SegmentReader` reads them",
   "packages/server/src/http/request-body.ts readBody":
     "reads a stream; the live ports are attacked",

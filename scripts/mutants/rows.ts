@@ -365,11 +365,11 @@ const forming: readonly Row[] = [
 const hosts: readonly Row[] = [
   row("H1", "a frame reaches the wrong group"),
   row("H2", "a live host vouches for a copy that is dead", {
-    file: "packages/sim/src/whole/hosts/scenarios.test.ts",
+    file: "packages/sim/test/services/hosts/scenarios.test.ts",
     name: "an idle group whose leader loses its directory on a live host elects, and is made whole",
   }),
   row("H3", "an idle group waits for a host that is dead", {
-    file: "packages/sim/src/whole/hosts/scenarios.test.ts",
+    file: "packages/sim/test/services/hosts/scenarios.test.ts",
     name: "an idle group whose leader's host stands still elects within four timeouts",
   }),
   row("H4", "a frame of an earlier run is taken for a new one", {

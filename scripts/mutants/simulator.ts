@@ -17,8 +17,8 @@ const levels = {
   whole: ["whole/simulate-whole.ts", "runWholeSeed", "registers"],
   store: ["whole/simulate-whole.ts", "runWholeSeed", "store"],
   users: ["whole/simulate-whole.ts", "runWholeSeed", "store"],
-  witness: ["whole/witness/simulate.ts", "runWitnessSeed"],
-  voters: ["whole/witness/simulate.ts", "runWitnessSeed"],
+  witness: ["../test/services/witness/simulate.ts", "runWitnessSeed"],
+  voters: ["../test/services/witness/simulate.ts", "runWitnessSeed"],
   explored: ["../test/searches.ts", "runSearch"],
 } as const;
 

@@ -213,28 +213,9 @@ export const moduleLayers: ModuleLayers = {
       "holds a `RawStore` whose calls are checked, and the workloads that use it.",
     "whole/store/":
       "runs a member of the store in each process, and says what a healed store must achieve.",
-    "whole/scripted/":
-      "advances time, shrinks runs, and handles scenarios as text, for all worlds that run through episodes.",
-    "whole/platform/ports/":
-      "simulates addresses over the network, a name server with stale records, and machines.",
-    "whole/platform/thread/":
-      "simulates the two event loops of a process, the link between them, and the stages of an exit.",
-    "whole/platform/checkers/":
-      "checks origins, voters, jobs, locks, leaders, leases and warnings.",
-    "whole/platform/":
-      "holds `Platform`, which runs the processes of an application, whether its group is fixed or forms itself.",
-    "whole/platform/episodes/":
-      "holds what the platform does to those processes, and a run from start to end.",
-    "whole/hosts/":
-      "simulates a cluster of hosts with many groups. It holds the cluster's " +
-      "programs, its operator, what it must achieve, and its counts.",
+    "whole/scripted/": "shrinks runs that are a few episodes, and handles their scenarios as text.",
     "whole/state-machines/":
-      "runs slow, hanging and failing state machines on replicas " +
-      "and on hosts, and says what a group must achieve meanwhile.",
-    "whole/overload/": "runs groups with a bottleneck, under loads above and below its capacity.",
-    "whole/slowness/":
-      "runs groups in which one member or link is slow, and checks who leads them.",
-    "whole/witness/": "runs groups with a witness, which lose disks and change their members.",
+      "runs slow, hanging and failing state machines for `simulateApp`, and says what a group must achieve meanwhile.",
     "whole/": "takes a run from its start to its verdict, and shrinks it.",
   },
   node: {

@@ -4,8 +4,8 @@ import { RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
 import { importRelease } from "../../../scripts/processes/released.ts";
 import type { OpenReplica } from "../../sim/src/whole/computers/world.ts";
-import { drawWitnessPlan, type WitnessCoverageKind } from "../../sim/src/whole/witness/plan.ts";
-import { runWitness } from "../../sim/src/whole/witness/simulate.ts";
+import { drawWitnessPlan, type WitnessCoverageKind } from "../../sim/test/services/witness/plan.ts";
+import { runWitness } from "../../sim/test/services/witness/simulate.ts";
 
 async function load(version: string): Promise<OpenReplica> {
   const release = await importRelease<{ openReplica: OpenReplica; RaftError: typeof RaftError }>(

@@ -7,14 +7,14 @@ import { longTest } from "../../../scripts/suite/effort.ts";
 import { drawPlan } from "../src/plan/plan.ts";
 import { parseScenario } from "../src/scenarios/parse.ts";
 import { printScenario } from "../src/scenarios/scenario.ts";
-import { drawHostsPlan } from "../src/whole/hosts/plan.ts";
-import { hostsSimulation } from "../src/whole/hosts/simulate.ts";
+import { drawHostsPlan } from "./services/hosts/plan.ts";
+import { hostsSimulation } from "./services/hosts/simulate.ts";
 import { hasDefaults } from "../src/whole/plan/defaults.ts";
 import { limitsOf, replicaOptionsOf } from "../src/whole/plan/options.ts";
-import { drawPlatformPlan, type PlatformPlan } from "../src/whole/plan/platform-plan.ts";
+import { drawPlatformPlan, type PlatformPlan } from "./services/platform/plan.ts";
 import { planOf, simulateWhole } from "../src/whole/simulate-whole.ts";
 import { drawMachinesPlan, wholePlanOf } from "../src/whole/state-machines/plan.ts";
-import { stateMachinesSimulation } from "../src/whole/state-machines/simulate.ts";
+import { stateMachinesSimulation } from "./services/state-machines/simulate.ts";
 
 function isPlainCore(seed: number): boolean {
   const { options, isSeedless } = drawPlan(seed);

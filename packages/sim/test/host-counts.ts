@@ -1,10 +1,10 @@
 import { assert } from "@quorate/core";
 import { partsOf } from "@quorate/host";
 import { Draw } from "../src/engine/draw.ts";
-import { Cluster } from "../src/whole/hosts/cluster.ts";
-import type { HostComputer, Work } from "../src/whole/hosts/computer.ts";
-import { demandRecovery } from "../src/whole/hosts/demands.ts";
-import { calmClusterPlan } from "../src/whole/hosts/plan.ts";
+import { Cluster } from "./services/hosts/cluster.ts";
+import type { HostComputer, Work } from "./services/hosts/computer.ts";
+import { demandRecovery } from "./services/hosts/demands.ts";
+import { calmClusterPlan } from "./services/hosts/plan.ts";
 
 /** What one host does in a second, and what it holds afterwards. */
 export interface HostCounts extends Work {

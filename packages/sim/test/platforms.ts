@@ -1,13 +1,9 @@
 import { at, type ConfState } from "@quorate/core";
 import { explain } from "@quorate/runtime";
-import {
-  calmPlatformPlan,
-  type JobPlan,
-  type PlatformPlan,
-} from "../src/whole/plan/platform-plan.ts";
-import { Platform } from "../src/whole/platform/platform.ts";
-import type { AppProcess } from "../src/whole/platform/process.ts";
-import type { Writer } from "../src/whole/scripted/world.ts";
+import { calmPlatformPlan, type JobPlan, type PlatformPlan } from "./services/platform/plan.ts";
+import { Platform } from "./services/platform/platform.ts";
+import type { AppProcess } from "./services/platform/process.ts";
+import type { Writer } from "../src/whole/scripted/report.ts";
 
 /** With `TRACE=1`, this prints what happens in a scenario. */
 export const traceWriter: Writer = process.env["TRACE"] === "1" ? console.log : undefined;

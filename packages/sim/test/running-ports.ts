@@ -4,7 +4,7 @@ import type { NetworkHarness } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { Draw } from "../src/engine/draw.ts";
 import { Trace } from "../src/engine/trace.ts";
-import { SimulatedTarget } from "../src/whole/platform/ports/backup-target.ts";
+import { SimulatedTarget } from "./services/platform/ports/backup-target.ts";
 import { FrameNetwork } from "../src/whole/ports/frame-network.ts";
 import type { NetworkDeps } from "../src/whole/ports/network-deps.ts";
 import { TimedDisk } from "../src/whole/ports/timed-disk.ts";

@@ -2,17 +2,17 @@ import type { Mutant, Patch } from "../mutant.ts";
 
 const scenarios = {
   level: "unit",
-  tests: ["packages/sim/src/whole/hosts/scenarios.test.ts"],
+  tests: ["packages/sim/test/services/hosts/scenarios.test.ts"],
 } as const;
 
 const overlaps = {
   level: "unit",
-  tests: ["packages/sim/src/whole/hosts/overlaps.long.test.ts"],
+  tests: ["packages/sim/test/services/hosts/overlaps.long.test.ts"],
 } as const;
 
 const restores = {
   level: "unit",
-  tests: ["packages/sim/src/whole/hosts/restores.long.test.ts"],
+  tests: ["packages/sim/test/services/hosts/restores.long.test.ts"],
 } as const;
 
 function patch(name: string, find: string, replace: string): Patch {

@@ -3,24 +3,24 @@ import { at } from "@quorate/core";
 import type { FormingOptions } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
-import { endAll, startAfresh } from "../../src/whole/platform/episodes/backups.ts";
-import { partition } from "../../src/whole/platform/episodes/confusion.ts";
+import { endAll, startAfresh } from "../services/platform/episodes/backups.ts";
+import { partition } from "../services/platform/episodes/confusion.ts";
 import {
   crashInTurns,
   loseMachines,
   loseVoterAndTarget,
   replaceUnseen,
   shareTarget,
-} from "../../src/whole/platform/episodes/misleading.ts";
+} from "../services/platform/episodes/misleading.ts";
 import {
   leaveStraggler,
   putDisksBack,
   returnAfterRelease,
   returnLate,
-} from "../../src/whole/platform/episodes/old-directories.ts";
-import { giveOrder } from "../../src/whole/platform/episodes/recovery.ts";
-import { settle } from "../../src/whole/platform/episodes/steps.ts";
-import type { Platform } from "../../src/whole/platform/platform.ts";
+} from "../services/platform/episodes/old-directories.ts";
+import { giveOrder } from "../services/platform/episodes/recovery.ts";
+import { settle } from "../services/platform/episodes/steps.ts";
+import type { Platform } from "../services/platform/platform.ts";
 import { followersOf, formed, poll, warningsOf, writesWithin } from "../platforms.ts";
 
 const target = { backupIntervalMs: 10_000, onLoss: "auto" } as const;

@@ -3,11 +3,11 @@
 import { at, expected } from "@quorate/core";
 import { expect, test } from "vitest";
 import { longTest, sized } from "../../../../scripts/suite/effort.ts";
-import type { PlatformPlan } from "../../src/whole/plan/platform-plan.ts";
-import { keyPrefix } from "../../src/whole/platform/checkers/origins.ts";
-import { endAll, startAfresh } from "../../src/whole/platform/episodes/backups.ts";
-import type { Platform } from "../../src/whole/platform/platform.ts";
-import { targetFaults } from "../../src/whole/platform/ports/backup-target.ts";
+import type { PlatformPlan } from "../services/platform/plan.ts";
+import { keyPrefix } from "../services/platform/checkers/origins.ts";
+import { endAll, startAfresh } from "../services/platform/episodes/backups.ts";
+import type { Platform } from "../services/platform/platform.ts";
+import { targetFaults } from "../services/platform/ports/backup-target.ts";
 import { findingsOf, formed, poll, warningsOf, writesWithin } from "../platforms.ts";
 
 /** Three instances that write, and have saved some of that. */

@@ -2,15 +2,15 @@
 import { assert, at } from "@quorate/core";
 import { expect, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
-import type { Folder } from "../../src/whole/platform/context.ts";
+import type { Folder } from "../services/platform/context.ts";
 import {
   deployOutOfReach,
   partition,
   passAddress,
   rollWithCopies,
-} from "../../src/whole/platform/episodes/confusion.ts";
-import type { Platform } from "../../src/whole/platform/platform.ts";
-import type { AppProcess } from "../../src/whole/platform/process.ts";
+} from "../services/platform/episodes/confusion.ts";
+import type { Platform } from "../services/platform/platform.ts";
+import type { AppProcess } from "../services/platform/process.ts";
 import { followersOf, formed, newPlatform, warningsOf, writesWithin } from "../platforms.ts";
 
 const calm = { blind: [], dropped: [], staleMs: 0, startCount: 0 } as const;

@@ -1,8 +1,8 @@
 // Instances whose processes run out of file descriptors.
 import { at } from "@quorate/core";
 import { expect, test } from "vitest";
-import type { Platform } from "../../src/whole/platform/platform.ts";
-import type { AppProcess } from "../../src/whole/platform/process.ts";
+import type { Platform } from "../services/platform/platform.ts";
+import type { AppProcess } from "../services/platform/process.ts";
 import { performFault } from "../../src/whole/world/perform-fault.ts";
 import { followersOf, formed, warningsOf } from "../platforms.ts";
 

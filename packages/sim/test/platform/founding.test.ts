@@ -3,9 +3,9 @@ import { at } from "@quorate/core";
 import { expect, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { formed, newClaim, newPlatform, warningsOf } from "../platforms.ts";
-import { roll } from "../../src/whole/platform/episodes/deploys.ts";
-import type { Platform } from "../../src/whole/platform/platform.ts";
-import type { AppProcess } from "../../src/whole/platform/process.ts";
+import { roll } from "../services/platform/episodes/deploys.ts";
+import type { Platform } from "../services/platform/platform.ts";
+import type { AppProcess } from "../services/platform/process.ts";
 
 /** Starts six instances, of which each is told only of its own half. */
 function startHalves(platform: Platform): void {

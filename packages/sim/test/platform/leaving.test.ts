@@ -10,7 +10,7 @@ import {
   warningsOf,
   writesWithin,
 } from "../platforms.ts";
-import type { Platform } from "../../src/whole/platform/platform.ts";
+import type { Platform } from "../services/platform/platform.ts";
 
 /** A group of three whose log has been cut, so that a newcomer needs a snapshot. */
 async function withSnapshot(): Promise<Platform> {

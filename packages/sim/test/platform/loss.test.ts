@@ -3,7 +3,7 @@ import { at } from "@quorate/core";
 import { expect, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { followersOf, formed, poll, warningsOf, writesWithin } from "../platforms.ts";
-import type { Platform } from "../../src/whole/platform/platform.ts";
+import type { Platform } from "../services/platform/platform.ts";
 
 const continuing = { onLoss: "continue", lossWaitMs: 20_000 } as const;
 const coordinating = { takesLocks: true, jobs: [{ ...poll, periodMs: 3000 }] };

@@ -1,19 +1,19 @@
 // The numbers are those of the pitfalls F1, F2 and so on in scripts/mutants/rows.ts.
 import { expect, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
-import { loseMachines } from "../../src/whole/platform/episodes/misleading.ts";
+import { loseMachines } from "../services/platform/episodes/misleading.ts";
 import {
   orderWithoutTarget,
   probeImpatiently,
   suspendMajority,
-} from "../../src/whole/platform/episodes/mistakes.ts";
+} from "../services/platform/episodes/mistakes.ts";
 import {
   endings,
   moveToUnreadableTarget,
   moveWhileLeaving,
   returnToFormerTarget,
-} from "../../src/whole/platform/episodes/moves.ts";
-import { settle } from "../../src/whole/platform/episodes/steps.ts";
+} from "../services/platform/episodes/moves.ts";
+import { settle } from "../services/platform/episodes/steps.ts";
 import {
   emptyTarget,
   forgetMount,
@@ -21,8 +21,8 @@ import {
   moveTarget,
   restoreWithoutMount,
   useStrangersTarget,
-} from "../../src/whole/platform/episodes/wrong-targets.ts";
-import type { Platform } from "../../src/whole/platform/platform.ts";
+} from "../services/platform/episodes/wrong-targets.ts";
+import type { Platform } from "../services/platform/platform.ts";
 import { followersOf, formed } from "../platforms.ts";
 
 type Episode = (platform: Platform) => Promise<void>;

@@ -1,9 +1,9 @@
 // @module-tag long
 import { expect, test } from "vitest";
 import { sampled } from "../../../../scripts/suite/effort.ts";
-import { settle } from "../../src/whole/platform/episodes/steps.ts";
-import type { Platform } from "../../src/whole/platform/platform.ts";
-import type { Setup } from "../../src/whole/platform/context.ts";
+import { settle } from "../services/platform/episodes/steps.ts";
+import type { Platform } from "../services/platform/platform.ts";
+import type { Setup } from "../services/platform/context.ts";
 import { formed, poll, warningsOf } from "../platforms.ts";
 
 /** Ways to replace all instances by ones with other settings. */

@@ -2,13 +2,9 @@
 import { describe, expect, test } from "vitest";
 import { sampled } from "../../../../scripts/suite/effort.ts";
 import { poll, traceWriter } from "../platforms.ts";
-import {
-  calmPlatformPlan,
-  type JobPlan,
-  type PlatformPlan,
-} from "../../src/whole/plan/platform-plan.ts";
-import type { PlatformCoverageKind } from "../../src/whole/platform/context.ts";
-import { runPlatform } from "../../src/whole/platform/episodes/simulate.ts";
+import { calmPlatformPlan, type JobPlan, type PlatformPlan } from "../services/platform/plan.ts";
+import type { PlatformCoverageKind } from "../services/platform/context.ts";
+import { runPlatform } from "../services/platform/episodes/simulate.ts";
 
 const oneMachine = { sharesMachine: true, hasProcesses: true };
 const report: JobPlan = { ...poll, name: "report", periodMs: 30_000, lateMsMax: 15_000 };

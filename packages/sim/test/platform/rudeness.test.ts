@@ -10,8 +10,8 @@ import {
   rollOutOfCrashesInTurns,
   rollOutOfCrashLoop,
   surgeByKills,
-} from "../../src/whole/platform/episodes/rudeness.ts";
-import type { Platform } from "../../src/whole/platform/platform.ts";
+} from "../services/platform/episodes/rudeness.ts";
+import type { Platform } from "../services/platform/platform.ts";
 import { followersOf, formed, warningsOf } from "../platforms.ts";
 
 const options = { backupIntervalMs: 60_000, onLoss: "auto" } as const;

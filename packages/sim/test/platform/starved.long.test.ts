@@ -2,8 +2,8 @@
 import { at } from "@quorate/core";
 import { expect, test } from "vitest";
 import { formed, newPlatform, warningsOf } from "../platforms.ts";
-import type { Platform } from "../../src/whole/platform/platform.ts";
-import type { AppProcess } from "../../src/whole/platform/process.ts";
+import type { Platform } from "../services/platform/platform.ts";
+import type { AppProcess } from "../services/platform/process.ts";
 
 const hasFounded = (process: AppProcess): boolean => process.has("founded");
 

@@ -2,12 +2,12 @@
 import { at } from "@quorate/core";
 import { expect, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
-import { calmPlatformPlan, type PlatformPlan } from "../../src/whole/plan/platform-plan.ts";
-import { runPlatform } from "../../src/whole/platform/episodes/simulate.ts";
-import { leadersOf } from "../../src/whole/platform/episodes/steps.ts";
-import { hang, nextClaimant } from "../../src/whole/platform/episodes/threads.ts";
-import type { Platform } from "../../src/whole/platform/platform.ts";
-import type { AppProcess } from "../../src/whole/platform/process.ts";
+import { calmPlatformPlan, type PlatformPlan } from "../services/platform/plan.ts";
+import { runPlatform } from "../services/platform/episodes/simulate.ts";
+import { leadersOf } from "../services/platform/episodes/steps.ts";
+import { hang, nextClaimant } from "../services/platform/episodes/threads.ts";
+import type { Platform } from "../services/platform/platform.ts";
+import type { AppProcess } from "../services/platform/process.ts";
 import { followersOf, formed, poll, traceWriter, warningsOf, writesWithin } from "../platforms.ts";
 
 /** Three members on threads of their own, whose applications have run for a moment. */

@@ -2,9 +2,9 @@
 import { assert, at, RaftError } from "@quorate/core";
 import { describe, expect, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
-import type { PlatformPlan } from "../../src/whole/plan/platform-plan.ts";
-import type { Platform } from "../../src/whole/platform/platform.ts";
-import type { AppProcess } from "../../src/whole/platform/process.ts";
+import type { PlatformPlan } from "../services/platform/plan.ts";
+import type { Platform } from "../services/platform/platform.ts";
+import type { AppProcess } from "../services/platform/process.ts";
 import { ToleranceChecker } from "../../src/whole/store/checkers/tolerance.ts";
 import { outcomeOf } from "../../src/whole/store/clients/client.ts";
 import { followersOf, formed } from "../platforms.ts";

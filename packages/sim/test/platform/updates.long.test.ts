@@ -1,7 +1,7 @@
 import { assert, at, RaftError } from "@quorate/core";
 import { expect, test } from "vitest";
-import type { Platform } from "../../src/whole/platform/platform.ts";
-import type { AppProcess } from "../../src/whole/platform/process.ts";
+import type { Platform } from "../services/platform/platform.ts";
+import type { AppProcess } from "../services/platform/process.ts";
 import { outcomeOf } from "../../src/whole/store/clients/client.ts";
 import { followersOf, formed } from "../platforms.ts";
 

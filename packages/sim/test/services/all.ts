@@ -1,11 +1,11 @@
-import { hostsSimulation } from "../../src/whole/hosts/simulate.ts";
-import { overloadSimulation } from "../../src/whole/overload/simulate.ts";
-import { platformSimulation } from "../../src/whole/platform/episodes/simulate.ts";
+import { hostsSimulation } from "./hosts/simulate.ts";
+import { overloadSimulation } from "./overload/simulate.ts";
+import { platformSimulation } from "./platform/episodes/simulate.ts";
 import type { ScriptedSimulation } from "../../src/whole/scripted/simulation.ts";
 import { simulateWhole } from "../../src/whole/simulate-whole.ts";
-import { slownessSimulation } from "../../src/whole/slowness/simulate.ts";
-import { stateMachinesSimulation } from "../../src/whole/state-machines/simulate.ts";
-import { witnessSimulation } from "../../src/whole/witness/simulate.ts";
+import { slownessSimulation } from "./slowness/simulate.ts";
+import { stateMachinesSimulation } from "./state-machines/simulate.ts";
+import { witnessSimulation } from "./witness/simulate.ts";
 import { simulate } from "../../src/world/simulate.ts";
 
 /** The services that `npm run sim` has besides those of `quorate sim`. */

@@ -1,10 +1,10 @@
 // The confirmed causes for which seeds of the simulator fail. `docs/internals/simulator.md` says how to add one.
-import { capacityOf } from "../../src/whole/overload/capacity.ts";
+import { capacityOf } from "../services/overload/capacity.ts";
 import {
   drawOverloadPlan,
   type LoadEpisode,
   type OverloadPlan,
-} from "../../src/whole/overload/plan.ts";
+} from "../services/overload/plan.ts";
 import { drawMachinesPlan } from "../../src/whole/state-machines/plan.ts";
 import { slownessCauses } from "./slowness-causes.ts";
 import { type KnownCause, numberIn } from "./sort.ts";

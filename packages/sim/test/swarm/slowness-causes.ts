@@ -3,7 +3,7 @@ import {
   drawSlownessPlan,
   type SlowEpisode,
   type SlownessPlan,
-} from "../../src/whole/slowness/plan.ts";
+} from "../services/slowness/plan.ts";
 import { type KnownCause, numberIn } from "./sort.ts";
 
 /** How many new seeds the frequencies were measured with. */

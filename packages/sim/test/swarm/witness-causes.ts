@@ -1,5 +1,5 @@
 // The known causes of the service `witness`.
-import { drawWitnessPlan, hasFloods, wholePlanOf } from "../../src/whole/witness/plan.ts";
+import { drawWitnessPlan, hasFloods, wholePlanOf } from "../services/witness/plan.ts";
 import { type KnownCause, numberIn } from "./sort.ts";
 
 /** How many new seeds the frequencies were measured with. */

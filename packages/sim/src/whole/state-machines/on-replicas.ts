@@ -6,7 +6,7 @@ import { demandWholeLiveness } from "../checks/liveness.ts";
 import { checkDisks } from "../checks/power-loss.ts";
 import { addressOf } from "../plan/wish-text.ts";
 import { usPerMs } from "../ports/timeline.ts";
-import type { Writer } from "../scripted/world.ts";
+import type { Writer } from "../scripted/report.ts";
 import { type RunSummary, summaryOf } from "../world/summary.ts";
 import { WholeWorld } from "../world/world.ts";
 import { playEpisodes } from "./episodes.ts";
