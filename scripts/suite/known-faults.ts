@@ -16,13 +16,4 @@ export interface FailingTest {
 }
 
 /** Each of these runs in the second tier, and fails it unless it fails as it is listed here. */
-export const knownFaults: readonly FailingTest[] = [
-  {
-    file: "packages/sim/test/known-faults.long.test.ts",
-    test: "a member that closes during a read of a range leaves no timer",
-    failure: /node 1 closed, and left 1 timers, 0 disk calls, 0 open files and 0 pinned states/,
-    cause:
-      "A read of a range that already has its view goes on after the member has closed, and keeps the timer " +
-      "of its deadline until it ends. Its result is right, but it can delay the exit of the process.",
-  },
-];
+export const knownFaults: readonly FailingTest[] = [];

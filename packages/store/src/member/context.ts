@@ -92,7 +92,9 @@ export class MemberContext {
       witnessRefusal: "the leases of a store need a majority of members that run the store",
       stop: () => {
         this.counters.retire();
-        this.watches.stop(this.running.stop());
+        const end = this.running.stop();
+        this.watches.stop(end);
+        this.pace.stop(end);
         this.turns.clear();
       },
       onReplacing: () => {

@@ -37,3 +37,21 @@ test("work whose scope runs out of time is rejected then, and does not go on", a
   expect(outcome).toHaveBeenCalledWith(expect.objectContaining({ code: "unavailable" }));
   expect(sliceCount).toBe(3);
 });
+
+test("work within a scope is rejected when its slicer stops, and leaves no timer", async () => {
+  const cancel = vi.fn<() => void>();
+  const clock = { now: () => 0, setTimer: () => ({ cancel }) };
+  const slicer = new TimeSlicer(1, { defer: () => {} });
+  function* endless(): Work {
+    for (;;) yield;
+  }
+  const run = async (): Promise<void> =>
+    slicer.runWithin(new Scope(clock, undefined, 100), endless());
+  const end = new Error("closed");
+  const earlier = run();
+  slicer.stop(end);
+  expect(cancel).toHaveBeenCalledOnce();
+  await expect(earlier).rejects.toBe(end);
+  await expect(run()).rejects.toBe(end);
+  expect(cancel).toHaveBeenCalledTimes(2);
+});

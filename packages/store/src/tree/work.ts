@@ -11,6 +11,9 @@ export class TimeSlicer {
   #effort = 0;
   readonly #clock: Pick<Clock, "defer">;
   readonly #resting: (() => void)[] = [];
+  /** What rejects each work of `runWithin` that is under way. */
+  readonly #rejects = new Set<(error: unknown) => void>();
+  #end: Error | undefined;
 
   /** By default, work is never interrupted. */
   constructor(
@@ -74,8 +77,26 @@ export class TimeSlicer {
     if (step.done === true) return step.value;
     const abandoned: Work<unknown> = work;
     return scope
-      .wait("the member to walk through the keys: read fewer at once", this.#continue(work))
+      .wait<Result>(
+        "the member to walk through the keys: read fewer at once",
+        (resolve, reject) => {
+          if (this.#end === undefined) this.#continue(work).then(resolve, reject);
+          else reject(this.#end);
+          this.#rejects.add(reject);
+          return () => this.#rejects.delete(reject);
+        },
+      )
       .finally(() => abandoned.return(undefined));
+  }
+
+  /**
+   * Abandons the work of `runWithin`, now and whenever it yields later, and rejects it with `error`.
+   *
+   * @internal
+   */
+  stop(error: Error): void {
+    this.#end = error;
+    for (const reject of this.#rejects) reject(error);
   }
 
   async #continue<Result>(work: Work<Result>): Promise<Result> {
