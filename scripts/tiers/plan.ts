@@ -90,8 +90,6 @@ function secondTier(long: Long): readonly TierStage[] {
     "forming",
     "hosts",
     "state-machines",
-    "overload",
-    "slowness",
     "witness",
   ];
   return [

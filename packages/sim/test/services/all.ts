@@ -1,9 +1,7 @@
 import { hostsSimulation } from "./hosts/simulate.ts";
-import { overloadSimulation } from "./overload/simulate.ts";
 import { platformSimulation } from "./platform/episodes/simulate.ts";
 import type { ScriptedSimulation } from "../../src/whole/scripted/simulation.ts";
 import { simulateWhole } from "../../src/whole/simulate-whole.ts";
-import { slownessSimulation } from "./slowness/simulate.ts";
 import { stateMachinesSimulation } from "./state-machines/simulate.ts";
 import { witnessSimulation } from "./witness/simulate.ts";
 import { simulate } from "../../src/world/simulate.ts";
@@ -14,8 +12,6 @@ export const simulations: ReadonlyMap<string, ScriptedSimulation> = new Map([
   ["forming", platformSimulation("forming", "forming")],
   ["hosts", hostsSimulation()],
   ["state-machines", stateMachinesSimulation()],
-  ["overload", overloadSimulation()],
-  ["slowness", slownessSimulation()],
   ["witness", witnessSimulation()],
 ]);
 

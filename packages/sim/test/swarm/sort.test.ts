@@ -7,7 +7,7 @@ import { readCampaign } from "./campaign.ts";
 import { judgeCampaign, type KnownCause, type Verdict } from "./sort.ts";
 
 const listed: KnownCause = {
-  service: "overload",
+  service: "witness",
   cause: "The votes are split.",
   seeds: [1],
   frequency: { count: 1, among: 100 },
@@ -18,7 +18,7 @@ const known = new WholeLivenessFailure("no-leader", "split votes\nn1 candidate")
 
 /** What a campaign prints for a seed that fails with `error`, and when it is repeated, with `again`. */
 async function reportOf(seed: number, error: Error, again = error): Promise<string> {
-  const { message } = await explainFailure("overload", seed, error, () => Promise.resolve(again));
+  const { message } = await explainFailure("witness", seed, error, () => Promise.resolve(again));
   return `${message}\ncommit 1234567\n`;
 }
 

@@ -45,14 +45,8 @@ export type WholeStall =
   | "leader-not-chosen"
   /** A member is reported as slow although it is not, or with the wrong cause. */
   | "wrongly-reported"
-  /** Under overload, much less succeeds than the bottleneck could serve. */
-  | "capacity-not-used"
-  /** Under overload, many writes end with an unknown outcome, instead of being refused. */
-  | "outcomes-not-known"
   /** A queue holds work whose callers will have given up, or have done so. */
   | "queue-not-bounded"
-  /** Calls fail or are slow, although a load has been gone for seconds. */
-  | "slow-after-load"
   /** Calls fail or are slow, although a majority is as fast as before. */
   | "slowed-by-minority"
   /** A name has candidates, and no leader. */

@@ -209,23 +209,11 @@ export const machineFaultNames = [
   "restore-throws",
 ] as const;
 
-/** The loads on a group with a bottleneck. Only the first is more than the group can carry. */
-export const loadNames = [
-  "overload",
-  "light-load",
-  "rising-delay",
-  "slow-minority",
-  "burst",
-  "waiting-callers",
-  "large-command",
-] as const;
-
 /** Something that must have occurred in a range of whole-level runs. */
 export type WholeCoverageKind =
   | FaultName
   | OperationName
   | (typeof machineFaultNames)[number]
-  | (typeof loadNames)[number]
   | (typeof eventKinds)[number]
   | (typeof storeEventKinds)[number];
 

@@ -12,15 +12,9 @@ const stepMs = 50;
 /** How long anything may take that must happen in the end. */
 const boundMs = 180_000;
 
-/** What a driver needs of a testbed. */
-export type DrivenTestbed = Pick<Testbed, "world" | "pass" | "tell" | "replicaOn" | "computerOf">;
-
 /** Lets time pass while clients call a group, and says what state the group is in. */
-export class Driver<
-  Callers extends Pick<Clients, "act"> = Clients,
-  Bed extends DrivenTestbed = Testbed,
-> {
-  readonly testbed: Bed;
+export class Driver<Callers extends Pick<Clients, "act"> = Clients> {
+  readonly testbed: Testbed;
   readonly clients: Callers;
   /** Whether an earlier fault may have displaced a leader that is still to get its leadership back. */
   mayLeaderReturn = false;
@@ -29,7 +23,7 @@ export class Driver<
   /** Called after every step. */
   onStep: (() => void) | undefined;
 
-  constructor(testbed: Bed, clients: Callers) {
+  constructor(testbed: Testbed, clients: Callers) {
     this.testbed = testbed;
     this.clients = clients;
   }
@@ -84,9 +78,9 @@ export class Driver<
     stall: WholeStall,
     what: string,
     find: () => T | undefined,
-    extraMs = 0,
+    withinMs: number = boundMs,
   ): Promise<T> {
-    for (const endMs = this.nowMs + boundMs + extraMs; this.nowMs < endMs; await this.run(stepMs)) {
+    for (const endMs = this.nowMs + withinMs; this.nowMs < endMs; await this.run(stepMs)) {
       const found = find();
       if (found !== undefined) return found;
     }

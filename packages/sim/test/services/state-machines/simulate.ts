@@ -2,6 +2,9 @@
 // `stateMachineFaults` lists the faults and the checks. These runs have the default timeouts and a sound
 // network, so a single failed call can fail the run. An episode gives the group time to react to its fault,
 // and then judges the calls of the next 16 s. On hosts, one of three groups gets the faults.
+//
+// Three seeds in ten run under strain instead, with slow links, slow disks and too much load. The first
+// comment of strain/episodes.ts says what those demand.
 import { kvApp } from "../../../src/whole/apps/kv-app.ts";
 import { machineFaultNames } from "../../../src/whole/plan/coverage.ts";
 import { scriptedSimulation } from "../scripted/script.ts";
@@ -14,10 +17,27 @@ import {
   machinesFormat,
   type MachinesPlan,
 } from "../../../src/whole/state-machines/plan.ts";
+import {
+  drawStrain,
+  isStrained,
+  noStrain,
+  type Strain,
+  strainCoverageKinds,
+  strainShape,
+} from "./strain/plan.ts";
+import { runStrained } from "./strain/run.ts";
 
-/** Runs registers through the episodes of `plan`. Throws what the checkers find. */
-export async function runMachines(plan: MachinesPlan, writer?: Writer): Promise<RunReport> {
-  writer?.(JSON.stringify(plan));
+/** A plan has either faults of its state machines, or loads. */
+type ServicePlan = MachinesPlan & Strain;
+
+/** Runs registers through the episodes or the loads of `plan`. Throws what the checkers find. */
+export async function runMachines(
+  given: MachinesPlan & Partial<Strain>,
+  writer?: Writer,
+): Promise<RunReport> {
+  writer?.(JSON.stringify(given));
+  const plan = { ...noStrain, ...given };
+  if (plan.loads.length > 0) return runStrained(plan, writer);
   if (plan.onHosts) return runOnHosts(plan, writer);
   const { simulatedMs, ...summary } = await runOnReplicas(plan, { app: kvApp, writer });
   return { ...summary, tickCount: Math.floor(simulatedMs / 100) };
@@ -25,10 +45,19 @@ export async function runMachines(plan: MachinesPlan, writer?: Writer): Promise<
 
 /** The simulation of registers whose state machines are slow, hang or fail. Every third seed runs hosts. */
 export function stateMachinesSimulation(): ScriptedSimulation {
-  return scriptedSimulation<MachinesPlan>({
-    ...machinesFormat(),
-    coverageKinds: machineFaultNames,
-    drawPlan: (seed) => drawMachinesPlan(seed, seed % 3 === 0),
+  const { service, calmPlan, planShape } = machinesFormat();
+  return scriptedSimulation<ServicePlan>({
+    service,
+    calmPlan: { ...calmPlan, ...noStrain },
+    planShape: (value, name) => ({ ...planShape(value, name), ...strainShape(value, name) }),
+    coverageKinds: [...machineFaultNames, ...strainCoverageKinds],
+    drawPlan,
     run: runMachines,
   });
+}
+
+function drawPlan(seed: number): ServicePlan {
+  const plan = drawMachinesPlan(seed, seed % 3 === 0);
+  if (!isStrained(seed)) return { ...plan, ...noStrain };
+  return { ...plan, nodes: Math.max(3, plan.nodes), episodes: [], ...drawStrain(seed) };
 }

@@ -1,9 +1,8 @@
 import type { Entry, NodeId } from "@quorate/core";
-import type { MachineMethod } from "../../../src/whole/apps/intercepted-machine.ts";
-import { type Life, usPerMs } from "../../../src/whole/ports/timeline.ts";
-import type { Testbed } from "../../../src/whole/state-machines/testbed.ts";
-import { rateOf } from "./capacity.ts";
-import type { Speeds } from "./plan.ts";
+import type { MachineMethod } from "../../../../src/whole/apps/intercepted-machine.ts";
+import { type Life, usPerMs } from "../../../../src/whole/ports/timeline.ts";
+import type { Testbed } from "../../../../src/whole/state-machines/testbed.ts";
+import { rateOf, type Speeds } from "./plan.ts";
 
 /** Gives the links, disks and state machines of a world their speeds. */
 export class Throttle {
@@ -14,12 +13,17 @@ export class Throttle {
     this.#world = world;
   }
 
-  /** Sets the speeds of `nodes`, and of both directions of all their links. */
-  set(speeds: Speeds, nodes: readonly NodeId[] = this.#world.born): void {
+  /** Sets the speeds of `nodes`, and of both directions of all their links, which may also lose packets. */
+  set(
+    speeds: Speeds,
+    nodes: readonly NodeId[] = this.#world.born,
+    retransmissionUs?: () => number,
+  ): void {
     const { network, born } = this.#world;
     const link = {
       bytesPerSecond: rateOf(speeds.linkBytesPerSecond),
       distanceUs: (speeds.roundTripMs * usPerMs) / 2,
+      retransmissionUs,
     };
     for (const node of nodes) {
       this.#speeds.set(node, speeds);

@@ -1,24 +1,21 @@
-import { checkKvHistory, kvApp, type KvQuery } from "../../../src/whole/apps/kv-app.ts";
-import { checkCalls } from "../../../src/whole/checkers/verdict.ts";
-import { checkDisks } from "../../../src/whole/checks/power-loss.ts";
-import { checkFindings, checkLogs, closeAll, demandRecovery } from "../hosts/demands.ts";
-import { calmClusterPlan } from "../hosts/plan.ts";
-import { loadNames } from "../../../src/whole/plan/coverage.ts";
-import type { WholePlan } from "../../../src/whole/plan/plan.ts";
-import { usPerMs } from "../../../src/whole/ports/timeline.ts";
-import { scriptedSimulation } from "../scripted/script.ts";
-import type { ScriptedSimulation } from "../../../src/whole/scripted/simulation.ts";
-import type { RunReport, Writer } from "../../../src/whole/scripted/report.ts";
-import { Injector } from "../../../src/whole/state-machines/injector.ts";
-import { InjectedCluster, testbedOnHosts } from "../state-machines/on-hosts.ts";
-import { testbedOnReplicas } from "../../../src/whole/state-machines/on-replicas.ts";
-import { machinesFormat, wholePlanOf } from "../../../src/whole/state-machines/plan.ts";
-import type { Testbed } from "../../../src/whole/state-machines/testbed.ts";
-import { summaryOf } from "../../../src/whole/world/summary.ts";
-import { WholeWorld } from "../../../src/whole/world/world.ts";
+import { checkKvHistory, kvApp, type KvQuery } from "../../../../src/whole/apps/kv-app.ts";
+import { checkCalls } from "../../../../src/whole/checkers/verdict.ts";
+import { checkDisks } from "../../../../src/whole/checks/power-loss.ts";
+import { checkFindings, checkLogs, closeAll, demandRecovery } from "../../hosts/demands.ts";
+import { calmClusterPlan } from "../../hosts/plan.ts";
+import type { WholePlan } from "../../../../src/whole/plan/plan.ts";
+import { usPerMs } from "../../../../src/whole/ports/timeline.ts";
+import type { RunReport, Writer } from "../../../../src/whole/scripted/report.ts";
+import { Injector } from "../../../../src/whole/state-machines/injector.ts";
+import { InjectedCluster, testbedOnHosts } from "../on-hosts.ts";
+import { testbedOnReplicas } from "../../../../src/whole/state-machines/on-replicas.ts";
+import { type MachinesPlan, wholePlanOf } from "../../../../src/whole/state-machines/plan.ts";
+import type { Testbed } from "../../../../src/whole/state-machines/testbed.ts";
+import { summaryOf } from "../../../../src/whole/world/summary.ts";
+import { WholeWorld } from "../../../../src/whole/world/world.ts";
 import { LoadEpisodes } from "./episodes.ts";
 import { unpadded } from "./load.ts";
-import { drawOverloadPlan, overloadFormat, type OverloadPlan } from "./plan.ts";
+import type { Strain } from "./plan.ts";
 
 /** The free space of each disk. Only on a disk that reports plenty does a log leave its files sparse. */
 const freeBytes = 100e9;
@@ -27,32 +24,17 @@ const freeBytes = 100e9;
 export type Play = (testbed: Testbed<KvQuery>, injector: Injector) => Promise<void>;
 
 /** Runs registers through the loads of `plan`. Throws what the checkers find. */
-export function runOverload(plan: OverloadPlan, writer?: Writer): Promise<RunReport> {
-  writer?.(JSON.stringify(plan));
-  const { seed, nodes } = plan;
-  const whole = wholePlanOf({ ...machinesFormat().calmPlan, seed, nodes, hasDefaults: true });
+export function runStrained(plan: MachinesPlan & Strain, writer?: Writer): Promise<RunReport> {
+  const { nodes, leaseReads, loads, syncMs } = plan;
+  const whole = { ...wholePlanOf({ ...plan, hasDefaults: true }), leaseReads: Number(leaseReads) };
   const play: Play = (testbed, injector) => new LoadEpisodes(testbed, injector, plan).play();
   if (!plan.onHosts) return loadReplicas(whole, play, writer);
-  const hostCount = nodes + Number(plan.episodes.some(({ at }) => at === "outsider"));
-  return loadHosts({ ...whole, nodes: hostCount }, nodes, play, writer, plan.syncMs);
-}
-
-/** The simulation of groups with a bottleneck, under more and less load than it carries. */
-export function overloadSimulation(): ScriptedSimulation {
-  return scriptedSimulation<OverloadPlan>({
-    ...overloadFormat(),
-    coverageKinds: loadNames,
-    drawPlan: drawOverloadPlan,
-    run: runOverload,
-  });
+  const hostCount = nodes + Number(loads.some(({ at }) => at === "outsider"));
+  return loadHosts({ ...whole, nodes: hostCount }, nodes, play, writer, syncMs);
 }
 
 /** Runs `play` on replicas with a process each, and then checks their disks and the history. */
-export async function loadReplicas(
-  whole: WholePlan,
-  play: Play,
-  writer: Writer,
-): Promise<RunReport> {
+async function loadReplicas(whole: WholePlan, play: Play, writer: Writer): Promise<RunReport> {
   const injector = new Injector();
   const world = new WholeWorld(whole, kvApp, {
     writer,

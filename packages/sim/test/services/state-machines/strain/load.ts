@@ -5,21 +5,21 @@ import {
   openSession,
   type Proposer,
 } from "@quorate/runtime";
-import { Violation } from "../../../src/checking/checker.ts";
-import { Draw } from "../../../src/engine/draw.ts";
+import { Violation } from "../../../../src/checking/checker.ts";
+import { Draw } from "../../../../src/engine/draw.ts";
 import {
   commandBytesMin,
   encodeCommand,
   keyCount,
   type KvQuery,
-} from "../../../src/whole/apps/kv-app.ts";
-import type { Committed } from "../../../src/whole/checkers/one-log.ts";
-import { usPerMs } from "../../../src/whole/ports/timeline.ts";
-import type { AnyCall } from "../../../src/whole/state-machines/clients.ts";
-import type { Testbed } from "../../../src/whole/state-machines/testbed.ts";
-import type { GivenCall } from "../../../src/whole/world/callers.ts";
+} from "../../../../src/whole/apps/kv-app.ts";
+import type { Committed } from "../../../../src/whole/checkers/one-log.ts";
+import { usPerMs } from "../../../../src/whole/ports/timeline.ts";
+import type { AnyCall } from "../../../../src/whole/state-machines/clients.ts";
+import type { Testbed } from "../../../../src/whole/state-machines/testbed.ts";
+import type { GivenCall } from "../../../../src/whole/world/callers.ts";
 
-/** How often each computer gets a linearizable read. */
+/** How often each computer gets a read. */
 const readEveryMs = 500;
 
 /** Where writes are made, in turn, and how large they are. */
@@ -38,12 +38,14 @@ export class Load {
   readonly calls: AnyCall[] = [];
   readonly #testbed: Testbed<KvQuery>;
   readonly #draw: Draw;
+  readonly #consistency: "linearizable" | "lease";
   /** The session of each replica. A process that has started since then proposes without one. */
   readonly #sessions = new Map<Proposer, Proposer>();
   #writeCount = 0;
   #readAtMs = 0;
 
-  constructor(testbed: Testbed<KvQuery>, seed: number) {
+  constructor(testbed: Testbed<KvQuery>, seed: number, leaseReads = false) {
+    this.#consistency = leaseReads ? "lease" : "linearizable";
     this.#testbed = testbed;
     this.#draw = new Draw(seed, 96);
   }
@@ -55,9 +57,9 @@ export class Load {
     for (const node of this.#testbed.world.born) this.read(node);
   }
 
-  read(node: NodeId, consistency: "linearizable" | "lease" = "linearizable"): AnyCall {
+  read(node: NodeId): AnyCall {
     const query = { key: this.#draw.below(keyCount) };
-    return this.#call(node, { call: { kind: "read", query, consistency } });
+    return this.#call(node, { call: { kind: "read", query, consistency: this.#consistency } });
   }
 
   async openSession(node: NodeId): Promise<void> {
@@ -66,8 +68,8 @@ export class Load {
     this.#sessions.set(replica, await openSession(replica, { clock: clock.beside }));
   }
 
-  /** Makes one write, and calls `onEnd` when the replica has ended it. */
-  write({ nodes, bytes, inSessions }: Writers, onEnd?: () => void): AnyCall {
+  /** Makes one write. */
+  write({ nodes, bytes, inSessions }: Writers): AnyCall {
     const value = ++this.#writeCount;
     const command = encodeCommand({ kind: "put", key: value % keyCount, expected: 0, value }, 0);
     return this.#call(at(nodes, value % nodes.length), {
@@ -76,7 +78,7 @@ export class Load {
         const padded = new Uint8Array(Math.max(bytes, commandBytesMin)).fill(paddingOf(command));
         padded.set(command);
         const session = inSessions ? this.#sessions.get(replica) : undefined;
-        return (session ?? replica).propose(padded).finally(onEnd);
+        return (session ?? replica).propose(padded);
       },
     });
   }
@@ -86,20 +88,6 @@ export class Load {
     const { timeline } = this.#testbed.world;
     for (let count = 0; count < (perSecond * ms) / 1000; count++) {
       timeline.add(this.#draw.below(ms * usPerMs), "call", () => this.write(writers));
-    }
-  }
-
-  /** Starts `count` callers, each of which writes again a millisecond after its answer, for the next `ms`. */
-  repeat(writers: Writers, count: number, ms: number): void {
-    const { timeline } = this.#testbed.world;
-    const endUs = timeline.now + ms * usPerMs;
-    const next = (own: Writers): void => {
-      if (timeline.now >= endUs) return;
-      this.write(own, () => timeline.add(usPerMs, "call", () => next(own)));
-    };
-    const { nodes } = writers;
-    for (let place = 0; place < count; place++) {
-      next({ ...writers, nodes: [at(nodes, place % nodes.length)] });
     }
   }
 

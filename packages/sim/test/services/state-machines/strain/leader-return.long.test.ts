@@ -1,11 +1,11 @@
 import { at } from "@quorate/core";
 import { expect, test } from "vitest";
-import { between } from "../../../src/whole/faults/partition.ts";
-import { Driver } from "../../../src/whole/state-machines/driver.ts";
-import { machinesFormat, wholePlanOf } from "../../../src/whole/state-machines/plan.ts";
-import { performFault } from "../../../src/whole/world/perform-fault.ts";
+import { between } from "../../../../src/whole/faults/partition.ts";
+import { Driver } from "../../../../src/whole/state-machines/driver.ts";
+import { machinesFormat, wholePlanOf } from "../../../../src/whole/state-machines/plan.ts";
+import { performFault } from "../../../../src/whole/world/perform-fault.ts";
 import { Load } from "./load.ts";
-import { loadHosts, type Play } from "./simulate.ts";
+import { loadHosts, type Play } from "./run.ts";
 
 const cutAndHeal: Play = async (testbed) => {
   const driver = new Driver(testbed, new Load(testbed, 1));
