@@ -180,7 +180,7 @@ export const moduleLayers: ModuleLayers = {
   sim: {
     "engine/":
       "holds what both levels run on: seeded random numbers, the queue of events, " +
-      "the hash of a run, and the shrinking of a failing run.",
+      "the hash of a run, the shrinking of a failing run, and what a missed bound on time means.",
     "checking/": "defines what a checker is, and how the steps of nodes reach it.",
     "checkers/":
       "holds the checkers of the invariants, one in each file (`docs/internals/invariants.md`).",

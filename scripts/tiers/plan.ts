@@ -100,7 +100,7 @@ function secondTier(long: Long): readonly TierStage[] {
     stage("etcd-compare", "waits", 30, conformance("etcd-compare"), ["go"]),
     stage("fuzz", "waits", 15, ["npm", "run", "fuzz", "--", "--minutes", "1"]),
     ...services.map((name) =>
-      stage(`swarm-${name}`, "waits", 15, script("swarm", name, "--minutes=1", "--jobs=2")),
+      stage(`swarm-${name}`, "waits", 15, script("swarm", name, "--minutes=1", "--jobs=1")),
     ),
     stage("mutants", "waits", 60, script("mutants", "--after-test")),
     computes("mixed", conformance("mixed"), ["go"]),

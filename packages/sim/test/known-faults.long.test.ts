@@ -1,5 +1,6 @@
 import { messageOf } from "@quorate/core";
 import { expect, test } from "vitest";
+import { runPatiently } from "../src/engine/patience.ts";
 import { simulateService } from "./services/all.ts";
 import { knownCauses } from "./swarm/known-causes.ts";
 import { causesOf } from "./swarm/sort.ts";
@@ -22,6 +23,17 @@ test.for(cases)(
       met.map(({ cause }) => cause),
       line,
     ).toEqual([known.cause]);
+  },
+);
+
+test.for(knownCauses.map(({ service, seeds: [seed] }) => [seed, service] as const))(
+  "seed %d of %s stays safe if it goes on past its known cause",
+  async ([seed, service]) => {
+    const { missed, failure } = await runPatiently(() => simulateService(service, seed));
+    expect(missed).toBeDefined();
+    expect(failure?.message ?? "liveness: ").toMatch(
+      /^(seed \d+: WholeLivenessFailure: )?liveness: /,
+    );
   },
 );
 

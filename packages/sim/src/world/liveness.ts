@@ -10,6 +10,7 @@ import {
   type Status,
   type Term,
 } from "@quorate/core";
+import { missBound } from "../engine/patience.ts";
 import { type Healing, type Plan, unitsPerTick } from "../plan/plan.ts";
 import type { SimNode } from "../stage/node.ts";
 import type { World } from "./world.ts";
@@ -81,13 +82,14 @@ export function demandLiveness(world: World, healing: Healing): void {
   world.healFor(healing);
   demandSlowElection(world, healing);
   const waitUnits = waitUnitsMax(world);
-  const deadline = world.now + waitUnits;
-  const nodes = membersIn(world, healing, deadline);
+  const start = world.now;
+  const nodes = membersIn(world, healing, waitUnits);
   const members = nodes.map(({ id }) => id);
   let probe: Probe | undefined;
   let nextTry = 0;
   let stall: Stall | undefined = "no-leader";
-  while (stall !== undefined && world.now < deadline) {
+  while (stall !== undefined) {
+    if (world.now - start >= waitUnits) missHealing(stall, nodes, world.now - start, waitUnits);
     world.advance();
     const leader = agreedLeader(nodes);
     if (leader === undefined) {
@@ -102,11 +104,17 @@ export function demandLiveness(world: World, healing: Healing): void {
       stall = stallOf(nodes, leader, probe.index);
     }
   }
-  if (stall !== undefined) {
-    const ticks = Math.ceil(waitUnits / unitsPerTick);
-    throw new LivenessFailure(stall, `after ${ticks} ticks without faults\n${statesOf(nodes)}`);
-  }
   world.jury.ended(members);
+}
+
+function missHealing(
+  stall: Stall,
+  nodes: readonly SimNode[],
+  units: number,
+  unitsMax: number,
+): void {
+  const what = `after ${Math.ceil(unitsMax / unitsPerTick)} ticks without faults`;
+  missBound(() => new LivenessFailure(stall, `${what}\n${statesOf(nodes)}`), units, unitsMax);
 }
 
 /** If the plan says so, restarts the leaders, and demands a new one while most disks are very slow. */
@@ -122,11 +130,13 @@ function demandSlowElection(world: World, { members }: Healing): void {
     world.crash(id);
     world.start(id);
   }
-  const deadline = world.now + slowElectionUnitsMax(world.plan) + world.plan.network.lateDelayMax;
-  while (!nodes.some(leads) && world.now < deadline) world.advance();
-  if (!nodes.some(leads)) {
-    const what = `with writes of ${slowWriteUnits / unitsPerTick} ticks\n${statesOf(nodes)}`;
-    throw new LivenessFailure("no-leader", what);
+  const start = world.now;
+  const waitUnits = slowElectionUnitsMax(world.plan) + world.plan.network.lateDelayMax;
+  const what = `with writes of ${slowWriteUnits / unitsPerTick} ticks`;
+  const failure = (): Error => new LivenessFailure("no-leader", `${what}\n${statesOf(nodes)}`);
+  while (!nodes.some(leads)) {
+    if (world.now - start >= waitUnits) missBound(failure, world.now - start, waitUnits);
+    world.advance();
   }
   world.host = host;
   for (const id of members) world.mendDisk(id);
@@ -152,10 +162,13 @@ function waitUnitsMax({ plan, ids, jury }: World): number {
  * The nodes that must converge. If the configuration changes, this waits until all changes are complete;
  * nodes outside the last configuration are then switched off, since some member knows that they were removed.
  */
-function membersIn(world: World, healing: Healing, deadline: number): readonly SimNode[] {
+function membersIn(world: World, healing: Healing, waitUnits: number): readonly SimNode[] {
   if (!isMoving(world)) return healing.members.map((id) => world.node(id));
   let nextTry = 0;
-  while (world.now < deadline) {
+  const start = world.now;
+  const failure = (): Error => new LivenessFailure("change-not-over", `\n${statesOf(world.nodes)}`);
+  for (;;) {
+    if (world.now - start >= waitUnits) missBound(failure, world.now - start, waitUnits);
     world.advance();
     const leader = world.leaders[0];
     if (leader?.status === undefined || world.now < nextTry) continue;
@@ -172,7 +185,6 @@ function membersIn(world: World, healing: Healing, deadline: number): readonly S
     }
     return members.map((member) => world.node(member));
   }
-  throw new LivenessFailure("change-not-over", `\n${statesOf(world.nodes)}`);
 }
 
 /** Whether some nodes are not members, or once were not. */

@@ -1,10 +1,11 @@
 import { expect, test, vi } from "vitest";
 import { Violation } from "../../src/checking/checker.ts";
+import { missBound, putOff, waitWithin } from "../../src/engine/patience.ts";
 import { WholeLivenessFailure, type WholeStall } from "../../src/whole/checks/liveness.ts";
 import { explainFailure } from "../../src/whole/scripted/simulation.ts";
 import { LivenessFailure } from "../../src/world/liveness.ts";
 import { readCampaign } from "./campaign.ts";
-import { judgeCampaign, type KnownCause, type Verdict } from "./sort.ts";
+import { followUp, judgeCampaign, type KnownCause, type Verdict } from "./sort.ts";
 
 const listed: KnownCause = {
   service: "witness",
@@ -107,4 +108,62 @@ test.for([
   ["counts a failure that it has not reported", 1, `seed 7: Error: lost\n${summaryOf(40, 2)}`],
 ] as const)("a campaign that %s has crashed", ([, status, output]) => {
   expect(() => readCampaign(status, output, () => "")).toThrow("has crashed");
+});
+
+const late = new WholeLivenessFailure("not-converged", "after 100 ms");
+
+/** Judges a seed that has failed with `error`, and whose patient run is `run`. */
+async function judgePatiently(error: Error, run: () => unknown, again = error): Promise<Verdict> {
+  const campaign = readCampaign(1, (await reportOf(7, error, again)) + summaryOf(40, 1), () => "");
+  return judgeCampaign(
+    campaign,
+    [listed],
+    await followUp(campaign.failures, () => Promise.try(run)),
+  );
+}
+
+/** Waits for something that takes `count` times as long as its bound. */
+function takeBounds(count: number): Promise<void> {
+  let left = count;
+  return waitWithin(
+    () => Promise.resolve(--left === 0),
+    () => late,
+  );
+}
+
+test("a seed that misses a bound, and then passes every check, is only counted", async () => {
+  expect(await judgePatiently(late, () => takeBounds(10))).toEqual({
+    passes: true,
+    lines: [
+      "Only slow: seed 7: WholeLivenessFailure: liveness: not-converged: after 100 ms",
+      "The swarm passes: 40 seeds, 1 failed, 1 of them only slow.",
+    ],
+  });
+  await expect(takeBounds(2)).rejects.toBe(late);
+});
+
+test.for<readonly [string, () => unknown]>([
+  ["makes no progress in ten times its bound", () => takeBounds(11)],
+  [
+    "loses a write later",
+    () => takeBounds(2).then(() => Promise.reject(new Violation("I12", "lost"))),
+  ],
+  ["has more wrong with it than slowness", () => putOff(late)],
+  ["misses no bound in its patient run", () => takeBounds(1)],
+  ["misses another bound in its patient run", () => missBound(() => known)],
+])("a seed fails that %s", async ([, run]) => {
+  expect((await judgePatiently(late, run)).passes).toBe(false);
+});
+
+test("a slow seed fails if it is not deterministic", async () => {
+  expect((await judgePatiently(late, () => takeBounds(2), known)).passes).toBe(false);
+});
+
+test("a known cause excuses a lasting stall, but no violation that follows it", async () => {
+  expect((await judgePatiently(known, () => putOff(known))).passes).toBe(true);
+  const { passes, lines } = await judgePatiently(known, () =>
+    Promise.reject(new Violation("I12", "lost")),
+  );
+  expect(passes).toBe(false);
+  expect(lines).toContain("A patient run fails with seed 7: Violation: I12: lost");
 });

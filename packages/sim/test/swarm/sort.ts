@@ -1,6 +1,8 @@
 import { type Frequency, isClearlyMoreFrequent } from "../../../../scripts/suite/frequency.ts";
+import { type PatientEnd, runPatiently } from "../../src/engine/patience.ts";
 import type { WholeStall } from "../../src/whole/checks/liveness.ts";
 import type { Stall } from "../../src/world/liveness.ts";
+import { SimFailure } from "../../src/world/simulate.ts";
 
 /** One confirmed cause for which seeds of the simulator fail. */
 export interface KnownCause {
@@ -59,21 +61,62 @@ export function causesOf(
   const met = causes.filter(
     (one) => [one.stall].flat().some((name) => name === stall) && one.isMetBy(failure.seed, what),
   );
-  if (met.length === 0) return [];
-  const report = failure.report();
-  return report.startsWith(`${failure.line}\n`) && !unrepeatable.test(report) ? met : [];
+  return met.length > 0 && isRepeatable(failure) ? met : [];
 }
 
-/** Sorts the failures of `campaign` by the known `causes` of its service. */
+function isRepeatable(failure: FailedSeed): boolean {
+  const report = failure.report();
+  return report.startsWith(`${failure.line}\n`) && !unrepeatable.test(report);
+}
+
+/** Gives each seed that has failed for its liveness a patient run. `run` runs a seed, and throws if it fails. */
+export async function followUp(
+  failures: readonly FailedSeed[],
+  run: (seed: number) => Promise<unknown>,
+): Promise<ReadonlyMap<number, PatientEnd>> {
+  const ends = new Map<number, PatientEnd>();
+  for (const { seed, line } of failures) {
+    if (liveness.test(line)) ends.set(seed, await runPatiently(() => run(seed)));
+  }
+  return ends;
+}
+
+/** Whether the patient run has gone past the very failure of the seed, and has then passed every check. */
+function isOnlySlow(failed: FailedSeed, end: PatientEnd | undefined): boolean {
+  if (end?.missed === undefined || end.failure !== undefined) return false;
+  return failed.line === lineOf(failed.seed, end.missed) && isRepeatable(failed);
+}
+
+/** The first line of the report for a seed that fails with `error`. */
+function lineOf(seed: number, error: Error): string {
+  const [line = ""] = error.message.split("\n");
+  return error instanceof SimFailure ? line : `seed ${seed}: ${error.name}: ${line}`;
+}
+
+/** Sorts the failures of `campaign` by the known `causes` of its service, and by the `ends` of their patient runs. */
 export function judgeCampaign(
   { seedCount, failures }: Campaign,
   causes: readonly KnownCause[],
+  ends: ReadonlyMap<number, PatientEnd> = new Map(),
 ): Verdict {
   const sorted = failures.map((failure) => ({ failure, met: causesOf(failure, causes) }));
   const counted: string[] = [];
-  const problems = sorted
-    .filter(({ met }) => met.length === 0)
-    .map(({ failure }) => `No known cause explains ${failure.line}`);
+  const problems: string[] = [];
+  let slowCount = 0;
+  for (const { failure, met } of sorted) {
+    const end = ends.get(failure.seed);
+    const later = end?.failure && lineOf(failure.seed, end.failure);
+    if (met.length === 0 && isOnlySlow(failure, end)) {
+      slowCount += 1;
+      counted.push(`Only slow: ${failure.line}`);
+      continue;
+    }
+    if (met.length === 0) problems.push(`No known cause explains ${failure.line}`);
+    // A known cause excuses a group that stays stalled, but nothing else that a patient run finds.
+    if (later !== undefined && (met.length === 0 || !liveness.test(later))) {
+      problems.push(`A patient run fails with ${later}`);
+    }
+  }
   for (const one of causes) {
     const seeds = sorted.flatMap(({ failure, met }) => (met.includes(one) ? failure.seed : []));
     if (seeds.length === 0) continue;
@@ -85,6 +128,7 @@ export function judgeCampaign(
   }
   if (seedCount === 0) problems.push("The campaign has run no seed. Give it more time.");
   const passes = problems.length === 0;
-  const end = `The swarm ${passes ? "passes" : "fails"}: ${seedCount} seeds, ${failures.length} failed.`;
+  const slow = slowCount === 0 ? "" : `, ${slowCount} of them only slow`;
+  const end = `The swarm ${passes ? "passes" : "fails"}: ${seedCount} seeds, ${failures.length} failed${slow}.`;
   return { passes, lines: [...counted, ...problems, end] };
 }

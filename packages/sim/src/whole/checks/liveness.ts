@@ -1,4 +1,5 @@
 import { describeStatus, isJoint, isMember, membersOf, type NodeId } from "@quorate/core";
+import { missBound } from "../../engine/patience.ts";
 import type { CallRecord } from "../apps/call.ts";
 import { isQuorum } from "../checkers/group-shadow.ts";
 import type { OperationRecord } from "../world/operators.ts";
@@ -152,9 +153,12 @@ export async function demandWholeLiveness<Query, Answer>(
       world.coverage.count("healed-without-majority");
       return undefined;
     }
-    const ticks = Math.ceil(boundUs / usPerMs / world.plan.tickMs);
-    const states = [...world.statuses.values()].map((status) => describeStatus(status));
-    throw new WholeLivenessFailure(stall, `${ticks} ticks without faults\n${states.join("\n")}`);
+    const failure = (): Error => {
+      const ticks = Math.ceil(boundUs / usPerMs / world.plan.tickMs);
+      const states = [...world.statuses.values()].map((status) => describeStatus(status));
+      return new WholeLivenessFailure(stall, `${ticks} ticks without faults\n${states.join("\n")}`);
+    };
+    missBound(failure, world.timeline.now - start, boundUs);
   }
   const stray = await uncaughtStray(world, healed, boundUs);
   if (stray !== undefined) throw new WholeLivenessFailure("stray-not-caught", stray);

@@ -1,5 +1,6 @@
 import { asError, describeStatus, isJoint, membersOf, type NodeId, type Term } from "@quorate/core";
 import type { ReplicaStatus } from "@quorate/runtime";
+import { missBound } from "../../engine/patience.ts";
 import { WholeLivenessFailure, type WholeStall } from "../checks/liveness.ts";
 import { usPerMs } from "../ports/timeline.ts";
 import type { Clients } from "./clients.ts";
@@ -80,11 +81,12 @@ export class Driver<Callers extends Pick<Clients, "act"> = Clients> {
     find: () => T | undefined,
     withinMs: number = boundMs,
   ): Promise<T> {
-    for (const endMs = this.nowMs + withinMs; this.nowMs < endMs; await this.run(stepMs)) {
+    for (const startMs = this.nowMs; ; await this.run(stepMs)) {
+      const ms = this.nowMs - startMs;
+      if (ms >= withinMs) missBound(() => this.failure(stall, what), ms, withinMs);
       const found = find();
       if (found !== undefined) return found;
     }
-    throw this.failure(stall, what);
   }
 
   /** Runs until `request` has succeeded. Throws a failure with the text `what` if it does not. */

@@ -1,5 +1,6 @@
 import { type NodeId, quorum, type Term } from "@quorate/core";
 import type { FindingCode } from "@quorate/runtime";
+import { missBound, putOff } from "../../engine/patience.ts";
 import { Violation } from "../../checking/checker.ts";
 import { checkStatuses } from "../checks/explanations.ts";
 import type { WholeStall } from "../checks/liveness.ts";
@@ -172,9 +173,11 @@ export class ProgressChecker {
     }
   }
 
-  #fail(stall: WholeStall, what: string): never {
+  #fail(stall: WholeStall, what: string): void {
     const { episode, victims } = this.#fault;
     const where = victims.map((node) => `n${node}`).join(" ");
-    throw this.#driver.failure(stall, `during ${episode.fault} on ${where}, ${what}`);
+    const failure = this.#driver.failure(stall, `during ${episode.fault} on ${where}, ${what}`);
+    if (stall === "not-reported") putOff(failure);
+    else missBound(() => failure);
   }
 }

@@ -1,5 +1,6 @@
 import { membersOf, type NodeId } from "@quorate/core";
 import { type KvAnswer, type KvQuery, storeFormat } from "@quorate/store";
+import { missBound, waitWithin } from "../../engine/patience.ts";
 import { WholeLivenessFailure, type WholeStall } from "../checks/liveness.ts";
 import { electionMsOf, type WholePlan } from "../plan/plan.ts";
 import { usPerMs } from "../ports/timeline.ts";
@@ -27,11 +28,17 @@ export async function demandStoreLiveness(
   { members, boundMs }: HealedGroup,
 ): Promise<void> {
   const { world, reference, stores, workloads } = store;
-  const demand = async (stall: WholeStall, isDone: () => boolean): Promise<void> => {
-    if (await passTime(world, boundMs, isDone)) return;
-    const left = textOf({ workloads: [...workloads], leases: reference.state.leases });
-    throw new WholeLivenessFailure(stall, `${Math.ceil(boundMs)} ms without faults leave ${left}`);
-  };
+  const demand = (stall: WholeStall, isDone: () => boolean): Promise<void> =>
+    waitWithin(
+      () => passTime(world, boundMs, isDone),
+      () => {
+        const left = textOf({ workloads: [...workloads], leases: reference.state.leases });
+        return new WholeLivenessFailure(
+          stall,
+          `${Math.ceil(boundMs)} ms without faults leave ${left}`,
+        );
+      },
+    );
   if (
     reference.state.format < storeFormat &&
     membersOf(world.group.newest).every((id) => members.includes(id))
@@ -46,8 +53,8 @@ export async function demandStoreLiveness(
   await demand("errand-not-finished", () => workloads.size === 0);
   await demand("lease-not-ended", () => reference.state.leases.length === 0);
   if (reference.state.format > 1 && isPunctual(world.plan)) {
-    await timeLease(store, "granted");
-    if (reference.state.format > 3) await timeLease(store, "implicit");
+    await timeLease(store, "granted", boundMs);
+    if (reference.state.format > 3) await timeLease(store, "implicit", boundMs);
   }
 }
 
@@ -64,6 +71,7 @@ const lateMsMax = 300;
 async function timeLease(
   { world, reference, stores }: Recovered,
   kind: "granted" | "implicit",
+  boundMs: number,
 ): Promise<void> {
   const electionMs = electionMsOf(world.plan);
   const ttlMs = 2 * lateMsMax + 2 * electionMs;
@@ -98,13 +106,17 @@ async function timeLease(
   await passTime(world, 2 * electionMs);
   const changeCount = countOf("leader-changed");
   const isLed = world.leaders.some((node) => stores.has(node));
-  if (
-    await passTime(world, lateMsMax, () => reference.state.leases.every((lease) => lease.id !== id))
-  ) {
+  const hasEnded = (): boolean => reference.state.leases.every((lease) => lease.id !== id);
+  if (await passTime(world, lateMsMax, hasEnded)) {
     const what = kind === "granted" ? "lease" : "lease-of-key";
     if (changeCount > changesBefore) world.coverage.count(`${what}-on-time-after-election`);
   } else if (isLed && changeCount === countOf("leader-changed") && doubtsBefore === doubtCount()) {
-    throw new WholeLivenessFailure("lease-not-ended", `lease ${id} is ${lateMsMax} ms late`);
+    const failure = new WholeLivenessFailure(
+      "lease-not-ended",
+      `lease ${id} is ${lateMsMax} ms late`,
+    );
+    missBound(() => failure);
+    if (!(await passTime(world, boundMs, hasEnded))) throw failure;
   }
 }
 

@@ -1,5 +1,6 @@
 import type { NodeId } from "@quorate/core";
 import { type CatalogState, directoryOf, hostOf, partsOf } from "@quorate/host";
+import { missBound } from "../../../src/engine/patience.ts";
 import { Violation } from "../../../src/checking/checker.ts";
 import { isQuorum } from "../../../src/whole/checkers/group-shadow.ts";
 import { checkStatuses, isComplete } from "../../../src/whole/checks/explanations.ts";
@@ -23,9 +24,12 @@ export async function demand(
   cluster: Cluster,
   problemOf: () => Promise<Problem | undefined> | Problem | undefined,
 ): Promise<void> {
-  const endMs = cluster.now() + boundTimeouts * cluster.electionMs;
-  for (let problem; (problem = await problemOf()) !== undefined;) {
-    if (cluster.now() >= endMs) throw new WholeLivenessFailure(...problem);
+  const [startMs, boundMs] = [cluster.now(), boundTimeouts * cluster.electionMs];
+  for (;;) {
+    const problem = await problemOf();
+    if (problem === undefined) return;
+    const ms = cluster.now() - startMs;
+    if (ms >= boundMs) missBound(() => new WholeLivenessFailure(...problem), ms, boundMs);
     await cluster.pass(cluster.electionMs / 2);
   }
 }

@@ -1,3 +1,4 @@
+import { missBound } from "../../../src/engine/patience.ts";
 import { WholeLivenessFailure } from "../../../src/whole/checks/liveness.ts";
 import { usPerMs } from "../../../src/whole/ports/timeline.ts";
 import type { PlatformContext } from "./context.ts";
@@ -39,7 +40,16 @@ export function beginGracePeriod(
     else if (lateMs > 0) timeline.add(Math.ceil(lateMs * usPerMs), "world", () => end(0));
     else {
       const what = `${process.name}, after ${Math.round(conditions.now() - sentMs)} ms`;
-      world.broken(new WholeLivenessFailure("not-stopped", what));
+      try {
+        missBound(
+          () => new WholeLivenessFailure("not-stopped", what),
+          conditions.now() - sentMs,
+          graceMs,
+        );
+        timeline.add(graceMs * usPerMs, "world", () => end(0));
+      } catch (error) {
+        world.broken(error);
+      }
     }
   };
   // A slot whose claim was in flight at the signal is still run, and the period then counts from its start.

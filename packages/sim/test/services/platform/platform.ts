@@ -6,6 +6,7 @@ import type { Processes as ProcessesPort } from "@quorate/coordinate";
 import { assert, type NodeId, RaftError } from "@quorate/core";
 import { allEnded, type ReplicaStatus } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
+import { missBound, missCount, waitWithin } from "../../../src/engine/patience.ts";
 import { Draw } from "../../../src/engine/draw.ts";
 import { WholeLivenessFailure, type WholeStall } from "../../../src/whole/checks/liveness.ts";
 import type { ComputerWorld } from "../../../src/whole/computers/world.ts";
@@ -254,24 +255,28 @@ export class Platform
   async ready(processes: Processes): Promise<void> {
     const endMs = this.now() + this.#healMs;
     for (const process of processes) {
-      if (await this.pass(endMs - this.now(), () => process.isReady)) continue;
+      const isReady = (): boolean => process.isReady;
+      if (await this.pass(Math.max(0, endMs - this.now()), isReady)) continue;
       const { name, forming } = process;
-      if (forming === undefined) throw new WholeLivenessFailure("not-started", name);
-      throw new WholeLivenessFailure(
-        "not-joined",
-        `${name} waits: ${forming.waitsFor ?? "it does not say why"}`,
-      );
+      const waitsFor = forming?.waitsFor ?? "it does not say why";
+      const failure = (): Error =>
+        forming === undefined
+          ? new WholeLivenessFailure("not-started", name)
+          : new WholeLivenessFailure("not-joined", `${name} waits: ${waitsFor}`);
+      missBound(failure);
+      await waitWithin(() => this.pass(this.#healMs, isReady), failure);
     }
   }
 
   /** Waits until `members` are one group with the wanted voters, and checks what each of them reads. */
   async heal(members: Processes = this.members): Promise<void> {
-    const endMs = this.now() + this.#healMs;
-    for (
-      let problem;
-      (problem = problemOf(members) ?? (await this.#read(members))) !== undefined;
-    ) {
-      if (this.now() >= endMs) throw new WholeLivenessFailure("not-healed", problem);
+    const startMs = this.now();
+    for (;;) {
+      const problem = problemOf(members) ?? (await this.#read(members));
+      if (problem === undefined) break;
+      const ms = this.now() - startMs;
+      if (ms >= this.#healMs)
+        missBound(() => new WholeLivenessFailure("not-healed", problem), ms, this.#healMs);
       await this.pass(250);
     }
     for (const member of members) checkWarned(member);
@@ -289,7 +294,10 @@ export class Platform
 
   /** Lets time pass until something `isDone`. Throws `WholeLivenessFailure` after `ms`. */
   async demand(stall: WholeStall, ms: number, isDone: () => boolean): Promise<void> {
-    if (!(await this.pass(ms, isDone))) throw new WholeLivenessFailure(stall, `after ${ms} ms`);
+    await waitWithin(
+      () => this.pass(ms, isDone),
+      () => new WholeLivenessFailure(stall, `after ${ms} ms`),
+    );
   }
 
   // Processes and faults call the following methods.
@@ -346,8 +354,10 @@ export class Platform
     this.#outages.review();
     this.#deaths.review();
     this.rivals.review();
+    const earlierCount = missCount();
     this.#majority.check();
     this.checkers.check(this.running.flatMap((process) => this.#checkMember(process) ?? []));
+    this.isBehind = missCount() > earlierCount;
     this.check(() => checkIdsUnshared(this.running));
     this.later(checkMs, () => this.#checkProgress());
   }

@@ -13,6 +13,8 @@ export class ScriptedWorld<Kind extends string> {
   readonly counts: Map<Kind, number> = new Map();
   /** What the computers of this world count. */
   readonly coverage: WholeCoverage = new WholeCoverage();
+  /** Whether something is overdue in a patient run. The script then waits, so that its next step cannot hide a stall. */
+  protected isBehind = false;
   #broken: Error | undefined;
 
   constructor(writer: Writer) {
@@ -34,7 +36,7 @@ export class ScriptedWorld<Kind extends string> {
   async pass(ms: number, isDone = (): boolean => false): Promise<boolean> {
     const time = { isOver: false };
     this.timeline.add(Math.ceil(ms * usPerMs), "world", () => (time.isOver = true));
-    while (!time.isOver && !isDone()) {
+    while (this.isBehind || (!time.isOver && !isDone())) {
       const life = await this.timeline.advance();
       if (life !== undefined) this.worked?.(life);
       if (this.#broken !== undefined) throw this.#broken;

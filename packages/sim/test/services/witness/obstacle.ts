@@ -6,6 +6,7 @@
 // - A witness that votes already delays the change by one pause if it is far away, and by none if it is dead.
 // - Once the obstacle is gone, the change passes.
 import { at, type NodeId } from "@quorate/core";
+import { missBound } from "../../../src/engine/patience.ts";
 import { usPerMs } from "../../../src/whole/ports/timeline.ts";
 import type { Obstacle } from "./change-plan.ts";
 import { replaceTimeouts } from "./flood-clients.ts";
@@ -61,7 +62,7 @@ export async function playObstacle(stage: Stage, obstacle: Obstacle): Promise<vo
   pauses.checkIntervals();
   if (needless !== undefined) {
     const what = `commands have waited ${describePause(needless)}, beside a ${obstacle}`;
-    throw operator.failure("paused-too-long", what);
+    missBound(() => operator.failure("paused-too-long", what));
   }
   if (isOfWitness && !hasPassed) {
     throw operator.failure("change-not-finished", `the change waits for a ${obstacle}`);

@@ -1,5 +1,6 @@
 import { at, isMember, type NodeId } from "@quorate/core";
 import { explain } from "@quorate/runtime";
+import { missBound } from "../../../src/engine/patience.ts";
 import { checkExplanations } from "../../../src/whole/checks/explanations.ts";
 import { checkDisks } from "../../../src/whole/checks/power-loss.ts";
 import { electionMsOf } from "../../../src/whole/plan/plan.ts";
@@ -207,14 +208,15 @@ export class OneFault {
       if (!("code" in ending) && endAt - madeAt <= world.timeoutUs) continue;
       const end = "code" in ending ? `has failed with ${ending.code}` : "has not succeeded";
       const what = `write ${number} ${end} after ${(endAt - madeAt) / usPerMs} ms`;
-      throw operator.failure("slowed-by-minority", `${what}, although the members are sound`);
+      missBound(() =>
+        operator.failure("slowed-by-minority", `${what}, although the members are sound`),
+      );
     }
     const dueBytes = Math.floor((plan.bytesPerSecond * (now - beganAt - world.timeoutUs)) / 1e6);
     const bytes = writes.length * plan.commandBytes;
     if (bytes >= dueBytes) return;
-    throw operator.failure(
-      "slowed-by-minority",
-      `sound members took ${bytes} of ${dueBytes} bytes`,
+    missBound(() =>
+      operator.failure("slowed-by-minority", `sound members took ${bytes} of ${dueBytes} bytes`),
     );
   }
 

@@ -7,6 +7,7 @@ import {
   type NodeId,
   none,
 } from "@quorate/core";
+import { missBound } from "../../../src/engine/patience.ts";
 import { WholeLivenessFailure, type WholeStall } from "../../../src/whole/checks/liveness.ts";
 import { usPerMs } from "../../../src/whole/ports/timeline.ts";
 import type { Traffic, Write } from "./traffic.ts";
@@ -166,17 +167,21 @@ export class Operator {
   ): Promise<void> {
     const world = this.#world;
     const { timeoutUs } = world;
-    const endUs = world.timeline.now + timeouts * timeoutUs;
+    const [startUs, boundUs] = [world.timeline.now, timeouts * timeoutUs];
     const describeWitness = this.#watchWitness();
     let exemptUs = world.timeline.now;
     while (!isDone()) {
       const { now } = world.timeline;
       if (!this.#couldHandOver()) exemptUs = now;
       if (now - exemptUs > handOverTimeouts * timeoutUs) {
-        throw this.failure("leader-not-chosen", "the operator waits for the witness to hand over");
+        const failure = (): Error =>
+          this.failure("leader-not-chosen", "the operator waits for the witness to hand over");
+        missBound(failure, now - exemptUs, handOverTimeouts * timeoutUs);
       }
-      if (now > endUs) {
-        throw this.failure(stall, `the operator waits for ${what}; ${describeWitness()}`);
+      if (now - startUs > boundUs) {
+        const failure = (): Error =>
+          this.failure(stall, `the operator waits for ${what}; ${describeWitness()}`);
+        missBound(failure, now - startUs, boundUs);
       }
       await world.pass(1 / 4);
     }

@@ -1,4 +1,5 @@
 import { type LogIndex, type NodeId, none } from "@quorate/core";
+import { missBound } from "../../../src/engine/patience.ts";
 import { type Microseconds, usPerMs } from "../../../src/whole/ports/timeline.ts";
 import { steadyWrites } from "./flood-plan.ts";
 import { Flood } from "./flood.ts";
@@ -39,8 +40,12 @@ export class PauseChecker {
     this.#flood.end();
     this.#noteGrowth();
     const long = this.#pauses.find(({ forUs }) => forUs > world.timeoutUs + slackUs);
-    if (long === undefined) return this.#pauses;
-    throw operator.failure("paused-too-long", `commands have waited ${describePause(long)}`);
+    if (long !== undefined) {
+      missBound(() =>
+        operator.failure("paused-too-long", `commands have waited ${describePause(long)}`),
+      );
+    }
+    return this.#pauses;
   }
 
   /** Throws unless commands have passed for an election timeout between any two pauses. */
@@ -52,7 +57,7 @@ export class PauseChecker {
       world.count("pause-repeated");
       if (pause.fromUs - earlier.fromUs - earlier.forUs >= world.timeoutUs - slackUs) continue;
       const what = `commands have waited ${describePause(earlier)}, and again ${describePause(pause)}`;
-      throw operator.failure("paused-too-long", what);
+      missBound(() => operator.failure("paused-too-long", what));
     }
   }
 

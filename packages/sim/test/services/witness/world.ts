@@ -1,6 +1,7 @@
 import { isJoint, isMember, type NodeId, type Term } from "@quorate/core";
 import type { Replica, ReplicaEvent, ReplicaStatus } from "@quorate/runtime";
 import { decodeBatch, type Frame } from "@quorate/wire";
+import { putOff } from "../../../src/engine/patience.ts";
 import { Violation } from "../../../src/checking/checker.ts";
 import { isQuorum } from "../../../src/whole/checkers/group-shadow.ts";
 import { WholeLivenessFailure } from "../../../src/whole/checks/liveness.ts";
@@ -245,7 +246,12 @@ export class WitnessWorld extends WholeWorld<unknown, unknown> {
       leader !== undefined && this.mayBlockSkip(leader) ? leader.witnessTrouble : undefined;
     if (trouble?.id === node && trouble.blockedSkip !== undefined) this.overfilled.add(node);
     if (isRecent || this.#isCrowded(node) || this.overfilled.has(node)) return;
-    this.broken(this.failureOfFull(node));
+    try {
+      putOff(this.failureOfFull(node));
+      this.overfilled.add(node);
+    } catch (error) {
+      this.broken(error);
+    }
   }
 
   #linksOf(ids: readonly NodeId[]): Link[] {

@@ -1,5 +1,6 @@
 import { none, quorum, type Term } from "@quorate/core";
 import type { LeaseId } from "@quorate/store";
+import { missBound } from "../../../../src/engine/patience.ts";
 import { Violation } from "../../../../src/checking/checker.ts";
 import { WholeLivenessFailure } from "../../../../src/whole/checks/liveness.ts";
 import type { Step } from "../../../../src/whole/store/model/reference-store.ts";
@@ -151,7 +152,7 @@ export class ExpiryChecker {
     for (const { key } of state.keys) {
       const dueMs = this.#keys.get(key)?.dueMs ?? Infinity;
       if (this.#hasHadTime(leader, dueMs) || (mustWork && nowMs > dueMs + slackMs)) {
-        throw late(key, nowMs - dueMs);
+        missEnd(key, nowMs - dueMs, slackMs);
       }
     }
     const isBlocked = members.some((one) => one.status.role === "leader" && !one.isWorking);
@@ -171,9 +172,10 @@ export class ExpiryChecker {
       }
       timed.startMs = Math.max(timed.startMs, leader?.remembersFromMs ?? 0);
       const dueMs = timed.startMs + ttlMs;
-      if (this.#hasHadTime(leader, dueMs)) throw late(`lease ${id}`, nowMs - dueMs);
+      if (this.#hasHadTime(leader, dueMs)) missEnd(`lease ${id}`, nowMs - dueMs, slackMs);
       // However often the group forgets its renewals, checkpoints keep half of the time that has passed.
-      if (timed.workedMs > 2 * (ttlMs + slackMs)) throw late(`lease ${id}`, timed.workedMs - ttlMs);
+      if (timed.workedMs > 2 * (ttlMs + slackMs))
+        missEnd(`lease ${id}`, timed.workedMs - ttlMs, ttlMs + 2 * slackMs);
       if (mustWork) timed.workedMs += nowMs - this.#checkedMs;
     }
     this.#checkedMs = nowMs;
@@ -249,6 +251,7 @@ export class ExpiryChecker {
   }
 }
 
-function late(what: string, lateMs: number): WholeLivenessFailure {
-  return new WholeLivenessFailure("lease-not-ended", `${what} is ${Math.round(lateMs)} ms late`);
+function missEnd(what: string, lateMs: number, boundMs: number): void {
+  const text = `${what} is ${Math.round(lateMs)} ms late`;
+  missBound(() => new WholeLivenessFailure("lease-not-ended", text), lateMs, boundMs);
 }

@@ -1,4 +1,5 @@
 import { isJoint, type NodeId, quorum } from "@quorate/core";
+import { missBound } from "../../../../src/engine/patience.ts";
 import { WholeLivenessFailure } from "../../../../src/whole/checks/liveness.ts";
 import { hasTarget, type PlatformPlan } from "../plan.ts";
 import type { Life } from "../../../../src/whole/ports/timeline.ts";
@@ -74,7 +75,7 @@ export class MajorityChecker {
     const sinceMs = Math.max(servedMs, this.#changedMs, this.#exemptMs, conditions.blockEndMs);
     if (nowMs - sinceMs <= silenceMsMax) return;
     const what = `${names} are a majority, and have acknowledged nothing for ${silenceMsMax} ms`;
-    throw new WholeLivenessFailure("not-serving", what);
+    missBound(() => new WholeLivenessFailure("not-serving", what), nowMs - sinceMs, silenceMsMax);
   }
 
   /** The working voters on the side that has a majority, or none. */

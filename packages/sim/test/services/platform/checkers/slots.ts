@@ -1,4 +1,5 @@
 import { byteStringOf, type Operation } from "@quorate/store";
+import { missBound } from "../../../../src/engine/patience.ts";
 import { WholeLivenessFailure } from "../../../../src/whole/checks/liveness.ts";
 import { JobChecker, type Start } from "../../../../src/whole/store/checkers/jobs.ts";
 import type { State } from "../../../../src/whole/store/model/state.ts";
@@ -126,9 +127,10 @@ export class SlotChecker {
     }
     this.#callMs = Math.max(this.#callMs, conditions.callMs);
     const lateMs = nowMs - after(this.#busyMs);
-    if (lateMs <= recoveryMs + callCount * this.#callMs) return;
+    const boundMs = recoveryMs + callCount * this.#callMs;
+    if (lateMs <= boundMs) return;
     const what = `job ${name} has been due for ${Math.round(lateMs)} ms with nothing in its way`;
-    throw new WholeLivenessFailure("job-stalled", what);
+    missBound(() => new WholeLivenessFailure("job-stalled", what), lateMs, boundMs);
   }
 
   /** The run is over. Slots before the last one that started will never start. */

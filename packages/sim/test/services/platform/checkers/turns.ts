@@ -1,3 +1,4 @@
+import { missBound } from "../../../../src/engine/patience.ts";
 import { WholeLivenessFailure, type WholeStall } from "../../../../src/whole/checks/liveness.ts";
 import { type Holder, LockChecker } from "../../../../src/whole/store/checkers/locks.ts";
 import type { Conditions } from "./conditions.ts";
@@ -70,8 +71,9 @@ export class TurnChecker {
       conditions.electionMs + electionMs,
     );
     const freeMs = nowMs - Math.max(this.#servedMs, clearMs);
-    if (freeMs <= handOverMs + callCount * this.#callMs) return;
+    const boundMs = handOverMs + callCount * this.#callMs;
+    if (freeMs <= boundMs) return;
     const what = `a process has waited for ${Math.round(freeMs)} ms with nothing in its way`;
-    throw new WholeLivenessFailure(this.#stall, what);
+    missBound(() => new WholeLivenessFailure(this.#stall, what), freeMs, boundMs);
   }
 }

@@ -1,5 +1,6 @@
 // How a service comes back after it has lost its majority: by itself, or by one command of its operator.
 import { assert, RaftError } from "@quorate/core";
+import { waitWithin } from "../../../../src/engine/patience.ts";
 import { WholeLivenessFailure } from "../../../../src/whole/checks/liveness.ts";
 import { hasArbiter } from "../plan.ts";
 import { outcomeOf } from "../../../../src/whole/store/clients/client.ts";
@@ -26,9 +27,15 @@ export async function recover(platform: Platform, mayTakeOver = true): Promise<v
 
 /** Demands that all instances serve within `ms`. */
 export async function untilServing(platform: Platform, ms: number): Promise<void> {
-  if (await passUntil(platform, ms, () => platform.running.every(isServing))) return;
-  const waits = platform.running.map(({ name, forming }) => `${name}: ${forming?.waitsFor ?? ""}`);
-  throw new WholeLivenessFailure("not-recovered", waits.join("\n"));
+  await waitWithin(
+    () => passUntil(platform, ms, () => platform.running.every(isServing)),
+    () => {
+      const waits = platform.running.map(
+        ({ name, forming }) => `${name}: ${forming?.waitsFor ?? ""}`,
+      );
+      return new WholeLivenessFailure("not-recovered", waits.join("\n"));
+    },
+  );
 }
 
 /** Runs `quorate continue` in `process`, which must have asked for that, and must then serve. */

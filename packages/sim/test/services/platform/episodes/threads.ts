@@ -3,6 +3,7 @@
 // In three plans of four, each member runs on a simulated thread, and the application calls it through the
 // real link. Some processes answer SIGTERM with `process.exit()`. A blocked application must cause no
 // election. An exit must not cost the group its majority, and must pass on the locks of its process at once.
+import { missBound } from "../../../../src/engine/patience.ts";
 import { Violation } from "../../../../src/checking/checker.ts";
 import { WholeLivenessFailure } from "../../../../src/whole/checks/liveness.ts";
 import { periodOf } from "../plan.ts";
@@ -24,10 +25,8 @@ export async function demandNoElection(
   await episode();
   if (!plan.hasThread || conditions.electionMs <= fromMs) return;
   if (conditions.hadOutage(fromMs - recoveryMs)) return;
-  throw new WholeLivenessFailure(
-    "needless-election",
-    `a member calls for an election at ${conditions.electionMs} ms, while applications are blocked`,
-  );
+  const what = `a member calls for an election at ${conditions.electionMs} ms, while applications are blocked`;
+  missBound(() => new WholeLivenessFailure("needless-election", what));
 }
 
 /** Blocks the application of `victim` for `ms`. Its leases are then like those of a dead process. */

@@ -9,6 +9,7 @@
 // - After the load, a write and a read succeed at every computer, and no replica keeps anything of the writes
 //   that have ended.
 import { at, type NodeId } from "@quorate/core";
+import { missBound } from "../../../../src/engine/patience.ts";
 import { Draw } from "../../../../src/engine/draw.ts";
 import type { KvQuery } from "../../../../src/whole/apps/kv-app.ts";
 import { checkCallOrder } from "../../../../src/whole/checkers/call-order.ts";
@@ -185,7 +186,11 @@ export class LoadEpisodes {
     const { born, network } = driver.testbed.world;
     const check = (seconds: number, where: string): void => {
       if (1000 * seconds <= callTimeoutMs) return;
-      throw driver.failure("queue-not-bounded", `${where} holds work for ${seconds.toFixed(1)} s`);
+      const what = `${where} holds work for ${seconds.toFixed(1)} s`;
+      const failure = driver.failure("queue-not-bounded", what);
+      // A queue without any bound would hold several times as much by the end of a load.
+      if (1000 * seconds > 2 * callTimeoutMs) throw failure;
+      missBound(() => failure);
     };
     for (const from of born) {
       for (const to of born.filter((node) => node !== from)) {
