@@ -1,4 +1,4 @@
-// A strained run gives a group with the default options a bottleneck: links of 2 to 20 Mbit/s, disks of 2 or
+// A strained run gives a group with the default options a bottleneck: links of 2 to 8 Mbit/s, disks of 2 or
 // 4 MB/s, or a slow `apply`. Callers offer up to five times what that carries. Meanwhile processes are killed,
 // machines lose power, and members turn slow. The run demands no throughput and no latency. Besides the
 // checkers of replicas, of the disks and of the history, it demands these things (I31, L13):

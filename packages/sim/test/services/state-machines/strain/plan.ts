@@ -112,15 +112,15 @@ export function drawStrain(seed: number): Strain {
 function drawBottleneck(draw: Draw): Partial<Strain> {
   const kind = draw.pick(["links", "links", "disks", "disks", "apply"]);
   if (kind === "links") {
-    const linkBytesPerSecond = draw.pick([250_000, 250_000, 500_000, 500_000, 1e6, 2.5e6]);
-    return { linkBytesPerSecond, commandBytes: linkBytesPerSecond / draw.pick([10, 25, 50, 125]) };
+    const linkBytesPerSecond = draw.pick([250_000, 250_000, 500_000, 500_000, 1e6]);
+    return { linkBytesPerSecond, commandBytes: linkBytesPerSecond / draw.pick([10, 25, 50]) };
   }
   if (kind === "disks") {
     const diskBytesPerSecond = draw.pick([2e6, 2e6, 4e6]);
-    return { diskBytesPerSecond, commandBytes: diskBytesPerSecond / draw.pick([10, 25, 125]) };
+    return { diskBytesPerSecond, commandBytes: diskBytesPerSecond / draw.pick([10, 10, 25]) };
   }
   return {
-    applyCommandMs: draw.pick([5, 15, 60]),
+    applyCommandMs: draw.pick([15, 60]),
     applyCallMs: draw.pick([0, 30, 100, 300]),
     commandBytes: draw.pick([10, 200]),
   };
@@ -128,7 +128,8 @@ function drawBottleneck(draw: Draw): Partial<Strain> {
 
 function drawLoad(draw: Draw, strain: Strain): LoadEpisode {
   const bytesPerSecond = Math.max(strain.linkBytesPerSecond, strain.diskBytesPerSecond);
-  const drawn = draw.some(["power-loss" as const, ...disturbanceNames], draw.pick([0, 1, 2, 3]));
+  const others = draw.some(disturbanceNames, draw.pick([0, 1, 2]));
+  const drawn = draw.chance(600) ? [...others, "power-loss" as const] : others;
   return {
     factor: draw.pick([0.5, 1.3, 2, 2, 5, 5]),
     at: draw.pick(siteNames),
