@@ -67,8 +67,9 @@ export async function runSeed(
 ): Promise<RunReport> {
   const { writer, files } = viewer;
   const { level, service } = subjectOf(subject, seed);
-  if (service !== undefined && !isBuiltIn(service))
+  if (service !== undefined && !isBuiltIn(service)) {
     return simulationOf(simulations, service).simulate(seed, writer);
+  }
   if (level === "whole") return simulateWhole(seed, { writer, service });
   const observe = files && (({ options }: Plan): readonly Observer[] => files.observers(options));
   try {
@@ -86,8 +87,9 @@ export async function shrinkSeed(
   seed: number,
 ): Promise<string | undefined> {
   const { level, service } = subjectOf(subject, seed);
-  if (service !== undefined && !isBuiltIn(service))
+  if (service !== undefined && !isBuiltIn(service)) {
     return simulationOf(simulations, service).shrink(seed);
+  }
   return level === "core" ? (await shrink(seed))?.text : shrinkWhole(seed, undefined, service);
 }
 

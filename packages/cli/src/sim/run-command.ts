@@ -69,8 +69,9 @@ async function show(
   if (named !== undefined && !isBuiltIn(named)) {
     throw new CommandError(`the dashboard does not show ${named}: use --print`, exitStatus.usage);
   }
-  if (scenario === undefined)
+  if (scenario === undefined) {
     return showPage({ open: true, view: { seed, level, service: named } });
+  }
   await replayScenario(simulations, path, scenario, {});
   return showPage({ open: true, file: { path, bytes: Buffer.from(scenario) } });
 }

@@ -113,8 +113,8 @@ test.for([
 const late = new WholeLivenessFailure("not-converged", "after 100 ms");
 
 /** Judges a seed that has failed with `error`, and whose patient run is `run`. */
-async function judgePatiently(error: Error, run: () => unknown, again = error): Promise<Verdict> {
-  const campaign = readCampaign(1, (await reportOf(7, error, again)) + summaryOf(40, 1), () => "");
+async function judgePatiently(first: Error, run: () => unknown, again = first): Promise<Verdict> {
+  const campaign = readCampaign(1, (await reportOf(7, first, again)) + summaryOf(40, 1), () => "");
   return judgeCampaign(
     campaign,
     [listed],

@@ -275,8 +275,9 @@ export class Platform
       const problem = problemOf(members) ?? (await this.#read(members));
       if (problem === undefined) break;
       const ms = this.now() - startMs;
-      if (ms >= this.#healMs)
+      if (ms >= this.#healMs) {
         missBound(() => new WholeLivenessFailure("not-healed", problem), ms, this.#healMs);
+      }
       await this.pass(250);
     }
     for (const member of members) checkWarned(member);

@@ -174,8 +174,9 @@ export class ExpiryChecker {
       const dueMs = timed.startMs + ttlMs;
       if (this.#hasHadTime(leader, dueMs)) missEnd(`lease ${id}`, nowMs - dueMs, slackMs);
       // However often the group forgets its renewals, checkpoints keep half of the time that has passed.
-      if (timed.workedMs > 2 * (ttlMs + slackMs))
+      if (timed.workedMs > 2 * (ttlMs + slackMs)) {
         missEnd(`lease ${id}`, timed.workedMs - ttlMs, ttlMs + 2 * slackMs);
+      }
       if (mustWork) timed.workedMs += nowMs - this.#checkedMs;
     }
     this.#checkedMs = nowMs;

@@ -38,7 +38,6 @@ export function claimsFor(process: string, operation: Operation): boolean {
 }
 
 function storedStateOf(value: Uint8Array | string): StoredState {
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- released schedulers fix this format
   return JSON.parse(typeof value === "string" ? value : byteStringOf(value)) as StoredState;
 }
 
