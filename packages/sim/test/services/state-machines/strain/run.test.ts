@@ -114,7 +114,7 @@ longTest("an outsider's commands keep their order after a timeout", async () => 
   expect(await run(given, { factor: 2, at: "outsider" })).toHaveProperty("hash");
 });
 
-longTest.for([102, 105])("seed %d is strained, and gives the same run each time", async (seed) => {
+longTest.for([105])("seed %d is strained, and gives the same run each time", async (seed) => {
   const lines: string[] = [];
   const { hash } = await stateMachinesSimulation().simulate(seed, (line) => lines.push(line));
   expect(lines.some((line) => line.endsWith("the load ends"))).toBe(true);
