@@ -1,5 +1,6 @@
 import { messageOf } from "@quorate/core";
 import { expect, test } from "vitest";
+import { sampled } from "../../../scripts/suite/effort.ts";
 import { runPatiently } from "../src/engine/patience.ts";
 import { simulateService } from "./services/all.ts";
 import { knownCauses } from "./swarm/known-causes.ts";
@@ -26,7 +27,7 @@ test.for(cases)(
   },
 );
 
-test.for(knownCauses.map(({ service, seeds: [seed] }) => [seed, service] as const))(
+test.for(sampled(knownCauses, 3, 3).map(({ service, seeds: [seed] }) => [seed, service] as const))(
   "seed %d of %s stays safe if it goes on past its known cause",
   async ([seed, service]) => {
     const { missed, failure } = await runPatiently(() => simulateService(service, seed));
