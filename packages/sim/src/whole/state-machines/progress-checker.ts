@@ -150,7 +150,13 @@ export class ProgressChecker {
     const victimLeads =
       leader !== undefined && this.#fault.victims.includes(testbed.computerOf(leader.id));
     const leadership = `the term has grown by ${term - this.#firstTerm}, and ${victimLeads ? "a" : "no"} victim leads`;
-    this.#fail("not-serving", `${what} while ${leadership}, ${which}; ${this.#handovers}`);
+    // The simulator ends each fault, but a real one may last. So a group that serves nothing is not just slow.
+    const isOutage = failed.length === due.length;
+    this.#fail(
+      "not-serving",
+      `${what} while ${leadership}, ${which}; ${this.#handovers}`,
+      isOutage,
+    );
   }
 
   get #handovers(): string {
@@ -169,15 +175,15 @@ export class ProgressChecker {
       // A call that hangs holds up nothing while no command waits for it.
       const status = this.#driver.testbed.replicaOn(node)?.status();
       if (code === "apply_stalled" && status?.commitIndex === status?.appliedIndex) continue;
-      this.#fail("not-reported", `node ${node} has no finding ${code}`);
+      this.#fail("not-reported", `node ${node} has no finding ${code}`, true);
     }
   }
 
-  #fail(stall: WholeStall, what: string): void {
+  #fail(stall: WholeStall, what: string, isMoreThanSlow = false): void {
     const { episode, victims } = this.#fault;
     const where = victims.map((node) => `n${node}`).join(" ");
     const failure = this.#driver.failure(stall, `during ${episode.fault} on ${where}, ${what}`);
-    if (stall === "not-reported") putOff(failure);
+    if (isMoreThanSlow) putOff(failure);
     else missBound(() => failure);
   }
 }

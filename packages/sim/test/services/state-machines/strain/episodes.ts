@@ -3,8 +3,8 @@
 // machines lose power, and members turn slow. The run demands no throughput and no latency. Besides the
 // checkers of replicas, of the disks and of the history, it demands these things (I31, L13):
 //
-// - Without a disturbance, the writes of one process keep their order, and no link and no log holds more work
-//   than fits into the timeout of a call.
+// - Unless a process or a link is interrupted, the writes of one process keep their order.
+// - Without a disturbance, no link and no log holds more work than fits into the timeout of a call.
 // - A leader is elected, and commits, however slow the disks are.
 // - After the load, a write and a read succeed at every computer, and no replica keeps anything of the writes
 //   that have ended.
@@ -86,7 +86,9 @@ export class LoadEpisodes {
     await driver.untilEnded(clients.calls);
     driver.onStep = undefined;
     checkStatuses(driver.statuses, false, plan.onHosts);
-    if (disturbances.length === 0) checkCallOrder(clients.calls.slice(first));
+    if (disturbances.every((each) => each === "slow-leader" || each === "slow-follower")) {
+      checkCallOrder(clients.calls.slice(first));
+    }
 
     this.#throttle.set(plan);
     await this.#demandService();
