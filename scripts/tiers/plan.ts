@@ -7,7 +7,7 @@ export interface TierStage {
   readonly name: string;
   /**
    * The `build` comes first. Then three lanes run side by side, each one stage at a time. A stage that
-   * `waits` uses real processes or the real clock, and so do the short stages `beside` it. A stage that only
+   * `waits` uses real processes or the real clock, and so do those `beside` it. A stage that only
    * `computes` has a lower priority, and takes the time that those leave. Those that run `alone` come last.
    */
   readonly lane: "build" | "waits" | "beside" | "computes" | "alone";
@@ -97,12 +97,12 @@ function secondTier(long: Long): readonly TierStage[] {
     ...real.map((name) => stage(`long-${name}`, "waits", 45, long(`long-${name}`), tools)),
     stage("power-failures", "waits", 30, long("power-failures"), ["disks"]),
     // The clock ends each of these, or a run in them that hangs, so none of them has the low priority.
-    stage("etcd-compare", "waits", 30, conformance("etcd-compare"), ["go"]),
-    stage("fuzz", "waits", 15, ["npm", "run", "fuzz", "--", "--minutes", "1"]),
+    stage("etcd-compare", "beside", 30, conformance("etcd-compare"), ["go"]),
+    stage("fuzz", "beside", 15, ["npm", "run", "fuzz", "--", "--minutes", "1"]),
     ...services.map((name) =>
-      stage(`swarm-${name}`, "waits", 15, script("swarm", name, "--minutes=1", "--jobs=1")),
+      stage(`swarm-${name}`, "beside", 15, script("swarm", name, "--minutes=1", "--jobs=1")),
     ),
-    stage("mutants", "waits", 60, script("mutants", "--after-test")),
+    stage("mutants", "beside", 60, script("mutants", "--after-test")),
     computes("mixed", conformance("mixed"), ["go"]),
     computes("site", script("docs")),
     computes("long-sim", long("long-sim")),

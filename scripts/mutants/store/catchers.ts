@@ -1,4 +1,4 @@
-import type { SimulatedMutant, TestedMutant } from "../mutant.ts";
+import type { SimulatedMutant } from "../mutant.ts";
 
 /** For a bug that seeds of the store must find. */
 export const simulated: Pick<SimulatedMutant, "level" | "explored"> = {
@@ -10,10 +10,4 @@ export const simulated: Pick<SimulatedMutant, "level" | "explored"> = {
 export const withUsers: Pick<SimulatedMutant, "level" | "explored"> = {
   level: "users",
   explored: false,
-};
-
-/** For one that takes a coincidence, or that no answer shows. */
-export const guarded: Pick<TestedMutant, "level" | "tests"> = {
-  level: "unit",
-  tests: ["packages/store/test/guards.test.ts"],
 };
