@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { platforms } from "../platforms/stages.ts";
 import { readTree, root } from "../tree.ts";
 import { conditionalTests } from "./conditions.ts";
-import { type TierStage, tiersOf } from "./plan.ts";
+import { build, type TierStage, tiersOf } from "./plan.ts";
 
 /** All that the tiers must run. */
 export interface Inventory {
@@ -38,7 +38,7 @@ export function checkTiers(checks: readonly string[]): readonly string[] {
   );
   const inventory = { files, checks, platforms: platforms.map(({ name }) => name) };
   return [
-    ...outsideOf([...(callsTier ? first : []), ...second, ...special], inventory),
+    ...outsideOf([...(callsTier ? first : []), build, ...second, ...special], inventory),
     ...tree.flatMap(conditionalTests),
   ];
 }

@@ -64,8 +64,9 @@ function demandRight(summary: Summary, replayNumber: number): Summary {
 async function compare(day: Day, options: CheckOptions): Promise<Verdict> {
   const { judged, release = releasedVersion(lastRelease), isSummed = false } = options;
   const ours = demandRight(await judged(day), 0);
-  if (!isSummed && isFlawless(day, ours))
+  if (!isSummed && isFlawless(day, ours)) {
     return { wrongResults: [], candidates: [], differences: {} };
+  }
   const theirs = await playOn(release, "the release", day, 0);
   const alarms = judge(day, ours, theirs);
   const shared = alarms.filter((alarm) => judgeAgain(alarm, day, theirs, ours).length > 0);

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { sampled, sized } from "../../../../../scripts/suite/effort.ts";
 import { drawLagPlan } from "./plan.ts";
 import { runWitness, runWitnessSeed, witnessSimulation } from "./simulate.ts";
 
@@ -14,10 +13,9 @@ const changeSeeds = [
 
 test("a range of seeds holds, and has every fault and event", async () => {
   const simulation = witnessSimulation();
-  // The swarm runs new seeds, so only `THOROUGH=1` runs all of these, and demands their coverage.
-  const missing = new Set(sized([], [], simulation.coverageKinds));
+  const missing = new Set(simulation.coverageKinds);
   const firstSeeds = Array.from({ length: 30 }, (_, offset) => offset + 1);
-  for (const seed of sampled([...firstSeeds, ...floodSeeds, ...changeSeeds], 10, 10)) {
+  for (const seed of [...firstSeeds, ...floodSeeds, ...changeSeeds]) {
     for (const [kind] of (await simulation.simulate(seed)).coverage) missing.delete(kind);
   }
   expect([...missing]).toEqual([]);

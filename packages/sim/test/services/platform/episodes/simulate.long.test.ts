@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { sampled, sized } from "../../../../../../scripts/suite/effort.ts";
 import { seedsFor } from "../../../seeds.ts";
 import { drawPlatformPlan } from "../plan.ts";
 import { platformSimulation, runPlatform } from "./simulate.ts";
@@ -22,10 +21,7 @@ describe.each([
       29448, 16941, 24378, 20138, 11759, 8667, 13408, 42460, 30985, 12435, 182783,
     ],
   ],
-] as const)("the service %s", (service, membership, seeds) => {
-  // The swarm of the service runs new seeds, so only `THOROUGH=1` runs all of these, and demands their coverage.
-  const varied = sampled<number>(seeds, 4, 4);
-
+] as const)("the service %s", (service, membership, varied) => {
   test("runs a plan in the same way each time", async () => {
     const plan = { ...drawPlatformPlan(5, membership), episodes: ["roll"] } as const;
     expect((await runPlatform(plan)).hash).toBe((await runPlatform(plan)).hash);
@@ -49,7 +45,7 @@ describe.each([
   }
 
   test("holds for seeds that meet with everything", async () => {
-    const unseen = new Set(sized([], [], simulation.coverageKinds));
+    const unseen = new Set(simulation.coverageKinds);
     for (const seed of seedsFor(unseen, { varied, thoroughCount: 100, seedMax: 200 })) {
       for (const kind of await kindsOf(seed)) unseen.delete(kind);
     }

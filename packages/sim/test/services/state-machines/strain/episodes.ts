@@ -153,8 +153,9 @@ export class LoadEpisodes {
           const links = [draw.pick(between([node], others))];
           const forMs = draw.between(10, 500);
           if (disturbance === "pauses") performFault(world, { kind: "pause", node, forMs });
-          else
+          else {
             performFault(world, { kind: disturbance === "cuts" ? "cut" : "reset", links, forMs });
+          }
           await driver.run(500);
         }
     }
