@@ -1,3 +1,4 @@
+import { version } from "@quorate/node";
 import { type FormatStatus, StoreMachine, type StoreStatus } from "@quorate/store";
 import { expect, test } from "vitest";
 import { storeLines, typedStateLines } from "./store-lines.ts";
@@ -25,6 +26,19 @@ test("storeLines does not ask for an upgrade of a witness", () => {
   const [, why, remedy] = storeLines([{ id: 1, appliedIndex: 9, store, witnesses: [3] }]);
   expect(why).toContain("node 3 is a witness");
   expect(remedy).toContain("Replace node 3 by a server.");
+});
+
+test("storeLines does not take a node of another version for one that is limited", () => {
+  const store = storeOf({ used: 3, newest: 3, waitsFor: [] });
+  const said = ["0.3.0", version].map((each, at) => ({
+    id: at + 1,
+    appliedIndex: 9,
+    store,
+    version: each,
+  }));
+  expect(storeLines(said)[2]).toContain(
+    "Upgrade node 1, or restart it without --format-max. Restart node 2",
+  );
 });
 
 test("storeLines believes no node that has not yet applied the switch", () => {

@@ -1,8 +1,11 @@
 import type { NodeStatus } from "@quorate/client";
 import type { NodeId } from "@quorate/core";
+import { version as ownVersion } from "@quorate/node";
 import { storeFormat, type StoreStatus } from "@quorate/store";
 
-type Said = Pick<NodeStatus, "id" | "appliedIndex" | "store" | "witnesses">;
+type Said = Pick<NodeStatus, "id" | "appliedIndex" | "store" | "witnesses"> & {
+  readonly version?: string;
+};
 
 /** The store according to the node that has applied most, and who keeps it from using a newer format. */
 export function storeLines(statuses: readonly Said[]): string[] {
@@ -18,22 +21,17 @@ export function storeLines(statuses: readonly Said[]): string[] {
   )) {
     holders.set(
       id,
-      newest === 0
-        ? ["does not answer", `Start node ${id}, or remove it.`]
-        : [
-            "does not agree to a newer one",
-            `Upgrade node ${id}, or restart it without --format-max.`,
-          ],
+      newest === 0 ? ["does not answer", `Start node ${id}, or remove it.`] : disagreeing(id),
     );
   }
   for (const id of statuses.flatMap(({ witnesses }) => witnesses ?? [])) {
     if (holders.has(id)) holders.set(id, ["is a witness", `Replace node ${id} by a server.`]);
   }
-  // What a node says about itself is more exact.
-  for (const { id, store: own } of used < storeFormat ? statuses : []) {
-    if (own !== undefined && own.format.newest <= used) {
-      holders.set(id, ["is limited to it", `Restart node ${id} without --format-max.`]);
-    }
+  // What a node says about itself is more exact. Only one of this version is known to have the newest format.
+  for (const { id, version = ownVersion, store: own } of used < storeFormat ? statuses : []) {
+    if (own === undefined || own.format.newest > used) continue;
+    const restart = `Restart node ${id} without --format-max.`;
+    holders.set(id, version === ownVersion ? ["is limited to it", restart] : disagreeing(id));
   }
   if (holders.size === 0) return [figuresOf(store)];
   const sorted = [...holders].toSorted(([a], [b]) => a - b);
@@ -41,6 +39,13 @@ export function storeLines(statuses: readonly Said[]): string[] {
     figuresOf(store),
     `  held at format ${used}: ${sorted.map(([id, [why]]) => `node ${id} ${why}`).join(", ")}`,
     `  to do: ${sorted.map(([, [, remedy]]) => remedy).join(" ")} After that, there is no way back.`,
+  ];
+}
+
+function disagreeing(id: NodeId): readonly [why: string, remedy: string] {
+  return [
+    "does not agree to a newer one",
+    `Upgrade node ${id}, or restart it without --format-max.`,
   ];
 }
 

@@ -1,6 +1,8 @@
+import { fileURLToPath } from "node:url";
 import { Client, connectStore } from "@quorate/client";
 import { storeFormat } from "@quorate/store";
 import { expect, onTestFinished, test } from "vitest";
+import { releaseOf } from "../../../../scripts/processes/released.ts";
 import { Cluster, type ClusterNode } from "../cluster.ts";
 import { type Ended, run } from "../command-process.ts";
 import { earlierPrograms } from "../releases.ts";
@@ -8,7 +10,16 @@ import { runHere } from "../run-here.ts";
 import { until } from "../../../node/test/until.ts";
 import { unpack, UpgradingGroup } from "../upgrading-group.ts";
 
-const programs = earlierPrograms();
+// Only an earlier format shows the switch to a newer one, so the second tier adds the last release with one.
+const { commit: ofFormat3 } = releaseOf("0.3.0");
+const withFormat3 = [
+  ofFormat3,
+  fileURLToPath(new URL(`../released/${ofFormat3}.mjs.br`, import.meta.url)),
+] as const;
+const programs = [
+  ...earlierPrograms(),
+  ...(process.env["RELEASES"] === "older" ? [withFormat3] : []),
+];
 
 /**
  * Why a node of any version turns down a snapshot that it understands: it still writes or restores another
