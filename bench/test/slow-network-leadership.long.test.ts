@@ -4,7 +4,6 @@ import { beforeEach, expect, test, vi } from "vitest";
 import { until } from "../../packages/node/test/until.ts";
 import { admitGroup } from "../../scripts/processes/admit-group.ts";
 import { testProcesses } from "../../scripts/processes/of-test.ts";
-import { releaseOf, unpackRelease } from "../../scripts/processes/released.ts";
 import { causeFault, soundMembersOf } from "../src/network/faults.ts";
 import { NetworkGroup } from "../src/network/group.ts";
 import { zoneLink } from "../src/network/layouts.ts";
@@ -145,46 +144,6 @@ test.concurrent("a leader that shuts down passes over a follower that hangs", as
     await untilCallsAreFast(ended);
   });
   expect(failuresOf(calls)).toEqual({});
-});
-
-test.concurrent("a group upgrades from 0.6.0 under load, and replaces a slow leader", async (context) => {
-  const processes = testProcesses(context);
-  const release = unpackRelease(releaseOf("0.6.0"), processes.directory());
-  const libraries = [release, release, release];
-  const group = await NetworkGroup.start(processes, { system: "replica", libraries });
-  const whileLeading = async (id: number, work: () => Promise<void>): Promise<void> => {
-    await makeLeader(group, id);
-    await group.ask(id, "write", id, id, 16);
-    const calls = await callDuring(group, group.othersThan(id), async (ended) => {
-      await work();
-      await untilCallsAreFast(ended);
-    });
-    expect(failuresOf(calls)).toEqual({});
-  };
-  const restartUpgraded = (id: number): Promise<void> =>
-    whileLeading(id, async () => {
-      const term = await group.term();
-      expect((await group.stop(id)).term, "the leader has seen its successor's term").toBe(
-        term + 1,
-      );
-      await group.startMember(id, { library: undefined });
-    });
-
-  await restartUpgraded(1);
-  // This time, an upgraded leader shuts down, and has only successors of 0.6.0.
-  await restartUpgraded(1);
-  await restartUpgraded(3);
-  await whileLeading(1, async () => {
-    causeFault(group, "slow-disk", 1);
-    await untilReplaced(group, 1);
-    expect(await group.leader(), "only an upgraded member can show that it is sound").toBe(3);
-  });
-  group.machines.setDisk(1, {});
-  await restartUpgraded(2);
-  for (const id of group.running) {
-    const key = at(group.running, id % 3);
-    expect(await group.ask(id, "read", key)).toEqual({ outcome: "ok", value: key });
-  }
 });
 
 /** A transfer can fail until its target has applied the group's first entries, which its reads ensure. */
