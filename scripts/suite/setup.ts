@@ -1,9 +1,6 @@
 import { aroundEach, expect, TestRunner } from "vitest";
 import { processWide } from "../../packages/core/src/copies.ts";
-import { isLong } from "./effort.ts";
 import { equalBytes } from "./equal-bytes.ts";
-import { expectFailures } from "./expected-failures.ts";
-import { knownFaults } from "./known-faults.ts";
 import { runOn } from "./needs.ts";
 import { recordTimes } from "./times.ts";
 
@@ -18,9 +15,6 @@ Object.assign(unheard, { listener: (defect: Error) => void Promise.reject(defect
 
 const { file } = TestRunner.getCurrentSuite();
 if (file.name.endsWith(".long.test.ts")) file.tags = ["long"];
-
-// The first tier has no known faults.
-if (isLong) expectFailures(file, knownFaults);
 
 const { platform } = process;
 if (platform !== "linux") aroundEach((run, test) => runOn(platform, test, run));
