@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Campaign } from "./mutants/campaign.ts";
 import { catalogue } from "./mutants/catalogue.ts";
-import { type Mutant, rowsOf } from "./mutants/mutant.ts";
+import type { Mutant } from "./mutants/mutant.ts";
 import { type MutantOptions, parseOptions, usage } from "./mutants/options.ts";
 import {
   isAlarming,
@@ -12,9 +12,7 @@ import {
   staleRecordNotice,
   summaryOf,
 } from "./mutants/outcome.ts";
-import { pageOf, pagePath } from "./mutants/page.ts";
 import { formatRecord, parseRecord, recordPath } from "./mutants/record.ts";
-import { subjects } from "./mutants/rows.ts";
 import { Simulator } from "./mutants/simulator.ts";
 import { TestRunner } from "./mutants/test-runner.ts";
 import { Progress } from "./progress.ts";
@@ -39,11 +37,7 @@ async function main(args: readonly string[]): Promise<number> {
   const outcomes = await run(chosen, recorded, options);
   const notice = staleRecordNotice(recorded, outcomes);
   if (notice !== undefined && !options.write) console.error(notice);
-  const results = chosen.map((mutant) => {
-    const { id, property, level } = mutant;
-    return { id, rows: rowsOf(mutant), property, level, ...outcomeOf(mutant, outcomes) };
-  });
-  console.log(options.json ? JSON.stringify(results, undefined, 2) : summaryOf(results));
+  console.log(summaryOf(chosen.map((mutant) => outcomeOf(mutant, outcomes))));
   return chosen.some((mutant) => isAlarming(mutant, outcomeOf(mutant, outcomes))) ? 1 : 0;
 }
 
@@ -75,10 +69,8 @@ async function run(
       const outcome = await campaign.run(mutant);
       outcomes.set(mutant.id, outcome);
       if (options.write) write(outcomes);
-      if (!options.json) {
-        const counts = options.statistics ? `  ${outcome.statistics}`.trimEnd() : "";
-        progress.print(lineOf(mutant, outcome) + counts);
-      }
+      const counts = options.statistics ? `  ${outcome.statistics}`.trimEnd() : "";
+      progress.print(lineOf(mutant, outcome) + counts);
       progress.advance();
     }
   };
@@ -93,5 +85,4 @@ async function run(
 
 function write(outcomes: Outcomes): void {
   writeFileSync(join(root, recordPath), formatRecord(catalogue, outcomes));
-  writeFileSync(join(root, pagePath), pageOf(subjects, catalogue, outcomes));
 }

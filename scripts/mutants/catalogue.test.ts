@@ -8,11 +8,9 @@ import { outcomeOf } from "./outcome.ts";
 import { readSource, sourcePaths } from "./packages.ts";
 import { patchedFiles } from "./patch.ts";
 import { parseRecord, recordPath } from "./record.ts";
-import { type NamedTest, subjects } from "./rows.ts";
+import { type NamedTest, rows } from "./rows.ts";
 import { TestTitles } from "./test-titles.ts";
 import { transpile } from "./transpile.ts";
-
-const rows = subjects.flatMap((subject) => subject.rows);
 
 const titlesByFile = new Map<string, TestTitles>();
 

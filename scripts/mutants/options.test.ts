@@ -15,7 +15,6 @@ test("parseOptions takes all mutants, two at a time, with control runs, if nothi
     statistics: false,
     afterTest: false,
     resume: false,
-    json: false,
     write: false,
   });
 });

@@ -10,9 +10,7 @@ export interface MutantOptions extends CampaignOptions {
   readonly jobCount: number;
   /** Whether to leave out the mutants that the record has as caught. */
   readonly resume: boolean;
-  /** Whether to print the results as JSON instead of a table. */
-  readonly json: boolean;
-  /** Whether to record the results, and update the page that sums them up. */
+  /** Whether to record the results. */
   readonly write: boolean;
 }
 
@@ -23,12 +21,12 @@ export interface MutantOptions extends CampaignOptions {
  * - `--after-test` trusts that the recorded tests and the exhaustive searches pass without a mutant.
  * - `--statistics` searches once from each of five seeds, which takes hours. Only this option updates the
  *   record's column "seeds needed", so its figures can be from older code.
- * - `--write` records the outcomes and updates the page, and `--resume` leaves out the mutants that the
- *   record has as caught. `--json` prints the outcomes as JSON.
+ * - `--write` records the outcomes, and `--resume` leaves out the mutants that the
+ *   record has as caught.
  */
 export const usage: string =
   "usage: node scripts/mutants.ts [--only ROW|LEVEL|NAME,…] [--jobs N] [--seeds N] [--statistics]" +
-  " [--after-test] [--json] [--write] [--resume]";
+  " [--after-test] [--write] [--resume]";
 
 /** Parses the command line. Throws `TypeError` if it is invalid. */
 export function parseOptions(args: readonly string[]): MutantOptions {
@@ -47,7 +45,6 @@ export function parseOptions(args: readonly string[]): MutantOptions {
       statistics: { type: "boolean", default: false },
       "after-test": { type: "boolean", default: false },
       resume: { type: "boolean", default: false },
-      json: { type: "boolean", default: false },
       write: { type: "boolean", default: false },
     },
   }).values;

@@ -384,21 +384,15 @@ const hosts: readonly Row[] = [
   row("H10", "a call that must not create a group creates one, or denies one that exists"),
 ];
 
-/** The rows about one part of the system. */
-export interface Subject {
-  readonly name: string;
-  readonly rows: readonly Row[];
-}
-
-/** The catalogue of pitfalls, by subject. */
-export const subjects: readonly Subject[] = [
-  { name: "elections", rows: elections },
-  { name: "replication", rows: replication },
-  { name: "storage", rows: storage },
-  { name: "snapshots", rows: snapshots },
-  { name: "membership", rows: membership },
-  { name: "reads and clients", rows: clients },
-  { name: "store, locks and jobs", rows: store },
-  { name: "groups that form themselves", rows: forming },
-  { name: "many groups on a host", rows: hosts },
-];
+/** The catalogue of pitfalls. */
+export const rows: readonly Row[] = [
+  elections,
+  replication,
+  storage,
+  snapshots,
+  membership,
+  clients,
+  store,
+  forming,
+  hosts,
+].flat();

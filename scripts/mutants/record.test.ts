@@ -5,9 +5,7 @@ import { root } from "../tree.ts";
 import { catalogue } from "./catalogue.ts";
 import type { SimulatedMutant } from "./mutant.ts";
 import type { Outcome } from "./outcome.ts";
-import { pageOf, pagePath } from "./page.ts";
 import { formatRecord, parseRecord, recordPath } from "./record.ts";
-import { subjects } from "./rows.ts";
 
 const mutant = (id: string): SimulatedMutant => ({
   id,
@@ -43,20 +41,6 @@ test("the record keeps a reason of several lines on one", () => {
   expect(parseRecord(formatRecord(mutants, broken)).get("E1-early")?.detail).toBe("it hangs");
 });
 
-test("pageOf counts what was caught, and names what survived or was not run", () => {
-  const rows = [
-    { id: "E1", bug: "a vote leaves early" },
-    { id: "E2", bug: "a term is old", test: { file: "term.test.ts", name: "terms grow" } },
-  ] as const;
-  const page = pageOf([{ name: "elections", rows }], mutants, outcomes);
-  expect(page).toContain("4 mutants: 1 caught, 2 survived, 1 unproven.");
-  expect(page).toContain("| elections | 2 | 1 | 2 | 1 |");
-  expect(page).toContain("[invariant](invariants.md) | 1 |");
-  expect(page).toMatch(/`E1-rare`: A vote leaves early\.\s+.* from 1 of 5 starts/);
-  expect(page).toMatch(/`E1-hidden`: .*\s+Outcome: survived \(no seed fails\)/);
-  expect(page).toContain("- elections: `E1-new`");
-});
-
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
 const recorded = parseRecord(read(recordPath));
 
@@ -68,12 +52,8 @@ test("a mutant that has moved between the simulator and named tests has been run
   expect(outdated.map(({ id }) => id)).toEqual([]);
 });
 
-test("the record and the page agree with the catalogue (REWRITE=1 updates them)", () => {
-  for (const [path, text] of [
-    [recordPath, formatRecord(catalogue, recorded)],
-    [pagePath, pageOf(subjects, catalogue, recorded)],
-  ] as const) {
-    if (process.env["REWRITE"] !== undefined) writeFileSync(join(root, path), text);
-    expect(read(path)).toBe(text);
-  }
+test("the record agrees with the catalogue (REWRITE=1 updates it)", () => {
+  const text = formatRecord(catalogue, recorded);
+  if (process.env["REWRITE"] !== undefined) writeFileSync(join(root, recordPath), text);
+  expect(read(recordPath)).toBe(text);
 });
