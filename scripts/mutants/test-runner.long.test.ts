@@ -1,4 +1,4 @@
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import { TestRunner } from "./test-runner.ts";
 
 const runner = new TestRunner();
@@ -16,6 +16,13 @@ test("a patch holds for one run, and for none before or after it", async () => {
   expect(await runner.run([], files)).toEqual({ failed: undefined, passedCount: 2 });
   expect(await runner.run([patch], files)).toEqual({ failed: name, passedCount: 1 });
   expect(await runner.run([], files, name)).toEqual({ failed: undefined, passedCount: 1 });
+});
+
+test("runs on different instances of Vitest do not see each other's patches", async () => {
+  const other = new TestRunner();
+  onTestFinished(() => other.close());
+  expect((await runner.run([patch], files)).failed).toBe(name);
+  expect((await other.run([], files)).failed).toBeUndefined();
 });
 
 test("the name of a test is no pattern", async () => {

@@ -91,6 +91,8 @@ async function startServer(): Promise<Server> {
         hookTimeout: testTimeoutMs,
         bail: 1,
         cache: false,
+        // With that cache, one instance would load the test file of another, and so run its bundle.
+        fsModuleCache: false,
         reporters: [{}],
       },
     },
