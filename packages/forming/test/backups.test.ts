@@ -1,6 +1,6 @@
 import { at, RaftError } from "@quorate/core";
 import { explain } from "@quorate/runtime";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { decodeClaim, encodeClaim, filesIn } from "../src/backup/layout.ts";
 import { backedUp, reasonsOf, saved } from "./backed-up.ts";
@@ -21,6 +21,23 @@ describe("saving", () => {
       const ageMs = world.clock.wall() - at(before, 0).savedAt;
       expect(forming?.backup).toEqual({ ageMs, index: appliedIndex, failure: undefined });
     }
+  });
+
+  test("a backup that finds no snapshot fails and is repeated, and its instance goes on", async () => {
+    const { world, target, options } = backedUp();
+    const one = at(await world.joined(1, { ...options, expect: 1 }), 0);
+    const list = one.disk.list.bind(one.disk);
+    const hiding = vi
+      .spyOn(one.disk, "list")
+      .mockImplementation(async () => (await list()).filter((name) => !name.endsWith(".snap")));
+    await world.write(one, "a");
+    await world.run(3000);
+    expect(replicaOf(one).status().forming?.backup?.failure).toContain(
+      "is no longer in the data directory",
+    );
+    hiding.mockRestore();
+    await world.write(one, "b");
+    await saved(world, target, one);
   });
 
   test("a few backups and claims are kept", async () => {

@@ -232,7 +232,14 @@ async function openLatest(disk: ReadableDisk): Promise<{ local: string; file: Di
     const parsed = parseFileName(name);
     return parsed?.kind === "snap" && !parsed.isTemporary;
   });
-  const local = stored.toSorted().at(-1) ?? "";
+  const local = stored.toSorted().at(-1);
+  // A listing can miss a file that is being renamed, and somebody may have deleted the files.
+  if (local === undefined) {
+    throw new RaftError(
+      "unavailable",
+      "the snapshot to be saved is no longer in the data directory",
+    );
+  }
   return { local, file: await disk.open(local) };
 }
 
