@@ -29,7 +29,7 @@ const longTests = {
   upgrades: /^packages\/cli\/test\/e2e\/upgrade.*\.long\./,
   package: /^scripts\/install\//,
   /** These tests demand rates, measure a process, or keep seven members quiet, so nothing runs beside them. */
-  "slow-network": /\/(slow-network[^/]*|app\/test\/service|footprint)\.long\./,
+  "slow-network": /\/(slow-network[^/]*|app\/test\/service|footprint|database-load)\.long\./,
   "power-failures": /^packages\/cli\/test\/e2e\/power-failures\.long\./,
   arm64: /^packages\/cli\/test\/e2e\/arm64\.long\./,
   exploration: /^packages\/sim\/test\/searches\.long\./,

@@ -1,43 +1,11 @@
 // Replicas in processes of their own, with default options, whose state machines are slow, hang or throw.
-import { readdirSync, statSync, writeFileSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { freePorts } from "@quorate/node";
-import { describe, test, type TestContext } from "vitest";
-import { carriedLoad } from "../../../../scripts/processes/carried-load.ts";
-import { testProcesses } from "../../../../scripts/processes/of-test.ts";
+import { describe, test } from "vitest";
 import { until } from "../../../node/test/until.ts";
-import { App } from "../instances.ts";
-
-const program = new URL("database-child.mjs", import.meta.url);
-
-/** Starts `size` replicas, which have applied a command, and of which the first leads. */
-async function newGroup(context: TestContext, size: number, options: object = {}) {
-  const processes = testProcesses(context);
-  const cwd = processes.directory();
-  const start = (id: number, own: object): Promise<App> => {
-    const given = JSON.stringify({ id, dataDir: `node-${id}`, ...options, ...own });
-    return new App(processes.node([program, given], { cwd, input: "open" })).ready();
-  };
-  const ports = await freePorts(size);
-  const cluster = Object.fromEntries(ports.map((port, at) => [at + 1, `127.0.0.1:${port}`]));
-  const all = await Promise.all(ports.map((_, at) => start(at + 1, { cluster })));
-  const [leader] = all as [App];
-  await leader.takeOver();
-  await leader.answers("write", "applied");
-
-  /** Compacts the log of a group of one, and starts a second node with `fault`. */
-  const newcomer = async (fault: string) => {
-    // The log keeps a tail of 10,000 entries.
-    for (let round = 0; round < 11; round++) await leader.ask("many 1000");
-    await leader.ask("snapshot");
-    const address = `127.0.0.1:${(await freePorts(1)).join()}`;
-    const joiner = await start(2, { cluster: { 2: address }, join: true });
-    await joiner.ask(`fault ${fault}`);
-    return { joiner, address, endRestore: () => writeFileSync(join(cwd, "gate"), "") };
-  };
-  return { cwd, all, leader, newcomer };
-}
+import type { App } from "../instances.ts";
+import { newGroup } from "./database-group.ts";
 
 function snapshotBytesIn(directory: string): number {
   return readdirSync(directory, { recursive: true, encoding: "utf8" })
@@ -96,45 +64,6 @@ test("a new member needs one snapshot, although much is written during its resto
   endRestore();
   context.expect(await joiner.ask("count")).toBe(await leader.ask("count"));
   context.expect(joiner.process.stdout.match(/^restores$/gm)).toHaveLength(1);
-});
-
-test("a burst at a synchronous database keeps its leader, and the excess is busy", async (context) => {
-  const { expect } = context;
-  const { all, leader } = await newGroup(context, 3);
-  // The leader is silent while it takes the burst in, so a slow machine gets fewer and costlier commands.
-  const count = await carriedLoad({ min: 500, max: 2000, speedForMax: 1 });
-  // These commands would take 10 s, and have a deadline of 5 s.
-  const commandMs = 10_000 / count;
-  // A call that is delayed takes longer than a larger one after it, as if commands cost nothing.
-  await leader.ask(`cost ${12 * commandMs}`);
-  await leader.ask("write");
-  // The followers are slower, since a leader rightly hands over to one that is far ahead.
-  for (const app of all) await app.ask(`cost ${(app === leader ? 1 : 2) * commandMs}`);
-  await leader.ask("many 2");
-  const [term, before] = [await leader.ask("status term"), Number(await leader.ask("count"))];
-  const calls = JSON.parse(await leader.ask(`burst ${count}`)) as { code: string; ms: number }[];
-  const appliedCount = Number(await leader.ask("count")) - before;
-  expect(await leader.ask("status term")).toBe(term);
-  const refused = calls.filter(({ code }) => code === "busy");
-  expect(refused).not.toEqual([]);
-  // No command is refused that the database could have applied in three quarters of the deadline.
-  const admitted = calls.filter(({ code }) => code !== "busy");
-  expect(Math.max(...admitted.map(({ ms }) => ms))).toBeGreaterThan(3750);
-  expect(appliedCount).toBeLessThanOrEqual(calls.length - refused.length);
-  expect(calls[0]?.code).toBe("applied");
-});
-
-test("a database whose cost is for each call takes a steady load, and a burst", async (context) => {
-  const { all, leader } = await newGroup(context, 3);
-  for (const app of all) await app.ask("costOfCall 300");
-  for (let count = 0; count < 3; count++) await leader.ask("write");
-  const writes: Promise<string>[] = [];
-  for (; writes.length < 200; await delay(50)) writes.push(leader.ask("write"));
-  context.expect(new Set(await Promise.all(writes))).toEqual(new Set(["applied"]));
-  // If each command were taken to cost as much as a call, only 16 would fit into the deadline.
-  const count = await carriedLoad({ min: 200, max: 2000, speedForMax: 1 });
-  const calls = JSON.parse(await leader.ask(`burst ${count}`)) as { code: string }[];
-  context.expect(new Set(calls.map(({ code }) => code))).toEqual(new Set(["applied"]));
 });
 
 test("a follower whose state machine hangs keeps a bounded number of small commands", async (context) => {
