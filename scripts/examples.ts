@@ -87,7 +87,7 @@ function misnamed(example: Example): readonly string[] {
 }
 
 const config = {
-  extends: "../../../tsconfig.base.json",
+  extends: join(root, "tsconfig.base.json"),
   compilerOptions: {
     types: ["node"],
     moduleDetection: "force",
@@ -113,10 +113,7 @@ export type Folder = ReadonlyMap<string, Example>;
 /** Compiles programs, each in a folder of its own. Resolves with the errors, at the lines of their pages. */
 export async function compileFolders(folders: readonly Folder[]): Promise<readonly string[]> {
   if (folders.length === 0) return [];
-  // Inside the repository, so that packages can be resolved, and among the builds, so that git ignores it.
-  const builds = scratchFolder();
-  mkdirSync(builds, { recursive: true });
-  const folder = mkdtempSync(join(builds, "examples-"));
+  const folder = mkdtempSync(join(scratchFolder(), "examples-"));
   try {
     writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
     const saved = new Map(
