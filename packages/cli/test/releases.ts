@@ -38,22 +38,20 @@ type Program = readonly [commit: string, path: string];
  * second tier takes the one before it with `RELEASES=older`.
  */
 export function earlierPrograms(word = ""): readonly Program[] {
-  const all = programsWith(word);
+  const all = programsWith(word).slice(-2);
   if (process.env["RELEASES"] === "last") return all.slice(-1);
   return process.env["RELEASES"] === "older" ? all.slice(0, -1) : all;
 }
 
 /** The programs for a test that only the second tier runs, and so also runs with the last release. */
 export function programsOfSecondTier(word: string): readonly Program[] {
-  return process.env["RELEASES"] === "last" ? [] : programsWith(word);
+  return process.env["RELEASES"] === "last" ? [] : programsWith(word).slice(-2);
 }
 
-/** The programs whose code contains `word`, and not `laterWord`, whichever tier runs. */
+/** The programs of all releases whose code contains `word`, and not `laterWord`, whichever tier runs. */
 export function programsWith(word: string, laterWord?: string): readonly Program[] {
   const given = process.env["UPGRADE_FROM"];
-  const kept = releases()
-    .slice(-2)
-    .map(({ commit }) => join(released, `${commit}.mjs.br`));
+  const kept = releases().map(({ commit }) => join(released, `${commit}.mjs.br`));
   return (given === undefined ? kept : [given])
     .filter((path) => {
       const code = brotliDecompressSync(readFileSync(path));
