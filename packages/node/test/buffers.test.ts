@@ -18,6 +18,7 @@ test("a buffer is unsent until its write has ended, or its socket has closed", a
   queue.push([head, rest], "bulk");
   expect(unsent()).toEqual([true, true, true, true]);
   ends.shift()?.();
+  queue.confirm(100);
   expect(unsent()).toEqual([false, true, true, true]);
   ends.shift()?.();
   socket.destroy();
