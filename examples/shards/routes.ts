@@ -28,15 +28,15 @@ async function route(
     throw new RaftError("invalid_argument", `the parameter "${name}" is missing or malformed`);
   };
   const amount = (): number => Number(text("amount", /^[1-9]\d{0,8}$/));
-  // A request that comes after the tenant was deleted must not create it again.
+  // Only PUT creates a tenant, so a request that comes after its deletion gets `group_not_found`.
   const calls = async () => {
-    const replica = await host.replica(tenant, { stateMachine: wallet, create: false });
+    const replica = await host.replica(tenant, { stateMachine: wallet });
     return wallet.on(replica, { idempotencyKey: headers["idempotency-key"]?.toString() });
   };
 
   switch (method + action) {
     case "PUT":
-      await host.replica(tenant, { stateMachine: wallet });
+      await host.replica(tenant, { stateMachine: wallet, create: true });
       return [200, {}];
     case "DELETE":
       await host.remove(tenant);

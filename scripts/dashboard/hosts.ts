@@ -15,7 +15,7 @@ const tally = replicated({ initial: () => ({ count: 0 }), commands: { add: (stat
 const cluster = Object.fromEntries(peers.map((address, offset) => [offset + 1, address]));
 const settings = { clusterId: "shop", cluster, dataDir, tickMs: 500, onError() {} };
 const host = await startHost({ id: Number(id), ...settings });
-const options = { stateMachine: tally, timeoutMs: 600_000 };
+const options = { stateMachine: tally, create: true, timeoutMs: 600_000 };
 const [orders, , carts] = await Promise.all([
   host.replica("orders", options),
   host.replica("prices", options),

@@ -92,7 +92,7 @@ const drivers: readonly Driver[] = [
       const cluster = { 1: "127.0.0.1:7001", 2: "127.0.0.1:7002" };
       const start = (id) => startHost({ id, cluster, dataDir: "data/" + id, onError() {} });
       const hosts = await Promise.all([1, 2].map(start));
-      const [acme] = await Promise.all(hosts.map((host) => host.replica("acme", { stateMachine: wallet })));
+      const [acme] = await Promise.all(hosts.map((host) => host.replica("acme", { stateMachine: wallet, create: true })));
       await wallet.on(acme).deposit(30);
       (await import("node:fs")).writeFileSync("groups.json", JSON.stringify(hosts[0].status()));
       await Promise.all(hosts.map((host) => host.close()));

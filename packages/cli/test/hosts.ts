@@ -59,11 +59,11 @@ export async function startOwnHost(
     machines,
     quorate: (...words) => runHere([...words, "--endpoints", endpoint]),
     async write(name, ...notes) {
-      const replica = await host.replica(name, groups(name));
+      const replica = await host.replica(name, { ...groups(name), create: true });
       for (const note of notes) await replica.propose(note, patiently);
     },
     async read(name) {
-      const replica = await host.replica(name, { ...groups(name), create: false });
+      const replica = await host.replica(name, groups(name));
       return (await replica.read(null, patiently)).answer;
     },
   };

@@ -8,7 +8,7 @@ import { partsOf } from "../src/open/host.ts";
 import { restore, save, type Saved } from "./backups.ts";
 import { Cluster, found, Words } from "./cluster.ts";
 
-const options = { stateMachine: () => exactlyOnce(new Words()) };
+const options = { stateMachine: () => exactlyOnce(new Words()), create: true };
 const existing = { ...options, create: false };
 const groups = () => options;
 
@@ -349,7 +349,7 @@ longTest(
         if (broken.has(host.id)) throw new Error("out of luck");
         return ownSave();
       };
-      return host.replica("a", { stateMachine: () => stateMachine });
+      return host.replica("a", { stateMachine: () => stateMachine, create: true });
     });
     await cluster.done(replica.propose("saved"));
     expect((await cluster.done(save(cluster.node(1), "a"))).states).toHaveLength(1);

@@ -40,7 +40,7 @@ export class Words implements StateMachine<undefined, string[]> {
 }
 
 /** The options of a group of words. */
-export const words = { stateMachine: (): Words => new Words() };
+export const words = { stateMachine: (): Words => new Words(), create: true };
 
 /** Hosts with the ids from 1, and an election timeout of 1,000 ms. Hosts beyond the first ones join. */
 export class Cluster extends MemoryGroup<

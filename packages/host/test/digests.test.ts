@@ -14,7 +14,9 @@ test("the slow digests of all groups on a host together take a small share of th
   const stateMachine = (): Words => Object.assign(new Words(), { digest });
   const replicas = [];
   for (let group = 0; group < 8; group++) {
-    replicas.push(await cluster.done(cluster.node(1).replica(`g${group}`, { stateMachine })));
+    replicas.push(
+      await cluster.done(cluster.node(1).replica(`g${group}`, { stateMachine, create: true })),
+    );
   }
   for (let round = 0; round < 16; round++) {
     await cluster.done(Promise.all(replicas.map((replica) => replica.propose(Uint8Array.of(97)))));

@@ -34,7 +34,7 @@ test("a copy whose state machine hangs at its start is reported, and lets the ho
   stateMachine.snapshots.appliedIndex = () => new Promise(() => {});
   cluster
     .node(1)
-    .replica("orders", { stateMachine, copies: 1 })
+    .replica("orders", { stateMachine, copies: 1, create: true })
     .catch(() => {});
   await cluster.run(125_000);
   expect(cluster.errors).toEqual([expect.stringMatching(/Host 1 cannot open a copy.*"orders"/)]);
@@ -89,7 +89,7 @@ longTest.each([
       return results;
     };
     const orders = await cluster.done(
-      cluster.node(1).replica("orders", { stateMachine, copies: 1 }),
+      cluster.node(1).replica("orders", { stateMachine, copies: 1, create: true }),
     );
     for (let round = 0; round < 12; round++) {
       for (let call = 0; call < count; call++) orders.propose("x").catch(() => {});
@@ -110,7 +110,9 @@ test("a pause of the process during an apply is not blamed on the state machine"
     await sleep(50);
     return entries.map(({ data }) => data);
   };
-  const orders = await cluster.done(cluster.node(1).replica("orders", { stateMachine, copies: 1 }));
+  const orders = await cluster.done(
+    cluster.node(1).replica("orders", { stateMachine, copies: 1, create: true }),
+  );
   const applied = orders.propose("x", { timeoutMs: 60_000 });
   await cluster.run(500);
   clock.block(15_000);

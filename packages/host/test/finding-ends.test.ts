@@ -27,7 +27,7 @@ class Scene {
       return { apply, query: () => words.query(), snapshots: words.snapshots };
     };
     const options = { stateMachine, proposalCountMax: 2, isMemoryFull: () => scene.isMemoryFull };
-    const opening = cluster.nodes.map((host) => host.replica("a", options));
+    const opening = cluster.nodes.map((host) => host.replica("a", { ...options, create: true }));
     scene.replicas.push(...(await cluster.done(Promise.all(opening))));
     await cluster.done(scene.leader.transferLeadership(1));
     await cluster.run(1000);

@@ -52,12 +52,15 @@ test("what cannot be a group is refused before anything is created", async () =>
   const cluster = await Cluster.start(1);
   const host = cluster.node(1);
   const stateMachine = new Words();
-  await cluster.done(host.replica("first", { stateMachine }));
+  await cluster.done(host.replica("first", { stateMachine, create: true }));
   const calls: [() => Promise<unknown>, string][] = [
     [() => host.replica("", words), "a name must have 1 to 255 bytes"],
     [() => host.replica("a", undefined as never), "options must be an object"],
-    [() => host.replica("a", { stateMachine: {} as never }), "an object with apply and query"],
-    [() => host.replica("a", { stateMachine }), 'is that of the group "first"'],
+    [
+      () => host.replica("a", { stateMachine: {} as never, create: true }),
+      "an object with apply and query",
+    ],
+    [() => host.replica("a", { stateMachine, create: true }), 'is that of the group "first"'],
     [() => host.replica("a", { ...words, copies: 0 }), "copies must be an integer from 1 to 9"],
     [() => host.replica("a", { ...words, hosts: [2] }), "names 2, which is no host"],
     [() => host.replica("a", { ...words, hosts: [1], copies: 3 }), "the number of hosts"],
@@ -75,13 +78,13 @@ test("what cannot be a group is refused before anything is created", async () =>
 test("a name that is used again is another group, also for a host that was down", async () => {
   const cluster = await Cluster.start(3);
   const stateMachine = new Words();
-  const old = await cluster.done(cluster.node(1).replica("a", { stateMachine }));
+  const old = await cluster.done(cluster.node(1).replica("a", { stateMachine, create: true }));
   await cluster.onAll((host) => host.replica("a", words));
   await cluster.done(old.propose("old"));
   await wordsOf(cluster, old);
   cluster.kill(3);
   await cluster.done(cluster.node(2).remove("a"));
-  const fresh = await cluster.done(cluster.node(1).replica("a", { stateMachine }));
+  const fresh = await cluster.done(cluster.node(1).replica("a", { stateMachine, create: true }));
   await expect(old.propose("late")).rejects.toMatchObject({ code: "removed" });
   const third = await cluster.done((await cluster.start(3)).replica("a", words));
   await cluster.done(fresh.propose("new"));
@@ -244,7 +247,9 @@ test("a state machine that cannot even tell its size stops alone", async () => {
     }
   }
   const host = cluster.node(1);
-  const broken = await cluster.done(host.replica("a", { stateMachine: new Sizeless() }));
+  const broken = await cluster.done(
+    host.replica("a", { stateMachine: new Sizeless(), create: true }),
+  );
   await cluster.done(host.replica("b", words));
   await cluster.done(Promise.allSettled([broken.propose("a")]));
   await cluster.run(1000);

@@ -144,7 +144,9 @@ longTest("a plain state machine gets no entry twice when its copy returns", asyn
   const [restorable, plain] = [new Words(), new Words()];
   Object.assign(plain, { snapshots: undefined });
   const ask = (name: string, own: Words) =>
-    cluster.onAll((host) => host.replica(name, host.id === 1 ? { stateMachine: own } : words));
+    cluster.onAll((host) =>
+      host.replica(name, host.id === 1 ? { ...words, stateMachine: own } : words),
+    );
   await cluster.run(200);
   for (const replica of [await ask("a", restorable), await ask("b", plain)]) {
     await cluster.done(replica.propose("a"));

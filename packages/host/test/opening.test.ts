@@ -5,14 +5,14 @@ import { longTest } from "../../../scripts/suite/effort.ts";
 import { ownFormats, replicatedWith } from "../../typed/test/next-format.ts";
 import { Cluster, words } from "./cluster.ts";
 
-const existing = { ...words, create: false };
+const existing = { stateMachine: words.stateMachine };
 const notFound = { code: "group_not_found", outcome: "not-applied" };
 
-test("with create: false, a missing or removed group is not created", async () => {
+test("without create: true, a missing or removed group is not created", async () => {
   const cluster = await Cluster.start(1);
   const host = cluster.node(1);
   await expect(cluster.done(host.replica("a", existing))).rejects.toMatchObject(notFound);
-  const shards = host.shards("a", { ...existing, count: 2 });
+  const shards = host.shards("a", { ...existing, count: 2, create: false });
   await expect(cluster.done(shards)).rejects.toMatchObject(notFound);
   await cluster.done(host.replica("a", words));
   await cluster.done(host.replica("a", existing));
@@ -21,6 +21,7 @@ test("with create: false, a missing or removed group is not created", async () =
   await expect(cluster.done(host.replica("a", existing))).rejects.toMatchObject(notFound);
   expect(host.status().groups).toEqual([]);
   await expect(host.replica("a", { ...words, create: "no" as never })).rejects.toThrow("create");
+  expect((await cluster.done(host.shards("a", { ...existing, count: 2 }))).all).toHaveLength(2);
 });
 
 longTest("a host that is cut off opens the groups that it knows, and denies no other", async () => {
@@ -54,7 +55,8 @@ function counterOf({ clock }: Cluster) {
 test("closing one result of replica ends its calls and listeners, and those of no other", async () => {
   const cluster = await Cluster.start(1);
   const counter = counterOf(cluster);
-  const open = () => cluster.done(cluster.node(1).replica("a", { stateMachine: counter }));
+  const open = () =>
+    cluster.done(cluster.node(1).replica("a", { stateMachine: counter, create: true }));
   const [closed, kept] = [await open(), await open()];
   const calls = counter.on(closed);
   await cluster.done(calls.add());
@@ -79,7 +81,7 @@ test("closing one result of replica ends its calls and listeners, and those of n
 test("a program that opens its group for each request writes one entry for each", async () => {
   const cluster = await Cluster.start(1);
   const counter = counterOf(cluster);
-  const open = () => cluster.node(1).replica("a", { stateMachine: counter });
+  const open = () => cluster.node(1).replica("a", { stateMachine: counter, create: true });
   const request = async (key: string): Promise<number> => {
     await counter.on(await open()).add();
     await counter.on(await open(), { idempotencyKey: key }).add();

@@ -156,7 +156,9 @@ test("a successor gets no state machine while the removed copy on its host still
     return { apply, query: () => machine.query(), snapshots: machine.snapshots };
   };
   const open = (id: number) =>
-    cluster.node(id).replica("a", { stateMachine: id === 3 ? slow : words.stateMachine });
+    cluster
+      .node(id)
+      .replica("a", { stateMachine: id === 3 ? slow : words.stateMachine, create: true });
   const [old] = await cluster.done(Promise.all([open(1), open(2), open(3)]));
   await cluster.done(old.transferLeadership(1));
   await cluster.done(old.propose("old"));
@@ -180,7 +182,9 @@ test("a state machine that fails while its removed copy closes is emptied for th
   const cluster = await Cluster.start(3);
   const machine = new Words();
   const open = () =>
-    cluster.onAll((host) => host.replica("a", host.id === 1 ? { stateMachine: machine } : words));
+    cluster.onAll((host) =>
+      host.replica("a", host.id === 1 ? { ...words, stateMachine: machine } : words),
+    );
   const old = await open();
   await cluster.done(old.transferLeadership(1));
   await cluster.done(old.propose("old"));

@@ -33,7 +33,7 @@ async function deploy(cluster: Cluster, id: NodeId, version: "old" | "new") {
   const counter = counterOf(cluster, version);
   await cluster.done(cluster.node(id).close());
   const host = await cluster.start(id);
-  const replica = await cluster.done(host.replica("a", { stateMachine: counter }));
+  const replica = await cluster.done(host.replica("a", { stateMachine: counter, create: true }));
   return { replica, counter: counter.on(replica) };
 }
 
@@ -69,7 +69,9 @@ longTest(
 test("an argument that is too large is refused before it is encoded", async () => {
   const cluster = await Cluster.start(3);
   const counter = counterOf(cluster, "old");
-  const replica = await cluster.done(cluster.node(1).replica("a", { stateMachine: counter }));
+  const replica = await cluster.done(
+    cluster.node(1).replica("a", { stateMachine: counter, create: true }),
+  );
   const call: (text: string) => Promise<number> = counter.on(replica).add;
   await expect(cluster.done(call("x".repeat(5e6)))).rejects.toThrow("got 5000000 or more");
 });
@@ -94,7 +96,9 @@ longTest.each(Object.keys(mishaps))(
   async (mishap) => {
     const cluster = await Cluster.start(4);
     const counter = counterOf(cluster, "old");
-    const opening = cluster.nodes.map((host) => host.replica("a", { stateMachine: counter }));
+    const opening = cluster.nodes.map((host) =>
+      host.replica("a", { stateMachine: counter, create: true }),
+    );
     const replicas = await cluster.done(Promise.all(opening));
     const results: number[] = [];
     let isOver = false;
@@ -133,7 +137,7 @@ test.each(
     const cluster = await Cluster.start(3);
     const { clock } = cluster;
     const stateMachine = counterOf(cluster, "old");
-    const options = { stateMachine, callTimeoutMs, hosts: [1, 2] };
+    const options = { stateMachine, callTimeoutMs, hosts: [1, 2], create: true };
     const replicas = await cluster.done(
       Promise.all(ids.map((id) => cluster.node(id).replica("a", options))),
     );

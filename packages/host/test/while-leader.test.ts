@@ -76,7 +76,9 @@ test("the work follows the leader of a group from host to host", async () => {
 test("a host that closes aborts the work of a group that has no other copy", async () => {
   const cluster = await Cluster.start(1);
   const host = cluster.node(1);
-  const handle = await cluster.done(host.replica("a", { stateMachine: new Words(), copies: 1 }));
+  const handle = await cluster.done(
+    host.replica("a", { stateMachine: new Words(), copies: 1, create: true }),
+  );
   const runs = new LeaderRuns(cluster.clock, handle);
   await cluster.until(() => runs.all.length > 0);
   const [events, { term }] = [leadershipEventsOf(handle), handle.status()];

@@ -47,7 +47,10 @@ async function startInstance(make: () => Machine) {
 }
 
 async function startCopy(stateMachine: () => Machine) {
-  return closedLater(await startHost(await newPlace())).replica("a", { stateMachine });
+  return closedLater(await startHost(await newPlace())).replica("a", {
+    stateMachine,
+    create: true,
+  });
 }
 
 async function startRestored(snapshot: string, stateMachine: Machine) {

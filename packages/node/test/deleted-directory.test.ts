@@ -51,7 +51,7 @@ function startInstance({ options: { dataDir, onError } }: Place): Promise<Member
 
 async function startCopy({ options }: Place): Promise<Member> {
   const host = await untilTestEnds(startHost(options));
-  return host.replica("a", { stateMachine: () => new Ledger(), ...patient });
+  return host.replica("a", { stateMachine: () => new Ledger(), ...patient, create: true });
 }
 
 async function startBare({ dataDir, warnings }: Place): Promise<Member> {
@@ -211,7 +211,7 @@ longTest(
     const place = await newPlace();
     const host = await untilTestEnds(startHost(place.options));
     const open = (name: string) =>
-      host.replica(name, { stateMachine: () => new Ledger(), ...patient });
+      host.replica(name, { stateMachine: () => new Ledger(), ...patient, create: true });
     const [busy, idle] = [await open("busy"), await open("idle")];
     await idle.propose("idle", patient);
     await busy.propose("before", patient);
@@ -230,7 +230,11 @@ longTest(
 async function startTwoGroups(place: Place, busyMachine = new Ledger()) {
   const host = await untilTestEnds(startHost(place.options));
   const open = async (name: string, machine: Ledger) => {
-    const group = await host.replica(name, { stateMachine: () => machine, ...patient });
+    const group = await host.replica(name, {
+      stateMachine: () => machine,
+      ...patient,
+      create: true,
+    });
     await group.propose(name, patient);
     return group;
   };
@@ -310,7 +314,11 @@ longTest("a host that cannot save its groups stays, and is not ready", async () 
   needs("POSIX files");
   const place = await newPlace();
   const host = await untilTestEnds(startHost(place.options));
-  const group = await host.replica("a", { stateMachine: () => new Ledger(), ...patient });
+  const group = await host.replica("a", {
+    stateMachine: () => new Ledger(),
+    ...patient,
+    create: true,
+  });
   await group.propose("before", patient);
   const parent = dirname(place.dataDir);
   deleteAll(parent);

@@ -37,7 +37,7 @@ async function start() {
   const host = closedLater(
     await startHost({ ...place, tickMs: 10, groups: () => ({ stateMachine }) }),
   );
-  const acme = await host.replica("acme", { stateMachine });
+  const acme = await host.replica("acme", { stateMachine, create: true });
   await acme.propose("paid", patient);
   return { host, acme, folder: await temporaryDirectory() };
 }

@@ -71,7 +71,7 @@ const calls = {
     leaders: shards.all.filter((shard) => shard.status().role === "leader").length,
   }),
   async openRoom(hosts) {
-    room = await host.replica("room", { stateMachine: roomTally, hosts, ...long });
+    room = await host.replica("room", { stateMachine: roomTally, hosts, ...long, create: true });
     return host.status().groups.find(({ name }) => name === "room").id;
   },
   addToRoom: (key) =>

@@ -91,7 +91,7 @@ test("members and a witness work together in the midst of a change of their secr
 
 longTest("hosts with the same secret serve a group", async () => {
   const { nodes, refusals } = await startGroup(startHost, { secret }, { secret }, { secret });
-  const options = { stateMachine: () => stateMachine, timeoutMs: 60_000 };
+  const options = { stateMachine: () => stateMachine, create: true, timeoutMs: 60_000 };
   await Promise.all(nodes.map((host) => host.replica("shared", options)));
   expect(refusals.flat()).toEqual([]);
 });

@@ -55,7 +55,10 @@ const kinds = {
   },
   async "a host"(dataDir: string): Promise<void> {
     const host = await startHost(await alone(dataDir));
-    const replica = await closedLater(host).replica("a", { stateMachine: () => new Ledger() });
+    const replica = await closedLater(host).replica("a", {
+      stateMachine: () => new Ledger(),
+      create: true,
+    });
     await replica.propose("a", patient);
     await host.close();
   },

@@ -48,7 +48,7 @@ test("a host keeps its groups across a restart, and its directory to itself", as
   const options = await alone();
   const { dataDir } = options;
   const first = await start(options);
-  await (await first.replica("a", { stateMachine: counter })).propose("one");
+  await (await first.replica("a", { stateMachine: counter, create: true })).propose("one");
   await expect(startHost(options)).rejects.toMatchObject({ code: "locked" });
   const log = join(dataDir, "host-logs", "group-1-1");
   expect(await inspectDataDir(log)).toMatchObject({ holder: { pid: process.pid } });
@@ -64,7 +64,7 @@ test("a host keeps its groups across a restart, and its directory to itself", as
   }
   await expect(startHost({ ...options, clusterId: "other" })).rejects.toThrow("wrong_identity");
   const again = await start(options);
-  const replica = await again.replica("a", { stateMachine: counter });
+  const replica = await again.replica("a", { stateMachine: counter, create: true });
   expect((await replica.read(undefined)).answer).toBe(1);
 });
 
@@ -88,7 +88,9 @@ longTest(
       return start({ id, cluster, dataDir: await temporaryDirectory(), onError });
     };
     const [first, second] = [await startEmpty(1), await startEmpty(2)];
-    await Promise.all([first, second].map((host) => host.replica("a", { stateMachine: counter })));
+    await Promise.all(
+      [first, second].map((host) => host.replica("a", { stateMachine: counter, create: true })),
+    );
     await second.close();
     const hosts = [first, await startEmpty(2)];
     const steps = /`join: true`.*members\.add.*members\.remove\(2\)/;
@@ -114,7 +116,11 @@ test("a copy that fails is reported, and leaves its flight record beside its log
     onError: ({ message }) => errors.push(message),
     onFlightRecord: (result) => records.push(result),
   });
-  const replica = await host.replica("a", { stateMachine: counter, flightRecorderBytes: 65_536 });
+  const replica = await host.replica("a", {
+    stateMachine: counter,
+    flightRecorderBytes: 65_536,
+    create: true,
+  });
   await expect(replica.propose(Uint8Array.of(0))).rejects.toThrow("state_machine_failed");
   await host.close();
   const path = join(options.dataDir, "host-logs", "group-1-1", "flight-1.qfr");

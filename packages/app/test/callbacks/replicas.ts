@@ -283,7 +283,11 @@ async function hostStarter(trial: Trial) {
 /** A group on a host that somebody else has started. */
 export const hosted: Stage = async (trial) => {
   const host = await trial.as("stranger", await hostStarter(trial));
-  const group = await host.replica("a", { stateMachine: machineOf(trial), copies: 1 });
+  const group = await host.replica("a", {
+    stateMachine: machineOf(trial),
+    copies: 1,
+    create: true,
+  });
   const hasStopped = (): boolean => trial.warnings.some((text) => text.includes("has stopped"));
   return { ...sceneOf(trial, group), hasStopped };
 };
@@ -292,7 +296,7 @@ export const hosted: Stage = async (trial) => {
 export const restartedHost: Stage = async (trial) => {
   const open = await hostStarter(trial);
   const plain: Machine = { apply: (entries) => entries.map(({ data }) => data), query() {} };
-  const sound = { stateMachine: () => ({ ...plain }), copies: 1 };
+  const sound = { stateMachine: () => ({ ...plain }), copies: 1, create: true };
   let host = await open();
   await (await host.replica("a", sound)).propose("a");
   await host.close();

@@ -24,7 +24,7 @@ const host = await startHost({ ...options, groups: () => ({ stateMachine }) });
 process.on("message", (name) => void answerAndClose(name));
 
 async function answerAndClose(name) {
-  const replica = await host.replica(name, { stateMachine, create: false });
+  const replica = await host.replica(name, { stateMachine });
   process.send({ answer: (await replica.read(null, { timeoutMs: 60_000 })).answer });
   await host.close();
   process.disconnect();

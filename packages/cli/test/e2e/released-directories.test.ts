@@ -218,7 +218,7 @@ test.for(sampled(releasesWith("hosts"), 1))(
     for (const host of [one, two, three]) {
       expect(await talliesOf(host)).toEqual([...shardedTallies, { successor: 1 }]);
     }
-    const again = tally.on(await three.replica("gone", twoCopies), budget);
+    const again = tally.on(await three.replica("gone", { ...twoCopies, create: true }), budget);
     await again.add("new");
     expect(await again.all()).toEqual({ new: 1 });
     const status = three.status();
@@ -262,7 +262,7 @@ test.for(releasesWith("restoring"))(
     for (const host of hosts) {
       expect(await talliesOf(host)).toEqual([...shardedTallies, { once: 1, later: 1 }]);
     }
-    const unfinished = hosts[0].replica("unfinished", { ...twoCopies, create: false });
+    const unfinished = hosts[0].replica("unfinished", twoCopies);
     await expect(unfinished).rejects.toMatchObject({ code: "group_not_found" });
   },
 );

@@ -21,7 +21,7 @@ async function openKeys() {
     queries: { has: ({ keys }, key) => keys.has(key) },
   });
   const host = await startHost(options);
-  return stateMachine.on(await host.replica("keys", { stateMachine, ...patient }));
+  return stateMachine.on(await host.replica("keys", { stateMachine, ...patient, create: true }));
 }
 
 const keys = await openKeys();

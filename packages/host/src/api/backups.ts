@@ -43,7 +43,7 @@ export interface SavedState {
 export interface HostBackups {
   /** The names of all groups and sets of shards, in the order of their creation. Needs a majority of the hosts. */
   names(options?: CallOptions): Promise<string[]>;
-  /** Finds the name as `create: false` does, and returns its backups: one for a group, or one for each shard. */
+  /** Finds the name as `Host.replica` does, and returns its backups: one for a group, or one for each shard. */
   find(
     name: string,
     options?: CallOptions,

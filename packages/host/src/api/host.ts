@@ -73,11 +73,12 @@ export type GroupMachine<Query, Answer> =
 export interface GroupOptions<Query, Answer> extends GroupLimits, CallOptions {
   readonly stateMachine: GroupMachine<Query, Answer>;
   /**
-   * With `false`, the call never creates the group, and rejects with `group_not_found` if there is none.
-   * What any host has created before the call is found. Without a majority of the hosts, only a name that
-   * this host already knows is found, and the call otherwise waits.
+   * With `true`, the call creates the group if there is none. Otherwise it rejects with `group_not_found`, so
+   * that a late request cannot bring a removed group back, empty. What any host has created before the call is
+   * found. Without a majority of the hosts, only a name that this host already knows is found, and the call
+   * otherwise waits.
    *
-   * @default true
+   * @default false
    */
   readonly create?: boolean | undefined;
   /**
@@ -172,7 +173,7 @@ export interface Host {
    */
   readonly backups: HostBackups;
   /**
-   * Opens the group `name`, and creates it if it does not exist. The result works wherever the
+   * Opens the group `name`, which must exist unless `create` is true. The result works wherever the
    * copies are, even while they move. If this host has no copy, calls go to a host that has one. A program may
    * call this for each request, and need not close the results. While the name is being restored, the call waits.
    *

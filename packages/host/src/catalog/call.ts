@@ -86,7 +86,12 @@ export function untilRestored(call: Scope, catalog: Catalog, named: NameRecord):
  * Finds a name that is in use. A name that this host knows is found without a majority of the hosts. But only
  * a majority can tell that a name does not exist, and then this rejects with `group_not_found`.
  */
-export async function findName(call: Scope, deps: CallDeps, name: string): Promise<NameRecord> {
+export async function findName(
+  call: Scope,
+  deps: CallDeps,
+  name: string,
+  remedy = "",
+): Promise<NameRecord> {
   const { catalog } = deps;
   for (let isCurrent = await catalog.catchUp(call.left); ;) {
     call.checkOpen();
@@ -94,7 +99,8 @@ export async function findName(call: Scope, deps: CallDeps, name: string): Promi
     if (named !== undefined && catalog.state.restores.has(named.first)) {
       await untilRestored(call, catalog, named);
     } else if (named !== undefined && !isRetired(catalog.state, named)) return named;
-    else if (isCurrent) throw new RaftError("group_not_found", `there is no group ${shown(name)}`);
+    else if (isCurrent)
+      throw new RaftError("group_not_found", `there is no group ${shown(name)}${remedy}`);
     else {
       await catchUp(call, deps);
       isCurrent = true;

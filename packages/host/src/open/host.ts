@@ -177,7 +177,7 @@ export class RunningHost implements Host {
     const { catalog, copies, definitions } = this.#parts;
     checkObject(options);
     const spec = specOf(name, options, isShards);
-    const { create = true } = options;
+    const { create = isShards } = options;
     checkFlag("create", create);
     const definition = definitions.of(options, isShards, isShards ? "host.shards" : "host.replica");
     return runCall(this.#parts, options, async (call) => {
@@ -186,7 +186,7 @@ export class RunningHost implements Host {
       for (;;) {
         const named = create
           ? (catalog.state.names.get(name) ?? (await this.#create(spec, definition, call)))
-          : await findName(call, this.#parts, name);
+          : await findName(call, this.#parts, name, ": only a call with create: true creates one");
         call.checkOpen();
         if (named === undefined) continue;
         if (catalog.state.restores.has(named.first)) {

@@ -26,7 +26,7 @@ import type { RestoreGroupOptions } from "./options.ts";
  * const wallet = replicated({ initial: () => ({ cents: 0 }), commands: {} });
  * const groups = () => ({ stateMachine: wallet });
  * const host = await startHost({ id: 1, cluster: { 1: "127.0.0.1:7001" }, dataDir: "data", groups });
- * await host.replica("acme", { stateMachine: wallet });
+ * await host.replica("acme", { stateMachine: wallet, create: true });
  * await backUpGroup(host, "acme", "backups/");
  * await host.remove("acme");
  * await restoreGroup(host, "backups/acme.snap", { name: "acme" });

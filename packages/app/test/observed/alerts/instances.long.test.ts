@@ -122,7 +122,7 @@ for (const outage of [5 * minute, 3 * day]) {
 async function hosts(scraper: Scraper, stateMachine = words.stateMachine) {
   const cluster = await Hosts.start(4);
   const orders = await cluster.onAll((host) =>
-    host.replica("orders", { stateMachine, hosts: [2, 3, 4] }),
+    host.replica("orders", { stateMachine, hosts: [2, 3, 4], create: true }),
   );
   await cluster.run(8000);
   for (const host of cluster.nodes) watch(scraper, host.id, host);
