@@ -120,7 +120,7 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
     this.#events = new Events(deps.clock, () => false, deps.onFunctionError);
     this.members = new MembersCalls({
       list: () => this.#current.replica.members.list(),
-      plan: (wish, ifIndex) => this.#current.replica.members.plan(wish, { ifIndex }),
+      plan: (wish, options) => this.#current.replica.members.plan(wish, options),
       change: (wish, options) =>
         this.#call(options, (replica, left) => replica.members.change(wish, left)),
     });

@@ -66,7 +66,7 @@ test("the work follows the leader of a group from host to host", async () => {
   await cluster.run(5000);
   expect(working()).toHaveLength(1);
   const first = at(working(), 0);
-  const ifTerm = at(runs, first).all.at(-1)?.term;
+  const ifTerm = at(runs, first).all.at(-1)?.term ?? 0;
   await cluster.done(at(handles, first).propose("one", { ifTerm }));
   await cluster.done(at(cluster.nodes, first).close());
   await cluster.until(() => working().length === 1 && working()[0] !== first);

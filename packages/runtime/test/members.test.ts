@@ -278,11 +278,13 @@ test("what cannot be is refused at once, and harms nothing", async () => {
     change(leader, { kind: "set", voters: [] }),
     change(leader, { kind: "remove", id: 0 }),
     change(leader, { kind: "demote", id: 2 }, { ifIndex: -1 }),
+    change(leader, { kind: "demote", id: 2 }, { ifIndex: undefined as never }),
   ];
   await group.untilSettled(wrong);
   expect(wrong.map(({ code }) => code)).toEqual([
     "invalid_change",
     "invalid_change",
+    "invalid_argument",
     "invalid_argument",
     "invalid_argument",
   ]);

@@ -238,8 +238,8 @@ class Swarm {
     }
     const wish = wishes[this.#below(wishes.length)];
     if (wish === undefined) return;
-    const ifIndex = this.#below(4) === 0 ? view.index : undefined;
-    this.#watch(members.change(wish, { ifIndex }));
+    const options = this.#below(4) === 0 ? { ifIndex: view.index } : {};
+    this.#watch(members.change(wish, options));
     if (wish.kind === "replace" || wish.kind === "add") await this.start(fresh);
   }
 

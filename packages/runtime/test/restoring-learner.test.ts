@@ -132,12 +132,13 @@ test("a replacement gives its learner a vote, although the old voter is removed 
 });
 
 /** Starts to add node 4 to a group of three, and returns while that node restores. */
-async function adding(role: string, options: ChangeOptions = {}) {
+async function adding(role: string, options: ChangeOptions = {}, hasIfIndex = true) {
   const cluster = await compacted(3);
   const end = await joiner(cluster, 4);
   const caller = role === "leader" ? cluster.leader : at(cluster.followers, 0);
   const { members } = caller.replica;
-  const all = { timeoutMs: 5000, ifIndex: members.list().index, ...options };
+  const condition = hasIfIndex && { ifIndex: members.list().index };
+  const all = { timeoutMs: 5000, ...condition, ...options };
   const add = new Watched(members.add({ id: 4, address: "" }, all));
   await cluster.run(2000, 50);
   /** Ends the restore after twice the timeout, and returns how the add ends. */
@@ -243,10 +244,10 @@ longTest("several calls can wait for the same promotion", async () => {
 });
 
 longTest.each([
-  ["goes on", { ifIndex: undefined }, "resolved"],
-  ["ends if it has an ifIndex", {}, "catch_up_failed"],
-])("a dead voter is removed during a restore, and the add %s", async (_, options, code) => {
-  const { cluster, caller, finish } = await adding("leader", options);
+  ["goes on", false, "resolved"],
+  ["ends if it has an ifIndex", true, "catch_up_failed"],
+])("a dead voter is removed during a restore, and the add %s", async (_, hasIfIndex, code) => {
+  const { cluster, caller, finish } = await adding("leader", {}, hasIfIndex);
   const { id } = at(cluster.followers, 0);
   cluster.kill(id);
   expect((await cluster.done(caller.replica.members.remove(id))).removed).toEqual([id]);

@@ -182,6 +182,7 @@ test.each([
   ["/v1/members", '{"kind":"remove","id":1e300}', "id must be an integer of at least 1"],
   ["/v1/members", '{"kind":"remove","id":1,"frob":1}', 'unknown field "frob"'],
   ["/v1/members", '{"kind":"remove","id":1,"ifIndex":-1}', "ifIndex must be an integer"],
+  ["/v1/members", '{"kind":"remove","id":1,"ifIndex":null}', "ifIndex is null"],
   ["/v1/members", '{"kind":"remove","id":1,"dryRun":1}', "dryRun must be true or false"],
   ["/v1/members", '{"kind":"remove","id":1,"timeoutMs":3600001}', "timeoutMs must be at most"],
   ["/v1/members", '{"kind":"add","id":1}', "address is missing"],
@@ -345,6 +346,9 @@ test("a client changes members, hands over, and copies a snapshot of a real node
   expect(plan.steps).toMatchObject([{ changes: [{ kind: "add-learner", id: 2 }] }]);
   const after = await client.changeMembers(add, { ifIndex: index });
   expect(after.confState.learners).toEqual([2]);
+  const unset = [{ kind: "remove", id: 2 }, { ifIndex: undefined as never }] as const;
+  await expect(client.planMembers(...unset)).rejects.toThrow("ifIndex must be an index");
+  await expect(client.changeMembers(...unset)).rejects.toThrow("ifIndex must be an index");
   const late = [{ kind: "remove", id: 2 }, { ifIndex: index }] as const;
   for (const refused of [client.planMembers(...late), client.changeMembers(...late)]) {
     await expect(refused).rejects.toThrow(

@@ -84,7 +84,7 @@ describe.for(ways)("a command with ifTerm: %s", (way) => {
       new Watched(atFollower("a", { ifTerm: term })),
       ...[0, term + 1].map((ifTerm) => new Watched(call("b", { ifTerm }))),
     ];
-    const invalid = [String(term), term + 0.5, -1, NaN, null].map(
+    const invalid = [String(term), term + 0.5, -1, NaN, null, undefined].map(
       (ifTerm) => new Watched(call("c", { ifTerm: ifTerm as number })),
     );
     await cluster.settle();

@@ -23,7 +23,9 @@ function wrongCalls(): (readonly [
     { ttl: 1 },
     { ttlMs: 0 },
     { ifAbsent: 1 },
+    { ifAbsent: undefined },
     { ifRevision: "2" },
+    { ifRevision: undefined },
     { lease: {} },
     { idempotencyKey: "" },
     { timeoutMs: -1 },
@@ -52,6 +54,7 @@ function wrongCalls(): (readonly [
     ...[undefined, { if: {} }, { else: [{ set: "a" }] }].map(
       (wrong) => ["transaction", wrong] as const,
     ),
+    ["delete", "a", { ifRevision: undefined }],
     ["get", "a", { consistency: "strong" }],
     ["get", "a", null],
     ["get", "a", 5000],

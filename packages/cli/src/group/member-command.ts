@@ -28,12 +28,13 @@ export async function memberChangeCommand(
   settings: ChangeSettings,
 ): Promise<number> {
   const { dryRun, ifIndex, json } = settings;
+  const condition = ifIndex === undefined ? {} : { ifIndex };
   if (dryRun) {
-    const plan = await withClient(settings, (client) => client.planMembers(wish, { ifIndex }));
+    const plan = await withClient(settings, (client) => client.planMembers(wish, condition));
     process.stdout.write(json ? `${JSON.stringify(plan)}\n` : renderPlan(plan));
     return exitStatus.ok;
   }
-  const members = await withClient(settings, (client) => client.changeMembers(wish, { ifIndex }));
+  const members = await withClient(settings, (client) => client.changeMembers(wish, condition));
   process.stdout.write(json ? `${JSON.stringify(members)}\n` : renderMembers(members));
   return exitStatus.ok;
 }

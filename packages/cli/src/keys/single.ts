@@ -88,6 +88,10 @@ function ifRevisionOption(): Option {
   ).argParser(integer(0, Number.MAX_SAFE_INTEGER));
 }
 
+function conditionOf(ifRevision: number | undefined): { readonly ifRevision?: number } {
+  return ifRevision === undefined ? {} : { ifRevision };
+}
+
 const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5 };
 
 function parseTtl(text: string): number {
@@ -98,12 +102,12 @@ function parseTtl(text: string): number {
 }
 
 async function putCommand(key: string, value: string, settings: PutSettings): Promise<number> {
-  const { ifAbsent, ifRevision, ttl: ttlMs, json } = settings;
+  const { ifAbsent = false, ifRevision, ttl: ttlMs, json } = settings;
   const keyBytes = parseKey(key);
   const valueBytes = await readValue(value);
-  if (json || (ifAbsent ?? ifRevision ?? ttlMs) !== undefined) {
+  if (json || ifAbsent || (ifRevision ?? ttlMs) !== undefined) {
     const { revision } = await withStore(settings, (store) =>
-      store.put(keyBytes, valueBytes, { ifAbsent, ifRevision, ttlMs }),
+      store.put(keyBytes, valueBytes, { ifAbsent, ttlMs, ...conditionOf(ifRevision) }),
     );
     await report(settings, `stored at revision ${revision}`, { revision });
   } else {
@@ -143,7 +147,7 @@ async function deleteCommand(key: string, settings: DeleteSettings): Promise<num
   const keyBytes = parseKey(key);
   if (json || prefix || ifRevision !== undefined) {
     const { revision, count } = await withStore(settings, (store) =>
-      store.delete(prefix ? { prefix: keyBytes } : keyBytes, { ifRevision }),
+      store.delete(prefix ? { prefix: keyBytes } : keyBytes, conditionOf(ifRevision)),
     );
     if (count === 0 && !prefix) return notFound(key);
     const text = `deleted ${keyCountText(count)} at revision ${revision}`;

@@ -58,6 +58,12 @@ export class JsonFields {
     return this.require(name, this.integer(name, 0));
   }
 
+  /** The integer of at least 0 in field `name`. Null is refused, since it would silently be no condition. */
+  condition(name: string): number | undefined {
+    if (this.#fields.get(name) !== null) return this.integer(name, 0);
+    return refuse(`${this.#path}${name} is null: leave it out for no condition`);
+  }
+
   /** The bytes in field `name`: see `bufferAt`. */
   buffer(name: string): Buffer | undefined {
     return this.#take(name, bufferAt);

@@ -1,5 +1,5 @@
 import type { LogIndex, NodeId } from "@quorate/core";
-import type { MemberWish, SnapshotTaken } from "@quorate/runtime";
+import { checkIfIndex, type MemberWish, type SnapshotTaken } from "@quorate/runtime";
 import type { MembersAnswer, PlanAnswer } from "../api/admin-answer.ts";
 import { ApiError } from "../api/error.ts";
 import { givenBytes } from "../api/given-bytes.ts";
@@ -118,8 +118,8 @@ export interface ClientStatusOptions extends ClientCallOptions {
 
 /** Options of a membership change. */
 export interface ClientChangeOptions extends ClientCallOptions {
-  /** Makes the change only if the configuration is still the one at this `index`. */
-  readonly ifIndex?: LogIndex | undefined;
+  /** Makes the change only if the configuration is still the one at this `index`. Undefined is refused. */
+  readonly ifIndex?: LogIndex;
 }
 
 /** A committed write. */
@@ -201,6 +201,7 @@ export class Client {
    * for the same change again. The timeout is extended while a new voter restores a snapshot.
    */
   async changeMembers(wish: MemberWish, options: ClientChangeOptions = {}): Promise<MembersAnswer> {
+    checkIfIndex(options);
     const body = jsonBody({ ...wish, ifIndex: options.ifIndex });
     const headers = { [interimHeader]: "true" };
     const request = { method: "POST", path: "/v1/members", headers, body, need: "ready" } as const;
@@ -209,6 +210,7 @@ export class Client {
 
   /** Resolves with the steps that `changeMembers` would take for `wish`. Changes nothing. */
   async planMembers(wish: MemberWish, options: ClientChangeOptions = {}): Promise<PlanAnswer> {
+    checkIfIndex(options);
     const body = jsonBody({ ...wish, ifIndex: options.ifIndex, dryRun: true });
     return decodePlan(await this.#post("/v1/members", body, options));
   }

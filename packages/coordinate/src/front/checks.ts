@@ -26,6 +26,12 @@ export const readFields: Fields = {
   revision: "positive",
 };
 
+/** What to pass in place of a condition that is undefined. Ignoring one would make its write unconditional. */
+const conditionRemedies: ReadonlyMap<string, string> = new Map([
+  ["ifRevision", "pass entry?.revision ?? 0, where 0 requires that the key does not exist"],
+  ["ifAbsent", "pass true or false"],
+]);
+
 /** Throws `invalid_argument` unless `given` has only `fields`: a misspelt condition must not be ignored. */
 export function checkFields(what: string, given: unknown, fields: Fields): void {
   if (typeof given !== "object" || given === null) {
@@ -38,7 +44,11 @@ export function checkFields(what: string, given: unknown, fields: Fields): void 
       throw invalid(`${what} cannot have ${shown(name)}, only ${Object.keys(fields).join(", ")}`);
     }
     const value: unknown = Reflect.get(given, name);
-    if (value === undefined) continue;
+    if (value === undefined) {
+      const remedy = conditionRemedies.get(name);
+      if (remedy === undefined) continue;
+      throw invalid(`${name} is undefined: ${remedy}, or leave it out for no condition`);
+    }
     if (kind !== "boolean") checkWhole(name, value, kind === "whole" ? 0 : 1);
     else checkFlag(name, value, "invalid_argument");
   }

@@ -25,9 +25,9 @@ export interface StoreDeleteOptions extends StoreWriteOptions {
    * Makes the call reject with `precondition_failed` unless the key's `revision` is this one. 0
    * requires that the key does not exist.
    *
-   * Undefined sets no condition at all, so after a `get`, pass `entry?.revision ?? 0`.
+   * Undefined is refused with `invalid_argument`, so after a `get`, pass `entry?.revision ?? 0`.
    */
-  readonly ifRevision?: Revision | undefined;
+  readonly ifRevision?: Revision;
   /** Whether the result includes the entries as they were before the write. */
   readonly previous?: boolean | undefined;
 }
@@ -37,8 +37,8 @@ export interface StoreDeleteOptions extends StoreWriteOptions {
  * earlier put gave it one of the two.
  */
 export interface StorePutOptions extends StoreDeleteOptions {
-  /** Makes the call reject with `precondition_failed` if the key exists. */
-  readonly ifAbsent?: boolean | undefined;
+  /** Makes the call reject with `precondition_failed` if the key exists. Undefined is refused. */
+  readonly ifAbsent?: boolean;
   /**
    * Deletes the key no sooner than this many milliseconds after the call.
    *

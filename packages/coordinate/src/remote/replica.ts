@@ -42,7 +42,7 @@ export class RemoteReplica implements Replica<KvQuery, KvAnswer> {
     this.#deps = deps;
     this.members = new MembersCalls({
       list: () => facts.current("members"),
-      plan: (wish, ifIndex) => remote.ask("planMembers", [wish, ifIndex]),
+      plan: (wish, { ifIndex }) => remote.ask("planMembers", [wish, ifIndex]),
       change: async (wish, options) =>
         remote.call(
           "changeMembers",

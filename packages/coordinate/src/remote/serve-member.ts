@@ -107,7 +107,8 @@ function serveReplica(link: Link, { replica, callTimeoutMs }: RunningMember): vo
       inGroup(count).transferLeadership(to, servedOptions(sent, call)),
     changeMembers: ([count, wish, sent], call) =>
       inGroup(count).members.change(wish, servedOptions(sent, call)),
-    planMembers: ([wish, ifIndex]) => replica.members.plan(wish, { ifIndex }),
+    planMembers: ([wish, ifIndex]) =>
+      replica.members.plan(wish, ifIndex === undefined ? {} : { ifIndex }),
     forgetLeader: () => replica.forgetLeader(),
   });
 }

@@ -169,7 +169,7 @@ export class MemberChanges {
     try {
       return await this.#node.replica.members.change(wish, {
         ...left(),
-        ifIndex,
+        ...(ifIndex !== undefined && { ifIndex }),
         isTimeoutFixed: true,
       });
     } catch (error) {

@@ -33,10 +33,11 @@ export interface TermOption {
    *
    * A command that is in the log already may still be committed by the next leader. If its entry is
    * replaced, the call fails with the outcome "not-applied". Not even a host forwards such a command.
+   * Undefined is refused with `invalid_argument`.
    *
    * @default any term, and a follower forwards the command
    */
-  readonly ifTerm?: Term | undefined;
+  readonly ifTerm?: Term;
 }
 
 /** Options of a read. */
@@ -81,11 +82,11 @@ export interface ChangeOptions extends CallOptions {
   /**
    * Makes the change only if the configuration is still the one at this log index, as given by a
    * `MembersView`; otherwise it is refused as `configuration_changed`. A new address or priority counts as a
-   * change, too.
+   * change, too. Undefined is refused with `invalid_argument`.
    *
    * @default whatever the configuration is
    */
-  readonly ifIndex?: LogIndex | undefined;
+  readonly ifIndex?: LogIndex;
   /**
    * How long the change may take, including the time to catch up, in milliseconds. It must be more
    * than 0, and less than 2^31. The time in which the state machine of a new voter

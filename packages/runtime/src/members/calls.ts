@@ -1,4 +1,4 @@
-import { isSafe, type LogIndex, type NodeId, RaftError, shownForNumber } from "@quorate/core";
+import { isSafe, type NodeId, RaftError, shownForNumber } from "@quorate/core";
 import type { MemberPlan } from "../api/member-plan.ts";
 import { type Calls, methods } from "../calls/calls.ts";
 import { decodeChanged, encodeChangeMembers } from "./codec.ts";
@@ -8,9 +8,11 @@ import type { MembersView } from "../api/members-view.ts";
 import type { ChangeOptions, ReplicaMembers } from "../api/replica.ts";
 import { viewOf } from "./view.ts";
 
+type IndexOption = Pick<ChangeOptions, "ifIndex">;
+
 /** The calls from which all others follow. */
 export interface MembersSource extends Pick<ReplicaMembers, "list"> {
-  plan(wish: MemberWish, ifIndex: LogIndex | undefined): MemberPlan;
+  plan(wish: MemberWish, options: IndexOption): MemberPlan;
   change(wish: MemberWish, options: ChangeOptions): Promise<MembersView>;
 }
 
@@ -18,10 +20,10 @@ export interface MembersSource extends Pick<ReplicaMembers, "list"> {
 export function membersCallsOf(members: Members, calls: Calls, timeoutMs: number): MembersCalls {
   return new MembersCalls({
     list: () => members.view(),
-    plan: (wish, ifIndex) => members.plan(wish, ifIndex),
+    plan: (wish, { ifIndex }) => members.plan(wish, ifIndex),
     change: async (wish, options) => {
       const { ifIndex, isTimeoutFixed } = options;
-      const payload = encodeChangeMembers({ wish, ifIndex: checkedIndex(ifIndex), isTimeoutFixed });
+      const payload = encodeChangeMembers({ wish, ifIndex, isTimeoutFixed });
       const answer = await calls.submit(methods.changeMembers, payload, options, timeoutMs);
       const { membership, index } = decodeChanged(answer);
       return viewOf(membership, index);
@@ -41,8 +43,9 @@ export class MembersCalls implements ReplicaMembers {
     return this.#source.list();
   }
 
-  plan(wish: MemberWish, { ifIndex }: Pick<ChangeOptions, "ifIndex"> = {}): MemberPlan {
-    return this.#source.plan(wish, checkedIndex(ifIndex));
+  plan(wish: MemberWish, options: IndexOption = {}): MemberPlan {
+    checkIfIndex(options);
+    return this.#source.plan(wish, options);
   }
 
   add(member: Parameters<ReplicaMembers["add"]>[0], options?: ChangeOptions): Promise<MembersView> {
@@ -81,14 +84,16 @@ export class MembersCalls implements ReplicaMembers {
 
   async change(wish: MemberWish, options: ChangeOptions = {}): Promise<MembersView> {
     validateWish(wish);
+    checkIfIndex(options);
     return this.#source.change(wish, options);
   }
 }
 
-function checkedIndex(ifIndex: LogIndex | undefined): LogIndex | undefined {
-  if (ifIndex === undefined || isSafe(ifIndex)) return ifIndex;
+/** Throws `invalid_argument` if `options` have an `ifIndex` that is no index, even one that is undefined. */
+export function checkIfIndex(options: IndexOption): void {
+  if (!("ifIndex" in Object(options)) || isSafe(options.ifIndex)) return;
   throw new RaftError(
     "invalid_argument",
-    `ifIndex must be an index: got ${shownForNumber(ifIndex)}`,
+    `ifIndex must be an index: got ${shownForNumber(options.ifIndex)}`,
   );
 }

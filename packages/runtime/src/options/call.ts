@@ -45,7 +45,7 @@ export function checkCallOptions(options: CallOptions & TermOption): RaftError |
     const range = `a number of more than 0 and at most ${callTimeoutMsMax}`;
     return invalid(`timeoutMs must be ${range}: got ${shownForNumber(timeoutMs)}`);
   }
-  if (ifTerm !== undefined && !isSafe(ifTerm)) {
+  if ("ifTerm" in options && !isSafe(ifTerm)) {
     return invalid(`ifTerm must be the number of a term: got ${shownForNumber(ifTerm)}`);
   }
   if (signal === undefined) return undefined;

@@ -118,7 +118,8 @@ interface InternalOptions {
 }
 
 /** How one command of the library's own session differs from another. */
-export interface CommandTraits extends TermOption {
+export interface CommandTraits {
+  readonly ifTerm?: TermOption["ifTerm"];
   /** See `CallQueue.run`. */
   readonly isEssential?: boolean;
   /** Whether the command succeeds only if it takes effect in the order of the calls that have this trait. */
@@ -314,7 +315,7 @@ export class ReplicaSession implements Submitter {
     envelope: Envelope,
     scope: Scope,
     turn: Turn,
-    { ifTerm }: TermOption,
+    { ifTerm }: CommandTraits,
   ): Promise<AppliedOnce | undefined> {
     scope.checkInTime();
     const sequence = identity.window.begin();

@@ -43,16 +43,17 @@ export async function changeMembers(
   options: CallOptions,
 ): Promise<HttpAnswer> {
   const { wish, ifIndex, dryRun, timeoutMs = options.timeoutMs } = decodeChange(body);
+  const condition = ifIndex === undefined ? {} : { ifIndex };
   if (dryRun) {
     const { index } = replica.members.list();
-    const plan = planAnswer(replica.members.plan(wish, { ifIndex }), index);
+    const plan = planAnswer(replica.members.plan(wish, condition), index);
     const status = replica.status();
     const steps = plan.steps.map((step) => withUnreachableVoters(step, status));
     return jsonAnswer(200, { ...plan, steps }, index);
   }
   const whole = { ...options, timeoutMs };
   const left = (await users?.latest(request, whole, checkRoot))?.left ?? whole;
-  return answerWith(await replica.members.change(wish, { ...left, ifIndex }), replica);
+  return answerWith(await replica.members.change(wish, { ...left, ...condition }), replica);
 }
 
 /** Transfers leadership, and answers with `{leader}`. */

@@ -1,6 +1,6 @@
 import { ApiError } from "@quorate/client";
 import { adminTimeoutMsMax, JsonFields } from "@quorate/client/internal";
-import { type LogIndex, type NodeId, none, shown } from "@quorate/core";
+import { type LogIndex, type NodeId, shown } from "@quorate/core";
 import { isPeerAddress } from "@quorate/node";
 import type { MemberOrNew, MemberWish, NewMember } from "@quorate/runtime";
 
@@ -26,7 +26,7 @@ export interface TransferRequest {
 /** Parses a membership change. Throws `invalid_argument`. */
 export function decodeChange(bytes: Uint8Array): ChangeRequest {
   const body = JsonFields.parse(bytes);
-  const ifIndex = body.integer("ifIndex", none);
+  const ifIndex = body.condition("ifIndex");
   const dryRun = body.boolean("dryRun") ?? false;
   const timeoutMs = timeoutMsIn(body);
   const wish = decodeWish(body);

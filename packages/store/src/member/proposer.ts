@@ -90,10 +90,9 @@ export class MemberSession extends ReplicaSession {
       isInternal: true,
       signal,
       timeoutMs,
-      ifTerm,
       [onRepeat]: repeats,
     };
-    return this.replica.propose(command, internal);
+    return this.replica.propose(command, ifTerm === undefined ? internal : { ...internal, ifTerm });
   }
 
   /** Reads what the group has committed, so that the next write cannot precede a bump that is due. */

@@ -38,7 +38,8 @@ const openingMs = 10_000;
 const formatMs = 1000;
 
 /** What a caller demands of a command. */
-interface Conditions extends TermOption {
+interface Conditions {
+  readonly ifTerm: TermOption["ifTerm"];
   /** The idempotency key, if any. */
   readonly key: Uint8Array | undefined;
 }

@@ -93,10 +93,10 @@ export class Operators<Query, Answer> {
     const options: CallOptions = timeoutMs === 0 ? {} : { timeoutMs };
     switch (operation.kind) {
       case "change": {
-        const ifIndex = operation.ifNow === 1 ? replica.members.list().index : undefined;
+        const condition = operation.ifNow === 1 && { ifIndex: replica.members.list().index };
         const wish = wishIn(operation.wish);
         this.#checkView(
-          await replica.members.change(wish, { ...options, ifIndex }),
+          await replica.members.change(wish, { ...options, ...condition }),
           operation.wish,
         );
         break;
