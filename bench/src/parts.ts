@@ -17,7 +17,7 @@ import { measureWholePeers } from "./peers/whole-peers.ts";
 import { log } from "./progress.ts";
 import { measureRedis, redisRows } from "./redis/measure-redis.ts";
 import type { Build } from "./redis/systems.ts";
-import { measureReleases, releaseLoads } from "./releases/measure-releases.ts";
+import { measureEngine } from "./releases/engine.ts";
 import { measureThread } from "./thread/measure-thread.ts";
 import { measureTypedState } from "./typed-state.ts";
 import { type Effort, measureWhole } from "./whole-figures.ts";
@@ -118,11 +118,9 @@ export const parts: Readonly<Record<string, Part>> = {
       measureCorePeers(effortOf(settings).rounds, settings.isQuick ? 0.2 : 0.5),
   },
   releases: {
-    about: "three replicas, and a store on slow syncs, beside earlier releases",
-    takes: ["against", "only"],
-    words: releaseLoads,
-    measure: (dir, { isQuick, against, only = releaseLoads }) =>
-      measureReleases(dir, { isQuick, against, only }),
+    about: "three replicas beside earlier releases",
+    takes: ["against"],
+    measure: (dir, { against, isQuick }) => measureEngine(dir, against, isQuick),
   },
   footprint: {
     about: "the memory, the threads and the start of an application with a store, beside releases",

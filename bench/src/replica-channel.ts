@@ -19,13 +19,9 @@ export interface ReplicaChannel {
   onReply(listener: (reply: Reply & { readonly id: number }) => void): void;
 }
 
-/** Starts a replica of the product in a separate process, with IPC; `flags` are for Node.js. */
-export function forkReplica(
-  processes: Spawner,
-  config: ReplicaConfig,
-  flags: readonly string[] = [],
-): ReplicaChannel {
-  return channelTo(processes.fork([...flags, ...measured(program)]), config);
+/** Starts a replica of the product in a separate process, with IPC. */
+export function forkReplica(processes: Spawner, config: ReplicaConfig): ReplicaChannel {
+  return channelTo(processes.fork(measured(program)), config);
 }
 
 /** The channel to a process that has IPC, and expects `config` as its first message. */

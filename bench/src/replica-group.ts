@@ -59,7 +59,7 @@ export class ReplicaGroup {
     placement?: Placement,
   ): Promise<ReplicaGroup> {
     const launch: Launch = (processes, id, cluster, dataDir) =>
-      forkReplica(processes, { id, cluster, dataDir, tickMs, settings }, ["--expose-gc"]);
+      forkReplica(processes, { id, cluster, dataDir, tickMs, settings });
     return ReplicaGroup.launch(launch, size, dir, placement);
   }
 

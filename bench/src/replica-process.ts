@@ -78,11 +78,6 @@ async function handle(replica: Bench, command: Command, notes: Notes): Promise<R
       return { kind: "events", timesMs: notes.events };
     case "snapshot":
       return { kind: "snapshot", bytes: (await replica.snapshot({ timeoutMs: 600_000 })).bytes };
-    case "usage":
-      return { kind: "usage", usage: { heapUsedBytes: process.memoryUsage().heapUsed } };
-    case "collect-garbage":
-      globalThis.gc?.();
-      return { kind: "collected" };
     default:
       await replica.close();
       return { kind: "closed" };

@@ -43,8 +43,6 @@ export type Command =
   | { readonly kind: "collections" }
   | { readonly kind: "events" }
   | { readonly kind: "snapshot" }
-  | { readonly kind: "usage" }
-  | { readonly kind: "collect-garbage" }
   /** Of a host: waits until each of `groups` has answered a write, or else a linearizable read. */
   | { readonly kind: "serve"; readonly groups: readonly number[]; readonly isWrite: boolean }
   | { readonly kind: "host-status" }
@@ -56,11 +54,6 @@ export interface LoadResult {
   readonly seconds: number;
   readonly medianMs: number;
   readonly p99Ms: number;
-}
-
-/** What a process has used. */
-export interface Usage {
-  readonly heapUsedBytes: number;
 }
 
 /** The answers of a replica's process. */
@@ -81,9 +74,7 @@ export type Reply =
   /** The times of events, by name: the kind of the event, and the peer if there is one. */
   | { readonly kind: "events"; readonly timesMs: Readonly<Record<string, readonly number[]>> }
   | { readonly kind: "snapshot"; readonly bytes: number }
-  | { readonly kind: "usage"; readonly usage: Usage }
   | { readonly kind: "collections"; readonly fullCount: number }
-  | { readonly kind: "collected" }
   | { readonly kind: "served"; readonly atMs: number }
   /** The groups that a host leads, numbered from 1. */
   | { readonly kind: "host-status"; readonly led: readonly number[] }

@@ -1,11 +1,5 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { countLoneHeap } from "./heap-counts.ts";
-import { launchUncollected } from "../src/counts/replica-counts.ts";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { measureMessages } from "../src/messages.ts";
-import { ReplicaGroup } from "../src/replica-group.ts";
 import { LocalGroup } from "./local-group.ts";
 
 /**
@@ -20,17 +14,6 @@ describe("the core", () => {
       expect(value, name).toBeLessThanOrEqual(floor?.value ?? 0);
     }
   });
-});
-
-test("a replica in a process of its own allocates little for a lone write", async () => {
-  const dir = mkdtempSync(join(tmpdir(), "quorate-counts-"));
-  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
-  const group = await ReplicaGroup.launch(launchUncollected, 3, dir);
-  onTestFinished(() => group.close());
-  const { leader, follower } = await countLoneHeap(group);
-  expect(Math.min(leader, follower)).toBeGreaterThan(0);
-  expect(leader).toBeLessThan(22_000);
-  expect(follower).toBeLessThan(12_500);
 });
 
 describe("a group of replicas", () => {

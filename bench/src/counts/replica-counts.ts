@@ -19,27 +19,12 @@ const warmUp = { clients: 64, bytes: 16, writes: 20_000 };
 /** A load ends with the leader's answer; after this time, the others have finished their part, too. */
 const settleMs = 300;
 
-/** With these flags, Node.js collects no garbage for a while, unless it is told to. */
-const collectionFlags: readonly string[] = [
-  "--expose-gc",
-  "--min-semi-space-size=256",
-  "--max-semi-space-size=256",
-  // Optimized code allocates less, and a busy machine would otherwise compile it late.
-  "--no-concurrent-recompilation",
-  // Otherwise V8 collects by the clock, so a count that takes long on a busy machine would fail.
-  "--no-memory-reducer",
-];
-
 /** Starts a group in which everything that its processes do is counted. */
 export function startCounted(size: number, dir: string): Promise<ReplicaGroup> {
   return startWarm(size, dir, (processes, id, cluster, dataDir) =>
     forkReplica(processes, { id, cluster, dataDir, tickMs, isCounted: true }),
   );
 }
-
-/** Starts a replica that collects no garbage for a while, so that its allocations can be counted. */
-export const launchUncollected: Launch = (processes, id, cluster, dataDir) =>
-  forkReplica(processes, { id, cluster, dataDir, tickMs }, collectionFlags);
 
 async function startWarm(size: number, dir: string, launch: Launch): Promise<ReplicaGroup> {
   const group = await ReplicaGroup.launch(launch, size, dir);

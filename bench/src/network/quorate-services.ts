@@ -65,7 +65,6 @@ export async function storeService(launch: Launch): Promise<Service> {
         signal.throwIfAborted();
       }),
     close: () => store.close(),
-    snapshot: () => store.replica.snapshot({ timeoutMs: 120_000 }),
     ...leadershipOf(() => [store.replica]),
   };
 }
@@ -99,13 +98,11 @@ function leadershipOf(
   return {
     async raftStatus() {
       const all = replicas().map((replica) => replica.status());
-      const matchIndexes = all.flatMap(({ progress }) => progress.map((peer) => peer.matchIndex));
       return {
         isLeader: all.some(({ role }) => role === "leader"),
         term: all.reduce((sum, { term }) => sum + term, 0),
         voterCount: Math.min(...all.map(({ confState }) => confState.voters.length)),
         isHandingOver: all.some(({ transferTarget }) => transferTarget !== none),
-        ...(matchIndexes.length > 0 && { matchIndexMin: Math.min(...matchIndexes) }),
       };
     },
     lead: () => Promise.all(replicas().map((each) => each.transferLeadership(each.status().id))),

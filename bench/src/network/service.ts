@@ -27,8 +27,6 @@ export interface RaftStatus {
   readonly term: number;
   readonly voterCount: number;
   readonly isHandingOver?: boolean;
-  /** The index up to which all followers have acknowledged the log, if this member leads. */
-  readonly matchIndexMin?: number;
 }
 
 /** Numbered registers, as each system offers them. A write that had no effect has that `outcome`. */
@@ -42,8 +40,6 @@ export interface Service {
   lead?(): Promise<unknown>;
   /** Shuts this member down gracefully. */
   close?(): Promise<unknown>;
-  /** Takes a snapshot of this member's state. */
-  snapshot?(): Promise<unknown>;
   /** Adds 1 to a shared counter with `update`, and resolves with the sum. */
   count?(): Promise<number>;
   /** Holds a lock during `work`, and rejects if the lock is lost. */

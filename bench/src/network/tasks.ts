@@ -45,7 +45,6 @@ export interface Tasks {
   raftStatus(): Promise<RaftStatus>;
   lead(): Promise<void>;
   close(): Promise<void>;
-  snapshot(): Promise<void>;
   /** Makes one call, with one of the keys of `load`. */
   time(kind: CallKind): Promise<Timing>;
   /** Resolves when all calls have ended. They use only keys from 1000 on. */
@@ -76,10 +75,6 @@ export function tasksOf(service: Service): Tasks {
     async close() {
       assert(service.close !== undefined, "the system runs in this process");
       await service.close();
-    },
-    async snapshot() {
-      assert(service.snapshot !== undefined, "the system takes snapshots on request");
-      await service.snapshot();
     },
     time: (kind) => timingOf(service, kind),
     load: (load) => tallyOf(service, load),

@@ -1,5 +1,6 @@
 import { mkdtempDisposableSync } from "node:fs";
 import { join } from "node:path";
+import { releaseOf, unpackRelease } from "@quorate/scripts/released";
 import type { Figure } from "../figure.ts";
 import type { LibraryConfig } from "../library-process.ts";
 import { measured } from "../measured.ts";
@@ -10,7 +11,6 @@ import type { Build } from "../redis/systems.ts";
 import { channelTo } from "../replica-channel.ts";
 import { type Launch, ReplicaGroup } from "../replica-group.ts";
 import { tickMs } from "../whole-figures.ts";
-import type { Builds } from "./builds.ts";
 import { pairedFigure, rotated } from "./pairs.ts";
 
 const program = new URL("../library-process.ts", import.meta.url);
@@ -24,16 +24,27 @@ interface Turn {
   readonly perSecond: number;
 }
 
-/** Measures the writes of three replicas. The progress is reported between the two `shares`. */
+/** A baseline never moves: beside the last release alone, each release could lose what noise hides. */
+const baseline = "0.3.0";
+
+/** Measures the writes of three replicas, in turns with the baseline, the last release, `against` and itself. */
 export async function measureEngine(
   dir: string,
-  { own, others }: Builds,
+  against: Build | undefined,
   isQuick: boolean,
-  shares: readonly [from: number, to: number],
 ): Promise<Figure[]> {
+  const own: Build = { name: "this checkout" };
+  const others: readonly Build[] = [
+    ...[releaseOf(baseline), releaseOf("last")].map((release) => ({
+      name: release.version,
+      library: unpackRelease(release, dir),
+    })),
+    ...(against === undefined ? [] : [against]),
+    { name: "itself (noise)" },
+  ];
   const effort = isQuick ? quick : full;
   const turns: Turn[] = [];
-  for (const round of inSteps([...Array(effort.rounds).keys()], ...shares)) {
+  for (const round of inSteps([...Array(effort.rounds).keys()])) {
     turns.push(...(await measureRound(dir, rotated([own, ...others], round), effort)));
   }
   return settings.map((setting) => {

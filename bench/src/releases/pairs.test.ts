@@ -13,10 +13,10 @@ test("a small loss shows although the machine's speed changes between two builds
   );
 });
 
-test("a longer time is a ratio below 1, and failed calls are shown with their build", () => {
-  const own = { name: "this checkout", samples: [400], failedCount: 2 };
-  const baseline = { name: "0.7.0", samples: [100], failedCount: 3 };
+test("a longer time is a ratio below 1", () => {
+  const own = { name: "this checkout", samples: [400] };
+  const baseline = { name: "0.7.0", samples: [100] };
   expect(tableOf({ name: "load", unit: "ms", better: "less" }, own, [baseline])).toContain(
-    "| load | 400 ms, failed calls: 2 | 0.7.0 | 100 ms, failed calls: 3 | 0.25 |",
+    "| load | 400 ms | 0.7.0 | 100 ms | 0.25 |",
   );
 });

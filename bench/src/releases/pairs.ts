@@ -4,10 +4,7 @@ import { figureBeside, type Sampled } from "../peers/peer-figures.ts";
 import { Samples } from "../samples.ts";
 
 /** The values of one build, turn by turn. */
-export interface Results extends Sampled<number> {
-  /** The calls that have failed in all its turns. */
-  readonly failedCount?: number;
-}
+export type Results = Sampled<number>;
 
 /** Compares values turn by turn, so that a change in the machine's speed affects both sides of a ratio. */
 export function pairedFigure(
@@ -18,20 +15,19 @@ export function pairedFigure(
   const heading = { group: "releases", ...what } as const;
   const { peers = [], ...figure } = figureBeside(heading, (value) => value, own, others);
   const paired = peers.map((peer, place) => {
-    const { samples, failedCount = 0 } = at(others, place);
+    const { samples } = at(others, place);
     const ratios = samples.map((value, turn) =>
       what.better === "more" ? at(own.samples, turn) / value : value / at(own.samples, turn),
     );
-    return { ratios, failedCount, ...peer };
+    return { ratios, ...peer };
   });
-  return { ...figure, failedCount: own.failedCount ?? 0, peers: paired };
+  return { ...figure, peers: paired };
 }
 
 /** A table with a row for each load and other build. */
 export function formatReleases(figures: readonly Figure[]): string {
   const rows = figures.flatMap((figure) => {
-    const cellOf = ({ value, failedCount = 0 }: PeerValue): string =>
-      `${short(value)} ${figure.unit}${failedCount === 0 ? "" : `, failed calls: ${failedCount}`}`;
+    const cellOf = ({ value }: PeerValue): string => `${short(value)} ${figure.unit}`;
     return (figure.peers ?? []).map((peer) => {
       const ratios = new Samples(peer.ratios ?? []);
       const quartiles = rangeOf([ratios.percentile(25), ratios.percentile(75)]);
