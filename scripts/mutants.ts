@@ -41,16 +41,13 @@ async function main(args: readonly string[]): Promise<number> {
   return chosen.some((mutant) => isAlarming(mutant, outcomeOf(mutant, outcomes))) ? 1 : 0;
 }
 
-/** Runs the `chosen` mutants, and returns the record with their new outcomes. */
+/** Runs `mutants`, and returns the record with their new outcomes. */
 async function run(
-  chosen: readonly Mutant[],
+  mutants: readonly Mutant[],
   recorded: Outcomes,
   options: MutantOptions,
 ): Promise<Outcomes> {
   const outcomes = new Map(recorded);
-  const mutants = chosen.filter(
-    ({ id }) => !options.resume || outcomes.get(id)?.status !== "caught",
-  );
   // The record of an interrupted run must show which mutants the run has not reached.
   for (const mutant of mutants) {
     outcomes.set(mutant.id, { ...outcomeOf(mutant, outcomes), status: "unproven", detail: "" });
@@ -69,8 +66,7 @@ async function run(
       const outcome = await campaign.run(mutant);
       outcomes.set(mutant.id, outcome);
       if (options.write) write(outcomes);
-      const counts = options.statistics ? `  ${outcome.statistics}`.trimEnd() : "";
-      progress.print(lineOf(mutant, outcome) + counts);
+      progress.print(lineOf(mutant, outcome));
       progress.advance();
     }
   };

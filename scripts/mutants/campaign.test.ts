@@ -44,15 +44,11 @@ function setUp(mutant: Mutant, given: Given) {
     },
     catalogue: recorded.map((_, at) => ({ ...mutant, id: `E1-${at}` })),
     outcomes: new Map<string, Outcome>(
-      recorded.map((witness, at) => [
-        `E1-${at}`,
-        { status: "caught", witness, detail: "", statistics: "" },
-      ]),
+      recorded.map((witness, at) => [`E1-${at}`, { status: "caught", witness, detail: "" }]),
     ),
   };
   const campaign = new Campaign(deps, {
     seedCountMax: 5,
-    statistics: false,
     afterTest: false,
     ...given,
   });
@@ -172,16 +168,4 @@ test("mutants share a control run, and its failure", async () => {
     { status: "broken" },
   ]);
   expect(tried).toEqual(["1", "1", "control 1"]);
-});
-
-test("statistics count the seeds from each start, and every start must find the mutant", async () => {
-  const measure = (...failing: number[]) => setUp(simulated, { failing, statistics: true }).run();
-  expect(await measure(4, 1001, 2005, 3002, 4001)).toMatchObject({
-    status: "caught",
-    statistics: "2 (≤ 5)",
-  });
-  expect(await measure(4, 1001, 2006, 3002, 4001)).toMatchObject({
-    status: "survived",
-    detail: "found from 4 of 5 starts",
-  });
 });

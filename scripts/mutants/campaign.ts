@@ -8,9 +8,6 @@ import type { TestRunner } from "./test-runner.ts";
 /** How many seeds a search tries by default. */
 export const defaultSeedCountMax = 200;
 
-/** The first seeds of the searches that measure how many seeds a mutant takes. */
-export const starts: readonly number[] = [1, 1001, 2001, 3001, 4001];
-
 /** What a campaign works with. */
 export interface CampaignDeps {
   readonly simulator: Pick<Simulator, "firstFailure">;
@@ -24,8 +21,6 @@ export interface CampaignDeps {
 export interface CampaignOptions {
   /** After how many seeds a search gives up. */
   readonly seedCountMax: number;
-  /** Whether the simulator must find a mutant from each of the `starts`, without help from the record. */
-  readonly statistics: boolean;
   /** Whether the recorded tests and the exhaustive searches are known to pass on the unmodified code. */
   readonly afterTest: boolean;
 }
@@ -72,11 +67,11 @@ export class Campaign {
         throw new Error(`the unmodified code does not pass the test “${failed}”`);
       });
     }
-    return { status: "caught", witness: failed, detail: "test", statistics: "" };
+    return { status: "caught", witness: failed, detail: "test" };
   }
 
   async #simulate(mutant: SimulatedMutant): Promise<Update> {
-    const update = await (this.#options.statistics ? this.#measure(mutant) : this.#search(mutant));
+    const update = await this.#search(mutant);
     if (update.status !== "caught" || mutant.explored === false) return update;
     // The number of the search takes the place of a seed.
     const failure = await this.#firstCatch(mutant, "explored", [mutant.explored]);
@@ -91,31 +86,12 @@ export class Campaign {
     const { seedCountMax } = this.#options;
     const seedOf = (each: Mutant): number => Number(outcomeOf(each, outcomes).witness);
     const others = byFrequency(catalogue.filter(({ level }) => level === mutant.level).map(seedOf));
-    const all = new Set([seedOf(mutant), ...others, ...seedsFrom(1, seedCountMax, mutant.level)]);
+    const all = new Set([seedOf(mutant), ...others, ...firstSeeds(seedCountMax, mutant.level)]);
     const seeds = [...all].filter((seed) => seed > 0).slice(0, seedCountMax);
     const failure = await this.#firstCatch(mutant, mutant.level, seeds);
     return failure === undefined
       ? { status: "survived", detail: `none of ${seeds.length} seeds fails` }
       : { status: "caught", witness: String(failure.seed), detail: detectorOf(failure) };
-  }
-
-  /** Counts how many seeds it takes to find the mutant from each of the `starts`. */
-  async #measure(mutant: SimulatedMutant): Promise<Update> {
-    const counts: number[] = [];
-    let first: SeedFailure | undefined;
-    for (const start of starts) {
-      const seeds = seedsFrom(start, this.#options.seedCountMax, mutant.level);
-      const failure = await this.#firstCatch(mutant, mutant.level, seeds);
-      if (failure !== undefined) counts.push(seeds.indexOf(failure.seed) + 1);
-      first ??= failure;
-    }
-    if (first === undefined || counts.length < starts.length) {
-      const detail = `found from ${counts.length} of ${starts.length} starts`;
-      return { status: "survived", detail, statistics: "" };
-    }
-    const median = counts.toSorted((a, b) => a - b)[Math.floor(counts.length / 2)] ?? 0;
-    const statistics = `${median} (≤ ${Math.max(...counts)})`;
-    return { status: "caught", witness: String(first.seed), detail: detectorOf(first), statistics };
   }
 
   /** The first of `seeds` that fails with the mutant. Rejects if that failure proves nothing. */
@@ -149,12 +125,12 @@ export class Campaign {
 }
 
 /**
- * `count` seeds of a level, from `start` on. Only every fifth seed of the store has users, and only the multiples
+ * The first `count` seeds of a level. Only every fifth seed of the store has users, and only the multiples
  * of three from 100 on aim at the voters beside a witness.
  */
-function seedsFrom(start: number, count: number, level: Level): readonly number[] {
+function firstSeeds(count: number, level: Level): readonly number[] {
   const stride = level === "users" ? 5 : level === "voters" ? 3 : 1;
-  const first = level === "voters" ? 3 * Math.ceil(Math.max(start, 100) / 3) : start;
+  const first = level === "voters" ? 102 : 1;
   return Array.from({ length: count }, (_, offset) => first + offset * stride);
 }
 

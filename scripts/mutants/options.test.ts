@@ -12,9 +12,7 @@ test("parseOptions takes all mutants, two at a time, with control runs, if nothi
   expect(rest).toEqual({
     jobCount: 2,
     seedCountMax: 200,
-    statistics: false,
     afterTest: false,
-    resume: false,
     write: false,
   });
 });
@@ -40,6 +38,6 @@ test("parseOptions refuses what makes no sense", () => {
 });
 
 test("parseOptions takes a limit of seeds, and flags", () => {
-  const options = parseOptions(["--seeds", "3", "--after-test", "--resume"]);
-  expect(options).toMatchObject({ seedCountMax: 3, afterTest: true, resume: true, write: false });
+  const options = parseOptions(["--seeds", "3", "--after-test", "--write"]);
+  expect(options).toMatchObject({ seedCountMax: 3, afterTest: true, write: true });
 });

@@ -8,8 +8,6 @@ export interface MutantOptions extends CampaignOptions {
   readonly isChosen: (mutant: Mutant) => boolean;
   /** How many processes run at the same time. At least 1. */
   readonly jobCount: number;
-  /** Whether to leave out the mutants that the record has as caught. */
-  readonly resume: boolean;
   /** Whether to record the results. */
   readonly write: boolean;
 }
@@ -19,14 +17,10 @@ export interface MutantOptions extends CampaignOptions {
  *
  * - `--jobs` runs so many mutants at a time, and `--seeds` gives up a search after so many seeds.
  * - `--after-test` trusts that the recorded tests and the exhaustive searches pass without a mutant.
- * - `--statistics` searches once from each of five seeds, which takes hours. Only this option updates the
- *   record's column "seeds needed", so its figures can be from older code.
- * - `--write` records the outcomes, and `--resume` leaves out the mutants that the
- *   record has as caught.
+ * - `--write` records the outcomes.
  */
 export const usage: string =
-  "usage: node scripts/mutants.ts [--only ROW|LEVEL|NAME,…] [--jobs N] [--seeds N] [--statistics]" +
-  " [--after-test] [--write] [--resume]";
+  "usage: node scripts/mutants.ts [--only ROW|LEVEL|NAME,…] [--jobs N] [--seeds N] [--after-test] [--write]";
 
 /** Parses the command line. Throws `TypeError` if it is invalid. */
 export function parseOptions(args: readonly string[]): MutantOptions {
@@ -42,9 +36,7 @@ export function parseOptions(args: readonly string[]): MutantOptions {
       only: { type: "string" },
       jobs: { type: "string", default: "2" },
       seeds: { type: "string", default: String(defaultSeedCountMax) },
-      statistics: { type: "boolean", default: false },
       "after-test": { type: "boolean", default: false },
-      resume: { type: "boolean", default: false },
       write: { type: "boolean", default: false },
     },
   }).values;

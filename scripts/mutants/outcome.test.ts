@@ -10,7 +10,7 @@ const mutant = (property: Property): Mutant => ({
   patches: [],
   why: "A vote leaves early.",
 });
-const caught: Outcome = { status: "caught", witness: "3", detail: "I7", statistics: "" };
+const caught: Outcome = { status: "caught", witness: "3", detail: "I7" };
 const survived: Outcome = { ...caught, status: "survived", detail: "no seed fails" };
 
 test("a bug that can harm a user must be caught; another may survive, but must run", () => {

@@ -17,8 +17,6 @@ export interface Outcome {
   readonly witness: string;
   /** What detected the mutant, or else the reason why it was not caught. */
   readonly detail: string;
-  /** The median and the largest number of seeds that the latest run with `--statistics` needed. */
-  readonly statistics: string;
 }
 
 /** Outcomes by the id of their mutant. */
@@ -26,7 +24,7 @@ export type Outcomes = ReadonlyMap<string, Outcome>;
 
 /** The outcome of a mutant, which is `unproven` if `outcomes` has none. */
 export function outcomeOf({ id }: Mutant, outcomes: Outcomes): Outcome {
-  return outcomes.get(id) ?? { status: "unproven", witness: "", detail: "", statistics: "" };
+  return outcomes.get(id) ?? { status: "unproven", witness: "", detail: "" };
 }
 
 /** Whether an outcome makes the command fail. */

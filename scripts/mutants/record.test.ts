@@ -17,22 +17,17 @@ const mutant = (id: string): SimulatedMutant => ({
 });
 const mutants = [mutant("E1-early"), mutant("E1-rare"), mutant("E1-hidden"), mutant("E1-new")];
 
-const caught: Outcome = { status: "caught", witness: "2", detail: "I7", statistics: "3 (≤ 3)" };
-const survived = (detail: string): Outcome => ({
-  status: "survived",
-  witness: "",
-  detail,
-  statistics: "",
-});
+const caught: Outcome = { status: "caught", witness: "2", detail: "I7" };
+const survived = (detail: string): Outcome => ({ status: "survived", witness: "", detail });
 const outcomes = new Map([
   ["E1-early", caught],
-  ["E1-rare", survived("found from 1 of 5 starts")],
+  ["E1-rare", survived("the exhaustive search finds nothing")],
   ["E1-hidden", survived("no seed fails")],
 ]);
 
 test("the record keeps the outcome of every mutant that was run, and of no other", () => {
   const text = formatRecord(mutants, new Map([...outcomes, ["E1-deleted", caught]]));
-  expect(text).toContain("\nE1-early\tcaught\t3 (≤ 3)\tI7\t2\n");
+  expect(text).toContain("\nE1-early\tcaught\tI7\t2\n");
   expect(parseRecord(text)).toEqual(outcomes);
 });
 
