@@ -48,11 +48,11 @@ type Options = NonNullable<TestProjectInlineConfiguration["test"]>;
 const childEnv = { NODE_EXTRA_CA_CERTS: "" };
 
 /**
- * These save processor time in `npm test`. Long tests run on Node.js as users have it, and so do the tests
- * that run alone, which may measure. A thread has the flags of its process.
+ * These save processor time. Long tests run without the flags, which a thread inherits from its process. The
+ * tests that run alone may measure, and get neither.
  */
-const patches: Options = {
-  execArgv: [...v8Flags],
+const savings: Options = {
+  execArgv: isLong ? [] : [...v8Flags],
   env: { ...childEnv, NODE_COMPILE_CACHE: join(root, "node_modules/.cache/compiled") },
 };
 
@@ -82,7 +82,7 @@ const projects: readonly Options[] = [
     name: "real",
     include: filesOf("real"),
     exclude: loners,
-    ...(!isLong && patches),
+    ...savings,
     isolate: false,
     restoreMocks: true,
     setupFiles: [fileURLToPath(new URL("./packages/dashboard/test/setup.ts", import.meta.url))],

@@ -9,7 +9,7 @@ import {
 import type { StateMachine } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { longTest, sized } from "../../../scripts/suite/effort.ts";
-import { BoxOffice, HastyBoxOffice } from "./box-office.ts";
+import { BoxOffice, HastyBoxOffice } from "../../../examples/simulate-your-app/box-office.ts";
 
 const seedCount = sized(1, 2, 4);
 

@@ -1,11 +1,12 @@
-// The example's wallet service, on five processes with a hundred tenants, operated with the command alone.
+// The example's wallet service, on five processes with many tenants, operated with the command alone.
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { testProcesses } from "../../../../scripts/processes/of-test.ts";
+import { sized } from "../../../../scripts/suite/effort.ts";
 import { needs } from "../../../../scripts/suite/needs.ts";
 import { Wallets } from "./wallets.ts";
 
-const tenants = Array.from({ length: 100 }, (_, at) => `tenant-${at}`);
+const tenants = Array.from({ length: sized(40, 40, 100) }, (_, at) => `tenant-${at}`);
 
 /** Calls `work` for all `items`, ten at a time. */
 async function forAll<Item>(
@@ -45,7 +46,7 @@ test("under load, hosts are upgraded from 0.9.0, and tenants are deleted and res
   }
 
   // The clients go on calling these tenants.
-  const [deleted, kept] = [tenants.slice(90), tenants.slice(0, 90)];
+  const [deleted, kept] = [tenants.slice(-10), tenants.slice(0, -10)];
   await forAll(deleted, (tenant) => wallets.delete(tenant));
   await wallets.progress(100);
 

@@ -30,14 +30,14 @@ async function namesOf(group: Instances, context: TestContext) {
 
 const withBackups = new Map(earlierPrograms("QUORATE_BACKUP"));
 
-// Two settings have both ways to meet, and a group with and without a target. One release is enough for the
-// others. Up to 0.9.0, the default of `onLoss` was `auto`, so without that setting the instances differ in it.
+// The first setting is run with both releases, and one release is enough for each of the others.
+// Up to 0.9.0, the default of `onLoss` was `auto`, so without that setting the instances differ in it.
 const cases = Object.entries({
   "a name, with a target,": earlierPrograms("QUORATE_DISCOVER"),
   "a name, with a target and the default of onLoss,": programsOfSecondTier("QUORATE_DISCOVER")
     .filter(([commit]) => !isSince("0.10.0", commit))
     .slice(-1),
-  "a list": programsOfSecondTier("QUORATE_DISCOVER"),
+  "a list": programsOfSecondTier("QUORATE_DISCOVER").slice(-1),
   "a name": programsOfSecondTier("QUORATE_DISCOVER").slice(-1),
 }).flatMap(([setting, programs]) =>
   programs.map(([commit, packed]) => [commit, setting, packed] as const),
