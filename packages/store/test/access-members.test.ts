@@ -41,6 +41,26 @@ describe("a member", () => {
     expect(outcomes).toMatchObject(calls.map(() => ({ reason: { flaw: "anonymous" } })));
   });
 
+  test("and a client repeat each other's writes, unless access is controlled", async () => {
+    const group = await Members.ready();
+    const own = group.leader.store;
+    const guest = group.followers[0].store.as(anonymous);
+    const named = (key: string) => ({ idempotency: { kind: "once", key } }) as const;
+    for (const [key, first, second] of [
+      ["a", own, guest],
+      ["b", guest, own],
+    ] as const) {
+      const written = await group.done(first.write(put(key), named(key)));
+      const repeated = await group.done(second.write(put(key), named(key)));
+      expect(repeated).toEqual({ ...written, isReplay: true });
+      const other = group.done(second.write(put("other"), named(key)));
+      await expect(other).rejects.toThrow("idempotency_conflict");
+    }
+    await group.done(Promise.all(rulesFor().map((change) => own.administer(change))));
+    const guessed = group.done(guest.write(put("a"), named("a")));
+    await expect(guessed).rejects.toThrow("idempotency_conflict");
+  });
+
   test("that has applied the rules still has them after a crash, without a majority", async () => {
     const group = await Members.ready();
     await group.done(group.leader.store.write(put("a")));

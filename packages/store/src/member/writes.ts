@@ -1,4 +1,4 @@
-import { at, RaftError } from "@quorate/core";
+import { at, hasCode, RaftError } from "@quorate/core";
 import {
   type AppliedOnce,
   checkCallOptions,
@@ -24,6 +24,7 @@ import type { GroupClock } from "../leases/group-clock.ts";
 import type { KeyExpiry } from "../leases/key-expiry.ts";
 import type { OverdueKeys } from "../leases/overdue-keys.ts";
 import type { StoreMachine } from "../machine/machine.ts";
+import { anonymous } from "../model/admin.ts";
 import type { Incremented } from "../model/counter.ts";
 import { type Operation, type OperationResult, valueBytesOf } from "../model/operations.ts";
 import type { RawWriteOptions, RawWritten } from "../model/raw-store.ts";
@@ -143,6 +144,38 @@ export class Writes {
   submit(step: Step & { kind: "write" }, options: RawWriteOptions): Promise<Written>;
   submit(step: Step, options: RawWriteOptions): Promise<RawWritten>;
   submit(step: Step, options: RawWriteOptions): Promise<AnyWritten> {
+    const isShared = options.idempotency?.kind === "once" && (step.caller?.user ?? "") === "";
+    return isShared ? this.#submitShared(step, options) : this.#add(step, options);
+  }
+
+  /** Fails the batches that wait for their turn with `error`. Call this when the replica ends. */
+  stop(error: RaftError): void {
+    this.#tickets.stop(error);
+  }
+
+  /**
+   * Members and anonymous clients have the same idempotency keys, but only the command of a client names its
+   * caller, and only the same bytes get the first result. So a conflict is followed by the other form. That
+   * form applies nothing: the group has a write under this key, and the conflict has made the key recent.
+   */
+  async #submitShared(step: Step, options: RawWriteOptions): Promise<AnyWritten> {
+    const { clock } = this.#parts.group;
+    const startMs = clock.now();
+    try {
+      return await this.#add(step, options);
+    } catch (error) {
+      if (!hasCode(error, "idempotency_conflict")) throw error;
+      const { signal, timeoutMs = this.#options.callTimeoutMs } = options;
+      const scope = new Scope(clock, signal, Math.max(1, startMs + timeoutMs - clock.now()));
+      const isOfClient = step.caller !== undefined;
+      // A result may hold values that the client has no right to read.
+      if (isOfClient && (await this.#views.fresh(scope.left)).admin.access.isEnabled) throw error;
+      const other = { ...step, caller: isOfClient ? undefined : anonymous };
+      return await this.#add(other, { ...options, ...scope.left });
+    }
+  }
+
+  #add(step: Step, options: RawWriteOptions): Promise<AnyWritten> {
     return new Promise((resolve, reject) => {
       const refusal = checkCallOptions(options);
       if (refusal !== undefined) throw refusal;
@@ -168,11 +201,6 @@ export class Writes {
       const count = batch.callers.push({ end, mayGrow: mayGrow(step), ttlMs, resolve, reject });
       if (count === batchCountMax || isAlone) this.#flush();
     });
-  }
-
-  /** Fails the batches that wait for their turn with `error`. Call this when the replica ends. */
-  stop(error: RaftError): void {
-    this.#tickets.stop(error);
   }
 
   /**
