@@ -131,7 +131,9 @@ longTest(
     const leader = new Leader().follow(reserveCount + 10, 60_000).follow(recentCountMax - 10);
     expect(leader.offerMany()).toBe(10);
     let key = 0;
-    expect(leader.offerMany(() => leader.key(`key ${key++}`))).toBe(reserveCount);
+    expect(leader.offerMany(() => leader.key(`key ${key++}`))).toBe(reserveCount / 2);
+    // However many keys were retried, half of the reserve is left for sessions.
+    expect(leader.offerMany(() => leader.session())).toBe(reserveCount / 2);
     leader.apply();
     expect(leader.table.get(`key ${reserveCount + 10}`)).toBeDefined();
   },
@@ -167,7 +169,29 @@ test("only a few keys are in flight while the table cannot be seen", () => {
 longTest("after a restart, a table that has filled slowly takes keys at once", () => {
   const leader = new Leader();
   for (let second = 0; second < 700; second++) leader.follow(100, 1000);
-  expect(leader.restart().offerMany()).toBe(recentCountMax - 70 * 100);
+  expect(leader.restart().offerMany()).toBe(recentCountMax - 61 * 100);
+});
+
+longTest("after a restart, a table that has filled in bursts takes keys at once", () => {
+  const leader = new Leader();
+  for (let burst = 0; burst < 7; burst++) leader.follow(10_000, 300_000);
+  expect(leader.restart().offerMany()).toBe(recentCountMax - 2 * 10_000);
+});
+
+longTest("a leader that has just caught up from the log takes keys at once", () => {
+  const leader = new Leader().follow(0, 60_000);
+  for (let second = 0; second < 270; second++) {
+    for (let count = 0; count < 250; count++) leader.append(leader.key());
+    leader.clock.advance(1000);
+  }
+  leader.apply();
+  expect(leader.offerMany()).toBe(recentCountMax - 61 * 250);
+});
+
+longTest("a new leader whose own clock is ahead forgets no recent key", () => {
+  const leader = new Leader();
+  leader.aheadMs = -120_000;
+  expect(leader.follow(recentCountMax).restart().offer()).toBe("busy");
 });
 
 longTest("after a restart, keys stay recent although the time of day has jumped twice", () => {
@@ -191,8 +215,8 @@ longTest("a new leader that has seen the last minute ignores the time of day", (
   expect(leader.offer()).toBe("busy");
 });
 
-longTest("a restarted leader opens sessions even if its whole table seems recent", () => {
-  const leader = new Leader().follow(sessionCountMax).restart();
+longTest("a new leader opens sessions even if its whole table seems recent", () => {
+  const leader = new Leader().follow(0, 60_000).follow(sessionCountMax);
   expect([leader.offer(), leader.offer(leader.session())]).toEqual(["busy", "passes"]);
 });
 

@@ -14,13 +14,11 @@ const recentMs = 60_000;
 /** With this many recent keys and sessions, new keys are refused. The rest of the table is the *reserve*. */
 export const recentCountMax = 61_440;
 
+/** Retries and exits may take half of the reserve, so that keys always leave space for sessions. */
+const keyCountMax = (recentCountMax + sessionCountMax) / 2;
+
 /** How many keys may be unapplied while the table cannot be seen. They may take space of the reserve. */
 const uncheckedCountMax = 256;
-
-/** A longer step of log time counts as this many milliseconds, since a clock may have jumped. */
-const stepMsMax = 5000;
-/** What is subtracted from an age in log time, so that it holds even if clocks have jumped twice. */
-const marginMs = 2 * stepMsMax;
 
 /** The keys with which a store gives up its leases and runs at an exit. Every release makes these. */
 const exitKey = /^exit\/[\da-f]{16}(?:\/\d+)?$/;
@@ -32,8 +30,8 @@ interface Lead {
   readonly inheritedIndex: LogIndex;
   /** The keys and new sessions in the later entries that are not applied yet, with the last entry of each. */
   readonly pending: UseOrder<SessionName, { readonly name: SessionName; readonly index: LogIndex }>;
-  /** Whether the inherited entries were applied, and `#inherit` has judged the table that they left. */
-  hasInherited: boolean;
+  /** The `restoreCount` of the table when it was dated by log time; undefined until then. */
+  datedCount: number | undefined;
 }
 
 /**
@@ -47,9 +45,6 @@ interface Lead {
  */
 export class KeyGuard {
   readonly #components: ComponentsWith<"sessions">;
-  /** The `restoreCount` of the table, and when it was first seen with that count. */
-  #restoreCount = -1;
-  #seenSince = 0;
   #lead: Lead | undefined;
   /** Refusals share an error until the next tick, since making one costs more than a small command. */
   #refusal: RaftError | undefined;
@@ -98,10 +93,12 @@ export class KeyGuard {
       const fits = table.uses.recentCount + pending.size + unknownCount < recentCountMax;
       return usesReserve || fits ? undefined : "wait";
     }
-    if (!lead.hasInherited) this.#inherit(lead, table);
+    if (lead.datedCount !== table.restoreCount) this.#dateByLogTime(table);
+    lead.datedCount = table.restoreCount;
     const count = table.uses.recentCount + pending.size;
     // A forgotten session applies nothing twice, so sessions are limited only where they would displace keys.
-    const reserveEnd = table.keyCount > 0 ? sessionCountMax : Infinity;
+    const endForSessions = table.keyCount > 0 ? sessionCountMax : Infinity;
+    const reserveEnd = key === undefined ? endForSessions : keyCountMax;
     if (count < (usesReserve ? reserveEnd : recentCountMax)) return undefined;
     return (this.#refusal ??= refusal());
   }
@@ -124,7 +121,7 @@ export class KeyGuard {
     const { term, lastIndex } = this.#components.node;
     if (this.#lead?.term === term) return this.#lead;
     const pending: Lead["pending"] = new UseOrder();
-    return (this.#lead = { term, inheritedIndex: lastIndex, pending, hasInherited: false });
+    return (this.#lead = { term, inheritedIndex: lastIndex, pending, datedCount: undefined });
   }
 
   /** Takes account of the entries that were applied and of the time that has passed. Returns the table. */
@@ -137,32 +134,32 @@ export class KeyGuard {
     const { table } = sessions;
     if (table === undefined) return undefined;
     const now = clock.now();
-    if (table.restoreCount !== this.#restoreCount) this.#seenSince = now;
-    this.#restoreCount = table.restoreCount;
     table.uses.date(now);
     table.uses.age(now - recentMs);
     return table;
   }
 
   /**
-   * Corrects what a new leader overestimates. A replica that has just started, or restored a snapshot, has
-   * seen all keys being used at once, so it would refuse new ones for a minute even if they span a day. It
-   * dates them by log time instead. And since earlier leaders kept the reserve free of keys, it counts so
-   * much of the table as not recent in any case: a restarted group must be able to open its sessions.
+   * Corrects what a new leader overestimates. A replica that has replayed its log, caught up or restored a
+   * snapshot has seen many keys being used at once, so it would refuse new ones for a minute even if they span a
+   * day. A step of log time may be a pause or the jump of a clock, and so may the last step, to this replica's
+   * time of day. So the two longest steps since a use do not count towards its age.
    */
-  #inherit(lead: Lead, { uses, logTime }: SessionTable): void {
-    const now = this.#components.clock.now();
-    if (now - this.#seenSince < recentMs) {
-      let ageMs = -marginMs;
-      let later = logTime;
-      uses.backdate(({ usedAt }) => {
-        ageMs += Math.min(later - usedAt, stepMsMax);
-        later = usedAt;
-        return now - ageMs;
-      });
-      uses.age(now - recentMs, recentCountMax);
-    }
-    lead.hasInherited = true;
+  #dateByLogTime({ uses }: SessionTable): void {
+    const { clock } = this.#components;
+    const [now, wall] = [clock.now(), clock.wall()];
+    let [later, longestMs, secondMs, sessionCount] = [wall, 0, 0, 0];
+    uses.backdate(({ name, usedAt }) => {
+      const stepMs = later - usedAt;
+      secondMs = Math.max(secondMs, Math.min(longestMs, stepMs));
+      longestMs = Math.max(longestMs, stepMs);
+      later = usedAt;
+      const ageMs = wall - usedAt - longestMs - secondMs;
+      if (ageMs < recentMs && typeof name !== "string") sessionCount += 1;
+      return now - ageMs;
+    });
+    // However many keys seem recent, earlier leaders have admitted no more than their limit.
+    uses.age(now - recentMs, keyCountMax + sessionCount);
   }
 }
 
