@@ -38,7 +38,7 @@ async function newApplication(context: TestContext, way: Way, thread: string, pa
 async function countsOf(child: Subprocess, dataDir: string) {
   await child.exited;
   const [, snapshot = child.stderr] =
-    /^quorate: .* is saved in (\S+\.snap)/m.exec(child.stderr) ?? [];
+    /^quorate: .* is saved in (\S+\.qsnap)/m.exec(child.stderr) ?? [];
   return { saved: await countIn(snapshot, dataDir), acknowledged: lastCountOf(child) };
 }
 
@@ -136,7 +136,7 @@ describe.concurrent("an application whose data directory is deleted", { timeout:
     await Promise.all(children.map((child) => child.kill()));
     const saved: number[] = [];
     for (const name of readdirSync(dirname(dataDir), { recursive: true, encoding: "utf8" })) {
-      if (!/rescued-[^/]*\.snap$/.test(name)) continue;
+      if (!/rescued-[^/]*\.qsnap$/.test(name)) continue;
       saved.push(await countIn(join(dirname(dataDir), name), newDirectory()));
     }
     context

@@ -80,11 +80,11 @@ test("groups are listed, saved, removed and restored, and no state machine is as
   await host.shards("carts", { count: 2, stateMachine: () => new Notes() });
   expect((await quorate("group", "list")).stdout).toMatch(/acme[^]*\$'A\/b\\n&\?'[^]*carts\/1/);
   const folder = join(await temporaryDirectory(), "backups");
-  const file = join(folder, "acme.snap");
+  const file = join(folder, "acme.qsnap");
   const saved = await quorate("snapshot", "save", folder, "--all");
   expect(outcomeOf(saved)).toMatch(/^0 [^]*\n3 saved, 0 removed meanwhile, 0 failed\n$/);
   expect(machines.get("acme")).toMatchObject({ notes, queryCount: 0 });
-  expect((await runHere(["snapshot", "inspect", join(folder, "carts@1.snap")])).stdout).toContain(
+  expect((await runHere(["snapshot", "inspect", join(folder, "carts@1.qsnap")])).stdout).toContain(
     'group    "carts", shard 1 of 2, id 4',
   );
 
@@ -115,7 +115,7 @@ test("groups are listed, saved, removed and restored, and no state machine is as
   await quorate("group", "remove", "old");
   const bytes = await readFile(file);
   await writeFile(file, bytes.fill(0, 1_200_000, 1_200_001));
-  await writeFile(join(folder, "junk.snap"), "junk");
+  await writeFile(join(folder, "junk.qsnap"), "junk");
   const partly = await restore(folder, "--all");
   expect(partly).toMatch(/^1 [^]*\n1 restored, 2 existed, 2 failed\n/);
   expect(partly).toMatch(/could not restore acme: .*checksum/);
@@ -141,7 +141,7 @@ test("save --all goes on after a failure, and skips a group that is removed mean
   const outcome = outcomeOf(await quorate("snapshot", "save", folder, "--all"));
   expect(outcome).toMatch(/^1 [^]*\n1 saved, 1 removed meanwhile, 1 failed\n/);
   expect(outcome).toMatch(/could not save broken: .*the database is gone/);
-  expect(await readdir(folder)).toEqual(["sound.snap"]);
+  expect(await readdir(folder)).toEqual(["sound.qsnap"]);
 });
 
 test("commands that are not for hosts say what is, and the other way round", async () => {

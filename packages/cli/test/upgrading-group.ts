@@ -8,6 +8,7 @@ import { until } from "../../node/test/until.ts";
 import { Cluster, type ClusterNode } from "./cluster.ts";
 import { KeptKeys } from "./kept-keys.ts";
 import { Load } from "./load.ts";
+import { prepareRollBack } from "./roll-back.ts";
 
 /** After how many entries the nodes of an upgrade compare their states. */
 export const digestEveryCount = 16;
@@ -58,6 +59,7 @@ export class UpgradingGroup {
   async downgrade(node: ClusterNode): Promise<void> {
     await this.load.progress(3);
     await node.stop();
+    prepareRollBack(node.dataDir);
     node.start([], this.earlier);
     await this.agreed();
   }

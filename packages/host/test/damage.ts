@@ -13,7 +13,7 @@ export async function damageSnapshot(cluster: Cluster, id: NodeId, name: string)
   const disk = found(cluster.disksOf(id).directories.get(`group-${group.id}-${replica.id}`));
   const file = found(
     (await disk.list())
-      .filter((one) => one.endsWith(".snap"))
+      .filter((one) => one.endsWith(".qsnap"))
       .toSorted()
       .at(-1),
   );

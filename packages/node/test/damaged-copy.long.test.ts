@@ -36,7 +36,7 @@ async function threeHosts() {
   /** Flips a bit in each snapshot in a folder of the host `id`, which no other member can repair. */
   const damage = async (id: number, name: string): Promise<void> => {
     const folder = join(root, String(id), "host-logs", name);
-    for (const file of (await readdir(folder)).filter((one) => one.endsWith(".snap"))) {
+    for (const file of (await readdir(folder)).filter((one) => one.endsWith(".qsnap"))) {
       const bytes = await readFile(join(folder, file));
       const offset = bytes.indexOf(name === "catalog" ? "acme" : "precious");
       if (offset >= 0) bytes.writeUInt8(bytes.readUInt8(offset) ^ 4, offset);

@@ -91,7 +91,7 @@ async function restored(snapshot: string): Promise<readonly string[]> {
   return (await (await startFixed(place, clusterId)).read(null, patient)).answer;
 }
 
-const savedIn = /is saved in (\S+\.snap)/;
+const savedIn = /is saved in (\S+\.qsnap)/;
 const deleteAll = (path: string): void => fs.rmSync(path, { recursive: true });
 
 const cases = [
@@ -165,13 +165,13 @@ test.for(
   const place = await newPlace();
   const member = await start(place);
   await member.propose("before", patient);
-  deleteFiles(place.dataDir, /\.snap$/);
+  deleteFiles(place.dataDir, /\.qsnap$/);
   await (action === "writes" ? member.propose("after", patient) : member.close());
   await warned(place, /was deleted.* goes on/);
   if (action === "writes") await member.propose("later", patient);
   expect(member.status().failure).toBeUndefined();
   expect(fs.readdirSync(place.dataDir, { recursive: true })).toContainEqual(
-    expect.stringMatching(/\b[\da-f]{16}\.snap$/),
+    expect.stringMatching(/\b[\da-f]{16}\.qsnap$/),
   );
 });
 
@@ -218,7 +218,7 @@ longTest(
     deleteAll(place.dataDir);
     await busy.propose("after", patient);
     await warned(place, /host 1 has stopped, since its catalog has failed/);
-    const path = await warned(place, /"idle".*is saved in (\S+\.snap)/);
+    const path = await warned(place, /"idle".*is saved in (\S+\.qsnap)/);
     expect(await restored(path)).toEqual(["idle"]);
     await host.close();
     await untilTestEnds(startHost(place.options));
@@ -254,8 +254,8 @@ longTest("a host saves a group that the deletion reaches after the catalog", asy
   await until("the host is not ready", () => !host.inspector.isReady(true));
   fs.rmSync(place.dataDir, { recursive: true, maxRetries: 100, retryDelay: 0 });
   await warned(place, /host 1 has stopped, since its catalog has failed/);
-  expect(await restored(await warned(place, /"idle".*is saved in (\S+\.snap)/))).toEqual(["idle"]);
-  const path = await warned(place, /"busy".*is saved in (\S+\.snap)/);
+  expect(await restored(await warned(place, /"idle".*is saved in (\S+\.qsnap)/))).toEqual(["idle"]);
+  const path = await warned(place, /"busy".*is saved in (\S+\.qsnap)/);
   expect(await restored(path)).toEqual(["busy", "after"]);
 });
 
@@ -288,7 +288,7 @@ longTest("a host that is closed while its groups save names their files", async 
   await warned(place, /"busy".*cannot save its state/);
   machine.saveFailure = undefined;
   await host.close();
-  const [, path = ""] = /"busy".*is saved in (\S+\.snap)/.exec(place.warnings.join("\n")) ?? [];
+  const [, path = ""] = /"busy".*is saved in (\S+\.qsnap)/.exec(place.warnings.join("\n")) ?? [];
   expect(await restored(path)).toEqual(["busy", "after"]);
 });
 
@@ -296,6 +296,7 @@ test.for([
   "3.rescued-20270104T091500Z-3fa1c2d4.snap",
   "3/3.rescued-20270104T091500Z-3fa1c2d4.snap",
   "3.rescued-20270104T091500Z-3fa1c2d4/3.rescued-20270104T091500Z-3fa1c2d4.snap",
+  "3.rescued-20270104T091500Z-3fa1c2d4/3.rescued-20270104T091500Z-3fa1c2d4.qsnap",
 ])(
   "a local process names the state that the holder of another folder has saved: %s",
   async (name) => {
@@ -327,7 +328,7 @@ longTest("a host that cannot save its groups stays, and is not ready", async () 
   await warned(place, /"a".*cannot save its state/);
   await until("the host is not ready", () => !host.inspector.isReady(true));
   fs.rmSync(parent);
-  const path = await warned(place, /"a".*is saved in (\S+\.snap)/);
+  const path = await warned(place, /"a".*is saved in (\S+\.qsnap)/);
   expect(await restored(path)).toEqual(["before", "after"]);
 });
 
@@ -338,7 +339,7 @@ longTest(
     const place = await newPlace();
     const member = await startFixed(place);
     await member.propose("before", patient);
-    deleteFiles(place.dataDir, /\.(wal|snap)$/);
+    deleteFiles(place.dataDir, /\.(wal|qsnap)$/);
     await member.propose("after", patient);
     const path = await warned(place, savedIn);
     expect(dirname(dirname(path))).toBe(place.dataDir);
@@ -418,7 +419,7 @@ test.for(
   if ("propose" in first) await first.propose("before", patient);
   await first.close();
   expect(place.warnings.filter((text) => /no log|are gone/.test(text))).toEqual([]);
-  deleteFiles(place.dataDir, /\.(wal|snap)$/);
+  deleteFiles(place.dataDir, /\.(wal|qsnap)$/);
   await start(place);
   await warned(place, warning);
 });

@@ -60,7 +60,7 @@ async function entriesOfShards(host: Host, name: string, count: number): Promise
 
 test("a group is restored from its file, but never over a group or as another by mistake", async () => {
   const { host, acme, folder } = await start();
-  const file = join(folder, "new", "acme.snap");
+  const file = join(folder, "new", "acme.qsnap");
   expect(await backUpGroup(host, "acme", `${join(folder, "new")}/`)).toEqual([file]);
   await acme.propose("later", patient);
   const archive = await openSnapshotArchive(file);
@@ -95,6 +95,14 @@ test("the file of a group is private", async () => {
   expect((await stat(join(folder, "file"))).mode & 0o777).toBe(0o600);
 });
 
+test("a folder with the file of 0.10.0 is restored, and a new backup replaces that file", async () => {
+  const { host, folder } = await start();
+  await backUpGroup(host, "acme", join(folder, "acme.snap"));
+  await restoreGroup(host, folder, { as: "copy" });
+  await backUpGroup(host, "acme", folder);
+  expect(await readdir(folder)).toEqual(["acme.qsnap"]);
+});
+
 test("a backup that breaks off or arrives damaged leaves the older file alone", async () => {
   const { host, folder } = await start();
   const [file = ""] = await backUpGroup(host, "acme", folder);
@@ -112,7 +120,7 @@ test("a backup that breaks off or arrives damaged leaves the older file alone", 
     const saving = saveGroupFiles("acme", { count: 0, backups: [backup] }, folder, () => ({}));
     await expect(saving).rejects.toThrow("corrupt");
   }
-  expect(await readdir(folder)).toEqual(["acme.snap"]);
+  expect(await readdir(folder)).toEqual(["acme.qsnap"]);
   expect(await readFile(file)).toEqual(good);
 
   await writeFile(file, damaged);
@@ -127,18 +135,18 @@ test("shards are restored only all together, in their order, and from one set", 
   await expect(backUpGroup(host, "carts", join(folder, "file"))).rejects.toThrow("give a folder");
   await backUpGroup(host, "acme", folder);
   const [first = "", second = ""] = await backUpGroup(host, "carts", folder);
-  expect([basename(first), basename(second)]).toEqual(["carts@0.snap", "carts@1.snap"]);
+  expect([basename(first), basename(second)]).toEqual(["carts@0.qsnap", "carts@1.qsnap"]);
   await host.remove("carts");
-  await writeFile(join(folder, "junk.snap"), "junk");
+  await writeFile(join(folder, "junk.qsnap"), "junk");
 
   const restoring = (source: string | string[], name?: string) =>
     restoreGroup(host, source, { name });
   await expect(restoring(folder)).rejects.toThrow("has backups of 2 groups");
-  await expect(restoring(folder, "other")).rejects.toThrow(/no backup of "other".*junk\.snap/);
+  await expect(restoring(folder, "other")).rejects.toThrow(/no backup of "other".*junk\.qsnap/);
   await expect(restoring(first)).rejects.toThrow("the file of shard 1 is missing");
   await expect(restoring([second, first])).rejects.toThrow("in the order of their shards");
   await expect(restoring([first, first])).rejects.toThrow("both backups of shard 0");
-  await expect(restoring([first, join(folder, "acme.snap")])).rejects.toThrow(
+  await expect(restoring([first, join(folder, "acme.qsnap")])).rejects.toThrow(
     "not backups of the same group",
   );
   await restoreGroup(host, folder, { name: "carts" });
@@ -155,7 +163,7 @@ test("shards are restored only all together, in their order, and from one set", 
 
 test("a file of backUpReplica needs a name, and an array of those becomes shards", async () => {
   const { host, acme, folder } = await start();
-  const file = join(folder, "old.snap");
+  const file = join(folder, "old.qsnap");
   await backUpReplica(acme, file, patient);
   await expect(restoreGroup(host, file)).rejects.toThrow("give the option name");
   await restoreGroup(host, file, { name: "one" });
@@ -213,7 +221,7 @@ test("every name has a file of its own, which any file system can hold", () => {
   const files = [...names.map((name) => groupFileName(name)), groupFileName("a", 1)];
   expect(new Set(files).size).toBe(files.length);
   for (const file of files) {
-    expect(file).toMatch(/^(?!(con|nul)\.)[a-z0-9_][a-z0-9._~@-]{0,110}\.snap$/);
+    expect(file).toMatch(/^(?!(con|nul)\.)[a-z0-9_][a-z0-9._~@-]{0,110}\.qsnap$/);
   }
-  expect(groupFileName("Acme")).toMatch(/^acme~[0-9a-f]{32}\.snap$/);
+  expect(groupFileName("Acme")).toMatch(/^acme~[0-9a-f]{32}\.qsnap$/);
 });

@@ -80,14 +80,14 @@ test("verifyDataDir reads the content of snapshots, too", async () => {
     ...{ id: 1, entries, hardState, snapshotIndex: 2 },
   });
   expect((await verifyDataDir(path)).log.damages).toEqual([]);
-  const [name = ""] = (await readdir(path)).filter((file) => file.endsWith(".snap"));
+  const [name = ""] = (await readdir(path)).filter((file) => file.endsWith(".qsnap"));
   const bytes = await readFile(join(path, name));
   bytes[100_000] = (bytes[100_000] ?? 0) ^ 1;
   await writeFile(join(path, name), bytes);
   expect((await inspectDataDir(path)).log.damages).toEqual([]);
   const { log } = await verifyDataDir(path);
   expect(log.damages.map(({ message }) => message)).toEqual([
-    expect.stringMatching(/^corrupt: [0-9a-f]{16}\.snap, byte \d+: the content does not match/),
+    expect.stringMatching(/^corrupt: [0-9a-f]{16}\.qsnap, byte \d+: the content does not match/),
   ]);
 });
 

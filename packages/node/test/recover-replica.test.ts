@@ -162,7 +162,7 @@ test("a replica on the new directory applies all that was kept, and takes new co
     const first =
       snapshotIndex === 0 ? ["2 command 2", "4 command 4"] : [`restored ${content.length}`];
     expect(seen).toEqual([...first, "5 command 5", "6 command 6", expect.stringMatching(/after$/)]);
-    const others = (await readdir(into)).filter((name) => !/\.(wal|snap)$|^closed-/.test(name));
+    const others = (await readdir(into)).filter((name) => !/\.(wal|qsnap)$|^closed-/.test(name));
     expect(others.filter((name) => name !== "reserve")).toEqual(["lineage.jsonl"]);
   }
 });
@@ -358,7 +358,7 @@ test("recoverReplica refuses what it must, and leaves nothing behind", async () 
   const rotten = await leaveDirectory(join(directory, "rotten"), {
     ...{ id: 1, entries, hardState, snapshotIndex: 4 },
   });
-  const [name = ""] = (await readdir(rotten)).filter((file) => file.endsWith(".snap"));
+  const [name = ""] = (await readdir(rotten)).filter((file) => file.endsWith(".qsnap"));
   const bytes = await readFile(join(rotten, name));
   bytes[100_000] = (bytes[100_000] ?? 0) ^ 1;
   await writeFile(join(rotten, name), bytes);

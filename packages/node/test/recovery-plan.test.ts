@@ -92,7 +92,7 @@ test("nothing is promised of a snapshot whose content is damaged", async () => {
   const options = { dataDirs: [left], into: join(directory, "new") };
   for (const upToIndex of [undefined, 3]) {
     await expect(planRecovery({ ...options, upToIndex })).rejects.toThrow(
-      /^corrupt: \S+\.snap, byte \d+: the content does not match its checksum; (?!.*or continue)/,
+      /^corrupt: \S+\.qsnap, byte \d+: the content does not match its checksum; (?!.*or continue)/,
     );
   }
 });

@@ -152,7 +152,7 @@ test("a leader replaces a snapshot that it cannot read", async () => {
   const { cluster, leader, bringBack } = await withMemberBehind(3, optionsOf);
   await cluster.done(leader.replica.snapshot());
   await cluster.run(100);
-  await spoil(leader.memory, ".snap", -1);
+  await spoil(leader.memory, ".qsnap", -1);
   await expectCaughtUp(cluster, await bringBack());
   expect(countersOf(leader).taken).toBe(2);
   await cluster.close();

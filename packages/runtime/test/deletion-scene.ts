@@ -89,7 +89,7 @@ export const findingsOf = ({ replica }: Member): string[] =>
 
 /** The name of the newest snapshot on the disk. */
 export const snapshotOf = ({ names }: DeletableDisk): string =>
-  names.findLast((name) => name.endsWith(".snap")) ?? "none";
+  names.findLast((name) => name.endsWith(".qsnap")) ?? "none";
 
 /** The names of the segments on the disk. */
 export const segmentsOf = ({ names }: DeletableDisk): string[] =>

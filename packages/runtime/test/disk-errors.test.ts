@@ -47,7 +47,7 @@ function compacting() {
 }
 
 async function snapshotsOn({ memory }: Member): Promise<string[]> {
-  return (await memory.list()).filter((name) => name.includes(".snap"));
+  return (await memory.list()).filter((name) => name.includes(".qsnap"));
 }
 
 test("a write waits for a descriptor, says so, and is acknowledged only once it is durable", async () => {
@@ -190,7 +190,7 @@ test("a follower receives a snapshot again if it could not sync it", async () =>
   const { cluster, hasWord, bringBack } = await withFollowerBehind();
   const behind = await bringBack();
   behind.memory.intercept = ({ kind, name }) =>
-    kind === "sync" && name.includes(".snap") ? "fail" : undefined;
+    kind === "sync" && name.includes(".qsnap") ? "fail" : undefined;
   await cluster.until(() => failingAt(behind).length > 0);
   behind.memory.intercept = undefined;
   await cluster.until(hasWord);

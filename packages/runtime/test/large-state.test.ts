@@ -36,7 +36,7 @@ async function restoring(cluster: Cluster) {
 async function snapshotBytesOf({ memory }: Member): Promise<number> {
   let bytes = 0;
   for (const name of await memory.list()) {
-    if (!name.includes(".snap")) continue;
+    if (!name.includes(".qsnap")) continue;
     const file = await memory.open(name);
     bytes += await file.size();
     await file.close();

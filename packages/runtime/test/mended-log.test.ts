@@ -78,7 +78,7 @@ test.for<[string, (disk: DeletableDisk) => string[]]>([
     for (const left of crashes) {
       const names = (await left.list()).toSorted();
       const starting = cluster.start(1, left, { stateMachine: new Ledger(), leadsAlone: true });
-      if (names.some((name) => name.endsWith(".snap") && name !== old)) {
+      if (names.some((name) => name.endsWith(".qsnap") && name !== old)) {
         expect(await cluster.read(await starting)).toEqual(earlier);
         await cluster.stop(1);
         outcomes.add(

@@ -11,7 +11,7 @@ export {
   syncNames,
 } from "./files/failure.ts";
 export { guardedDisk } from "./files/guarded-disk.ts";
-export { fileName, parseFileName } from "./files/name.ts";
+export { fileName, hasSnapshotEnding, parseFileName, snapshotEnding } from "./files/name.ts";
 export { SerialQueue } from "./files/serial-queue.ts";
 export { MissingFileFinder, type MissingFiles } from "./log/missing.ts";
 export { isRemnant } from "./log/remnants.ts";

@@ -64,7 +64,7 @@ async function holdsOrRefuses(
     if (!(error instanceof RaftError)) throw error;
     expect(error.code).toBe("corrupt");
     expect(error.message).toMatch(
-      /[0-9a-f]{16}\.(wal|snap), byte \d+: .*; restore this file exactly.* a new id/,
+      /[0-9a-f]{16}\.(wal|qsnap), byte \d+: .*; restore this file exactly.* a new id/,
     );
     return "refused";
   }
@@ -142,7 +142,7 @@ test("a log that is refused is left as it is, with what was half-made", async ()
   const names = await segmentNames(harness.disk);
   const half = `${segmentName(names.length + 5)}.tmp`;
   harness.disk.writeFile(half, new Uint8Array(10));
-  harness.disk.writeFile("0000000000000009.snap.tmp", new Uint8Array(10));
+  harness.disk.writeFile("0000000000000009.qsnap.tmp", new Uint8Array(10));
   const all = (await harness.disk.list()).toSorted();
   const [name = ""] = names;
   const bytes = harness.disk.readFile(name);

@@ -122,7 +122,7 @@ async function outlasts({ number, count, manner }: Burst, recycles: boolean): Pr
     await log.close();
     const others = (await namesWithoutMark(disk)).filter((name) => !name.endsWith(".wal"));
     expect(others, `call ${number} has left nothing behind`).toEqual([
-      expect.stringMatching(/\.snap$/),
+      expect.stringMatching(/\.qsnap$/),
     ]);
   }
   return isMet;
@@ -213,7 +213,7 @@ describe("a file that somebody has deleted", () => {
   test("is not missed if it is an older snapshot", async () => {
     const log = await written();
     await storeSnapshot(log.snapshots, { term: 1, index: 1 });
-    await log.disk.remove("0000000000000001.snap");
+    await log.disk.remove("0000000000000001.qsnap");
     await log.run([{ compact: 2 }, { compact: 3 }]);
     await log.fork(log.disk.afterKill()).survive();
   });
@@ -230,7 +230,7 @@ describe("a file that somebody has deleted", () => {
   test("is damage if it is read, since no later attempt would find it", async () => {
     const { disk, wal, snapshots } = await written();
     const stored = await storeSnapshot(snapshots, { term: 1, index: 1 });
-    await disk.remove("0000000000000001.snap");
+    await disk.remove("0000000000000001.qsnap");
     await disk.remove("0000000000000001.wal");
     await expect(snapshots.read(stored)).rejects.toMatchObject({ code: "corrupt" });
     await expect(wal.read(1)).rejects.toMatchObject({ code: "corrupt" });
@@ -317,7 +317,7 @@ describe("a sync that finds no room", () => {
   });
 
   test("is a full disk for a snapshot, and frees the reserve for the next one", async () => {
-    const { snapshots, reserve, unfinished } = await refusing(".snap");
+    const { snapshots, reserve, unfinished } = await refusing(".qsnap");
     const storing = storeSnapshot(snapshots, { term: 1, index: 1 });
     await expect(storing).rejects.toMatchObject({ code: "disk_full" });
     expect([reserve.isWhole, ...(await unfinished())]).toEqual([false]);

@@ -7,7 +7,7 @@ import { MemoryDisk } from "../src/testing.ts";
 import { contentOf } from "./harness.ts";
 
 const page = new URL("../FORMAT.md", import.meta.url);
-const names = ["0000000000000001.wal", "0000000000000001.snap"] as const;
+const names = ["0000000000000001.wal", "0000000000000001.qsnap"] as const;
 const options = {
   identity: { clusterId: "docs", nodeId: 3 },
   incarnation: Uint8Array.from({ length: 16 }, (_, i) => 0xa0 + i),

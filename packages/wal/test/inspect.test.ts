@@ -167,7 +167,7 @@ test("the content of every snapshot is verified if that is asked for", async () 
   expect((await inspectLog(disk)).damages).toEqual([]);
   const { damages } = await inspectLog(disk, { readsContent: true });
   expect(damages.map(({ message }) => message)).toEqual([
-    expect.stringMatching(/^corrupt: [^;]*\.snap, byte \d+: [^;]*; restore this file[^;]*$/),
+    expect.stringMatching(/^corrupt: [^;]*\.qsnap, byte \d+: [^;]*; restore this file[^;]*$/),
   ]);
 });
 

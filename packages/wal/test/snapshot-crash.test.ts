@@ -41,15 +41,15 @@ async function operationsOf(step: Step): Promise<readonly string[]> {
 
 /** A snapshot is made: head, content and end are written; then it is synced and named. */
 const making = [
-  "create snap.tmp",
-  "write snap.tmp",
-  "write snap.tmp",
-  "write snap.tmp",
-  "sync snap.tmp",
-  "rename snap.tmp",
+  "create qsnap.tmp",
+  "write qsnap.tmp",
+  "write qsnap.tmp",
+  "write qsnap.tmp",
+  "sync qsnap.tmp",
+  "rename qsnap.tmp",
   "sync-directory",
 ];
-const removing = ["remove snap", "sync-directory"];
+const removing = ["remove qsnap", "sync-directory"];
 const removingSegment = ["remove wal", "sync-directory"];
 const removingThree = [...removingSegment, ...removingSegment, ...removingSegment];
 

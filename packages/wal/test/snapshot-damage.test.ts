@@ -62,7 +62,7 @@ async function expectRefused(log: Harness, bytes: Uint8Array): Promise<string> {
   const error = await refusal(log, bytes);
   expect(error?.code).toBe("corrupt");
   expect(error?.message).toMatch(
-    /^corrupt: 0{15}1\.snap, byte \d+: .*; restore this file exactly.* a new id/,
+    /^corrupt: 0{15}1\.qsnap, byte \d+: .*; restore this file exactly.* a new id/,
   );
   return error?.message ?? "";
 }

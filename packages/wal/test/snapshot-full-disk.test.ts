@@ -144,7 +144,7 @@ test("a snapshot and the log's appends do not disturb one another", async () => 
   const log = await logWith(new MemoryDisk());
   const kinds: string[] = [];
   log.disk.intercept = ({ kind, name }) => {
-    kinds.push(`${name.endsWith(".snap.tmp") ? "snapshot" : "log"} ${kind}`);
+    kinds.push(`${name.endsWith(".qsnap.tmp") ? "snapshot" : "log"} ${kind}`);
     return undefined;
   };
   const appended = (async () => {

@@ -152,7 +152,7 @@ test("one command starts three members and restarts a killed one, and a backup i
   ] as const) {
     expect(await request(origin, line)).toMatchObject(answer);
   }
-  const saved = await quorate(["snapshot", "save", "bank.snap", "--endpoints=dir:data/2"], cwd);
+  const saved = await quorate(["snapshot", "save", "bank.qsnap", "--endpoints=dir:data/2"], cwd);
   expect(saved).toMatch(/: \d{4,} bytes of state\n.*verified/);
   expect(await request(origin, "POST /deposit?to=bob&amount=1")).toMatchObject({ status: 200 });
   expect(await starter.stop("SIGTERM")).toMatchObject({ status: 0 });
@@ -160,7 +160,7 @@ test("one command starts three members and restarts a killed one, and a backup i
   const flags = ["--cluster-id=second-bank", "--data=data/second"];
   for (const id of [1, 2, 3]) {
     const place = [`--id=${id}`, `--cluster=${cluster.join()}`, `--data-dir=data/second/${id}`];
-    const line = ["snapshot", "restore", "bank.snap", ...place, "--cluster-id=second-bank"];
+    const line = ["snapshot", "restore", "bank.qsnap", ...place, "--cluster-id=second-bank"];
     expect(await quorate(line, cwd)).toContain('clusterId: "second-bank"');
   }
   const second = processes.node([...args, ...flags], { cwd });

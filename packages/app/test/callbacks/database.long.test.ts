@@ -9,7 +9,7 @@ import { newGroup } from "./database-group.ts";
 
 function snapshotBytesIn(directory: string): number {
   return readdirSync(directory, { recursive: true, encoding: "utf8" })
-    .filter((name) => name.includes(".snap"))
+    .filter((name) => name.includes(".qsnap"))
     .map((name) => statSync(join(directory, name), { throwIfNoEntry: false })?.size ?? 0)
     .reduce((sum, bytes) => sum + bytes, 0);
 }

@@ -123,7 +123,7 @@ Examples for hosts, from any one of them:
   $ quorate snapshot save backups/ --all --endpoints dir:data/1
   $ quorate snapshot save backups/ --group acme --endpoints dir:data/1
 
-In a folder, each file is named after its group, as acme.snap or carts@7.snap, and replaces an older one once it
+In a folder, each file is named after its group, as acme.qsnap or carts@7.qsnap, and replaces an older one once it
 is complete. --all goes on after a group has failed, and then exits with 1. It deletes nothing, but names the
 files of groups that no longer exist. Without --timeout-ms, a file of a host may take an hour.`;
 
@@ -141,10 +141,10 @@ ${statuses}`;
 /** The text after the options of `snapshot restore`. */
 export const restoreHelp = `
 Example: the first instance of a group that forms itself
-  $ quorate snapshot restore backup.snap --data-dir /var/lib/quorate
+  $ quorate snapshot restore backup.qsnap --data-dir /var/lib/quorate
 
 Example: a fixed member, which other nodes join later
-  $ quorate snapshot restore backup.snap --id 1 --cluster 1=10.0.0.1:7001 --data-dir /var/lib/quorate
+  $ quorate snapshot restore backup.qsnap --id 1 --cluster 1=10.0.0.1:7001 --data-dir /var/lib/quorate
 
 If --cluster lists several nodes, restore the same snapshot on each of them.
 
@@ -155,7 +155,7 @@ Revisions and fencing tokens continue above those of the old group, with 16 digi
 from before end with an error.
 
 Examples for running hosts, through any one of them:
-  $ quorate snapshot restore backups/acme.snap --group acme --endpoints dir:data/1
+  $ quorate snapshot restore backups/acme.qsnap --group acme --endpoints dir:data/1
   $ quorate snapshot restore backups/ --group carts --as old-carts --endpoints dir:data/1
   $ quorate snapshot restore backups/ --all --endpoints dir:data/1
 

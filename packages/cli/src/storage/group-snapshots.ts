@@ -159,7 +159,7 @@ async function restoreAll(
   }
   const { groups, others } = await readBackupFolder(folder);
   if (groups.size + others.length === 0) {
-    throw new CommandError(`${folder} has no files that end in .snap`);
+    throw new CommandError(`${folder} has no files that end in .qsnap or .snap`);
   }
   const existing = new Set(await host.names({ timeoutMs: settings.timeoutMs }));
   const counts = { restored: 0, existing: 0, failed: others.length };

@@ -17,7 +17,7 @@ async function savedFolder(): Promise<string> {
   const folder = await temporaryDirectory();
   expect(
     outcomeOf(await run(["snapshot", "save", folder, "--group", "acme", "--endpoints", endpoint])),
-  ).toBe(`0 saved acme to ${join(folder, "acme.snap")}\n`);
+  ).toBe(`0 saved acme to ${join(folder, "acme.qsnap")}\n`);
   await host.close();
   return folder;
 }
@@ -28,7 +28,7 @@ test("a save that is killed leaves the older file, and the host lets go of the s
   const folder = await temporaryDirectory();
   const save = ["snapshot", "save", folder, "--all", "--endpoints", endpoint];
   await run(save);
-  const older = await readFile(join(folder, "acme.snap"));
+  const older = await readFile(join(folder, "acme.qsnap"));
   let [chunkCount, isEndless] = [0, true];
   Object.assign(machines.get("acme") ?? {}, {
     async *rest() {
@@ -39,7 +39,7 @@ test("a save that is killed leaves the older file, and the host lets go of the s
   await until("the file is on its way", () => chunkCount > 100);
   await command.kill();
   await until("the state is released", () => machines.get("acme")?.pinCount === 0);
-  expect(await readFile(join(folder, "acme.snap"))).toEqual(older);
+  expect(await readFile(join(folder, "acme.qsnap"))).toEqual(older);
   isEndless = false;
   await expect
     .poll(async () => (await run(save)).exit.status, { timeout: patiently.timeoutMs })

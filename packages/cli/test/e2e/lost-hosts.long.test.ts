@@ -39,7 +39,7 @@ test("the groups of the one host that is left are restored into new hosts, with 
     const words = line.split(" ").slice(1);
     await fresh.succeed(
       1,
-      ...words.map((word) => (word.endsWith(".snap") ? join(folder, word) : word)),
+      ...words.map((word) => (word.endsWith(".qsnap") ? join(folder, word) : word)),
     );
   }
   for (const [tenant, keys] of old.acknowledged()) {

@@ -39,7 +39,7 @@ test("under load, hosts are upgraded from 0.9.0, and tenants are deleted and res
     await wallets.progress(50);
     if (id !== 1) continue;
     const { name = "" } = (await groupsAt(wallets, 1)).find(({ hosts }) => hosts.includes(1)) ?? {};
-    const early = join(folders, "early.snap");
+    const early = join(folders, "early.qsnap");
     await wallets.succeed(1, "snapshot", "save", early, "--group", name);
     const { stderr } = await wallets.command(1, "snapshot", "restore", early, "--as", "copy");
     expect(stderr).toMatch(/host \d runs Quorate 0\.9\.0 or older/);
@@ -59,7 +59,7 @@ test("under load, hosts are upgraded from 0.9.0, and tenants are deleted and res
     3,
     "snapshot",
     "restore",
-    join(folders, "one", `${one}.snap`),
+    join(folders, "one", `${one}.qsnap`),
     "--group",
     one,
   );

@@ -12,6 +12,7 @@ import { temporaryDirectory } from "../../../node/test/processes.ts";
 import { freeAddresses } from "../../../node/test/tcp-nodes.ts";
 import { until } from "../instances.ts";
 import { earlierPrograms } from "../releases.ts";
+import { prepareRollBack } from "../roll-back.ts";
 import { unpack } from "../upgrading-group.ts";
 
 const ids = [1, 2, 3, 4];
@@ -68,6 +69,7 @@ class Hosts {
   async start(id: number, library: string): Promise<void> {
     const run = `run ${++this.#runCount}:`;
     const place = { id, cluster: this.#cluster, dataDir: join(this.#directory, String(id)) };
+    if (library !== "quorate") prepareRollBack(place.dataDir);
     const settings = { ...place, run, library, count: 4, steadyCount: 1, tickMs: 50 };
     this.#running.set(id, startHostProcess(settings, this.#writes));
     await this.#writes.by(this.#host(id));

@@ -9,6 +9,7 @@ import { Instances, until } from "../instances.ts";
 import { KeptKeys } from "../kept-keys.ts";
 import { Load } from "../load.ts";
 import { earlierPrograms, programsOfSecondTier } from "../releases.ts";
+import { prepareRollBack } from "../roll-back.ts";
 import { digestEveryCount, oftenSnapshots, unpack } from "../upgrading-group.ts";
 
 const flags = [...oftenSnapshots, "--digest-every-count", String(digestEveryCount)];
@@ -73,6 +74,7 @@ async function deploy(
   const running = new Map<number, Subprocess>();
   const lives: Subprocess[] = [];
   const start = async (place: number, version: object): Promise<void> => {
+    if (version === earlier) prepareRollBack(group.dataDir(place));
     const life = group.start(place, flags, { ...version, env });
     running.set(place, life);
     list("peers.test", running.keys());

@@ -6,6 +6,7 @@ import { releaseOf } from "../../../../scripts/processes/released.ts";
 import { Cluster, type ClusterNode } from "../cluster.ts";
 import { type Ended, run } from "../command-process.ts";
 import { earlierPrograms } from "../releases.ts";
+import { prepareRollBack } from "../roll-back.ts";
 import { runHere } from "../run-here.ts";
 import { until } from "../../../node/test/until.ts";
 import { unpack, UpgradingGroup } from "../upgrading-group.ts";
@@ -156,6 +157,7 @@ async function switched(group: UpgradingGroup): Promise<void> {
 /** The earlier command ends by itself and says why, while the other nodes carry on. */
 async function refuseEarlier(group: UpgradingGroup, node: ClusterNode): Promise<void> {
   await node.stop();
+  prepareRollBack(node.dataDir);
   node.start([], group.earlier);
   await until("the earlier command has ended", () => !node.isRunning);
   const { exit, stdout, stderr } = node.process;

@@ -269,7 +269,7 @@ export class Claims {
 
 /** How an operator gets at the data in a file that was put aside. */
 export const toRead: string =
-  "To read that file, copy it into an empty directory under a name that ends in .snap, and start a " +
+  "To read that file, copy it into an empty directory under a name that ends in .qsnap, and start a " +
   "script with QUORATE_DISCOVER=local, a new QUORATE_DATA_DIR, and that directory as QUORATE_BACKUP";
 
 /**

@@ -1,5 +1,6 @@
 // The files of a backup target: their names, and the bytes of a claim. See packages/forming/FORMAT.md.
 import { type LogIndex, RaftError } from "@quorate/core";
+import { hasSnapshotEnding } from "@quorate/wal";
 import {
   decodeJson,
   decodeUtf8,
@@ -73,7 +74,7 @@ export type BackupFile = BackupName & ListedFile;
 export interface TargetFiles {
   readonly claims: readonly NumberedFile[];
   readonly backups: readonly BackupFile[];
-  /** The snapshots that a person has put there, under any name that ends in `.snap`. */
+  /** The snapshots that a person has put there, under any name that ends in `.qsnap` or `.snap`. */
   readonly seeds: readonly ListedFile[];
   /** The states that groups have put aside when they gave way. */
   readonly abandoned: readonly SavedState[];
@@ -112,7 +113,7 @@ export function filesIn(listed: readonly ListedFile[]): TargetFiles {
     const backup = parseBackupName(file.name);
     if (claim !== undefined) claims.push({ number: Number(claim), ...file });
     else if (backup !== undefined) backups.push({ ...backup, ...file });
-    else if (file.name.endsWith(".snap")) seeds.push(file);
+    else if (hasSnapshotEnding(file.name)) seeds.push(file);
     else if (from !== undefined) abandoned.push({ origin: from, index: Number(index) });
   }
   const newestFirst = (a: NumberedFile, b: NumberedFile): number => b.number - a.number;

@@ -1,5 +1,6 @@
 import { type NodeId, RaftError } from "@quorate/core";
 import type { Disk } from "@quorate/runtime";
+import { parseFileName } from "@quorate/wal";
 import type { GroupId } from "../api/ids.ts";
 import type { Disks } from "../api/ports.ts";
 import { type CatalogState, isAhead } from "../catalog/state.ts";
@@ -93,5 +94,5 @@ export function directoryOf(group: GroupId, node: NodeId): string {
 
 /** If only a part of it is left, opening it says so. */
 async function holdsLog(disk: Disk): Promise<boolean> {
-  return (await disk.list()).some((name) => name.endsWith(".wal") || name.endsWith(".snap"));
+  return (await disk.list()).some((name) => parseFileName(name)?.isTemporary === false);
 }

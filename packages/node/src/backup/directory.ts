@@ -63,7 +63,7 @@ export class DirectoryTarget implements BackupTarget {
     const files: { name: string; bytes: number }[] = [];
     const changedAt = new Map<string, number>();
     const names = await this.#call((calls) => namesIn(calls, this.#directory));
-    const lasting = withoutMiddles(names.filter((name) => /\.(json|snap|abandoned)$/.test(name)));
+    const lasting = withoutMiddles(names.filter((name) => /\.(json|q?snap|abandoned)$/.test(name)));
     const temporary = names.filter((name) => temporaryPattern.test(name));
     for (const name of [...lasting, ...temporary.slice(0, temporaryCountMax)]) {
       const path = join(this.#directory, name);

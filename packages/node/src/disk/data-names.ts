@@ -16,7 +16,7 @@ export const numberedName: RegExp = /^[1-9]\d*$/;
 export const hostLogName: RegExp = /^(catalog|group-\d+-\d+)$/;
 
 const fixedNames = new Set([instanceFileName, watchFileName, divergenceMarkName, lineageName]);
-const rescuedName = /\.rescued-.+\.snap$/;
+const rescuedName = /\.rescued-.+\.q?snap$/;
 /** The endings of files that are unfinished, or that an instance has set aside. */
 const endings = /(\.tmp)?(\.removed|\.abandoned)?$/;
 

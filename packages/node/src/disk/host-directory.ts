@@ -4,6 +4,7 @@ import { readdir } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
 import { RaftError } from "@quorate/core";
 import { instanceFileName } from "@quorate/forming";
+import { parseFileName } from "@quorate/wal";
 
 /** The name of that folder. */
 export const hostFolderName = "host-logs";
@@ -18,7 +19,7 @@ export function hostDirectoryOf(directory: string): string | undefined {
 export async function ownerOf(directory: string): Promise<"host" | "replica" | undefined> {
   const names = await readdir(directory).catch((): string[] => []);
   const isOfReplica = (name: string): boolean =>
-    name === instanceFileName || /^[0-9a-f]{16}\.(wal|snap)$/.test(name);
+    name === instanceFileName || parseFileName(name)?.isTemporary === false;
   if (names.some(isOfReplica)) return "replica";
   return names.includes(hostFolderName) ? "host" : undefined;
 }

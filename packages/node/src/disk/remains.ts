@@ -1,10 +1,10 @@
 // A member without a log begins as a new one. If it has had a log before, something is often left of that.
 import { basename, dirname, join, resolve } from "node:path";
 import { inSection, RaftError } from "@quorate/core";
-import { isRemnant, parseFileName } from "@quorate/wal";
+import { hasSnapshotEnding, isRemnant, parseFileName } from "@quorate/wal";
 import { numberedFoldersIn } from "./data-directory.ts";
 import { namesOrNone } from "./listing.ts";
-import { isGone, isRescueName, isRescueNameOfFolder, rescuedFileIn } from "./snapshot-file.ts";
+import { isRescueName, isRescueNameOfFolder } from "./snapshot-file.ts";
 
 /** How many files a warning names. */
 const nameCountMax = 3;
@@ -43,11 +43,10 @@ async function rescuedStatesOf(dataDir: string, kind: "fixed" | "instance"): Pro
   const paths: string[] = [];
   const search = async (directory: string, isWanted: (name: string) => boolean): Promise<void> => {
     for (const name of (await namesOrNone(directory)).filter((found) => isWanted(found))) {
+      const path = join(directory, name);
       // Release 0.9.0 has saved its files without a folder.
-      const path = name.endsWith(".snap")
-        ? join(directory, name)
-        : rescuedFileIn(join(directory, name));
-      if (!(await isGone(path))) paths.push(path);
+      const inside = (await namesOrNone(path)).map((file) => join(path, file));
+      paths.push(...[path, ...inside].filter((each) => hasSnapshotEnding(each)));
     }
   };
   for (const directory of [dataDir, dirname(dataDir)]) {

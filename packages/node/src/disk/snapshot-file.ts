@@ -3,7 +3,7 @@ import { mkdtemp, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { assert } from "@quorate/core";
 import type { Disk } from "@quorate/runtime";
-import { newestSnapshotName } from "@quorate/wal";
+import { newestSnapshotName, snapshotEnding } from "@quorate/wal";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
 import { despiteReaders } from "./busy-files.ts";
@@ -66,7 +66,7 @@ export function newRescueName(dataDir: string, log?: string): string {
 
 /** The file of the state in `folder`. Neither a log nor a backup target takes its name for one of its own. */
 export function rescuedFileIn(folder: string): string {
-  return join(folder, `${basename(folder)}.snap`);
+  return join(folder, basename(folder) + snapshotEnding);
 }
 
 /** Whether `name` is that of a state that was rescued from `dataDir`, or of its folder. */

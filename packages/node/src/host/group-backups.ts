@@ -9,8 +9,8 @@ import type { RestoreGroupOptions } from "./options.ts";
  * snapshots. A file has every write that was acknowledged before this call, so a majority of the group's
  * copies must be running. Writes continue meanwhile, and shards are saved one after another.
  *
- * If `path` ends in a slash or is a folder, the files there are named after the group: `acme.snap`, or
- * `carts@7.snap` for a shard. A name with capital letters or unusual characters gets a hash. A missing folder is
+ * If `path` ends in a slash or is a folder, the files there are named after the group: `acme.qsnap`, or
+ * `carts@7.qsnap` for a shard. A name with capital letters or unusual characters gets a hash. A missing folder is
  * created. Any other `path` is the file itself, which shards cannot have.
  *
  * Only this user can read a file. It appears, or replaces an older one, only once it is complete, verified and
@@ -29,7 +29,7 @@ import type { RestoreGroupOptions } from "./options.ts";
  * await host.replica("acme", { stateMachine: wallet, create: true });
  * await backUpGroup(host, "acme", "backups/");
  * await host.remove("acme");
- * await restoreGroup(host, "backups/acme.snap", { name: "acme" });
+ * await restoreGroup(host, "backups/acme.qsnap", { name: "acme" });
  * await host.close();
  * ```
  */
@@ -48,7 +48,7 @@ export async function backUpGroup(
  * cluster, and resolves with the name and the hosts that hold copies, once all of those run.
  *
  * `source` is a file, a folder, or an array with the files of all shards in their order. In a folder, the files
- * that end in `.snap` are picked by the group that they name inside. The shards must all be there, and be of one
+ * that end in `.qsnap` or `.snap` are picked by the group that they name inside. The shards must all be there, and be of one
  * set. Files of `backUpReplica` can be restored too, and an array of those becomes shards.
  *
  * **A restore never overwrites:** the name must be free, so call `host.remove` first, or use the option `as`.

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { expected, type NodeId, RaftError, shown } from "@quorate/core";
 import type { HostBackups, RestoredName } from "@quorate/host";
 import type { CallOptions } from "@quorate/runtime";
+import { hasSnapshotEnding } from "@quorate/wal";
 import { noState } from "../recovery/restore-snapshot.ts";
 import { openFileArchive, type SnapshotInfo } from "../recovery/snapshot-archive.ts";
 import { summarizeStore } from "../recovery/store-summary.ts";
@@ -22,7 +23,7 @@ export interface SavedGroup extends RestoredName {
   readonly files: readonly GroupFile[];
 }
 
-/** The files of a folder that end in `.snap`. */
+/** The files of a folder that end in `.qsnap` or `.snap`. */
 export interface BackupFolder {
   /** The files by the name of their group. */
   readonly groups: ReadonlyMap<string, readonly GroupFile[]>;
@@ -37,7 +38,7 @@ export async function readBackupFolder(folder: string): Promise<BackupFolder> {
   });
   const groups = new Map<string, GroupFile[]>();
   const others: { path: string; reason: string }[] = [];
-  for (const name of names.filter((found) => found.endsWith(".snap")).sort()) {
+  for (const name of names.filter((found) => hasSnapshotEnding(found)).sort()) {
     const path = join(folder, name);
     const file = await readHead(path).catch(expected);
     if (file instanceof RaftError) others.push({ path, reason: file.reason });

@@ -1,14 +1,15 @@
 // Writes the backups of a group to files, for `backUpGroup` and the command alike.
 import { createHash } from "node:crypto";
-import { stat } from "node:fs/promises";
+import { rm, stat } from "node:fs/promises";
 import { join, sep } from "node:path";
 import { ignoreError, RaftError, shown } from "@quorate/core";
 import type { HostBackups } from "@quorate/host";
 import type { CallOptions, Disk } from "@quorate/runtime";
-import { fileName, openSnapshot } from "@quorate/wal";
+import { fileName, openSnapshot, snapshotEnding } from "@quorate/wal";
 import { decodeGroupLabel, type GroupLabel } from "@quorate/wire";
 import { openDirectory } from "../disk/disk.ts";
 import { writeSnapshotFile } from "../disk/snapshot-file.ts";
+import { storageError } from "../system/storage-error.ts";
 
 /** A name that means the same file on every file system, and that no shell or tool takes for an option. */
 const plainName = /^[a-z0-9][a-z0-9._-]{0,99}$/;
@@ -20,7 +21,7 @@ const deviceName = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/;
  * where case is ignored. The users of an application may choose names, so the hash is too long to be matched.
  */
 export function groupFileName(name: string, shard?: number): string {
-  const suffix = shard === undefined ? ".snap" : `@${shard}.snap`;
+  const suffix = (shard === undefined ? "" : `@${shard}`) + snapshotEnding;
   if (plainName.test(name) && !deviceName.test(name)) return name + suffix;
   const hint = name.toLowerCase().replaceAll(/^-|[^a-z0-9-]/g, "_");
   const hash = createHash("sha256").update(name).digest("hex");
@@ -67,6 +68,13 @@ export async function saveGroupFiles(
       openDisk: openDirectory,
       write: (disk) => write(disk, backup),
     });
+    // The file replaces the one that 0.10.0 has saved, since a folder with both could not be restored.
+    const earlier = `${file.slice(0, -snapshotEnding.length)}.snap`;
+    if (isFolder) {
+      await rm(earlier, { force: true }).catch((error: unknown) => {
+        throw storageError(`remove ${earlier}`, error);
+      });
+    }
     paths.push(file);
   }
   return paths;

@@ -205,7 +205,7 @@ test("openWal refuses a log that begins beyond the newest snapshot", async () =>
   await disk.remove(fileName("snap", 2));
   disk.writeFile(firstSnapshot, old);
   await expect(reopen(disk)).rejects.toThrow(
-    /corrupt: 0+1\.snap, byte 0: the snapshot ends at 1\/4, but the log begins after 1\/\d+; restore/,
+    /corrupt: 0+1\.qsnap, byte 0: the snapshot ends at 1\/4, but the log begins after 1\/\d+; restore/,
   );
 });
 
@@ -255,6 +255,29 @@ test("openWal refuses a snapshot under another's name", async () => {
   await disk.rename(firstSnapshot, fileName("snap", 2));
   await expect(reopen(disk)).rejects.toThrow("this is snapshot 1 under another one's name");
 });
+
+test("openWal gives the snapshot of an earlier release the present ending, durably", async () => {
+  const disk = await diskWith(1, 1, { term: 1, index: 1 });
+  await disk.rename(firstSnapshot, "0000000000000001.snap");
+  await disk.syncDirectory();
+  const { snapshots } = await reopen(disk);
+  const left = await namesWithoutMark(disk.afterPowerLoss(losesAll));
+  expect(left).toEqual(["0000000000000001.qsnap", firstSegment]);
+  expect(snapshots.newestName).toBe(left[0]);
+});
+
+test.for([
+  [1, 2],
+  [2, 1],
+] as const)(
+  "openWal keeps the newer of two snapshots of one number (%i, %i)",
+  async ([present, earlier]) => {
+    const disk = await diskWith(2, 2, { term: 1, index: present });
+    const other = await diskWith(2, 2, { term: 1, index: earlier });
+    disk.writeFile("0000000000000001.snap", other.readFile(firstSnapshot));
+    expect((await reopen(disk)).snapshots.newest?.snapshot.index).toBe(2);
+  },
+);
 
 test("openWal removes unfinished snapshots without reading them", async () => {
   const disk = await diskWith(1, 1, { term: 1, index: 1 });

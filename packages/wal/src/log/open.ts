@@ -20,6 +20,7 @@ import {
   findSnapshots,
   type FoundSnapshots,
   newestOf,
+  withPresentNames,
 } from "../snapshots/disk-store.ts";
 import { clusterIdUnitsMax, incarnationBytes, type WalIdentity } from "../files/header.ts";
 import { committedBy, hardStateAfterReset, reconcile } from "./reconcile.ts";
@@ -179,10 +180,11 @@ async function openGuarded(disk: Disk, options: WalOptions): Promise<OpenedWal> 
   for (const name of found.temporaries) await disk.remove(name);
   const reserve = await openReserve(disk, options.reserveBytes ?? 0, options.reserveGrows);
   const repaired = await log.repair(disk, reserve);
+  const files = await withPresentNames(disk, found.files, reserve);
   // Makes durable what an earlier run named or removed but did not live to sync.
   await syncNames(disk);
   const incarnation = log.incarnation ?? options.incarnation.slice();
-  const snapshots = new DiskSnapshotStore(disk, { identity, incarnation }, found.files, reserve);
+  const snapshots = new DiskSnapshotStore(disk, { identity, incarnation }, files, reserve);
   const setup = { disk, identity, incarnation, lengths, keepsVersion3, now, snapshots, reserve };
   const wal = await createWal({ canCompact, ...setup }, log, repaired);
   reserve.freeOther = () => wal.dropKept();

@@ -8,7 +8,13 @@ import { parseFileName } from "../files/name.ts";
 import { Lifecycle } from "../files/lifecycle.ts";
 import { Leftovers } from "../files/removal.ts";
 import type { Reserve } from "../files/reserve.ts";
-import { metadataProblem, readSnapshotFile, type SnapshotFile, snapshotKind } from "./file.ts";
+import {
+  metadataProblem,
+  readSnapshotFile,
+  type SnapshotFile,
+  snapshotKind,
+  snapshotName,
+} from "./file.ts";
 import { FileSnapshotReader } from "./reader.ts";
 import type {
   SnapshotMetadata,
@@ -90,6 +96,25 @@ export async function findSnapshot(
     });
     return { ...found, incarnation: header.incarnation };
   });
+}
+
+/**
+ * Renames those of `files` that have the ending of an earlier release, and resolves with all of them. Either
+ * name is valid after a crash. A file is never replaced, even one that an earlier release has overlooked.
+ */
+export async function withPresentNames(
+  disk: Pick<Disk, "rename">,
+  files: readonly SnapshotFile[],
+  reserve: Pick<Reserve, "lend">,
+): Promise<readonly SnapshotFile[]> {
+  const named: SnapshotFile[] = [];
+  for (const file of files) {
+    const name = snapshotName(file.sequence);
+    const isTaken = files.some((other) => other.name === name);
+    if (!isTaken) await reserve.lend(() => disk.rename(file.name, name));
+    named.push(isTaken ? file : { ...file, name });
+  }
+  return named;
 }
 
 /** The one of `files` that counts: the one with the highest index, and the latest if there are several. */

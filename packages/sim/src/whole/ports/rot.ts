@@ -78,7 +78,7 @@ function rangesOf(disk: MemoryDisk, names: readonly string[], part: RotPart): re
       return segments.map((name) => ({ name, from: 0, to: segmentHeaderBytes }));
     case "snapshot":
       return names
-        .filter((name) => name.endsWith(".snap"))
+        .filter((name) => name.endsWith(".qsnap"))
         .map((name) => ({ name, from: 0, to: disk.readFile(name).length }));
     default: {
       const batches = segments.flatMap((name) => batchesIn(name, disk.readFile(name)));

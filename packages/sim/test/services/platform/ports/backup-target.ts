@@ -109,7 +109,7 @@ export class SimulatedTarget<Checker extends TargetObserver> {
         this.#call(life, () =>
           Array.from(this.#files, ([name, { length }]) => ({ name, bytes: length }))
             // A directory lists no other files.
-            .filter(({ name }) => /\.(json|snap|abandoned)$/.test(name)),
+            .filter(({ name }) => /\.(json|q?snap|abandoned)$/.test(name)),
         ),
       read: (name, offset, length) =>
         this.#call(life, () => {
