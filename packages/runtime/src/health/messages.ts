@@ -71,6 +71,8 @@ export interface HealthReport {
 export interface HistoryNotice {
   readonly term: Term;
   readonly slow: readonly SlowMember[];
+  /** How old the reports are that have shown those. Absent if there are none, and up to 0.10.0. */
+  readonly slowAgoMs?: number | undefined;
   readonly handover?: HandoverNews | undefined;
   /**
    * How many handovers for slowness in a row are not known to have helped, and how long ago the last of them
@@ -137,6 +139,7 @@ const questionShape: Shape<HealthQuestion> = objectOf({
     objectOf({
       term: whole,
       slow: slowMembersShape,
+      slowAgoMs: optional(figure),
       handover: optional(handoverShape),
       futileCount: whole,
       futileAgoMs: figure,

@@ -76,3 +76,16 @@ test("a handover that was given up does not replace its successor's own", () => 
   history.onLeading(2, 2);
   expect(history.wasNamedLeader(3, 3)).toBe(true);
 });
+
+test("a slow member is not shown for longer because an idle leader keeps sending its list", () => {
+  const clock = new ManualClock();
+  const [leader, follower] = [new LeadershipHistory(clock), new LeadershipHistory(clock)];
+  leader.setSlow([{ id: 3, cause: "processor", ms: 300, othersMs: 1 }]);
+  const countsAfter = (ms: number) => {
+    clock.advance(ms);
+    follower.onNotice(leader.noticeOf(1));
+    return [leader.shownSlow?.length, follower.shownSlow?.length];
+  };
+  expect(countsAfter(50_000)).toEqual([1, 1]);
+  expect(countsAfter(20_000)).toEqual([undefined, undefined]);
+});

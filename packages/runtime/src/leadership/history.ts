@@ -19,8 +19,11 @@ import { backoffMs } from "../time/backoff.ts";
  */
 const settlingMs = 4 * periodMs;
 
-/** For how many milliseconds a status shows the slow members without newer reports. The value is empirical. */
-const shownMs = 180_000;
+/**
+ * For how many milliseconds a status shows the slow members after the reports that have named them. That is twice
+ * the pause between the health probes of a group that has such members, and takes ticks.
+ */
+const shownMs = 60_000;
 
 /** The reasons for a handover that come from the leader's slowness, which may recur at the next leader. */
 export const slownessReasons: readonly HandoverReason[] = [
@@ -65,7 +68,7 @@ export class LeadershipHistory {
 
   /** The slow members for a status. An idle group may get no new reports, so an old list is left out. */
   get shownSlow(): readonly SlowMember[] | undefined {
-    return this.#slow.length > 0 && this.#clock.now() - this.#slowAt < shownMs
+    return this.#slow.length > 0 && this.#slowAgoMs < shownMs
       ? this.#slow
       : undefined;
   }
@@ -124,17 +127,18 @@ export class LeadershipHistory {
   noticeOf(term: Term): HistoryNotice {
     const { last: handover, futileCount } = this.#handovers;
     const futileAgoMs = futileCount === 0 ? 0 : Math.round(this.#futileAgoMs);
-    return { term, slow: this.#slow, handover, futileCount, futileAgoMs };
+    const slowAgoMs = this.#slow.length === 0 ? undefined : Math.round(this.#slowAgoMs);
+    return { term, slow: this.#slow, slowAgoMs, handover, futileCount, futileAgoMs };
   }
 
   /** Adopts the history that the leader of `term` has sent, unless that of a later leader is known. */
-  onNotice({ term, slow, handover, futileCount, futileAgoMs }: HistoryNotice): void {
+  onNotice({ term, slow, slowAgoMs, handover, futileCount, futileAgoMs }: HistoryNotice): void {
     if (term < this.#term) return;
     if (this.#handovers.last?.term === term && handover?.term !== term) {
       this.#abandoned = { handovers: this.#handovers, at: this.#clock.now() };
     }
     this.#term = term;
-    this.setSlow(slow);
+    this.setSlow(slow, slowAgoMs);
     this.#before = undefined;
     this.#handovers = { last: handover, futileCount, futileAt: this.#clock.now() - futileAgoMs };
   }
@@ -148,9 +152,16 @@ export class LeadershipHistory {
     if (isSuccessor && this.#clock.now() - at < periodMs) this.#handovers = handovers;
   }
 
-  setSlow(slow: readonly SlowMember[]): void {
+  /** Reports have shown `slow`, `agoMs` ago. A list keeps that age when it is passed on, or it would never end. */
+  setSlow(slow: readonly SlowMember[], agoMs = 0): void {
     this.#slow = slow.length === 0 ? nobody : slow;
-    this.#slowAt = this.#clock.now();
+    this.#slowAt = this.#clock.now() - agoMs;
+  }
+
+  /** Takes `id` off the list of slow members. */
+  clearSlow(id: NodeId): void {
+    const others = this.#slow.filter((one) => one.id !== id);
+    this.setSlow(others, this.#slowAgoMs);
   }
 
   /** This leader asks a successor to take over. That replaces an earlier attempt of the same term. */
@@ -181,6 +192,10 @@ export class LeadershipHistory {
   get #lastForSlowness(): HandoverNews | undefined {
     const { last } = this.#handovers;
     return last !== undefined && slownessReasons.includes(last.reason) ? last : undefined;
+  }
+
+  get #slowAgoMs(): number {
+    return Math.max(0, this.#clock.now() - this.#slowAt);
   }
 
   get #futileAgoMs(): number {

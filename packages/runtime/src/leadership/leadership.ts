@@ -408,9 +408,7 @@ export class Leadership {
     const news = this.history.lastHandover;
     const reason = news?.from === former.id && news.term >= former.term ? news.reason : undefined;
     // Such a handover goes only to a healthy voter, so the new leader is taken off the list of slow members.
-    if (reason === "priority" || reason === "placement") {
-      this.history.setSlow(this.history.slow.filter(({ id }) => id !== node.leader));
-    }
+    if (reason === "priority" || reason === "placement") this.history.clearSlow(node.leader);
     const loss = lossOf(reason);
     // A leader that a change of members has removed steps down without a handover, but has not failed.
     if (loss === undefined || !node.confState.voters.includes(former.id)) return;
