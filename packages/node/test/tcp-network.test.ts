@@ -366,9 +366,12 @@ test("the options of a network are checked", () => {
     ["guestCountMax must be", { guestCountMax: -1 }],
     ["lingerMs must be", { lingerMs: 60_001 }],
     ["needs a port", { advertise: "localhost:0" }],
+    ["add insecure: true", { listen: "0.0.0.0:0" }],
+    ["insecure must be", { insecure: "yes" as never }],
     ["is not an address", { advertise: `${"a".repeat(255)}:1` }],
   ];
   expect(new TcpNetwork(good).address).toBeUndefined();
+  expect(new TcpNetwork({ ...good, listen: "0.0.0.0:0", insecure: true }).address).toBeUndefined();
   for (const [message, change] of bad) {
     expect(() => new TcpNetwork({ ...good, ...change })).toThrow(message);
   }

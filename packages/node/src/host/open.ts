@@ -116,6 +116,7 @@ export async function openInProcess(
     advertise,
     peers: new Map([...addresses].filter(([peer]) => peer !== id)),
     tls: memberTlsOf(options),
+    insecure: options.insecure,
     onRefused: guardedListener(onRefused ?? ((refusal) => warnings.onRefused(refusal)), warn),
   });
   const clock = new GuestClock();

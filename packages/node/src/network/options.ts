@@ -33,9 +33,17 @@ export interface TcpNetworkOptions {
   /**
    * How to secure connections. With this option, only TLS is accepted, and both sides present certificates.
    *
-   * @default no security: anybody on the network can read and forge everything
+   * @default none, which needs `insecure` unless the node listens on a loopback address
    */
   readonly tls?: PeerTlsOptions | undefined;
+
+  /**
+   * Lets the node listen for other machines without `tls`. Anybody on the network can then read and forge
+   * everything.
+   *
+   * @default false
+   */
+  readonly insecure?: boolean | undefined;
 
   /**
    * Called for connections that either side refused, once per peer and reason; for incoming connections, at

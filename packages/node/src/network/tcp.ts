@@ -1,5 +1,5 @@
 import type { LookupFunction } from "node:net";
-import { assert, type NodeId, RaftError } from "@quorate/core";
+import { assert, checkFlag, type NodeId, RaftError } from "@quorate/core";
 import {
   confirmMs,
   type Network,
@@ -24,6 +24,7 @@ import {
   parseAddress,
   sameAddress,
 } from "../addresses/address.ts";
+import { refuseExposure } from "../addresses/exposure.ts";
 import {
   handshakeFrameBytesMax,
   type Identity,
@@ -80,13 +81,26 @@ export class TcpNetwork implements Network {
   #isHost = false;
   #closing: Promise<void> | undefined;
 
-  /** Throws `invalid_options` if an option is wrong. The network does nothing else until `open`. */
+  /**
+   * Throws `invalid_options` if an option is wrong, or if other machines could reach a port that has neither
+   * `tls` nor `insecure`. The network does nothing else until `open`.
+   */
   constructor(options: TcpNetworkOptions);
   /** A network that takes its connections from a listener that is open already. @internal */
   constructor(options: Omit<TcpNetworkOptions, "tls">, shared: Shared);
   constructor(options: TcpNetworkOptions, shared?: Shared) {
     this.#options = validateTcpOptions(options);
-    const { tls } = options;
+    const { tls, insecure = false } = options;
+    checkFlag("insecure", insecure);
+    // The owner of a shared port has already decided how to protect it.
+    if (tls === undefined && !insecure && shared === undefined) {
+      refuseExposure({
+        host: this.#options.listen.host,
+        callers: "peers",
+        protection: "add certificates as tls",
+        override: "insecure: true",
+      });
+    }
     this.#shared = shared;
     this.#tls = tls === undefined ? this.#shared?.tls : new PeerTls(tls, this.#options);
     // The voters among instances have many connections, and most are idle.

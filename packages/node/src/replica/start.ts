@@ -108,6 +108,7 @@ async function start<Query, Answer>(
     advertise: advertise ?? own,
     peers: new Map([...addresses].filter(([peer]) => peer !== id)),
     tls: memberTlsOf({ id, cluster, listen, secret, tls, insecure }),
+    insecure,
     onRefused: guardedListener(onRefused ?? ((refusal) => warnings.onRefused(refusal)), warn),
   });
   const mayEnd = isGuest && addresses.size === 1;
