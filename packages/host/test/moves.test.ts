@@ -233,3 +233,27 @@ longTest("a host whose disk keeps failing asks for copies ever more rarely", asy
   open.mockRestore();
   await cluster.until(() => cluster.copyCounts.join() === "1,1");
 });
+
+test("of two drains at once that leave too few hosts, one is refused and never marked", async () => {
+  const { cluster } = await withShards(4, 1);
+  const { catalog } = partsOf(cluster.node(4));
+  const marked = new Set<NodeId>();
+  catalog.onChange(() => catalog.state.drains.forEach((_, id) => marked.add(id)));
+  const drains = [1, 2].map((id) => cluster.node(id).members.drain(id, { timeoutMs: 20_000 }));
+  const ends = await cluster.done(Promise.allSettled(drains));
+  expect(ends.filter(({ status }) => status === "rejected")).toMatchObject([
+    { reason: { code: "invalid_change", outcome: "not-applied" } },
+  ]);
+  expect([...marked]).toEqual([ends.findIndex(({ status }) => status === "fulfilled") + 1]);
+});
+
+test("a host is drained although the catalog's leader has a version that checks no drains", async () => {
+  const { cluster } = await withShards(2, 1, 1);
+  for (const host of cluster.nodes) {
+    partsOf(host).links.serve("drain", () => {
+      throw new RaftError("unavailable", "host 1 does not take such requests now");
+    });
+  }
+  await cluster.done(cluster.node(2).members.drain(1));
+  expect(cluster.node(2).status().hosts).toMatchObject([{ isDrained: true, copies: 0 }, {}]);
+});

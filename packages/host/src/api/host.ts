@@ -140,7 +140,7 @@ export interface HostMembers {
   /**
    * Moves all copies off a host, and resolves once it holds none. A later `add` lets the host take copies
    * again. A drained host can still call every group. The call is refused if a group has no other host for
-   * its copy.
+   * its copy, given the hosts that are already being drained. A refused call changes nothing.
    */
   drain(id: NodeId, options?: CallOptions): Promise<void>;
   /**

@@ -29,7 +29,7 @@ export interface HostPorts {
 }
 
 /** What one host may ask of another. Each kind has one handler. */
-export type RequestKind = "route" | "overview" | "backup";
+export type RequestKind = "route" | "overview" | "backup" | "drain";
 
 /** Every version refuses a kind that it does not know with these words, so they are part of the protocol. */
 export const unknownKindWords = "does not take such requests";

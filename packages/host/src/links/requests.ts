@@ -14,7 +14,7 @@ import { Flow } from "./fair-queue.ts";
 import type { Session } from "./session.ts";
 
 /** The kinds of requests. Their numbers in `FORMAT.md` are positions in this list plus one. */
-const kinds: readonly RequestKind[] = ["route", "overview", "backup"];
+const kinds: readonly RequestKind[] = ["route", "overview", "backup", "drain"];
 
 /**
  * How many requests to one host may be pending, and how many from it may be handled, at a time. The limit
@@ -37,8 +37,8 @@ interface Pending {
 }
 
 /**
- * Remote procedure calls between hosts, outside any Raft group. They carry routed calls, status reports and
- * backups, over the *session* that two hosts share for all their traffic.
+ * Remote procedure calls between hosts, outside any Raft group. They carry routed calls, status reports,
+ * backups and drains, over the *session* that two hosts share for all their traffic.
  *
  * A request is handled at most once, since it is sent once, and a session delivers no frame twice. It fails
  * at its deadline, or when its session ends. A failure says whether the request is known to have had no

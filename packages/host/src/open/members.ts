@@ -10,13 +10,13 @@ import {
 import type { CallOptions, MembersView, MemberWish, NewMember, Scope } from "@quorate/runtime";
 import type { HostMembers } from "../api/host.ts";
 import { hostIdMax, hostOf } from "../api/ids.ts";
-import type { Links } from "../api/links.ts";
 import { groupsInUse } from "../catalog/retirement.ts";
-import { copyOn, type Drain, type GroupRecord, nameOf } from "../catalog/state.ts";
+import { copyOn, type GroupRecord, nameOf } from "../catalog/state.ts";
 import { groupsNamed } from "../observe/words.ts";
 import { voterCountMax } from "../placement/voters.ts";
 import { errorOfCall } from "../routing/errors.ts";
-import { type CallDeps, catchUp, newCall, runCall, submit, untilHolds } from "../catalog/call.ts";
+import { catchUp, newCall, runCall, submit, untilHolds } from "../catalog/call.ts";
+import { Drains, type DrainsDeps } from "./drains.ts";
 
 /** The codes after which a change of the catalog's members is simply asked for again. */
 const passing: ReadonlySet<string> = new Set([
@@ -28,14 +28,14 @@ const passing: ReadonlySet<string> = new Set([
 /** For how many default timeouts a call waits while copies move: an hour, as a group waits for a restore. */
 const timeoutCountMax = 60;
 
-type MembersDeps = CallDeps & { readonly links: Pick<Links, "isAlive"> };
-
 /** Adds, drains and removes hosts. The planner does what follows from that. */
 export class Members implements HostMembers {
-  readonly #deps: MembersDeps;
+  readonly #deps: DrainsDeps;
+  readonly #drains: Drains;
 
-  constructor(deps: MembersDeps) {
+  constructor(deps: DrainsDeps) {
     this.#deps = deps;
+    this.#drains = new Drains(deps);
   }
 
   add(host: Pick<NewMember, "id" | "address">, options: CallOptions = {}): Promise<void> {
@@ -57,7 +57,7 @@ export class Members implements HostMembers {
   drain(id: NodeId, options: CallOptions = {}): Promise<void> {
     return runCall(this.#deps, options, async (call) => {
       if (!(await this.#isMember(call, id))) return;
-      await this.#beginDrain(call, id, "drained");
+      await this.#drains.mark(call, id, "drained");
       await this.#untilEmpty(call, id, options);
     });
   }
@@ -65,7 +65,7 @@ export class Members implements HostMembers {
   remove(id: NodeId, options: CallOptions = {}): Promise<void> {
     return runCall(this.#deps, options, async (call) => {
       if (!(await this.#isMember(call, id))) return;
-      await this.#beginDrain(call, id, "leaving");
+      await this.#drains.mark(call, id, "leaving");
       const rest = await this.#untilEmpty(call, id, options);
       try {
         await this.#change(rest, () => ({ kind: "remove", id }));
@@ -86,24 +86,6 @@ export class Members implements HostMembers {
     if (removed.includes(id)) return false;
     if (membersOf(confState).includes(id)) return true;
     throw new RaftError("invalid_change", `there is no host ${id}`);
-  }
-
-  async #beginDrain(call: Scope, id: NodeId, drain: Drain): Promise<void> {
-    const { catalog } = this.#deps;
-    const hosts = membersOf(catalog.replica.members.list().confState);
-    const others = hosts.filter((host) => host !== id && !catalog.state.drains.has(host));
-    const before = catalog.state.drains.get(id);
-    const unplaceable = this.#heldBy(id).filter(
-      (group) =>
-        group.move === undefined && others.every((host) => copyOn(group, host) !== undefined),
-    );
-    if (others.length === 0) throw noOther(`host ${id} is the last that takes copies`);
-    if (drain === "drained" && before === undefined && unplaceable.length > 0) {
-      throw noOther(`no other host can take the copy of ${groupsNamed(unplaceable.map(nameOf))}`);
-    }
-    if (before !== drain && before !== "leaving") {
-      await submit(call, catalog, { kind: "drain", host: id, drain });
-    }
   }
 
   /**
@@ -197,8 +179,4 @@ function checkedId(id: NodeId): NodeId {
   if (isSafe(id) && id >= 1 && id <= hostIdMax) return id;
   const message = `the id of a host must be an integer from 1 to ${hostIdMax}: got ${shownForNumber(id)}`;
   throw new RaftError("invalid_argument", message);
-}
-
-function noOther(why: string): RaftError {
-  return new RaftError("invalid_change", `${why}: add a host first`);
 }
