@@ -3,6 +3,7 @@ import { expected, type NodeId, RaftError } from "@quorate/core";
 import { exactlyOnce, openSession, proposeWithKey, type Replica } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { longTest, sampled } from "../../../scripts/suite/effort.ts";
+import { diskWorkCountMax } from "../src/copies/copies.ts";
 import type { SavedState } from "../src/index.ts";
 import { partsOf } from "../src/open/host.ts";
 import { restore, save, type Saved } from "./backups.ts";
@@ -375,3 +376,17 @@ longTest.for(["crashes", "gives up"])(
     expect((await cluster.done(save(cluster.node(3), "a"))).states).toHaveLength(1);
   },
 );
+
+test("restores whose states are late keep no other group from being created", async () => {
+  const { cluster, saved } = await withBackup(1);
+  const host = cluster.node(1);
+  const pauses = Array.from({ length: diskWorkCountMax }, () => paused(saved));
+  const restores = pauses.map(({ stalling }, at) =>
+    restore(host, { ...stalling, label: { ...saved.label, name: `tenant-${at}` } }),
+  );
+  await cluster.until(() => pauses.every(({ gate }) => gate.isReached));
+  const other = await cluster.done(host.replica("other", { ...options, timeoutMs: 5000 }));
+  await cluster.done(other.propose("written"));
+  for (const { gate } of pauses) gate.resume();
+  await cluster.done(Promise.all(restores));
+});

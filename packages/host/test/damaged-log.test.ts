@@ -1,8 +1,9 @@
 // @module-tag long
 import { markDiverged } from "@quorate/wal";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { turnBitOf } from "../../runtime/test/rot.ts";
+import { diskWorkCountMax } from "../src/copies/copies.ts";
 import { Cluster, found, words } from "./cluster.ts";
 
 /** Three hosts with a group. Host 3 is down, and a bit of `text` has flipped in one of its directories. */
@@ -74,4 +75,22 @@ test("the advice for a damaged copy follows whether the others have a majority",
   await cluster.run(8000);
   const keep: unknown = expect.stringContaining("Keep the folder host-logs/group-1-3 ");
   expect(advice()).toEqual([keep, keep]);
+});
+
+longTest("copies that wait for a repair keep no other copy from opening", async () => {
+  const cluster = await Cluster.start(2, { groups: () => words });
+  const count = diskWorkCountMax + 1;
+  const { all } = await cluster.onAll((host) => host.shards("s", { ...words, count }));
+  for (const word of ["precious", "more"]) {
+    await cluster.done(Promise.all(all.map((shard) => shard.propose(word))));
+    await cluster.run(500);
+  }
+  for (const id of [1, 2]) cluster.kill(id);
+  for (const name of cluster.directoriesOf(2)) {
+    await turnBitOf(found(cluster.disksOf(2).directories.get(name)), "precious");
+  }
+  const onMissing = vi.fn<() => void>();
+  await cluster.start(2, { limits: { onMissing } });
+  await cluster.run(3000);
+  expect(onMissing).toHaveBeenCalledTimes(count);
 });

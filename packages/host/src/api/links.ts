@@ -19,7 +19,10 @@ export interface Links extends Requests {
    */
   openCopy<Query, Answer>(
     group: GroupId,
-    options: Omit<ReplicaOptions<Query, Answer>, "network" | "clock" | "tickMs">,
+    options: Omit<ReplicaOptions<Query, Answer>, "network" | "clock" | "tickMs"> & {
+      /** Called when the copy opens that network: to repair its log, or else at the end of its start. */
+      readonly onNetworkOpen?: () => void;
+    },
   ): Promise<Replica<Query, Answer>>;
   /** For how long `host` must go on being well before it is offered the leaderships that it has lost. */
   returnWaitMs(host: NodeId): number;

@@ -30,7 +30,7 @@ export type CopiesDeps = Omit<
  * the event loop, and more frames share a bundle. But the writes of a running group wait behind one call of
  * each.
  */
-const diskWorkCountMax = 64;
+export const diskWorkCountMax = 64;
 
 // In election timeouts:
 /** How long a copy waits for the program, or for anything else, before its host acts and says so. */

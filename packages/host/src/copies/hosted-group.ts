@@ -62,7 +62,7 @@ export interface GroupDeps extends OpenCopyDeps {
   readonly machines: Machines;
   readonly endings: Endings;
   readonly warnings: HostWarnings;
-  /** Limits how many directories of the host are created, opened or removed at a time. */
+  /** Limits how many directories of the host are created, opened or removed at a time. No task waits for another host. */
   readonly diskWork: Semaphore;
   /** Aborted when the host closes. */
   readonly signal: StopSignal;
@@ -273,7 +273,10 @@ export class HostedGroup implements GroupPlace {
       await diskWork.take(() => this.#watched(context(() => this.#create(record, definition))));
     } else {
       await catalog.save([this.id]);
-      await diskWork.take(() => this.#watched(context(() => this.#start(record, definition))));
+      // Once a copy has opened its network, it may wait for other hosts to repair its log.
+      await diskWork.take((leave) =>
+        this.#watched(context(() => this.#start(record, definition, leave))),
+      );
     }
   }
 
@@ -337,7 +340,7 @@ export class HostedGroup implements GroupPlace {
 
   /** Gives a new copy its log. It takes part only once the catalog knows that it has one. */
   async #create(record: GroupRecord, definition: Definition): Promise<void> {
-    const { catalog, directories, clock, signal } = this.#deps;
+    const { catalog, directories, diskWork, clock, signal } = this.#deps;
     // An earlier run may have seen it ready, and have voted with a log that is lost.
     if (!catalog.isCurrent || !this.#is("new")) return;
     if (signal.aborted || this.#machine !== undefined) return;
@@ -353,12 +356,18 @@ export class HostedGroup implements GroupPlace {
     } else {
       const identity = { clusterId: setup.clusterId, nodeId: node };
       const incarnation = newIncarnation(setup.random, record.founders);
-      await writeLog(disk, { identity, incarnation }, beginning);
+      // The state comes at the pace of the slowest founder, whose host may be busy with other restores.
+      const content = diskWork.releasedBetween(beginning.content);
+      await writeLog(disk, { identity, incarnation }, { ...beginning, content });
     }
     void catalog.submit({ kind: "ready", group: this.id, node });
   }
 
-  async #start(record: GroupRecord, definition: Definition): Promise<void> {
+  async #start(
+    record: GroupRecord,
+    definition: Definition,
+    onNetworkOpen: () => void,
+  ): Promise<void> {
     const { id: host, catalog, directories, warnings } = this.#deps;
     if (this.#deps.signal.aborted || !this.#is("ready")) return;
     const signal = (this.#opening = new StopSignal());
@@ -378,7 +387,12 @@ export class HostedGroup implements GroupPlace {
     const setup = await this.#setup(record, definition, disk, false);
     const leadsFirst = record.leader === host && record.move?.to !== node;
     try {
-      this.#open = await OpenCopy.open(record, { ...setup, leadsFirst, signal }, this.#deps);
+      this.#open = await OpenCopy.open(
+        record,
+        { ...setup, leadsFirst, signal },
+        this.#deps,
+        onNetworkOpen,
+      );
     } catch (error) {
       this.#release(setup.stateMachine.snapshots !== undefined);
       throw error;

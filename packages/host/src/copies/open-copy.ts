@@ -28,7 +28,12 @@ export class OpenCopy {
   #isLeader = false;
 
   /** Rejects like `openReplica`. */
-  static async open(group: GroupRecord, setup: CopySetup, deps: OpenCopyDeps): Promise<OpenCopy> {
+  static async open(
+    group: GroupRecord,
+    setup: CopySetup,
+    deps: OpenCopyDeps,
+    onNetworkOpen: () => void,
+  ): Promise<OpenCopy> {
     const { links, memory, clock, journals } = deps;
     let replica: Replica<unknown, unknown> | undefined;
     const share = memory.share(() => clock.defer(() => void replica?.snapshot().catch(expected)));
@@ -38,6 +43,7 @@ export class OpenCopy {
         links.openCopy(group.id, {
           ...setup,
           observer,
+          onNetworkOpen,
           onMemoryUse: share.onUse,
           isMemoryFull: () => memory.isFull || isMemoryFull?.() === true,
         }),

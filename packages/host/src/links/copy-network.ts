@@ -61,6 +61,7 @@ export class CopyNetwork implements Network, Liveness {
   readonly group: GroupId;
   readonly #id: NodeId;
   readonly #deps: CopyDeps;
+  readonly #onOpen: (() => void) | undefined;
   readonly #run: number;
   readonly #book: PeerBook;
   /** This copy's end of each connection, by the id of the other host. */
@@ -73,10 +74,11 @@ export class CopyNetwork implements Network, Liveness {
   #isReviewDue = false;
   #closing: Promise<void> | undefined;
 
-  constructor(group: GroupId, id: NodeId, deps: CopyDeps) {
+  constructor(group: GroupId, id: NodeId, deps: CopyDeps, onOpen?: () => void) {
     this.group = group;
     this.#id = id;
     this.#deps = deps;
+    this.#onOpen = onOpen;
     this.#run = deps.newNumber();
     // Guests are peers that are not known as members yet. A host has one copy of a group at a time, so the
     // number of hosts limits them.
@@ -95,6 +97,7 @@ export class CopyNetwork implements Network, Liveness {
     this.#book.setIncarnation(incarnation);
     this.#receiver = receiver;
     this.#reviewSoon();
+    this.#onOpen?.();
   }
 
   send(to: NodeId, chunks: readonly Uint8Array[]): boolean {

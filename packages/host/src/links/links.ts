@@ -23,8 +23,8 @@ export function openLinks(options: LinksOptions): Links {
   };
   return {
     catalogNetwork: new CatalogNetwork(options.network, board),
-    openCopy: (group, copy) => {
-      const network = new CopyNetwork(group, copy.id, board);
+    openCopy: (group, { onNetworkOpen, ...copy }) => {
+      const network = new CopyNetwork(group, copy.id, board, onNetworkOpen);
       return openHostedReplica({ ...copy, network, clock, tickMs }, network, shared);
     },
     ask: (to, kind, request, timeoutMs) => board.requests.ask(to, kind, request, timeoutMs),
