@@ -1,8 +1,9 @@
 // @module-tag long
 import { expected, type NodeId, RaftError } from "@quorate/core";
 import { exactlyOnce, openSession, proposeWithKey, type Replica } from "@quorate/runtime";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { longTest, sampled } from "../../../scripts/suite/effort.ts";
+import { componentsOf } from "../../runtime/test/components.ts";
 import { diskWorkCountMax } from "../src/copies/copies.ts";
 import type { SavedState } from "../src/index.ts";
 import { partsOf } from "../src/open/host.ts";
@@ -390,3 +391,33 @@ test("restores whose states are late keep no other group from being created", as
   for (const { gate } of pauses) gate.resume();
   await cluster.done(Promise.all(restores));
 });
+
+test.for([
+  ["deleted", "replaces it"],
+  ["damaged", "replaces it"],
+  ["damaged", "cannot replace it"],
+])(
+  "an idle group is saved although the snapshot of a copy is %s, and it %s",
+  async ([harm, how]) => {
+    const cluster = await Cluster.start(2, { groups });
+    const [host, machine] = [cluster.node(1), new Words()];
+    const replica = await cluster.done(
+      host.replica("a", { ...options, stateMachine: exactlyOnce(machine) }),
+    );
+    await cluster.done(replica.propose("precious"));
+    await cluster.done(save(host, "a"));
+    await cluster.run(1000);
+    const disk = found(cluster.disksOf(1).directories.get(found(cluster.directoriesOf(1)[0])));
+    const { store } = componentsOf(found(partsOf(host).copies.find(1)?.copy));
+    const name = found(store.newestName);
+    const bytes = Buffer.from(disk.readFile(name));
+    if (harm === "deleted") await disk.remove(name);
+    else disk.writeFile(name, bytes.fill(0, bytes.indexOf("precious"), bytes.indexOf("cious")));
+    if (how === "cannot replace it") vi.spyOn(machine.snapshots, "save").mockThrow(new Error("no"));
+
+    const saved = await cluster.done(save(host, "a"));
+    expect(store.newestName === name).toBe(how === "cannot replace it");
+    await cluster.done(restore(host, { ...saved, label: { ...saved.label, name: "b" } }));
+    expect(await wordsAt(cluster, 2, "b")).toEqual(["precious"]);
+  },
+);

@@ -324,7 +324,8 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
   /**
    * Takes a snapshot of everything applied here so far, whether or not the options say that one is
    * due. Resolves once it is durable; then the log is compacted. If the state machine is durable by
-   * itself, the snapshot covers the commands so far, once they are durable there.
+   * itself, the snapshot covers the commands so far, once they are durable there. If the latest snapshot
+   * already covers everything, it is verified, and replaced only if its file is gone or damaged.
    *
    * Rejects with `snapshot_failed` (the state machine does not support snapshots, or failed to take
    * one; or it is durable by itself, and members changed since the last command), `disk_full`,

@@ -172,7 +172,7 @@ export class Backups {
   /** A state in memory goes through a stored snapshot, since two calls of `save` never overlap. */
   async #store(): Promise<HeldState> {
     const { store } = this.#components;
-    await this.#components.snapshots.snapshotter.take();
+    await this.#components.snapshots.snapshotter.takeReadable();
     const metadata = store.newest;
     assert(metadata !== undefined, "a snapshot was just stored");
     const reader = await store.read(metadata);

@@ -90,7 +90,7 @@ export class RunningReplica implements Replica<unknown, unknown> {
     try {
       const { snapshot, contentBytes } = await scope.wait(
         "a snapshot",
-        this.#loop.context(() => this.#components.snapshots.snapshotter.take()),
+        this.#loop.context(() => this.#components.snapshots.snapshotter.takeReadable()),
       );
       return { index: snapshot.index, term: snapshot.term, bytes: contentBytes };
     } catch (error) {

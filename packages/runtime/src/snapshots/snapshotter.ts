@@ -13,7 +13,7 @@ import {
   type Snapshot,
   type Term,
 } from "@quorate/core";
-import { isPassingDiskError, type StoredSnapshot } from "@quorate/wal";
+import { isPassingDiskError, type SnapshotStore, type StoredSnapshot } from "@quorate/wal";
 import type { CoreOf } from "../api/core.ts";
 import type { ComponentsWith } from "../base/components.ts";
 import type { BackgroundTask } from "../api/background.ts";
@@ -164,6 +164,19 @@ export class Snapshotter {
       this.#waiting.push({ onTaken: resolve, onFailed: reject });
       if (!this.#isBusy) this.#begin();
     });
+  }
+
+  /** Like `take`, but returns the latest snapshot only after reading it, and replaces one that is gone or damaged. */
+  async takeReadable(): Promise<StoredSnapshot> {
+    const { store, members } = this.#components;
+    const latest = store.newest;
+    const stored = await this.take();
+    // Until the logs of the founders are known, only `Bootstrap` may rewrite the first snapshot.
+    if (stored !== latest || members.isFirst) return stored;
+    return readWhole(store, stored).then(
+      () => stored,
+      () => this.takeAnew(),
+    );
   }
 
   /** Like `take`, but never returns the latest snapshot, whose file may be gone. */
@@ -522,6 +535,16 @@ const harmlessCodes: ReadonlySet<string> = new Set([
   "invalid_argument",
   "closed",
 ]);
+
+/** Rejects unless all of `stored` can be read, and matches its checksums. */
+async function readWhole(store: SnapshotStore, stored: StoredSnapshot): Promise<void> {
+  const reader = await store.read(stored);
+  try {
+    for await (const _ of reader.chunks());
+  } finally {
+    await reader.close();
+  }
+}
 
 function closed(): RaftError {
   return new RaftError("closed", "the replica was closed");
