@@ -99,9 +99,9 @@ export async function findName(
     if (named !== undefined && catalog.state.restores.has(named.first)) {
       await untilRestored(call, catalog, named);
     } else if (named !== undefined && !isRetired(catalog.state, named)) return named;
-    else if (isCurrent)
+    else if (isCurrent) {
       throw new RaftError("group_not_found", `there is no group ${shown(name)}${remedy}`);
-    else {
+    } else {
       await catchUp(call, deps);
       isCurrent = true;
     }

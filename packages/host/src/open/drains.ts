@@ -58,8 +58,9 @@ export class Drains {
   async #decide(call: Scope, request: Uint8Array): Promise<void> {
     const { replica } = this.#deps.catalog;
     const [change] = decodeChanges(request);
-    if (change?.kind !== "drain" || change.drain === undefined)
+    if (change?.kind !== "drain" || change.drain === undefined) {
       throw malformed("no host is marked");
+    }
     const ifTerm = replica.status().term;
     // Unlike a read, an empty command also waits for a mark whose call has timed out before it was committed.
     await replica.propose(encodeChanges([]), { ifTerm, ...call.leftToWrite() });

@@ -68,9 +68,7 @@ export class LeadershipHistory {
 
   /** The slow members for a status. An idle group may get no new reports, so an old list is left out. */
   get shownSlow(): readonly SlowMember[] | undefined {
-    return this.#slow.length > 0 && this.#slowAgoMs < shownMs
-      ? this.#slow
-      : undefined;
+    return this.#slow.length > 0 && this.#slowAgoMs < shownMs ? this.#slow : undefined;
   }
 
   get lastHandover(): HandoverNews | undefined {

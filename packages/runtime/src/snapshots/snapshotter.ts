@@ -173,10 +173,8 @@ export class Snapshotter {
     const stored = await this.take();
     // Until the logs of the founders are known, only `Bootstrap` may rewrite the first snapshot.
     if (stored !== latest || members.isFirst) return stored;
-    return readWhole(store, stored).then(
-      () => stored,
-      () => this.takeAnew(),
-    );
+    const isReadable = await readWhole(store, stored).then(() => true, orElse(false));
+    return isReadable ? stored : this.takeAnew();
   }
 
   /** Like `take`, but never returns the latest snapshot, whose file may be gone. */
