@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { connect } from "node:net";
 import { networkInterfaces } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
@@ -41,6 +42,30 @@ test.for([
   await connection.expect("200 OK");
   connection.write(padded(bytesMax));
   await connection.expect("HTTP/1.1 431");
+});
+
+const put = "PUT /v1/kv/late HTTP/1.1\r\nhost: localhost\r\ncontent-length: 1\r\n\r\n1";
+
+test.concurrent.for([
+  ["a request", 0],
+  ["the end of a body", put.length - 1],
+] as const)("%s that follows a 408 has no effect", async ([, cut], { onTestFinished: atEnd }) => {
+  const http = await HttpFixture.start({ headTimeoutMs: 50, requestTimeoutMs: 50 });
+  atEnd(() => http.close());
+  const socket = connect({ port: http.port, host: "127.0.0.1", allowHalfOpen: true });
+  socket.write(put.slice(0, cut));
+  expect(String(await once(socket, "data"))).toMatch(/^HTTP\/1.1 408 .*"not-applied"/s);
+  await once(socket.end(put.slice(cut)), "close");
+  expect((await http.send("GET", "/v1/kv/late")).status).toBe(404);
+});
+
+test("a write that does not wait for its malformed body is not said to have had no effect", async () => {
+  const connection = (await start({})).connect();
+  connection.write(
+    "DELETE /v1/kv/a HTTP/1.1\r\nhost: localhost\r\ntransfer-encoding: chunked\r\n\r\nx\r\n",
+  );
+  await connection.expectClosed();
+  expect(connection.received).not.toContain("not-applied");
 });
 
 test("an idle connection outlives those of a load balancer, and the time that was announced", async () => {

@@ -151,9 +151,12 @@ export class BaseHttpServer implements HttpServer {
     });
   }
 
-  /** Whether a complete request arrived on `socket` and has not been answered. */
+  /** Whether a request on `socket` may take effect: it is unanswered, and does not wait for its body. */
   #owesAnswer(socket: Socket): boolean {
-    return [...this.#active].some((request) => request.socket === socket && request.complete);
+    return [...this.#active].some(
+      (request) =>
+        request.socket === socket && (request.complete || request.readableFlowing === null),
+    );
   }
 
   get #attached(): HttpService {
@@ -269,7 +272,10 @@ export class BaseHttpServer implements HttpServer {
 
   #answer(exchange: Exchange): Answering {
     const { request, signal } = exchange;
-    if (signal.aborted) throw new ApiError("aborted", "the connection ended before it was served");
+    // Node.js goes on parsing after an answer has ended the connection, although the client may then repeat.
+    if (signal.aborted || request.socket.writableEnded) {
+      throw new ApiError("aborted", "the connection ended before it was served");
+    }
     const answer = (): Answering =>
       this.#continueTrace(request.headers, () => this.#attached.answer(exchange));
     const joining = this.#joining;

@@ -54,7 +54,7 @@ export interface BodyLimits {
 
 /**
  * Reads the body of `request`. Rejects with `too_large` as soon as it is known to exceed its limit, with
- * `busy` when the budget is used up, and with `aborted` if the client disconnects. Whatever still arrives
+ * `busy` when the budget is used up, and with `aborted` if the connection ends. Whatever still arrives
  * after that is discarded, up to a limit.
  */
 export function readBody(
@@ -133,6 +133,8 @@ function collect(request: IncomingMessage, limits: BodyLimits): Promise<Body> {
     };
     const onEnd = (): void => {
       request.off("close", onClose);
+      // The client has been told that the body is too late.
+      if (request.socket.writableEnded) return onClose();
       resolve({ bytes: bytes === held.length ? held : held.subarray(0, bytes), release });
     };
     const onClose = (): void => {
