@@ -156,6 +156,36 @@ describe.for([false, true])("the writes of a store (with a thread: %s)", (hasThr
     expect(await ends()).toMatchObject([expect.any(Number), { outcome: "unknown" }]);
   });
 
+  test.for(["lock", "withLock"] as const)(
+    "take effect before the release of %s if they are updates",
+    async (way) => {
+      const { group, store, other } = await open(hasThread);
+      const pause = (ms: number) => new Promise<void>((end) => group.clock.setTimer(ms, end));
+      const work = (): void => {
+        void store.update("key", () => pause(300).then(() => "holder"));
+        void store.update("stuck", () => new Promise(() => {})).catch(expected);
+      };
+      const hold = async (): Promise<unknown> => {
+        if (way === "withLock") await store.withLock("lock", work);
+        else {
+          const lock = await store.lock("lock");
+          work();
+          await lock.release();
+        }
+        return other.store.withLock("lock", () => other.store.get("key"), { timeoutMs: 10_000 });
+      };
+      expect(await group.done(hold())).toMatchObject({ value: "holder" });
+    },
+  );
+
+  test("do not hold up a lock that the function of their update takes", async () => {
+    const { group, store } = await open(hasThread);
+    const locked = async () => store.withLock("lock", () => 1);
+    const beganAt = group.clock.now();
+    await group.done(Promise.all([store.update("a", locked), store.update("b", locked)]));
+    expect(group.clock.now() - beganAt).toBeLessThan(1000);
+  });
+
   test("take effect before the next holder has their lock, also if they must be repeated", async () => {
     const { group, store, other, put, ends, lose } = await open(hasThread);
     const lock = await group.done(store.lock("lock"));

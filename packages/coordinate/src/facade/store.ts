@@ -150,7 +150,8 @@ export interface Store<Value = Untyped> extends Coordination, Oversight, AsyncDi
   /**
    * Watches the keys that have a prefix or are in a selection, by default all keys. The watch sees
    * every write that is made through this store after this call, however late the loop over the
-   * watch begins.
+   * watch begins. A later `get`, `list` or `count` waits until the watch has begun, unless it is `local`, so every
+   * write is in the read or in the watch.
    */
   watch<T extends Value = Value>(
     prefix?: StoreKey | KeySelection,

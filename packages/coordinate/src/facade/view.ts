@@ -111,12 +111,14 @@ class StoreView {
       }
       const entries = this.#entries;
       const bytes = keyOf(entries.platform, key);
-      return this.raw.range({ key: bytes, revision: options?.revision }, options).then((page) => {
-        const found = page.entries[0];
-        if (found === undefined) return undefined;
-        const value = entries.decode(found);
-        return bytes === key ? entryOf(bytes, found, value) : entries.withValue(found, value);
-      });
+      return this.#connection
+        .range({ key: bytes, revision: options?.revision }, options)
+        .then((page) => {
+          const found = page.entries[0];
+          if (found === undefined) return undefined;
+          const value = entries.decode(found);
+          return bytes === key ? entryOf(bytes, found, value) : entries.withValue(found, value);
+        });
     } catch (error) {
       return Promise.reject(asError(error));
     }
@@ -169,7 +171,7 @@ class StoreView {
     return this.#hooks.call("count", async () => {
       checkFields("the options of count", options, readFields);
       const { key, end } = rangeOf(this.#entries.platform, keys, "prefix");
-      const page = await this.raw.range(
+      const page = await this.#connection.range(
         { key, end, revision: options.revision, count: "only" },
         options,
       );

@@ -17,9 +17,11 @@ import {
   LeaseIds,
   mayChange,
   type Operation,
+  type RangeRequest,
   type RawStore,
   type RawWriteOptions,
   type Revision,
+  type StoreReadOptions,
 } from "@quorate/store";
 import { invalid } from "./checks.ts";
 import { EarlierWrites } from "./earlier-writes.ts";
@@ -27,6 +29,7 @@ import { Hooks } from "./hooks.ts";
 import { ImplicitLeaseSupport } from "./implicit-leases.ts";
 import { keyOf } from "./keys.ts";
 import type { StorePlatform } from "./platform.ts";
+import { RunningUpdates } from "./running-updates.ts";
 
 /** How long a call without a timeout may wait between its steps, in milliseconds. */
 const callMs = 30_000;
@@ -72,6 +75,7 @@ export class Connection {
   readonly leaseIds: LeaseIds;
   /** The application's writes in progress, without those of locks and jobs. */
   readonly writes: EarlierWrites;
+  readonly updates: RunningUpdates;
   readonly hooks: Hooks = new Hooks();
   /** The store's open mirrors. */
   readonly mirrors: Set<OpenMirror> = new Set();
@@ -87,6 +91,7 @@ export class Connection {
 
   constructor(raw: RawStore, platform: StorePlatform, writes: EarlierWrites = new EarlierWrites()) {
     this.writes = writes;
+    this.updates = new RunningUpdates(platform.newFlow?.());
     this.raw = raw;
     this.platform = platform;
     this.#tickets = new TicketQueue(platform.clock, aWatch);
@@ -105,12 +110,30 @@ export class Connection {
     return { signal, timeoutMs, idempotency: { kind: "once", key } };
   }
 
-  /** Makes the writes from now on wait until `beginning` has settled, so that its watch sees them. */
-  holdWrites(beginning: Promise<unknown>): void {
+  /** Makes the calls from now on wait until `beginning` has settled, so that its watch sees what follows them. */
+  holdCalls(beginning: Promise<unknown>): void {
     const held = allEnded([this.#held, beginning]).then(() => {
       if (this.#held === held) this.#held = undefined;
     });
     this.#held = held;
+  }
+
+  /**
+   * Resolves with the options that are left for a read once earlier watches have begun. Returns undefined if the
+   * read need not wait. A local read does not, since it may miss any write, and must work without a majority.
+   */
+  beforeRead(options: StoreReadOptions): Promise<StoreReadOptions> | undefined {
+    if (this.#held === undefined || options?.consistency === "local") return undefined;
+    const scope = new CallScope(this.platform, options ?? {});
+    return scope.wait(aWatch, this.#held).then(() => ({ ...options, ...scope.next }));
+  }
+
+  /** Reads a range once earlier watches have begun. */
+  range(request: RangeRequest, options: StoreReadOptions): ReturnType<RawStore["range"]> {
+    const waiting = this.beforeRead(options);
+    return (
+      waiting?.then((left) => this.raw.range(request, left)) ?? this.raw.range(request, options)
+    );
   }
 
   write(operation: Operation, options: RawWriteOptions): ReturnType<RawStore["write"]> {

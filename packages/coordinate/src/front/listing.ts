@@ -1,5 +1,5 @@
 import { ignoreError } from "@quorate/core";
-import type { RawPage, RawStore, Revision, ScanRequest, StoreReadOptions } from "@quorate/store";
+import type { RawPage, Revision, ScanRequest, StoreReadOptions } from "@quorate/store";
 import { checkFields, type Fields, invalid, readFields } from "./checks.ts";
 import type { Connection } from "./connection.ts";
 import type { Entries, StoreEntry, Untyped } from "./entries.ts";
@@ -50,7 +50,7 @@ const listFields: Fields = { ...shapeFields, keysOnly: "boolean", ...readFields 
 
 /** A listing that fetches pages as they are needed. */
 export class PagedListing implements Listing<unknown> {
-  readonly #raw: RawStore;
+  readonly #connection: Connection;
   readonly #hooks: Hooks;
   readonly #entries: Entries;
   readonly #request: ScanRequest;
@@ -59,15 +59,15 @@ export class PagedListing implements Listing<unknown> {
 
   /** Throws `invalid_argument`. */
   constructor(
-    { raw, hooks }: Connection,
+    connection: Connection,
     entries: Entries,
     keys: StoreKey | KeySelection,
     options: StoreListOptions,
   ) {
     checkFields("the options of list", options, listFields);
     const { limit, descending, keysOnly, revision, ...rest } = options;
-    this.#raw = raw;
-    this.#hooks = hooks;
+    this.#connection = connection;
+    this.#hooks = connection.hooks;
     this.#entries = entries;
     this.#request = { ...rangeOf(entries.platform, keys, "prefix"), limit, descending, keysOnly };
     this.#options = rest;
@@ -105,8 +105,10 @@ export class PagedListing implements Listing<unknown> {
 
   /** Many lists may wait for their next pages at once, so each page is emptied once it has been read. */
   async *#pages(): AsyncIterable<StoreEntry<unknown>[]> {
+    const waiting = this.#connection.beforeRead(this.#options);
+    if (waiting !== undefined) await waiting;
     const request = { ...this.#request, revision: this.#revision };
-    const scan = this.#raw.scan(request, this.#options)[Symbol.asyncIterator]();
+    const scan = this.#connection.raw.scan(request, this.#options)[Symbol.asyncIterator]();
     try {
       for (let page; (page = await this.#nextPage(scan)) !== undefined; page.entries.length = 0) {
         this.#revision ??= page.revision;

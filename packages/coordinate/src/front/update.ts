@@ -61,7 +61,9 @@ export async function update(
   }
   const key = keyOf(entries.platform, given);
   const own = note === undefined ? change : noting(change, note);
-  return entries.entry(await new Update(deps, entries, key, own, options).run());
+  const running = new Update(deps, entries, key, own, options).run();
+  deps.connection.updates.add(running);
+  return entries.entry(await running);
 }
 
 /** Returns `change`, whose errors also go to `note`. A proxy still shows whether the function is `async`. */

@@ -108,7 +108,7 @@ export function beginWatch(
   const from = afterRevision === undefined ? fromRevision : afterRevision + 1;
   const request = { ...rangeOf(entries.platform, keys, "prefix"), from, only, previous };
   const watch = new PulledWatch(connection, entries, request, options);
-  if (from === undefined) connection.holdWrites(watch.ready);
+  if (from === undefined) connection.holdCalls(watch.ready);
   return disposable(watch, () => Promise.resolve(watch.close()));
 }
 

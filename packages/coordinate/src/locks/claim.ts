@@ -20,6 +20,7 @@ import {
   transactionIf,
 } from "@quorate/store";
 import type { Connection } from "../front/connection.ts";
+import type { LockCall } from "../front/running-updates.ts";
 import { partingMs, restoredError } from "../front/lease.ts";
 import { LazySignal } from "../front/lazy-signal.ts";
 import type { ClaimLease } from "./claim-lease.ts";
@@ -38,6 +39,8 @@ const unwatchedMs = 100;
  * the writes that run out of time, so this one outlasts the writes before it, without passing them.
  */
 const patientMs = 30_000;
+/** How long a release waits for its holder's updates, whose functions may hang, in milliseconds. */
+const updatesMs = 5000;
 
 /** What all claims of a store share. */
 interface ClaimDeps {
@@ -80,6 +83,8 @@ export class KeyClaim {
   outlastsExit = false;
   /** Called, possibly more than once, when the claim has been released or lost. */
   onGone: (() => void) | undefined;
+  /** The call of `withLock` that holds the claim. Without one, every update during the claim is its holder's. */
+  call: LockCall | undefined;
   readonly #connection: Connection;
   readonly #lateDeletes: LateDeletes;
   readonly #shared: ClaimLease;
@@ -90,6 +95,8 @@ export class KeyClaim {
   /** Whether the last delete was refused as `busy`. */
   #wasRefused = false;
   #wasHeld = false;
+  /** How many updates had begun before the claim was held. */
+  #updateCount = Infinity;
   #putting: Promise<unknown> | undefined;
   #releasing: Promise<void> | undefined;
 
@@ -185,6 +192,7 @@ export class KeyClaim {
   /** Makes the claim abort if another client deletes its key. */
   guard(): void {
     this.#wasHeld = true;
+    this.#updateCount = this.#connection.updates.count;
     const timer = this.#connection.platform.clock.setTimer(unwatchedMs, () => {
       this.#watch().catch((error: unknown) => this.abort(error));
     });
@@ -270,6 +278,8 @@ export class KeyClaim {
 
   async #remove(): Promise<void> {
     try {
+      const updates = this.#connection.updates.ended(this.#updateCount, this.call);
+      if (updates !== undefined) await this.#connection.scope().within(updatesMs, updates);
       const earlier = this.#wasHeld ? this.#connection.writes.ended() : undefined;
       await this.#putting?.catch(ignoreError);
       if (this.#state === "absent") return;

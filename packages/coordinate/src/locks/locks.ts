@@ -2,7 +2,8 @@ import { asError, assert, ignoreError, inSection, RaftError, shown } from "@quor
 import { type AlertOptions, Alerts, type Timer } from "@quorate/runtime";
 import { callFields, checkFields, type Fields, invalid } from "../front/checks.ts";
 import { codeOf, type Hooks, type NoteOwnError, type Observed } from "../front/hooks.ts";
-import { disposable, type Flow } from "../front/platform.ts";
+import { disposable } from "../front/platform.ts";
+import type { RunningUpdates } from "../front/running-updates.ts";
 import type { KeyClaim } from "./claim.ts";
 import type { KeyClaims } from "./claims.ts";
 import type { Lock, LockOptions, Work } from "./coordination.ts";
@@ -28,8 +29,7 @@ export class Locks {
   readonly #claims: KeyClaims;
   readonly #hooks: Hooks;
   readonly #queues: Queues;
-  /** The calls of `withLock` from whose work the running code descends. */
-  readonly #flow: Flow<readonly { name: string; isRunning: boolean }[]> | undefined;
+  readonly #flow: RunningUpdates["lockCalls"];
   readonly #suspects = new Alerts(reentryAlerts);
   /** The notes so far, by their number of holders, which is negative for locks with a `ttlMs`. */
   readonly #notes = new Map<number, OwnNote>();
@@ -38,7 +38,7 @@ export class Locks {
     this.#claims = claims;
     this.#hooks = claims.connection.hooks;
     this.#queues = new Queues(claims);
-    this.#flow = claims.connection.platform.newFlow?.();
+    this.#flow = claims.connection.updates.lockCalls;
   }
 
   async lock(name: string, options: LockOptions): Promise<Lock> {
@@ -64,6 +64,7 @@ export class Locks {
     const claim = await this.#take(name, options, "withLock");
     assert(claim !== undefined, "who waits is not turned away");
     const call = { name, isRunning: true };
+    if (this.#flow !== undefined) claim.call = call;
     const outer = this.#flow?.current()?.filter(({ isRunning }) => isRunning) ?? [];
     const run = (): Promise<T> => this.#claims.run(claim, () => work(this.#lockOf(claim)));
     try {
