@@ -1,7 +1,9 @@
 // @module-tag long
 import { type IncomingMessage, request as forward, type ServerResponse } from "node:http";
+import { UnfakedClock } from "@quorate/node";
+import { Scope } from "@quorate/runtime";
 import { CompactedError, prefixRange, type RawWatch } from "@quorate/store";
-import { afterEach, expect, onTestFinished, test } from "vitest";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { openStore } from "../../app/src/open-store.ts";
 import { storeSuite } from "../../app/test/store-suite/suite.ts";
@@ -196,4 +198,36 @@ test("a watch that finds no node ends when it is closed, or its store", async ()
   expect(await first).toBeUndefined();
   await raw.close();
   await expect(second).rejects.toMatchObject({ code: "closed" });
+});
+
+test("a read waits for an earlier watch, so that no write falls between them", async () => {
+  const node = await served();
+  const store = await connected([node.url]);
+  const { promise: mayBegin, resolve: begin } = Promise.withResolvers<void>();
+  const watchRaw = store.raw.watch.bind(store.raw);
+  vi.spyOn(store.raw, "watch").mockImplementation((...given) =>
+    mayBegin.then(() => watchRaw(...given)),
+  );
+  store.watch("a");
+  const reads = Promise.all([store.get("a"), store.count(), store.list().toArray()]);
+  expect(await store.get("a", { consistency: "local" })).toBe(undefined);
+  await putAll(node, ["a"]);
+  begin();
+  expect(await reads).toMatchObject([{ value: 1 }, 1, [{ value: 1 }]]);
+});
+
+test("locks are handed on in real time after a test has advanced fake timers", async () => {
+  const member = await openStore({ inMemory: true, ...smallBuffers });
+  const server = createHttpServer(member.replica, { store: member.raw });
+  onTestFinished(() => server.close().then(() => member.close()));
+  const store = await connected([`http://127.0.0.1:${await server.listen("127.0.0.1", 0)}`]);
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const own = await store.lock("own");
+  const held = await member.lock("a");
+  await vi.advanceTimersByTimeAsync(60_000);
+  const waiting = store.withLock("a", () => "held");
+  await new Scope(new UnfakedClock()).sleep(100);
+  await held.release();
+  expect([await waiting, own.signal.aborted]).toEqual(["held", false]);
 });

@@ -34,6 +34,7 @@ export interface StreamDeps {
   readonly requests: ClientRequests;
   /** A node that says nothing for so many milliseconds is left for another. */
   readonly silenceMs: number;
+  readonly clock: { now(): number };
   /** Hears why a stream has not begun yet. */
   readonly onFailure: (reason: string) => void;
   /** Called when the stream has begun, has lost a watch, or has become wasteful. */
@@ -150,7 +151,7 @@ export class WatchStream {
 
   #dispatch(event: WatchEvent): void {
     if (this.beganAt === undefined) {
-      this.beganAt = performance.now();
+      this.beganAt = this.#deps.clock.now();
       this.#deps.onChange();
     }
     const { watch: place, change } = event;

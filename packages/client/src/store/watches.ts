@@ -3,7 +3,8 @@
 // streams that have no more watches than it has, so a long-lived watch seldom moves. The price is a new
 // connection for each batch of new watches.
 import { RaftError } from "@quorate/core";
-import { whenAborted } from "@quorate/runtime";
+import { UnfakedClock } from "@quorate/node";
+import { type Timer, whenAborted } from "@quorate/runtime";
 import { type RawWatch, WatchBudget, type WatchRequest } from "@quorate/store";
 import { ApiError } from "../api/error.ts";
 import { type AttemptOptions, bodyBytesUsual, OldServers } from "../calls/request.ts";
@@ -38,6 +39,8 @@ const pauseMs = 250;
 export class ClientWatches implements WatchDeps, StreamDeps {
   readonly requests: ClientRequests;
   readonly silenceMs: number;
+  /** Locks wait for watches, which must therefore begin under a test's fake timers too. */
+  readonly clock: UnfakedClock = new UnfakedClock();
   readonly budget: WatchBudget = new WatchBudget(() => budgetBytesMax);
   readonly #all = new Set<HttpWatch>();
   /** The watches that wait for a stream. */
@@ -49,7 +52,7 @@ export class ClientWatches implements WatchDeps, StreamDeps {
   #pausedUntil = 0;
   #failure: string | undefined;
   #isPlanning = false;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timer | undefined;
 
   constructor(requests: ClientRequests, silenceMs: number) {
     this.requests = requests;
@@ -90,7 +93,7 @@ export class ClientWatches implements WatchDeps, StreamDeps {
   /** Ends all watches with `closed`. */
   close(): void {
     for (const watch of this.#all) watch.stop(closedError());
-    clearTimeout(this.#timer);
+    this.#timer?.cancel();
   }
 
   want(watch: HttpWatch): void {
@@ -120,21 +123,21 @@ export class ClientWatches implements WatchDeps, StreamDeps {
   onChange(): void {
     if (this.#isPlanning) return;
     this.#isPlanning = true;
-    setImmediate(() => {
+    this.clock.defer(() => {
       this.#isPlanning = false;
       this.#plan();
     });
   }
 
   #plan(): void {
-    clearTimeout(this.#timer);
+    this.#timer?.cancel();
     if (this.#all.size === 0) return;
     const { beganAt } = this.#newest ?? { beganAt: 0 };
     if (beganAt === undefined) return;
     const settledAt = this.#newest?.isSettled === false ? beganAt + settleMs : 0;
-    const waitMs = Math.max(settledAt, this.#pausedUntil) - performance.now();
+    const waitMs = Math.max(settledAt, this.#pausedUntil) - this.clock.now();
     if (waitMs > 0) {
-      this.#timer = setTimeout(() => this.#plan(), waitMs);
+      this.#timer = this.clock.setTimer(waitMs, () => this.#plan());
     } else if (this.#oldServers.areKnown) {
       for (const watch of this.#wanted) this.#open([watch], false);
     } else {
@@ -147,7 +150,7 @@ export class ClientWatches implements WatchDeps, StreamDeps {
     for (const watch of watches) this.#wanted.delete(watch);
     const stream = new WatchStream(this, watches, isShared);
     this.#streams.add(stream);
-    this.#openedAt = performance.now();
+    this.#openedAt = this.clock.now();
     return stream;
   }
 

@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { Buffer } from "node:buffer";
+import { performance } from "node:perf_hooks";
 import {
   type Flow,
   type HookedRawStore,
@@ -8,9 +9,10 @@ import {
   type StorePlatform,
 } from "@quorate/coordinate";
 import { Activities } from "@quorate/store";
-import { GuestClock, NodeClock } from "../system/clock.ts";
+import { NodeClock } from "../system/clock.ts";
 import { heapLimitBytes } from "../system/process-memory.ts";
 import { NodeRandom } from "../system/random.ts";
+import { UnfakedClock } from "../system/unfaked-clock.ts";
 import { printWarning, type Warn } from "../system/warnings.ts";
 import { jobPlatform } from "./jobs.ts";
 import { nodeProcesses } from "./processes.ts";
@@ -35,12 +37,23 @@ export function storePlatform(parts: Partial<StorePlatform> & { warn?: Warn } = 
   };
 }
 
-/** Wraps the raw store of a client, which keeps the process alive only while work is in progress. */
+/**
+ * Wraps the raw store of a client, which keeps the process alive only while work is in progress. Its group lives
+ * in real time, so its locks and leases do too, whatever a test does to the timers.
+ */
 export function guestStore(raw: HookedRawStore, parts: { warn?: Warn }): Store {
-  const clock = new GuestClock();
+  const clock = new ClientClock();
   const activities = new Activities(clock);
   raw.closeHooks.append(() => activities.end());
   return storeOn(storePlatform({ ...parts, clock, hold: activities.hold }), raw);
+}
+
+class ClientClock extends UnfakedClock {
+  /** A lease ages by this time too. The fake `Date` of Jest and Vitest has a `clock`, that of Node.js `isMock`. */
+  override wall(): number {
+    const isFake = "clock" in Date || "isMock" in Date;
+    return isFake ? Math.floor(performance.timeOrigin + this.now()) : Date.now();
+  }
 }
 
 /** All stores share one listener, since Node.js warns of more than ten. */
