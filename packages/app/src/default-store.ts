@@ -22,7 +22,7 @@ import {
   warnThrough,
 } from "@quorate/node";
 import { Scope } from "@quorate/runtime";
-import { parseTokens } from "@quorate/server/internal";
+import { parseTokens, strongestOf } from "@quorate/server/internal";
 import {
   contentOf,
   type InstanceConfig,
@@ -190,7 +190,7 @@ async function open(here: ProcessEnvironment, plan: StorePlan): Promise<Store> {
   if ("client" in plan) {
     if (tokenFile === undefined) return connectStore({ ...plan.client, onError });
     const tokens = parseTokens(contentOf("TOKEN_FILE", tokenFile) ?? "", tokenFile);
-    const token = tokens.find(({ isReadOnly }) => !isReadOnly) ?? tokens[0];
+    const token = strongestOf(tokens);
     return connectStore({ ...plan.client, token: token?.text, onError });
   }
   const hasBackup = (variable(here, "BACKUP") ?? shared.hooks?.backup) !== undefined;

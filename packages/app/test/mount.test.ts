@@ -56,7 +56,7 @@ test.each([
 ])("a faulty access grants nothing, and only the application is told", async (access, message) => {
   const onError = vi.fn<(error: Error) => void>();
   const page = createDashboard(await memoryStore(), { access: access as never, onError });
-  const response = await askerOf(base, page)("/v1/kv");
+  const response = await askerOf("http://localhost", page)("/v1/kv");
   expect(response.status).toBe(500);
   expect(await response.text()).not.toContain(message);
   expect(onError.mock.calls[0]?.[0].message).toContain(message);
@@ -87,6 +87,24 @@ test.each(["/readyz#/v1/kv", "/READYZ;/v1/kv", "/readyz/v1/kv", "/%72eadyz#/v1/k
     expect(await json(response)).toEqual({ status: expect.stringContaining("ready") as unknown });
   },
 );
+
+test("without a login, the page refuses the name of a website, which may point at this machine", async () => {
+  const page = createDashboard(await memoryStore(), { access: () => "change" });
+  const { url } = await listening((request, response) => void page(request, response));
+  const statusAs = (host: string) =>
+    new Promise((resolve) => {
+      get(`${url}/v1/kv`, { headers: { host } }, (answer) => resolve(answer.resume().statusCode));
+    });
+  expect([await statusAs("site.test"), await statusAs("localhost:3000")]).toEqual([403, 200]);
+  expect((await askerOf(base, page)("/v1/kv")).status).toBe(403);
+});
+
+test("a change that the browser repeats takes effect once", async () => {
+  const store = await memoryStore();
+  const ask = await mounted(store);
+  for (const _ of [1, 2]) await ask("/v1/transaction", "change", put, { "idempotency-key": "a" });
+  expect(await store.get("a/k")).toMatchObject({ version: 1 });
+});
 
 test("the page finds its files with and without the final slash", async () => {
   const ask = await mounted();

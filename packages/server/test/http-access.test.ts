@@ -72,6 +72,18 @@ test("with tokens, requests need one that is good for them, but for the health o
   }
 });
 
+test("the token of a scraper reads nothing but metrics", async () => {
+  const files = await SecretFiles.create();
+  const tokenFile = await files.write("tokens", `${reading} metrics-only`);
+  const metrics = async () => ({ contentType: "text/plain", text: "up 1\n" });
+  const http = await start({ tokenFile, metrics });
+  expect(await (await http.send("GET", "/metrics", bearer(reading))).text()).toBe("up 1\n");
+  for (const path of ["/v1/kv/a", "/v1/watch", "/v1/snapshot", "/v1/status", "/v1/kv/metrics"]) {
+    expect([path, (await http.send("GET", path, bearer(reading))).status]).toEqual([path, 403]);
+  }
+  expect((await http.send("POST", "/v1/batch", bearer(reading))).status).toBe(403);
+});
+
 test("tokens are changed without a restart, and a broken file changes nothing", async () => {
   const files = await SecretFiles.create();
   const tokenFile = await files.write("tokens", full);

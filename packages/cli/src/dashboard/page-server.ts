@@ -55,7 +55,7 @@ export async function startPageServer(address: Address, file?: Uint8Array): Prom
 }
 
 async function answer(page: HttpPage, request: IncomingMessage): Promise<HttpAnswer> {
-  checkHost(request);
+  checkHost(request.headers.host ?? "", request.socket, "this page");
   const { path } = splitTarget(request.url ?? "");
   const resource = path === "/file" ? ({ kind: "page", file: "file" } as const) : resourceOf(path);
   if (resource?.kind !== "page") {

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { ApiError, type ClientCredentials, type ClientUser } from "@quorate/client";
 import { checkToken, decodeText, loginHeader, UsableTls, userIn } from "@quorate/client/internal";
 import { messageOf, RaftError, shortened } from "@quorate/core";
-import { parseTokens } from "@quorate/server/internal";
+import { parseTokens, strongestOf } from "@quorate/server/internal";
 import { type Command, Option } from "commander";
 import { CommandError } from "./exit-status.ts";
 
@@ -81,7 +81,7 @@ function userOf(text = ""): ClientUser | undefined {
 function firstToken(path: string): string | undefined {
   try {
     const tokens = parseTokens(decodeText(read(path) ?? Buffer.of()), path);
-    return (tokens.find((token) => !token.isReadOnly) ?? tokens[0])?.text;
+    return strongestOf(tokens)?.text;
   } catch (error) {
     if (error instanceof RaftError) throw new CommandError(error.reason);
     throw error;

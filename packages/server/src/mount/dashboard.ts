@@ -15,6 +15,9 @@ export interface DashboardOptions {
    * request as your framework made it. NestJS passes that of Express, or an `IncomingMessage` if it runs on
    * Fastify. If the function fails, the request gets the status 500.
    *
+   * If the function declares no parameter, it is taken to check no login. The page then refuses a host name that
+   * could be a website's, if the request has come to a loopback address or through `fetch`.
+   *
    * If the store has users and roles, their rules apply as well, and the tabs Jobs, Locks and Keys ask for a
    * login. If the store is a client, the dashboard reaches the group with that client's token and user.
    *

@@ -32,6 +32,7 @@ export async function serveNode(
     method: request.method ?? "",
     target: given.originalUrl ?? request.url ?? "",
     headers: request.headers,
+    socket: request.socket,
     signal: gone.signal,
     isClosing,
     body: () => bodyOf(request, given.body),
@@ -79,6 +80,7 @@ export async function serveWeb(handler: VisitHandler, request: Request): Promise
       // Compressing is left to the server: Next.js 16 drops the `content-encoding` of a `Response`.
       "accept-encoding": "identity",
     },
+    socket: undefined,
     signal: request.signal,
     isClosing: undefined,
     body: () => request.body ?? [],

@@ -4,6 +4,7 @@ import { ApiError } from "@quorate/client";
 import { apiErrorOf, eventStreamType, jsonBytesMax, splitTarget } from "@quorate/client/internal";
 import { RaftError, shown } from "@quorate/core";
 import type { Warn } from "@quorate/node";
+import { checkHost } from "../http/admission/host.ts";
 import { bytesOf, errorAnswer, headersOf, jsonAnswer, type WholeAnswer } from "../http/answer.ts";
 import { streamHead } from "../http/event-stream.ts";
 import { HttpPage } from "../http/page.ts";
@@ -66,9 +67,14 @@ export class Mount {
   }
 
   /** Rejects unless the application grants something. Nothing of its errors reaches the visitor. */
-  async #rightOf({ request }: Visit): Promise<Right> {
+  async #rightOf({ request, headers, socket }: Visit): Promise<Right> {
     if (this.#access === undefined) {
       throw new ApiError("forbidden", "nobody may see this page: createDashboard needs access");
+    }
+    // A function that ignores the request cannot tell its user from a website that the user visits.
+    if (this.#access.length === 0) {
+      const subject = "unless its function access takes the request and checks a login, this page";
+      checkHost(String(headers[":authority"] ?? headers.host ?? ""), socket, subject);
     }
     let right: unknown;
     try {
@@ -89,10 +95,12 @@ export class Mount {
     checkSameOrigin(visit.headers);
     const { method, timeoutMs } = route;
     // No other header is passed on: cookies and `authorization` are the application's.
-    const login = visit.headers["x-quorate-login"];
-    const headers: Record<string, string> = login ? { "x-quorate-login": String(login) } : {};
+    const headers: Record<string, string> = {};
+    for (const name of ["x-quorate-login", "idempotency-key", "x-quorate-run-id"]) {
+      if (visit.headers[name]) headers[name] = String(visit.headers[name]);
+    }
     // A client would get a token for its own user.
-    if (route.path === "/v1/login" && !login) {
+    if (route.path === "/v1/login" && headers["x-quorate-login"] === undefined) {
       throw new ApiError("unauthenticated", "a login needs a password");
     }
     if (method === "POST") {

@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
+import type { Socket } from "node:net";
 import type { Readable } from "node:stream";
 
 /** A request to a mounted page, whichever framework has received it. */
@@ -9,6 +10,8 @@ export interface Visit {
   /** The path and the query, with the path of the mount. */
   readonly target: string;
   readonly headers: IncomingHttpHeaders;
+  /** The connection; undefined if the framework hides it. */
+  readonly socket: Socket | undefined;
   /** Aborts when the visitor is gone. */
   readonly signal: AbortSignal;
   /** Whether the application's server waits for its connections to end; undefined if that cannot be seen. */

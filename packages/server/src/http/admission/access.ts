@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
 import { ApiError } from "@quorate/client";
-import { decodeText, onlyReads } from "@quorate/client/internal";
+import { decodeText, onlyReads, splitTarget } from "@quorate/client/internal";
 import type { RaftError } from "@quorate/core";
 import { certificateProblem, WatchedFiles } from "@quorate/node";
 import { checkHost } from "./host.ts";
@@ -63,14 +63,17 @@ export class HttpAccess {
       });
     }
     if (this.#tokens === undefined) {
-      if (!(socket instanceof TLSSocket)) checkHost(request);
-      return;
+      if (socket instanceof TLSSocket) return;
+      return checkHost(request.headers.host ?? "", socket, "without tokens, this node");
     }
     const token = tokenOf(request);
     if (token === undefined) throw new ApiError("unauthenticated", "a bearer token is needed");
     const good = this.#tokens.value.find(token);
     if (good === undefined) throw new ApiError("unauthenticated", "unknown token");
-    if (good === "reading" && !onlyReads(request)) throw readingOnly();
+    if (good === "metrics" && splitTarget(request.url ?? "").path !== "/metrics") {
+      throw new ApiError("forbidden", "the token allows only GET /metrics: use another token");
+    }
+    if (good !== "everything" && !onlyReads(request)) throw readingOnly();
   }
 
   /** Whether the sender of `request`, which is being served, may also change something. */

@@ -5,15 +5,15 @@ const [one, two] = ["first-token-of-all", "c2Vjb25kLXRva2Vu+/=="];
 
 test("parseTokens reads tokens, what they are good for, and comments", () => {
   expect(parseTokens(`# ours\n${one}\r\n\n  ${two}  read-only \n`)).toEqual([
-    { text: one, isReadOnly: false },
-    { text: two, isReadOnly: true },
+    { text: one, right: "everything" },
+    { text: two, right: "reading" },
   ]);
 });
 
 test.for(["\r", "\r\n", " \t\n"])("parseTokens reads lines that end with %j", (end) => {
   expect(parseTokens(["# ours", one, `${two} read-only`, ""].join(end))).toEqual([
-    { text: one, isReadOnly: false },
-    { text: two, isReadOnly: true },
+    { text: one, right: "everything" },
+    { text: two, right: "reading" },
   ]);
 });
 
