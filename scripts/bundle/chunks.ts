@@ -61,7 +61,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   host: /packages\/(host\/src\/|node\/src\/host\/(?!start-host|group-backups))/,
   // The main entry point needs these, and must not load HTTP for them.
   connect:
-    /client\/src\/\w+\/(loopback|relay|text|user|tls|connect|dir)\.|server\/src\/http\/.*tokens\./,
+    /client\/src\/\w+\/(loopback|relay|text|user|tls|renewal|connect|dir)\.|server\/src\/http\/.*tokens\./,
   overview: /packages\/server\/src\/overview\//,
   client: /packages\/client\/src\/(index|(calls|api)\/(?!directory|store\/(?!result)))/,
   "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,

@@ -22,9 +22,7 @@ import {
   warnThrough,
 } from "@quorate/node";
 import { Scope } from "@quorate/runtime";
-import { parseTokens, strongestOf } from "@quorate/server/internal";
 import {
-  contentOf,
   type InstanceConfig,
   type MemberConfig,
   planOf,
@@ -187,12 +185,7 @@ function forget(): void {
 async function open(here: ProcessEnvironment, plan: StorePlan): Promise<Store> {
   const { tokenFile } = plan;
   warnOfUnplanned(plan, shared.hooks);
-  if ("client" in plan) {
-    if (tokenFile === undefined) return connectStore({ ...plan.client, onError });
-    const tokens = parseTokens(contentOf("TOKEN_FILE", tokenFile) ?? "", tokenFile);
-    const token = strongestOf(tokens);
-    return connectStore({ ...plan.client, token: token?.text, onError });
-  }
+  if ("client" in plan) return connectStore({ ...plan.client, onError });
   const hasBackup = (variable(here, "BACKUP") ?? shared.hooks?.backup) !== undefined;
   if (hasBackup && "candidates" in plan) onError(backupUnused());
   const configs = "instance" in plan ? [await placed(plan.instance)] : plan.candidates;

@@ -1,5 +1,11 @@
+import { once } from "node:events";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import type { TLSSocket } from "node:tls";
+import { Client } from "@quorate/client";
 import { newSecret } from "@quorate/node";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
+import { Authority } from "../../node/test/certificates.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { contentOf, type FormingHooks, planOf, type StorePlan } from "./environment.ts";
 
@@ -22,6 +28,36 @@ test.for([
   ["CLUSTER=192.0.2.1:1,192.0.2.2:1,192.0.2.3:1 INSECURE=true", [3]],
 ] as const)("with %s, a process on app-1 may be %j", ([line, ids]) => {
   expect(plan(line)).toMatchObject({ candidates: ids.map((id) => ({ options: { id } })) });
+});
+
+test("a client follows its files, and keeps the last good contents", async () => {
+  const files = await SecretFiles.create();
+  const authority = await Authority.create();
+  const own = await files.writeCertified("own", await authority.issue("first"));
+  const tokens = await files.write("tokens", "a".repeat(16));
+  const seen: string[] = [];
+  const tls = { ...(await authority.issue("server")), ca: authority.ca, requestCert: true };
+  const server = createServer(tls, ({ headers, socket }, response) => {
+    const { subject } = (socket as TLSSocket).getPeerCertificate();
+    seen.push(`${String(subject.CN)} ${headers.authorization?.at(-1)}`);
+    response.end();
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  onTestFinished(() => void server.close());
+  const endpoint = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const ca = await files.write("ca", authority.ca);
+  const planned = plan(
+    `ENDPOINTS=${endpoint} CA=${ca} CERT=${own.cert} KEY=${own.key} TOKEN_FILE=${tokens}`,
+  );
+  const client = new Client("client" in planned ? planned.client : expect.unreachable());
+  onTestFinished(() => client.close());
+  await client.readyEndpoint();
+  await files.writeCertified("own", await authority.issue("second"));
+  await files.write("tokens", "b".repeat(17));
+  await client.readyEndpoint();
+  await files.write("tokens", "oops");
+  await client.readyEndpoint();
+  expect(seen).toEqual(["first a", "second b", "second b"]);
 });
 
 test("a member finds its own certificate, and whether it joins", () => {

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import type { ConnectStoreOptions } from "@quorate/client";
-import { decodeText, UsableTls, userIn } from "@quorate/client/internal";
+import type { ClientCredentials, ConnectStoreOptions } from "@quorate/client";
+import { decodeText, followingFiles, UsableTls, userIn } from "@quorate/client/internal";
 import { messageOf, type NodeId, shortened } from "@quorate/core";
 import {
   booleanOf,
@@ -13,6 +13,7 @@ import {
   secretIn,
   type VariableName,
 } from "@quorate/node";
+import { parseTokens, strongestOf } from "@quorate/server/internal";
 import { storeFormat } from "@quorate/store";
 import type { InstanceStoreOptions, OpenStoreOptions } from "./open-store.ts";
 import {
@@ -78,11 +79,16 @@ export function planOf(here: ProcessEnvironment, hooks: FormingHooks = {}): Stor
         "QUORATE_ENDPOINTS",
     );
   }
-  const tls = clientTlsOf(here);
-  return {
-    tokenFile,
-    client: { endpoints, token: variable(here, "TOKEN"), user: userOf(here), tls },
-  };
+  const user = userOf(here);
+  const files = [tokenFile, ...pemNames.map((name) => variable(here, name))];
+  const read = (): ClientCredentials => ({ tls: clientTlsOf(here), token: tokenOf(here), user });
+  return { tokenFile, client: { endpoints, ...followingFiles(files, read) } };
+}
+
+function tokenOf(here: ProcessEnvironment): string | undefined {
+  const file = variable(here, "TOKEN_FILE");
+  if (file === undefined) return variable(here, "TOKEN");
+  return strongestOf(parseTokens(contentOf("TOKEN_FILE", file) ?? "", file))?.text;
 }
 
 /** The user as whom a client logs in. Throws `invalid_options`. */

@@ -24,7 +24,7 @@ export {
   listPaths,
 } from "./api/coordination.ts";
 export { apiErrorOf, errorJson } from "./api/error.ts";
-export { idempotencyOf, sealHeader } from "./api/idempotency.ts";
+export { checkKey, idempotencyOf, sealHeader } from "./api/idempotency.ts";
 export { JsonFields } from "./api/json-fields.ts";
 export { decodeKey, encodeKey } from "./api/key-path.ts";
 export { jsonBytesMax, keyBytesMax, valueBytesMax } from "./api/limits.ts";
@@ -90,6 +90,7 @@ export { userIn } from "./api/user.ts";
 export type { ClientReadOptions } from "./calls/client.ts";
 export { checkToken, loginHeader } from "./calls/credentials.ts";
 export { networkScope } from "./calls/scope.ts";
+export { followingFiles } from "./calls/renewal.ts";
 export { UsableTls } from "./calls/tls.ts";
 export {
   decodeForgotten,

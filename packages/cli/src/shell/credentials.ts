@@ -1,6 +1,13 @@
 import { readFileSync } from "node:fs";
 import { ApiError, type ClientCredentials, type ClientUser } from "@quorate/client";
-import { checkToken, decodeText, loginHeader, UsableTls, userIn } from "@quorate/client/internal";
+import {
+  checkToken,
+  followingFiles,
+  decodeText,
+  loginHeader,
+  UsableTls,
+  userIn,
+} from "@quorate/client/internal";
 import { messageOf, RaftError, shortened } from "@quorate/core";
 import { parseTokens, strongestOf } from "@quorate/server/internal";
 import { type Command, Option } from "commander";
@@ -12,7 +19,7 @@ export interface CredentialSettings {
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
-  /** The first token in it that allows everything is used. */
+  /** The first of its tokens that allow the most is used. */
   readonly tokenFile?: string;
   /** `NAME` or `NAME:PASSWORD`. */
   readonly user?: string;
@@ -43,10 +50,15 @@ export function addCredentials(command: Command): Command {
 }
 
 /**
- * Reads the files that the settings name. A token file takes precedence over `QUORATE_TOKEN`. Throws
- * `CommandError`.
+ * Reads the files that the settings name, which a client then follows. A token file takes precedence over
+ * `QUORATE_TOKEN`. Throws `CommandError`.
  */
 export function readCredentials(settings: CredentialSettings): ClientCredentials {
+  const { ca, cert, key, tokenFile } = settings;
+  return followingFiles([ca, cert, key, tokenFile], () => credentialsOf(settings));
+}
+
+function credentialsOf(settings: CredentialSettings): ClientCredentials {
   const { ca, cert, key, tokenFile } = settings;
   if ((cert === undefined) !== (key === undefined)) {
     throw new CommandError(
@@ -77,7 +89,7 @@ function userOf(text = ""): ClientUser | undefined {
   throw new CommandError(`the user ${shortened(text)} needs a password: set QUORATE_PASSWORD`);
 }
 
-/** The first token of a file that allows everything, or else the first one. */
+/** The first token of a file among those that allow the most. */
 function firstToken(path: string): string | undefined {
   try {
     const tokens = parseTokens(decodeText(read(path) ?? Buffer.of()), path);

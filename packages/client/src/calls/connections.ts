@@ -12,6 +12,7 @@ import { newLookup } from "@quorate/node";
 import type { Context } from "@quorate/runtime";
 import { checkToken, type ClientCredentials, loginHeader } from "./credentials.ts";
 import { directoryOf } from "./dir.ts";
+import { presentOf } from "./renewal.ts";
 import { UsableTls } from "./tls.ts";
 
 /**
@@ -45,6 +46,22 @@ interface Agents {
   readonly direct: Agent;
 }
 
+/** Credentials as requests carry them. An agent shares a connection only among requests with the same `tls`. */
+interface UsableCredentials {
+  readonly from: ClientCredentials;
+  readonly headers: OutgoingHttpHeaders;
+  readonly tls: Pick<UsableTls, "ca" | "cert" | "key">;
+}
+
+function usable(from: ClientCredentials): UsableCredentials {
+  const { token, user, tls = {} } = from;
+  checkToken(token);
+  const headers: OutgoingHttpHeaders =
+    token === undefined ? {} : { authorization: `Bearer ${token}` };
+  if (user !== undefined) headers["x-quorate-login"] = loginHeader(user);
+  return { from, headers, tls: tls instanceof UsableTls ? tls : new UsableTls(tls) };
+}
+
 const portOf: Readonly<Record<string, number>> = { "http:": 80, "https:": 443 };
 
 /** The connections of a client, which are kept for further requests, and their settings. */
@@ -52,7 +69,8 @@ export class ClientConnections {
   /** The context in which requests start. */
   readonly #context: Context;
   readonly #agents: Record<Lane, Agents>;
-  readonly #headers: OutgoingHttpHeaders;
+  readonly #credentials: ClientCredentials;
+  #inUse: UsableCredentials;
   readonly #order = new AddressOrder(newLookup());
   #isClosed = false;
 
@@ -60,18 +78,14 @@ export class ClientConnections {
    * An idle connection is kept for `idleMs` milliseconds. Throws `invalid_argument` for credentials that
    * no request could use.
    */
-  constructor(
-    { token, user, tls = {} }: ClientCredentials,
-    idleMs: number,
-    context: Context = (work) => work(),
-  ) {
+  constructor(credentials: ClientCredentials, idleMs: number, context: Context = (work) => work()) {
     this.#context = context;
-    checkToken(token);
+    this.#credentials = credentials;
+    this.#inUse = usable(presentOf(credentials));
     const { lookup } = this.#order;
-    const { ca, cert, key } = tls instanceof UsableTls ? tls : new UsableTls(tls);
     const agents = (options: AgentOptions): Agents => ({
       plain: new Agent({ ...options, lookup }),
-      secure: new SecureAgent({ ...options, lookup, ca, cert, key, rejectUnauthorized: true }),
+      secure: new SecureAgent({ ...options, lookup, rejectUnauthorized: true }),
       direct: newDirectoryAgent(options),
     });
     this.#agents = {
@@ -82,8 +96,6 @@ export class ClientConnections {
       stream: agents({}),
       turn: agents({ keepAlive: true, maxSockets: 64, timeout: idleMs }),
     };
-    this.#headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
-    if (user !== undefined) this.#headers["x-quorate-login"] = loginHeader(user);
   }
 
   /** Whether the connections are closed, so that no request can succeed any more. */
@@ -94,19 +106,21 @@ export class ClientConnections {
   /** Starts a request, whose body must still be sent. */
   start({ endpoint, method, path, headers, lane = "ordinary" }: RequestHead): Request {
     const { protocol, port } = endpoint;
+    const present = presentOf(this.#credentials);
+    if (present !== this.#inUse.from) this.#inUse = usable(present);
     const options = {
       host: hostOf(endpoint),
       port: port === "" ? portOf[protocol] : Number(port),
       method,
       path,
-      headers: { ...this.#headers, ...headers },
+      headers: { ...this.#inUse.headers, ...headers },
     };
     const { plain, secure, direct } = this.#agents[lane];
     const socketPath = directoryOf(endpoint);
     const route = socketPath === undefined ? { agent: plain } : { agent: direct, socketPath };
     const request = this.#context(() =>
       protocol === "https:"
-        ? startSecureRequest({ agent: secure, ...options })
+        ? startSecureRequest({ agent: secure, ...this.#inUse.tls, ...options })
         : startRequest(Object.assign(options, route)),
     );
     // Even a destroyed agent makes connections, at first for requests that were waiting for one.
