@@ -57,7 +57,11 @@ testReleasedBytes(import.meta.url, {
   JobState: format<JobState>({
     decode: (bytes) => recordsWith("", bytes).state,
     encode: jsonOf,
-    values: [state, { ...schedule, nextSlot: 6, spent: [], open: [], succeededAt: 19 }],
+    values: [
+      state,
+      { ...schedule, nextSlot: 6, spent: [], open: [], succeededAt: 19 },
+      { ...schedule, nextSlot: 6, spent: [], open: [], runIds: [["a", 20]] },
+    ],
   }),
   Heartbeat: format<Heartbeat>({
     decode(bytes) {

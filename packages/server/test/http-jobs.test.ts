@@ -77,6 +77,16 @@ test("lists come in pages, and jobs are steered, over HTTP", async () => {
   expect(refused.map(({ status }) => status)).toEqual([412, 404, 400, 415, 501, 405, 400]);
 });
 
+test("a request for a run that is repeated with its id runs the job once", async () => {
+  const { ask, store } = await withFailure();
+  const run = async (id: string) =>
+    (await ask(`POST ${jobs}/run`, named, { "x-quorate-run-id": id })).json["slot"];
+  const slot = await run("a");
+  await until("it has run", async () => (await store.jobs())[0]?.last?.slot === slot);
+  expect(await run("b")).not.toBe(slot);
+  expect(await run("a")).toBe(slot);
+});
+
 longTest("the commands show and steer all that, and let no control character through", async () => {
   const { url } = await withFailure();
   const say = async (...words: string[]): Promise<string> => {

@@ -1,7 +1,7 @@
 // A job's history, requests and pause are all in one key. A scheduler of 0.2.0 keeps fields that it does not
 // know, but stops at any other key below the job, and a user may have no rights outside the job. The price is
 // a short history.
-import { assert, at, RaftError, shown } from "@quorate/core";
+import { assert, RaftError, shown } from "@quorate/core";
 import { backoffMs, type CallOptions, retrying } from "@quorate/runtime";
 import { type Comparison, type Operation, prefixRange, transactionIf } from "@quorate/store";
 import { callFields, checkFields, invalid } from "../front/checks.ts";
@@ -25,6 +25,8 @@ import { JobReader, slotsOf } from "./status.ts";
 
 /** A time after every slot that is still a valid date. The cron parser would throw at `never`. */
 const endOfTime = 1e15;
+/** How many ids of requests a job remembers. Every write of its state includes them. */
+const runIdCountMax = 4;
 
 /** Computes the next state of a job. It returns `state` itself if there is nothing to change. */
 type Change = (state: JobState, living: readonly SeenHeartbeat[], time: number) => JobState;
@@ -56,22 +58,29 @@ export class JobControls {
     return records.isKnown ? this.#reader.statusOf(this.#name, records) : undefined;
   }
 
-  async run(): Promise<{ slot: number; job: JobStatus }> {
+  /** Requests a run, unless one of the job's latest requests has had the same `id`. */
+  async run(id?: string): Promise<{ slot: number; job: JobStatus }> {
+    let slot = 0;
     const job = await this.#change((state, living, time) => {
-      const { open, requested = [] } = state;
+      const { open, requested = [], runIds = [] } = state;
+      const earlier = runIds.find(([other]) => other === id);
+      slot = earlier?.[1] ?? time;
+      if (earlier !== undefined) return state;
       this.#checkRunners(state, living);
       // The work may use its slot as an idempotency key, so a manual run needs a slot that no other
       // run has. Scheduled slots are always whole seconds.
       const taken = new Set([
         ...requested,
-        ...open.map(({ slot }) => slot),
-        ...historyWith(state).map(([slot]) => slot),
+        ...open.map((claim) => claim.slot),
+        ...historyWith(state).map(([past]) => past),
       ]);
-      let slot = time;
       while (slot % 1000 === 0 || taken.has(slot)) slot += 1;
-      return { ...state, requested: [...requested, slot] };
+      const ids = id !== undefined && {
+        runIds: [[id, slot] as const, ...runIds].slice(0, runIdCountMax),
+      };
+      return { ...state, requested: [...requested, slot], ...ids };
     });
-    return { slot: at(job.requested, job.requested.length - 1), job };
+    return { slot, job };
   }
 
   /**

@@ -63,6 +63,8 @@ export interface JobState extends Schedule {
   readonly missedSlot?: number | undefined;
   /** The slots of the manual runs that wait. The write that claims one removes it from this list. */
   readonly requested?: readonly number[] | undefined;
+  /** The ids of the latest requests for manual runs that had one, each with its slot, the newest first. */
+  readonly runIds?: readonly (readonly [id: string, slot: number])[] | undefined;
   /** Set while the job is paused. It keeps the value that `spent` had before the pause. */
   readonly paused?: { readonly at: number; readonly spent: readonly Span[] } | undefined;
 }
@@ -132,6 +134,7 @@ const stateShape = objectWith<JobState>({
   history: optional(listOf(tupleWith<PastAttempt>(integer, integer, text, integer, outcome))),
   missedSlot: optional(integer),
   requested: optional(listOf(integer)),
+  runIds: optional(listOf(tupleWith<readonly [string, number]>(text, integer))),
   paused: optional(objectWith({ at: integer, spent: spans })),
 });
 

@@ -128,7 +128,10 @@ async function answerWithJson(
       if (resource.kind === "list") return jsonAnswer(200, await listAnswerOf(resource.list, call));
       if (resource.kind === "job-action") {
         refuseRepetition(parts.users, asked);
-        return jsonAnswer(200, await actOnJob(resource.action, call));
+        return jsonAnswer(
+          200,
+          await actOnJob(resource.action, call, request.headers["x-quorate-run-id"]?.toString()),
+        );
       }
       if (method === "POST") return await parts.watches.answerShared(call, response);
       return await parts.watches.answer(call, response);
@@ -146,7 +149,7 @@ async function answerWithJson(
 function refuseRepetition(users: HttpUsers, asked: Asked): void {
   if (writeOptionsOf(users, asked).idempotency === undefined) return;
   const remedy =
-    "send it without an idempotency key or a session, and look at the job if no answer comes";
+    "send it without an idempotency key or a session, and give a run an x-quorate-run-id";
   throw new ApiError("not_implemented", `an action on a job cannot be repeated safely: ${remedy}`);
 }
 

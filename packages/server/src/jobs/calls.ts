@@ -1,4 +1,5 @@
 import {
+  checkKey,
   type JobAction,
   type JobAnswer,
   JsonFields,
@@ -57,17 +58,18 @@ export async function listAnswerOf(
   return { atMs: Math.floor(platform.clock.wall()), items: page.items, more: page.more, next };
 }
 
-/** Does `action` to the job that the body names. */
+/** Does `action` to the job that the body names. A run that is repeated with its `runId` is requested once. */
 export async function actOnJob(
   action: JobAction,
   { store, query, body, options }: CoordinationCall,
+  runId: string | undefined,
 ): Promise<JobAnswer> {
   query.finish();
   const fields = JsonFields.parse(body);
   const name = fields.require("name", fields.text("name"));
   fields.finish();
   const controls = new JobControls(new Connection(store, storePlatform()), name, options);
-  if (action === "run") return controls.run();
+  if (action === "run") return controls.run(runId ? checkKey(runId) : undefined);
   if (action !== "forget") return { job: await controls[action]() };
   await controls.forget();
   return {};

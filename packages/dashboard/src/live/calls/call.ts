@@ -32,10 +32,15 @@ export function callErrorOf(thrown: unknown): CallError {
 }
 
 /** Sends a request with the tab's tokens: a POST if it has a body. Throws unless it is granted. */
-export async function request(path: string, signal: AbortSignal, body?: object): Promise<Response> {
+export async function request(
+  path: string,
+  signal: AbortSignal,
+  body?: object,
+  more?: HeadersInit,
+): Promise<Response> {
   const sent = login.peek();
   try {
-    return await send(path, signal, body, sent && `Bearer ${sent}`);
+    return await send(path, signal, body, sent && `Bearer ${sent}`, more);
   } catch (error) {
     const isOver = error instanceof CallError && error.status === 401 && sent === login.peek();
     if (isOver) keepToken(undefined, "login");
@@ -56,8 +61,9 @@ async function send(
   signal: AbortSignal,
   body: object | undefined,
   who: string | undefined,
+  more?: HeadersInit,
 ): Promise<Response> {
-  const headers = new Headers();
+  const headers = new Headers(more);
   if (who !== undefined) headers.set("x-quorate-login", who);
   const bearer = token.peek();
   if (bearer !== undefined) headers.set("authorization", `Bearer ${bearer}`);
@@ -83,6 +89,11 @@ function errorIn(text: string, status: number): ErrorJson {
   return { code: "bad_answer", message: `the answer has status ${status}`, outcome: "unknown" };
 }
 
+/** A name by which the group recognizes a write: a browser repeats a request if its connection breaks. */
+export function newWriteId(): string {
+  return crypto.getRandomValues(new Uint8Array(12)).toBase64();
+}
+
 /** How long a node works on a request that does not say otherwise, in milliseconds. */
 const usualTimeoutMs = 10_000;
 
@@ -91,10 +102,11 @@ export async function call<T>(
   path: string,
   signal: AbortSignal,
   body?: { readonly timeoutMs?: number; readonly [field: string]: unknown },
+  headers?: HeadersInit,
 ): Promise<T> {
   const deadline = new Deadline(signal, (body?.timeoutMs ?? usualTimeoutMs) + 2000);
   try {
-    return trusted<T>(await (await request(path, deadline.signal, body)).text());
+    return trusted<T>(await (await request(path, deadline.signal, body, headers)).text());
   } finally {
     deadline.end();
   }

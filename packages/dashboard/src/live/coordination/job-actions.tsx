@@ -1,6 +1,7 @@
 import type { JobStatus } from "@quorate/coordinate";
 import type { VNode } from "preact";
-import { call } from "../calls/call.ts";
+import { useState } from "preact/hooks";
+import { call, newWriteId } from "../calls/call.ts";
 import { Dialog } from "../calls/dialog.tsx";
 import { Name } from "./parts.tsx";
 
@@ -56,8 +57,10 @@ interface JobDialogProps {
 /** Asks before it does `action` to a job. */
 export function JobDialog({ name, action, onChange, onClose }: JobDialogProps): VNode {
   const { title, what, done } = texts[action];
+  // The other actions are safe to repeat as they are.
+  const [headers] = useState(() => ({ "x-quorate-run-id": newWriteId() }));
   const run = async (signal: AbortSignal): Promise<string> => {
-    await call(`v1/coordination/jobs/${action}`, signal, { name }).finally(onChange);
+    await call(`v1/coordination/jobs/${action}`, signal, { name }, headers).finally(onChange);
     return done;
   };
   return (

@@ -1,4 +1,4 @@
-import { call } from "../calls/call.ts";
+import { call, newWriteId } from "../calls/call.ts";
 import { type Bytes, bytesIn, type BytesJson, jsonOf, queryOf } from "./bytes.ts";
 
 // Keys go into queries and bodies, never into a path, where a browser would resolve `.` and `..`.
@@ -77,15 +77,16 @@ export async function writeIf(
     value === undefined
       ? { delete: { key } }
       : { put: { key, value: jsonOf(value), keepLease: modRevision > 0 } };
-  const { succeeded, results } = await call<{
-    succeeded: boolean;
-    results: { get?: Page<BytesJson> }[];
-  }>("v1/transaction", signal, {
+  const transaction = {
     if: [{ key, modRevision }],
     // oxlint-disable-next-line unicorn/no-thenable -- a list, which no promise would call
     then: [write],
     else: [{ get: { key } }],
-  });
+  };
+  const { succeeded, results } = await call<{
+    succeeded: boolean;
+    results: { get?: Page<BytesJson> }[];
+  }>("v1/transaction", signal, transaction, { "idempotency-key": newWriteId() });
   const present = results[0]?.get?.entries[0];
   return { succeeded, present: present && entryIn(present) };
 }
