@@ -217,6 +217,23 @@ longTest(
   },
 );
 
+test("a follower that has just come back is not blamed for the time that it was away", async () => {
+  const cluster = await Cluster.ready(3);
+  const { leader } = cluster;
+  const [away = expect.unreachable()] = cluster.followers;
+  cluster.hub.isolate(away.id);
+  await cluster.write(leader, "a");
+  await cluster.run(10_000);
+  away.disk.holdsSyncs = true;
+  cluster.hub.rejoin(away.id);
+  await cluster.run(500);
+  expect(found(leader)).toEqual([]);
+  await cluster.run(2500);
+  expect(finding(found(leader), "peer_stalled").message).toMatch(/behind for [23]/);
+  away.disk.release();
+  await cluster.close();
+});
+
 test("a follower whose state machine is stuck is behind, and its disk is not blamed", async () => {
   const cluster = await Cluster.ready(3, { unappliedBytesMax: 1000 });
   const { leader } = cluster;

@@ -94,8 +94,11 @@ function holdUp(status: ReplicaStatus, voter: NodeId, target: LogIndex): string 
     return `${lag}, being sent a snapshot: ${received(sending)}`;
   }
   if (progress?.kind === "snapshot") return `${lag}, waiting for a snapshot`;
-  if (contact.stalledMs > status.electionTimeoutMs) {
-    const since = span(contact.stalledMs);
+  // The time before its connection counts only if a large frame may have ended the last one.
+  const sinceMs = contact.unacknowledgedBytes === undefined ? contact.forMs : Infinity;
+  const stalledMs = Math.min(contact.stalledMs, sinceMs);
+  if (stalledMs > status.electionTimeoutMs) {
+    const since = span(stalledMs);
     const orLost = contact.unacknowledgedBytes === undefined ? "" : "large frames get lost, or ";
     const cause = `${orLost}its disk or its state machine is behind`;
     return `${lag}, answering but without progress for ${since}: ${cause}`;

@@ -34,7 +34,7 @@ export function explainPeers(status: ReplicaStatus): readonly Finding[] {
 
 function peer(status: ReplicaStatus, contact: PeerContact): readonly Finding[] {
   const { id, electionTimeoutMs, role } = status;
-  const { id: other, connected, forMs, heardAgoMs, stalledMs } = contact;
+  const { id: other, connected, forMs, heardAgoMs } = contact;
   const peers = [other];
   // One finding names both a witness that may not skip and the nodes that it awaits, which nobody can replace then.
   const { id: witness, blockedSkip } = status.witnessTrouble ?? {};
@@ -87,7 +87,16 @@ function peer(status: ReplicaStatus, contact: PeerContact): readonly Finding[] {
       },
     ];
   }
-  if (stalledMs <= 2 * electionTimeoutMs || isSentSnapshot(status, other)) return [];
+  return stalled(status, contact);
+}
+
+/** The finding of a leader about a peer that answers, if that makes no progress. */
+function stalled(status: ReplicaStatus, contact: PeerContact): readonly Finding[] {
+  const { id: other } = contact;
+  const peers = [other];
+  // While it was away, as for a restart, it did not answer.
+  const stalledMs = Math.min(contact.stalledMs, contact.forMs);
+  if (stalledMs <= 2 * status.electionTimeoutMs || isSentSnapshot(status, other)) return [];
   // A witness that gets no entries has a finding that says why.
   if (status.witnessTrouble?.id === other && status.witnessTrouble.refusal !== undefined) return [];
   // A leader that cannot read its log holds the follower up itself, and has a finding for that.
