@@ -59,6 +59,24 @@ test("the page asks for a token, keeps it for the tab alone, and offers what it 
   node.process.signal("SIGHUP");
   await sees(page.getByRole("alert"), "does not know this token");
   expect(await page.locator(".members").count()).toBe(0);
+
+  await secrets.write("tokens", reading);
+  node.process.signal("SIGHUP");
+  const headers = { authorization: `Bearer ${reading}` };
+  await until("it is good", async () => (await fetch(`${node.url}/v1/status`, { headers })).ok);
+  await enter(reading);
+  await page.getByRole("link", { name: "Keys" }).click();
+  await press(page, "New key");
+  await page.keyboard.type("unsaved");
+  await page.route("**/v1/**", () => {});
+  await press(page, "Forget token");
+  await sees(page, "Asking the group");
+  expect(await page.locator("main").textContent()).not.toContain("greeting");
+  await page.unrouteAll();
+  await page.getByLabel("Token").waitFor();
+  await enter(reading);
+  await sees(page, "greeting");
+  expect(await page.locator(".editor").count()).toBe(0);
 });
 
 test("the page logs in as a user of the store, and offers what the user may do", async () => {

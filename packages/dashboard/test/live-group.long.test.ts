@@ -75,6 +75,8 @@ test("an operator takes a snapshot, hands over, and changes members", async () =
 
   await press(page, "Add a member…");
   await dialog.getByLabel("Id").fill("2");
+  await dialog.getByLabel("Address").fill("  ");
+  expect(await dialog.locator("input:invalid").count()).toBe(1);
   await dialog.getByLabel("Address").fill(second.address);
   await press(dialog, "Show the steps");
   await sees(dialog, "Node 2 becomes a voter");
@@ -121,6 +123,23 @@ test("an operator takes a snapshot, hands over, and changes members", async () =
   await press(dialog, "Take it");
   await press(dialog, "Stop waiting");
   await sees(dialog.getByRole("alert"), "The outcome is unknown");
+});
+
+test("the dialog says why a new member is not added, and what is pending when it stops waiting", async () => {
+  const [own] = (await Cluster.start(1, [])).nodes;
+  const [foreign] = (await Cluster.start(1, ["--cluster-id", "other"])).nodes;
+  if (!own || !foreign) throw new Error("each cluster has a node");
+  await own.process.printed(/node 1 leads/);
+  const page = await openPage(own.url);
+  const dialog = page.getByRole("dialog");
+  await press(page, "Add a member…");
+  await dialog.getByLabel("Id").fill("2");
+  await dialog.getByLabel("Address").fill(foreign.address);
+  await press(dialog, "Show the steps");
+  await press(dialog, "Add node 2");
+  await sees(dialog, /belongs to cluster "other"/);
+  await press(dialog, "Stop waiting");
+  await sees(dialog.getByRole("alert"), "still pending");
 });
 
 test("the page and quorate status mark a witness, and say that a store takes none", async () => {

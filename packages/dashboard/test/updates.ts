@@ -1,3 +1,4 @@
+import { confStateOf } from "@quorate/core";
 import type { GroupUpdate, MemberUpdate, ReplicaStatus } from "@quorate/runtime";
 import { type GroupHistory, withUpdate } from "../src/live/history.ts";
 
@@ -11,7 +12,7 @@ export function member(id: number, index: number, sketch: MemberStub = {}): Memb
   const status = {
     ...{ id, role: id === 1 ? "leader" : "follower", term: 2, leader: 1 },
     ...{ firstIndex: 1, last: { term: 2, index }, commitIndex: index, appliedIndex: index },
-    ...{ progress: [], peers: [], strain: { applyStalledMs: 0 } },
+    ...{ confState: confStateOf([1]), progress: [], peers: [], strain: { applyStalledMs: 0 } },
     ...sketch.status,
   } as ReplicaStatus;
   return {

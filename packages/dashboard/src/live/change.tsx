@@ -2,7 +2,7 @@ import type { LogIndex, MemberChange, NodeId } from "@quorate/core";
 import type { Finding, PlannedStep } from "@quorate/runtime";
 import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
-import { call } from "./calls/call.ts";
+import { call, CallError } from "./calls/call.ts";
 import { Dialog } from "./calls/dialog.tsx";
 import { counted, sentence } from "./calls/words.ts";
 import { visibleText } from "./keys/escapes.ts";
@@ -60,6 +60,12 @@ export function ChangeDialog({ wish, findings, onClose, children }: ChangeProps)
     try {
       await call("v1/members", signal, { ...wish, ifIndex: plan.index, timeoutMs });
       return `Node ${wish.id} was ${done}.`;
+    } catch (error) {
+      if (!signal.aborted) throw error;
+      const message =
+        `you have only stopped waiting. If the group has begun to ${wish.kind} node ${wish.id}, that step ` +
+        "is still pending, and takes effect as soon as a majority has stored it";
+      throw new CallError({ code: "aborted", message, outcome: "unknown" });
     } finally {
       // Whatever came of it, the plan is of the past: another try begins with another dry run.
       setPlanned(undefined);
@@ -73,7 +79,10 @@ export function ChangeDialog({ wish, findings, onClose, children }: ChangeProps)
       runsAtOnce={wish.kind !== "add"}
       run={run}
       waitReasons={findings
-        .filter(({ code, severity }) => code === "change_under_way" || severity === "error")
+        .filter(
+          ({ code, severity, peers }) =>
+            code === "change_under_way" || severity === "error" || peers?.includes(wish.id),
+        )
         .map(({ message }) => visibleText(message))}
       onClose={onClose}
     >
@@ -138,6 +147,8 @@ export function AddDialog(props: Pick<ChangeProps, "findings" | "onClose">): VNo
           Address for peers
           <input
             required
+            pattern="\s*\S+\s*"
+            title="HOST:PORT"
             placeholder="10.0.0.4:7001"
             spellcheck={false}
             onInput={onInput((address) => ({ address: address.trim() }))}

@@ -2,8 +2,10 @@ import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { servedBy } from "../parts/served.ts";
 import type { CallError } from "./calls/call.ts";
-import { keepToken, token } from "./calls/token.ts";
+import { dismissAll } from "./calls/dialog.tsx";
+import { entryCount, keepToken, leaveCount, token } from "./calls/token.ts";
 import { sentence } from "./calls/words.ts";
+import { keepDraft } from "./keys/draft.ts";
 
 /** What is shown instead of the group while the node denies access. */
 export function Gate({ error }: { readonly error: CallError }): VNode {
@@ -58,6 +60,7 @@ function TokenForm({ isRefused }: { readonly isRefused: boolean }): VNode {
       onSubmit={(event) => {
         event.preventDefault();
         keepToken(text.trim());
+        entryCount.value += 1;
       }}
     >
       <h2>This node needs a token</h2>
@@ -89,11 +92,20 @@ function TokenForm({ isRefused }: { readonly isRefused: boolean }): VNode {
   );
 }
 
+/** Ends the login, forgets the token too if `kind` says so, and clears all that the viewer has seen or typed. */
+export function leave(kind: "token" | "login"): void {
+  keepToken(undefined, "login");
+  keepToken(undefined, kind);
+  keepDraft(undefined);
+  dismissAll();
+  leaveCount.value += 1;
+}
+
 /** The button that forgets the tab's token, if it has one. */
 export function ForgetToken(): VNode | null {
   if (token.value === undefined) return null;
   return (
-    <button type="button" class="small" onClick={() => keepToken(undefined)}>
+    <button type="button" class="small" onClick={() => leave("token")}>
       Forget token
     </button>
   );

@@ -2,8 +2,9 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import type { GroupUpdate } from "@quorate/runtime";
 import { type CallError, callErrorOf, logIn } from "./calls/call.ts";
-import { keepToken, login } from "./calls/token.ts";
+import { login } from "./calls/token.ts";
 import { sentence } from "./calls/words.ts";
+import { leave } from "./gate.tsx";
 
 /** What is shown instead of jobs, locks and keys while the store controls access and nobody is logged in. */
 export function LoginForm(): VNode {
@@ -61,7 +62,7 @@ export function LoginBadge({ shown }: { readonly shown: GroupUpdate["login"] }):
         Logged in as <bdi>{shown.user}</bdi>
       </span>
       {login.value !== undefined && (
-        <button type="button" class="small" onClick={() => keepToken(undefined, "login")}>
+        <button type="button" class="small" onClick={() => leave("login")}>
           Log out
         </button>
       )}

@@ -76,6 +76,7 @@ function CostCard({ title, cost }: { readonly title: string; readonly cost: Cost
  */
 function stateOf(member: MemberUpdate, verdict: Verdict): readonly [word: string, tone: string] {
   const state = verdict.forming?.instances.get(member.id)?.state;
+  if (member.status?.state === "removed") return ["removed", "muted"];
   if (state === "leaving") return ["leaving", "muted"];
   if (!isUp(member) || state === "silent") return ["down", "error"];
   if (member.silence !== undefined) return ["not seen", "muted"];
@@ -95,7 +96,7 @@ function Instances(props: Pick<OverviewProps, "update" | "verdict"> & { noun: st
   return (
     <Summary
       title={noun === "instance" ? "Instances" : "Members"}
-      figure={`${upCount} of ${rows.length} up`}
+      figure={verdict.blindness === undefined ? `${upCount} of ${rows.length} up` : "Not known"}
       href="#live"
       more="Terms, logs and charts"
       restCount={rows.length - memberCountMax}

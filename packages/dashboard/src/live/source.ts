@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import type { CallError } from "./calls/call.ts";
 import { trusted } from "./calls/decode.ts";
 import { eventsAt, isDenial, keepTrying } from "./calls/stream.ts";
-import { login, token } from "./calls/token.ts";
+import { entryCount, login, token } from "./calls/token.ts";
 import { useWhileVisible } from "./calls/visible.ts";
 import { type GroupHistory, withUpdate } from "./history.ts";
 
@@ -59,7 +59,7 @@ export function useSource(name: string | undefined): Source {
         (error) => setSource((before) => (isDenial(error) ? { error } : { ...before, error })),
         signal,
       ),
-    [token.value, login.value],
+    [token.value, login.value, entryCount.value],
   );
   return source;
 }

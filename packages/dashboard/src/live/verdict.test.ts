@@ -1,4 +1,5 @@
-import type { MemberUpdate } from "@quorate/runtime";
+import { confStateOf } from "@quorate/core";
+import { healthOf, type MemberUpdate, nextCost } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { historyOf, member, update } from "../../test/updates.ts";
 import { type Verdict, verdictOf } from "./verdict.ts";
@@ -63,4 +64,16 @@ test("verdictOf believes in no leader that is down, and prefers that of the newe
   });
   const next = member(2, 9, { status: { role: "leader", leader: 2, term: 3 } });
   expect(after(() => [member(1, 9), next])).toMatchObject({ leader: 2, term: 3 });
+});
+
+test.for([
+  ["has been removed", [member(1, 9, { status: { state: "removed" } }), member(2, 9, unseen)]],
+  ["waits to be added", [member(1, 0, { status: { leader: 0, confState: confStateOf([]) } })]],
+] as const)("a member that %s claims nothing about the group", ([why, members]) => {
+  const news = update(0, ...members);
+  const verdict = verdictOf(historyOf(news));
+  expect(healthOf(news, verdict, "member").text).toBe(
+    `This member ${why}, so it cannot tell how the group is doing.`,
+  );
+  expect([verdict.tone, nextCost(news, verdict, "member").tone]).toEqual(["warning", "muted"]);
 });

@@ -61,7 +61,10 @@ export function LiveView({ tab: asked, group }: LiveProps): VNode {
   const { mayWrite, login } = update;
   const tab = update.hasStore === false && asked !== "live" ? "overview" : asked;
   const isPlain = tab === "overview" || (tab !== "live" && servedBy() === "application");
-  const words = isPlain ? plainWords(update, verdict, isOfClient) : raftWords(update, verdict);
+  const words =
+    isPlain || verdict.blindness !== undefined
+      ? plainWords(update, verdict, isOfClient)
+      : raftWords(update, verdict);
   const mayOperate = mayWrite && login?.isRoot !== false && !error;
   const isStranger = login !== undefined && login.user === undefined;
   return (

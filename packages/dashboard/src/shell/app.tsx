@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
 import { MissedFailures } from "../live/calls/dialog.tsx";
+import { leaveCount } from "../live/calls/token.ts";
 import { hasStore, isOfHosts } from "../live/source.ts";
 import { isLiveTab, LiveView } from "../live/view.tsx";
 import { servedBy } from "../parts/served.ts";
@@ -76,7 +77,13 @@ function viewOf(route: Route, router: Router): JSX.Element {
     case "jobs":
     case "locks":
     case "keys":
-      return <LiveView key={route.group} tab={route.kind} group={route.group} />;
+      return (
+        <LiveView
+          key={`${leaveCount.value} ${route.group ?? ""}`}
+          tab={route.kind}
+          group={route.group}
+        />
+      );
     case "stories":
       return <StoryList />;
     case "open":

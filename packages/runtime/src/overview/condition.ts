@@ -9,6 +9,11 @@ type Commits = readonly { readonly atMs: number; readonly index: LogIndex }[];
 /** How a group is doing. The dashboard and `quorate status` both judge by this. */
 export interface GroupCondition {
   readonly tone: "good" | "warning" | "error";
+  /**
+   * Why the reporter cannot tell how the group is doing, as what follows its name in a sentence. Undefined if
+   * it can.
+   */
+  readonly blindness: string | undefined;
   /** Undefined if nobody leads. */
   readonly leader: NodeId | undefined;
   readonly term: Term;
@@ -54,8 +59,11 @@ export function conditionOf(update: GroupUpdate, commits: Commits): GroupConditi
   ].filter(({ id }) => isNeeded(id));
   const has = (severity: string): boolean => findings.some((one) => one.severity === severity);
   const isUneasy = troubles.length > 0 || has("warning");
+  const blindness = blindnessOf(update);
+  const isBad = has("error") || (leader === undefined && blindness === undefined);
   return {
-    tone: leader === undefined || has("error") ? "error" : isUneasy ? "warning" : "good",
+    tone: isBad ? "error" : isUneasy || blindness !== undefined ? "warning" : "good",
+    blindness,
     leader,
     term: (leader === undefined ? statuses[0] : led)?.term ?? 0,
     upCount: members.length - down.length,
@@ -63,6 +71,19 @@ export function conditionOf(update: GroupUpdate, commits: Commits): GroupConditi
     troubles,
     forming,
   };
+}
+
+function blindnessOf(update: GroupUpdate): string | undefined {
+  const statuses = presentStatuses(update);
+  const own = statuses.find(({ id }) => id === update.reporter);
+  // A host can ask the other copies whatever has become of its own.
+  const isAlone = statuses.length === 1;
+  if (isAlone && own?.state === "removed") return "has been removed";
+  if (isAlone && (own?.state === "failed" || own?.state === "closed")) return "has stopped";
+  const isOutside = statuses.every(({ confState }) => confState.voters.length === 0);
+  return own !== undefined && own.forming === undefined && isOutside
+    ? "waits to be added"
+    : undefined;
 }
 
 /**

@@ -100,11 +100,14 @@ function troubleOf(
   viewpoint: Viewpoint,
 ): string | undefined {
   const noun = nounOf(condition, viewpoint);
-  const { leader, troubles } = condition;
+  const { leader, troubles, blindness } = condition;
+  const who = capitalized(reporterOf(update, condition, viewpoint));
+  if (blindness !== undefined) {
+    return `${who} ${blindness}, so it cannot tell how the group is doing.`;
+  }
   const voters = voterCountsOf(update, condition);
   if (voters !== undefined && voters.working < quorum(voters.all)) {
     const { working, all } = voters;
-    const who = capitalized(reporterOf(update, condition, viewpoint));
     if (all === 1) return `${who} does not reach the only voter.`;
     const some = working === 0 ? "none of the" : `only ${working} of`;
     return `${who} reaches ${some} ${all} voters, and the group needs ${quorum(all)}.`;

@@ -41,6 +41,9 @@ export function nextCost(
   viewpoint: Viewpoint,
 ): Cost {
   const noun = nounOf(condition, viewpoint);
+  if (condition.blindness !== undefined) {
+    return { tone: "muted", text: `Only a running ${noun} of the group can tell.`, notes: [] };
+  }
   const voters = voterCountsOf(update, condition);
   if (voters === undefined) {
     return { tone: "muted", text: "This is not known until a group has formed.", notes: [] };

@@ -2,6 +2,7 @@ import { signal as signalOf } from "@preact/signals";
 import type { ComponentChildren, VNode } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type CallError, callErrorOf } from "./call.ts";
+import { leaveCount } from "./token.ts";
 import { sentence } from "./words.ts";
 
 /** The calls that a form makes, one at a time. */
@@ -22,6 +23,11 @@ function dismiss(title: string | undefined): void {
   missed.value = new Map([...missed.peek()].filter(([other]) => other !== title));
 }
 
+/** Forgets those failures, whose titles name keys. */
+export function dismissAll(): void {
+  missed.value = new Map();
+}
+
 /**
  * Keeps the state of a form's calls. A call goes on if the form disappears. A form that writes gives a
  * `title`, under which `MissedFailures` then reports the failure.
@@ -38,11 +44,14 @@ export function useAttempt(title?: string): Attempt {
     setBusy(true);
     setError(undefined);
     dismiss(title);
+    const viewer = leaveCount.peek();
     void work(running.current.signal)
       .catch((thrown: unknown) => {
         const failure = callErrorOf(thrown);
         if (!isGone.current) setError(failure);
-        else if (title !== undefined) missed.value = new Map(missed.peek()).set(title, failure);
+        else if (title !== undefined && viewer === leaveCount.peek()) {
+          missed.value = new Map(missed.peek()).set(title, failure);
+        }
       })
       .finally(() => {
         running.current = undefined;
@@ -97,7 +106,7 @@ interface DialogProps {
   readonly runsAtOnce?: boolean;
   /** Resolves with what was done, or with nothing if the dialog goes on. */
   readonly run: (signal: AbortSignal) => Promise<string | undefined>;
-  /** What holds `run` up, as far as that is known. Shown while the dialog waits. */
+  /** What holds `run` up, as far as that is known. Shown while the dialog waits, or its outcome is unknown. */
   readonly waitReasons?: readonly string[];
   readonly onClose: () => void;
   readonly children: ComponentChildren;
@@ -140,7 +149,8 @@ export function Dialog(props: DialogProps): VNode {
         )}
         {error && <Failure error={error} />}
         <p role="status">{isBusy ? "Waiting for the group…" : done}</p>
-        {isBusy && props.waitReasons?.map((reason) => <p class="muted">{reason}</p>)}
+        {(isBusy || error?.outcome === "unknown") &&
+          props.waitReasons?.map((reason) => <p class="muted">{reason}</p>)}
         <div class="row ends">
           <button type="button" ref={closer} onClick={leave}>
             {isBusy ? "Stop waiting" : (done ?? error) === undefined ? "Cancel" : "Close"}

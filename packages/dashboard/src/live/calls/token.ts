@@ -1,4 +1,4 @@
-import { type ReadonlySignal, signal } from "@preact/signals";
+import { type ReadonlySignal, type Signal, signal } from "@preact/signals";
 
 const held = { token: signal(stored("token")), login: signal(stored("login")) };
 
@@ -7,6 +7,12 @@ export const token: ReadonlySignal<string | undefined> = held.token;
 
 /** The token of the user who has logged in here, if one has. The password is not kept. */
 export const login: ReadonlySignal<string | undefined> = held.login;
+
+/** How often a token has been entered, so that the same one can be tried again. */
+export const entryCount: Signal<number> = signal(0);
+
+/** How often the viewer has left, by forgetting a token. Nothing that the page has shown outlasts that. */
+export const leaveCount: Signal<number> = signal(0);
 
 /** Keeps `next` until the tab is closed, or forgets the token of this `kind`. */
 export function keepToken(next: string | undefined, kind: "token" | "login" = "token"): void {
