@@ -296,11 +296,9 @@ describe.concurrent("the command inside an instance", { timeout: 360_000 }, () =
     const first = await pod.instance().ready();
     const second = await pod.instance("job").ready();
     await second.says(/^ran$/m);
-    // The usual ports would come first, if anything on this machine listened there.
-    const named = { ...bare, QUORATE_DATA_DIR: "quorate-data" };
-    expect((await pod.command("put a 1", named)).exit).toEqual(ended);
-    expect((await pod.command("status", named)).stdout).toMatch(/dir:.*quorate-data/);
-    expect((await pod.command("jobs", named)).stdout).toContain("report");
+    expect((await pod.command("put a 1", bare)).exit).toEqual(ended);
+    expect((await pod.command("status", bare)).stdout).toMatch(/dir:.*quorate-data/);
+    expect((await pod.command("jobs", bare)).stdout).toContain("report");
     await first.process.kill();
     const get = "get a --endpoints dir:quorate-data";
     expect((await pod.command(get, bare)).stdout).toMatch(/^1\n?$/);

@@ -5,7 +5,6 @@ export { refuseExposure } from "./addresses/exposure.ts";
 export { freePorts, freeRange } from "./addresses/free-ports.ts";
 export { isLoopback } from "./addresses/loopback.ts";
 export { newLookup } from "./addresses/name-lookup.ts";
-export { machineAnswers } from "./addresses/reachability.ts";
 export { isAtLoopback, siteNameIn } from "./addresses/rebinding.ts";
 export { currentProxies, type Proxies } from "./backup/proxies.ts";
 export { parseS3Place } from "./backup/s3.ts";

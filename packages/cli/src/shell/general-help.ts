@@ -22,6 +22,6 @@ ${statuses}`;
 
 /** The text after the options of every command that talks to servers, before its exit statuses. */
 export const clusterHelp = `
-Any node will do: the command finds one that can serve. Without --endpoints, it also finds an
-application in QUORATE_DATA_DIR or ./quorate-data. The endpoint dir:PATH names another,
-or the data directory of a replica or a host.`;
+Any node will do: the command finds one that can serve. Without --endpoints, an application that
+runs in QUORATE_DATA_DIR or ./quorate-data comes before the default ports. The endpoint dir:PATH
+names another, or the data directory of a replica or a host.`;

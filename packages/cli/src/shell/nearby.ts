@@ -2,24 +2,14 @@
 import { resolve } from "node:path";
 import { endpointIn } from "@quorate/client/internal";
 import { hasCode, ignoreError, RaftError } from "@quorate/core";
-import {
-  connectInDirectory,
-  defaultDataDir,
-  machineAnswers,
-  numberedFoldersIn,
-  temporaryFor,
-} from "@quorate/node";
+import { connectInDirectory, defaultDataDir, numberedFoldersIn, temporaryFor } from "@quorate/node";
 import { CommandError, exitStatus } from "./exit-status.ts";
 
-/** How long the loopback has to accept a connection, in milliseconds. */
-const answerMs = 1000;
-
 /**
- * The endpoints of the members that run in the data directory which an application would have here. Unless
- * the variables are an application's, there are none while anything listens at one of `usualPorts`: the
- * directory may only happen to be here. Throws `CommandError` if the members are another user's.
+ * The endpoints of the members that run in the data directory which an application would have here. Throws
+ * `CommandError` if the members are another user's.
  */
-export async function nearbyEndpoints(usualPorts: readonly number[]): Promise<string[]> {
+export async function nearbyEndpoints(): Promise<string[]> {
   const states = new Map<string, true | RaftError>();
   for (const directory of await directoriesOfApplication()) {
     try {
@@ -31,11 +21,6 @@ export async function nearbyEndpoints(usualPorts: readonly number[]): Promise<st
         states.set(directory, error);
       }
     }
-  }
-  if (states.size === 0) return [];
-  if (!["DISCOVER", "CLUSTER", "DATA_DIR"].some((name) => variable(name) !== undefined)) {
-    const answers = usualPorts.map((port) => machineAnswers({ host: "127.0.0.1", port }, answerMs));
-    if ((await Promise.all(answers)).includes(true)) return [];
   }
   const found = [...states].flatMap(([directory, state]) => (state === true ? directory : []));
   const [first] = states.values();

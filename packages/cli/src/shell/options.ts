@@ -35,7 +35,7 @@ export function addClientOptions(
   command.hook("preAction", async () => {
     if (command.getOptionValueSource("endpoints") !== "default") return;
     const { nearbyEndpoints } = await import("./nearby.ts");
-    const nearby = await nearbyEndpoints(ports);
+    const nearby = await nearbyEndpoints();
     if (nearby.length > 0) command.setOptionValue("endpoints", nearby);
   });
   return addCredentials(command)
@@ -72,7 +72,7 @@ export function addClientOfOneOptions(
 async function findOneNearby(command: Command): Promise<void> {
   if (command.getOptionValue("endpoints") !== undefined) return;
   const { nearbyEndpoints } = await import("./nearby.ts");
-  const nearby = await nearbyEndpoints([]);
+  const nearby = await nearbyEndpoints();
   if (nearby.length !== 1) {
     const problem =
       nearby.length === 0
