@@ -112,10 +112,11 @@ async function tryApplicationImage(project: Project): Promise<void> {
   project.add(join(deploy, "Dockerfile"), "Dockerfile");
   mkdirSync(join(project.folder, "quorate-data"));
   writeFileSync(join(project.folder, "quorate-data/secret"), "");
+  writeFileSync(join(project.folder, "ca.key"), "");
   await project.type("rm -r node_modules\ndocker build --tag shop .");
-  const files = await project.type("docker run --rm shop ls");
+  const files = await project.type("docker run --rm shop ls -A");
   assert.match(files, /^app\.mjs$/m);
-  assert.doesNotMatch(files, /quorate-data/);
+  assert.doesNotMatch(files, /quorate-data|\.env|ca\.key/);
 
   await project.type("docker run --detach --name shop --env QUORATE_DISCOVER=local shop");
   await project.ready(1);
