@@ -15,7 +15,7 @@ export {
   findHolder,
   lockDirectory,
 } from "./disk/directory-lock.ts";
-export { NodeDisk, openDirectory, openNodeDisk } from "./disk/disk.ts";
+export { NodeDisk, openDataDirectory, openDirectory, openNodeDisk } from "./disk/disk.ts";
 export { type FlightRecordResult, writeFlightRecord } from "./disk/flight-files.ts";
 export { connectInDirectory, listenInDirectory, type MemberSocket } from "./disk/member-sockets.ts";
 export { privateFileMode, writePrivateFile } from "./disk/private-files.ts";

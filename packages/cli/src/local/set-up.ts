@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import type { NodeId } from "@quorate/core";
-import { type Address, openDirectory, writePrivateFile } from "@quorate/node";
+import { type Address, openDataDirectory, writePrivateFile } from "@quorate/node";
 import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError } from "../shell/exit-status.ts";
 
@@ -116,7 +116,7 @@ export async function claimDataDir(dataDir: string, nodeCount: number): Promise<
   const path = join(dataDir, "cluster.json");
   const wanted = `${JSON.stringify({ nodes: nodeCount })}\n`;
   try {
-    await openDirectory(dataDir);
+    await openDataDirectory(dataDir);
   } catch (error) {
     throw dataDirError(error, ["storage_failed"]);
   }

@@ -1,8 +1,7 @@
 import { resolve } from "node:path";
 import type { AbortSignalLike } from "@quorate/runtime";
 import { lockDirectory } from "./directory-lock.ts";
-import { openDirectory } from "./disk.ts";
-import { hideFromGit } from "./git-ignore.ts";
+import { openDataDirectory } from "./disk.ts";
 import { checkNotOfHost } from "./host-directory.ts";
 import { restrictData } from "./private-files.ts";
 
@@ -23,8 +22,7 @@ export async function claimDirectory(
   signal: AbortSignalLike | undefined,
 ): Promise<ClaimedDirectory> {
   await checkNotOfHost(path);
-  await openDirectory(path);
-  await hideFromGit(path);
+  await openDataDirectory(path);
   const lock = await lockDirectory(path, signal);
   await restrictData(path);
   return { path: resolve(path), release: () => lock.release() };

@@ -49,6 +49,13 @@ export async function openNodeDisk(directory: string): Promise<NodeDisk> {
   return disk;
 }
 
+/** Like `openDirectory`, and makes git pass over a directory that is new. */
+export async function openDataDirectory(directory: string): Promise<NodeDisk> {
+  const disk = await openDirectory(directory);
+  await hideFromGit(directory);
+  return disk;
+}
+
 /** Like `openNodeDisk`, but changes no file that is already in `directory`. */
 export async function openDirectory(directory: string): Promise<NodeDisk> {
   const path = resolve(directory);
@@ -157,7 +164,8 @@ export class NodeDisk implements Disk {
   }
 
   /** @internal */
-  lockForReplica(): Promise<DirectoryLock> {
+  async lockForReplica(): Promise<DirectoryLock> {
+    await hideFromGit(this.#directory);
     return lockDirectory(this.#directory);
   }
 
@@ -215,8 +223,7 @@ export async function saveRescued(
   const path = rescuedFileIn(folder);
   const remove = (): Promise<void> => rm(folder, { recursive: true, force: true });
   try {
-    await openDirectory(folder);
-    await hideFromGit(folder);
+    await openDataDirectory(folder);
     await writeSnapshotFile(path, { openDisk: openDirectory, write, onNewFolder: giveNewFolder });
   } catch (error) {
     await remove().catch(ignoreError);

@@ -16,7 +16,9 @@ const text =
 export async function hideFromGit(directory: string): Promise<void> {
   try {
     if (resolve(directory) === process.cwd()) return;
-    if ((await readdir(directory)).some((name) => name !== "lost+found")) return;
+    // A member whose directory was deleted makes it again, to rescue its state there.
+    const isUsers = (name: string): boolean => name !== "lost+found" && !name.includes(".rescued-");
+    if ((await readdir(directory)).some(isUsers)) return;
     await writePrivateFile(join(directory, gitIgnoreName), text);
   } catch (error) {
     // Another process was first, or whatever uses the directory next reports what is wrong with it.

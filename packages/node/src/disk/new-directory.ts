@@ -4,7 +4,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { ignoreError, RaftError } from "@quorate/core";
 import { watchFileName } from "@quorate/forming";
 import { despiteReaders } from "./busy-files.ts";
-import { openDirectory } from "./disk.ts";
+import { openDataDirectory, openDirectory } from "./disk.ts";
 import { gitIgnoreName } from "./git-ignore.ts";
 import { socketsFolderName } from "./member-sockets.ts";
 import { storageError } from "../system/storage-error.ts";
@@ -52,6 +52,7 @@ export async function makeInPlace(
     if (isThere) await removeUnfinished(path, "");
     // The parent need not exist, nor be readable.
     else await removeUnfinished(dirname(path), basename(path)).catch(ignoreError);
+    await openDataDirectory(isThere ? path : aside);
     await make(aside);
     if (isThere) await moveFiles(aside, path);
     else await despiteReaders(() => rename(aside, path));

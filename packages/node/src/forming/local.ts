@@ -10,8 +10,7 @@ import { type FolderPool, instanceCountMax, InstanceFolder } from "@quorate/form
 import { type AbortSignalLike, checkWanted, type Disk, Scope } from "@quorate/runtime";
 import { addressName, secretName } from "../disk/data-names.ts";
 import { type DirectoryLock, lockDirectory } from "../disk/directory-lock.ts";
-import { NodeDisk, openDirectory } from "../disk/disk.ts";
-import { hideFromGit } from "../disk/git-ignore.ts";
+import { NodeDisk, openDataDirectory } from "../disk/disk.ts";
 import { privateFileMode, restrictLocalData, writePrivateFile } from "../disk/private-files.ts";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
@@ -64,14 +63,13 @@ export class LocalPool implements FolderPool {
   /** Takes a folder. Rejects with `locked`, `invalid_options`, `aborted`, `corrupt` or `storage_failed`. */
   static async enter(directory: string, signal?: AbortSignalLike): Promise<LocalPool> {
     const root = resolve(directory);
-    if ((await InstanceFolder.peek(await openDirectory(root))).hasLog) {
+    if ((await InstanceFolder.peek(await openDataDirectory(root))).hasLog) {
       throw new RaftError(
         "invalid_options",
         `${root} has the log of a single process, but local processes have a folder each: stop that ` +
           `process and move its files to ${join(root, "1")}, or use another data directory`,
       );
     }
-    await hideFromGit(root);
     const pool = new LocalPool(root);
     await pool.#locked(signal, async () => {
       await restrictLocalData(root);
@@ -165,7 +163,7 @@ export class LocalPool implements FolderPool {
     }
     let path = folders.find(({ holder }) => !holder)?.path ?? join(this.#root, "1");
     for (let number = 2; taken.has(path); number++) path = join(this.#root, `${number}`);
-    this.#disk = await openDirectory(path);
+    this.#disk = await openDataDirectory(path);
     this.#path = path;
     // The file is written before the folder is locked, so that nobody reads an earlier holder's address.
     try {

@@ -9,8 +9,7 @@ import {
 import { checkWanted, type Clock } from "@quorate/runtime";
 import { decodeData, encodeData } from "@quorate/typed";
 import { lockDirectory } from "../disk/directory-lock.ts";
-import { openDirectory } from "../disk/disk.ts";
-import { hideFromGit } from "../disk/git-ignore.ts";
+import { openDataDirectory } from "../disk/disk.ts";
 import { type FlightRecordResult, writeFailure } from "../disk/flight-files.ts";
 import { ownerOf } from "../disk/host-directory.ts";
 import { restrictData } from "../disk/private-files.ts";
@@ -168,8 +167,7 @@ async function openInDirectory(
         "give the host a directory of its own",
     );
   }
-  await openDirectory(dataDir);
-  await hideFromGit(dataDir);
+  await openDataDirectory(dataDir);
   const lock = await lockDirectory(dataDir, options.signal);
   try {
     await restrictData(dataDir);
