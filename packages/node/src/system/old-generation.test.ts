@@ -1,5 +1,6 @@
-import { expect, test } from "vitest";
-import { type HeapSettings, oldGenerationBytes } from "./old-generation.ts";
+import { expect, onTestFinished, test } from "vitest";
+import { SecretFiles } from "../../test/secret-files.ts";
+import { type HeapSettings, heapSettings, oldGenerationBytes } from "./old-generation.ts";
 
 const mebi = 1024 * 1024;
 
@@ -54,4 +55,20 @@ test("a worker has its own limits, unless flags override them, which it may not 
 test("flags that were meant for other processes are ignored", () => {
   expect(oldMb(4288, "--max-old-space-size=256")).toBe(4096);
   expect(oldMb(4288, "--max-old-space-size=8192")).toBe(4096);
+});
+
+const config = { nodeOptions: { "max-old-space-size-percentage": "1" } };
+
+test.for([
+  [config, 100],
+  [{ configs: [{ nodeVersion: Number.parseInt(process.versions.node), config }] }, 100],
+  // A file that can no longer be read may have given any size.
+  ["gone", 49],
+] as const)("a configuration file of Node.js with %j leaves %d", async ([content, expected]) => {
+  const files = await SecretFiles.create();
+  if (content !== "gone") await files.write("node.json", JSON.stringify(content));
+  const { execArgv } = process;
+  onTestFinished(() => void (process.execArgv = execArgv));
+  process.execArgv = [`--config-file=${files.path("node.json")}`];
+  expect(oldGenerationBytes(heapSettings(196 * mebi, 10_000 * mebi)) / mebi).toBe(expected);
 });

@@ -1,6 +1,7 @@
 import { type ResourceLimits, resourceLimits } from "node:worker_threads";
 import { isDeno } from "./host.ts";
 import { contentOf } from "./machine.ts";
+import { configFileOptions, nodeOptions } from "./node-options.ts";
 import { environmentVariable } from "./variables.ts";
 
 const mebi = 1024 * 1024;
@@ -13,17 +14,19 @@ export interface HeapSettings {
   readonly machineBytes: number;
   /** The options of Node.js; later ones override earlier ones. */
   readonly flags: readonly string[];
+  /** Whether there may be more options, which are not known. */
+  readonly lacksFlags?: boolean;
   /** The `resourceLimits` of a worker thread, which flags override. Empty in the main thread. */
   readonly worker: Readonly<ResourceLimits>;
 }
 
 /** The settings of this thread, given the two sizes. */
 export function heapSettings(heapBytes: number, machineBytes: number): HeapSettings {
-  const inherited = (environmentVariable("NODE_OPTIONS") ?? "").replaceAll('"', "").split(/\s+/);
   return {
     heapBytes,
     machineBytes,
-    flags: isDeno() ? denoFlags() : [...inherited, ...process.execArgv],
+    flags: isDeno() ? denoFlags() : nodeOptions(),
+    lacksFlags: configFileOptions() === undefined,
     worker: resourceLimits,
   };
 }
@@ -53,6 +56,7 @@ export function oldGenerationBytes(settings: HeapSettings): number {
     if (heapBytes - oldBytes <= youngBytesMax) return oldBytes;
   }
   if (youngBytes !== undefined && youngBytes < heapBytes) return heapBytes - youngBytes;
+  if (settings.lacksFlags === true) return Math.max(heapBytes - chosenYoungBytesMax, heapBytes / 4);
   const { maxOldGenerationSizeMb: oldMb, maxYoungGenerationSizeMb: youngMb } = worker;
   if (oldMb === undefined || youngMb === undefined || isSumSet) {
     return heapBytes - chosenYoungBytes(heapBytes);

@@ -2,10 +2,10 @@ import { getHeapStatistics } from "node:v8";
 import { type ResourceLimits, Worker, type WorkerOptions } from "node:worker_threads";
 import { messageOf } from "@quorate/core";
 import { isBun, isDeno } from "../system/host.ts";
+import { nodeOptions } from "../system/node-options.ts";
 import { heapBytesMax } from "../system/process-memory.ts";
 import { systemCode } from "../system/system-code.ts";
 import { unlessRefused } from "../system/unless-refused.ts";
-import { environmentVariable } from "../system/variables.ts";
 
 /** The options that a thread gets in every runtime, and without which it does not start. */
 const required =
@@ -72,8 +72,7 @@ function yarnOptions(words: readonly string[]): string[] {
  * the process.
  */
 export function threadSettings(loadsPackages = false): WorkerOptions {
-  const given = environmentVariable("NODE_OPTIONS")?.match(/("[^"]*"|\S)+/g) ?? [];
-  const words = [...given.map((word) => word.replaceAll('"', "")), ...process.execArgv];
+  const words = nodeOptions();
   const variables = unlessRefused(() => Object.entries(process.env)) ?? [];
   const execArgv = [...inheritedOptions(words), ...(loadsPackages ? yarnOptions(words) : [])];
   return {
