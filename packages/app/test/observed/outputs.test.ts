@@ -205,7 +205,25 @@ test("of the metrics of workers, only counters and histograms are summed", async
     quorate_leader: cluster.leader.id,
     quorate_voters: 3,
     [`quorate_peer_connected{peer="${one}"}`]: 0,
+    quorate_connected_peers: 1,
+    'quorate_state{state="running"}': 1,
   });
+});
+
+test("a sound member does not hide another's trouble, in a second worker or in the same", async () => {
+  const [sound, full] = [(await Cluster.ready(1)).leader, (await Cluster.ready(1)).leader];
+  const status = full.replica.status();
+  full.replica.status = () => ({ ...status, state: "full" });
+  const [one, other, both] = [new Registry(), new Registry(), new Registry()];
+  for (const registry of [one, both]) metricsOf(sound.replica, { registry });
+  for (const registry of [other, both]) metricsOf(full.replica, { registry });
+  const sent = await Promise.all([one.getMetricsAsJSON(), other.getMetricsAsJSON()]);
+  for (const registry of [ClusterRegistry.aggregate(sent), both]) {
+    expect(seriesIn(await registry.metrics())).toMatchObject({
+      'quorate_state{state="running"}': 0,
+      'quorate_state{state="full"}': 1,
+    });
+  }
 });
 
 test("neither a meter that throws nor a replica that does fails a call or a scrape", async () => {

@@ -80,7 +80,8 @@ function merged(families: readonly Family[]): readonly Family[] {
   for (const family of families) {
     const { metric, series } = family;
     const known = byName.get(metric.name);
-    const both = known && combined([...known.series, ...series], aggregatorOf(metric));
+    const both =
+      known && combined([...known.series, ...series], (one) => aggregatorOf(metric, one));
     byName.set(metric.name, both === undefined ? family : { metric, series: both });
   }
   return [...byName.values()];

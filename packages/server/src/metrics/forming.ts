@@ -5,7 +5,7 @@ import {
   nextLoss,
   type ReplicaStatus,
 } from "@quorate/runtime";
-import type { FigureMetric, Sample } from "./metric.ts";
+import { type FigureMetric, lowest, type Sample } from "./metric.ts";
 
 const phases = ["seeking", "joining", "joined", "stranded"] as const;
 const arbiters = ["target", "folders", "none"] as const;
@@ -13,13 +13,16 @@ const healths = ["healthy", "behind", "silent"] as const;
 
 /** The metrics of a group that forms itself. They have no values in any other. */
 export const formingMetrics: readonly FigureMetric<ReplicaStatus>[] = [
-  ofInstance(
-    "quorate_instance_phase",
-    "The phase of this instance: 1 for the current one. It is seeking without a group, joining while it " +
-      "copies the data, joined when it is ready, and stranded when it has lost contact with its leader.",
-    ["phase"],
-    ({ phase }) => phases.map((each) => [Number(each === phase), each]),
-  ),
+  {
+    ...ofInstance(
+      "quorate_instance_phase",
+      "The phase of this instance: 1 for the current one. It is seeking without a group, joining while it " +
+        "copies the data, joined when it is ready, and stranded when it has lost contact with its leader.",
+      ["phase"],
+      ({ phase }) => phases.map((each) => [Number(each === phase), each]),
+    ),
+    sound: { phase: "joined" },
+  },
   ofInstance("quorate_instance_voter", "Whether this instance is a voter.", [], (_, status) => [
     [Number(status.voters.includes(status.id))],
   ]),
@@ -89,11 +92,13 @@ export const formingMetrics: readonly FigureMetric<ReplicaStatus>[] = [
   ofGroup("quorate_leaving_instances", "Number of members that are leaving.", [], (_, status) => [
     [instancesOf(status).filter(({ isLeaving }) => isLeaving).length],
   ]),
-  ofGroup(
-    "quorate_spare_voters",
-    "How many voters may fail at once without stopping the group. Absent while no leader answers.",
-    [],
-    ({ spareCount }) => [[spareCount]],
+  lowest(
+    ofGroup(
+      "quorate_spare_voters",
+      "How many voters may fail at once without stopping the group. Absent while no leader answers.",
+      [],
+      ({ spareCount }) => [[spareCount]],
+    ),
   ),
   ofGroup(
     "quorate_ready_standbys",

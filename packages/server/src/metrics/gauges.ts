@@ -1,7 +1,7 @@
 import { membersOf } from "@quorate/core";
 import { version } from "@quorate/node";
 import { bottlenecks, type ReplicaStatus } from "@quorate/runtime";
-import { type FigureMetric, gauge, type Sample } from "./metric.ts";
+import { type FigureMetric, gauge, lowest, type Sample } from "./metric.ts";
 
 const roles = ["follower", "pre-candidate", "candidate", "leader"] as const;
 const states = ["running", "full", "removed", "failed", "closed"] as const;
@@ -23,13 +23,16 @@ export const replicaGauges: readonly FigureMetric<ReplicaStatus>[] = [
     roles,
     ({ role }) => role,
   ),
-  oneOf(
-    "quorate_state",
-    "The state of the replica: 1 for the current one. The state full means that the disk is full.",
-    "state",
-    states,
-    ({ state }) => state,
-  ),
+  {
+    ...oneOf(
+      "quorate_state",
+      "The state of the replica: 1 for the current one. The state full means that the disk is full.",
+      "state",
+      states,
+      ({ state }) => state,
+    ),
+    sound: { state: "running" },
+  },
   number("quorate_term", "The current term.", ({ term }) => term),
   number(
     "quorate_leader",
@@ -125,13 +128,15 @@ export const replicaGauges: readonly FigureMetric<ReplicaStatus>[] = [
       [Number(snapshots.receiving !== undefined), "in"],
     ],
   ),
-  number(
-    "quorate_connected_peers",
-    "Number of other members that the node is connected to.",
-    (status) => {
-      const members = membersOf(status.confState);
-      return status.connected.filter((id) => members.includes(id)).length;
-    },
+  lowest(
+    number(
+      "quorate_connected_peers",
+      "Number of other members that the node is connected to.",
+      (status) => {
+        const members = membersOf(status.confState);
+        return status.connected.filter((id) => members.includes(id)).length;
+      },
+    ),
   ),
   gauge(
     "quorate_peer_lag_entries",

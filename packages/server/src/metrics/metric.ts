@@ -6,6 +6,8 @@ export interface Metric {
   readonly labels: readonly string[];
   /** How the values of several stores or workers become one, if not as `aggregatorOf` says by default. */
   readonly aggregator?: "min" | "max";
+  /** For a gauge of states: the labels of the sound one, which is 1 only if it is for all. The others are 1 if they are for any. */
+  readonly sound?: Labels;
 }
 
 /** The values of labels, by their names. */
@@ -74,7 +76,7 @@ export function familiesOf<Figures>(
     const series = samples.map(([value, ...values]) => {
       return { labels: labelsOf(metric, values), value };
     });
-    return { metric, series: combined(series, "sum") };
+    return { metric, series: combined(series, () => "sum") };
   });
 }
 
@@ -84,7 +86,15 @@ export function labelsOf({ labels }: Metric, values: readonly string[]): Labels 
 }
 
 /** A sum of gauges, such as of the ids of leaders, would mean nothing. The names are those of Prometheus's client. */
-export function aggregatorOf({ type, aggregator }: Metric): keyof typeof aggregators {
+export function aggregatorOf(
+  { type, aggregator, sound }: Metric,
+  series?: Series,
+): keyof typeof aggregators {
+  if (sound !== undefined) {
+    const isOther =
+      series && Object.keys(sound).some((name) => series.labels[name] !== sound[name]);
+    return isOther === true ? "max" : "min";
+  }
   return aggregator ?? (type === "gauge" ? "max" : "sum");
 }
 
@@ -97,14 +107,14 @@ const aggregators = {
 /** Makes one of all series with the same name and labels, since Prometheus takes each only once. */
 export function combined(
   all: readonly Series[],
-  aggregator: keyof typeof aggregators,
+  aggregator: (series: Series) => keyof typeof aggregators,
 ): readonly Series[] {
   if (all.length < 2) return all;
   const byKey = new Map<string, Series>();
   for (const series of all) {
     const key = keyOf(series);
     const known = byKey.get(key);
-    const value = known && aggregators[aggregator](known.value, series.value);
+    const value = known && aggregators[aggregator(series)](known.value, series.value);
     byKey.set(key, value === undefined ? series : { ...series, value });
   }
   return [...byKey.values()];

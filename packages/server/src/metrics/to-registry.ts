@@ -1,5 +1,11 @@
 import { Collection } from "./collection.ts";
-import { aggregatorOf, type Labels, type Metric, type MetricSource } from "./metric.ts";
+import {
+  aggregatorOf,
+  type Labels,
+  type Metric,
+  type MetricSource,
+  type Series,
+} from "./metric.ts";
 import type { MetricsOptions } from "./options.ts";
 
 type Registry = NonNullable<MetricsOptions["registry"]>;
@@ -51,11 +57,12 @@ class RegisteredMetric {
   readonly labelNames: readonly string[];
   /** How a `ClusterRegistry` combines the values of the workers of `node:cluster`. */
   readonly aggregator: string;
-  readonly #wholeName: string;
+  readonly #metric: Metric;
   readonly #collection: Collection;
 
   constructor(metric: Metric, collection: Collection) {
-    this.name = this.#wholeName = metric.name;
+    this.name = metric.name;
+    this.#metric = metric;
     this.help = metric.help;
     this.type = metric.type;
     this.labelNames = metric.labels;
@@ -63,12 +70,29 @@ class RegisteredMetric {
     this.#collection = collection;
   }
 
-  async get(): Promise<object> {
-    const { name, help, type, aggregator } = this;
-    const series = (await this.#collection.read()).get(this.#wholeName) ?? [];
-    const values = series.map(({ suffix, labels, value }) =>
-      suffix === undefined ? { labels, value } : { metricName: name + suffix, labels, value },
+  /**
+   * What a worker sends to its primary, which has one aggregator for all series of a metric. A state that any
+   * worker can set is left out while it is 0, so that its lowest value is its highest.
+   */
+  get(): Promise<object> {
+    return this.#read(
+      (one) => one.value !== 0 || aggregatorOf(this.#metric, one) === this.aggregator,
     );
+  }
+
+  /** What a scrape of this registry itself shows. */
+  getForPromString(): Promise<object> {
+    return this.#read(() => true);
+  }
+
+  async #read(isShown: (series: Series) => boolean): Promise<object> {
+    const { name, help, type, aggregator } = this;
+    const series = (await this.#collection.read()).get(this.#metric.name) ?? [];
+    const values = series
+      .filter(isShown)
+      .map(({ suffix, labels, value }) =>
+        suffix === undefined ? { labels, value } : { metricName: name + suffix, labels, value },
+      );
     return { name, help, type, aggregator, values };
   }
 
