@@ -1,5 +1,6 @@
 import { checkFields } from "@quorate/coordinate";
 import { asError } from "@quorate/core";
+import { ttlMsMax } from "@quorate/store";
 import {
   countMax,
   type LimitSource,
@@ -44,13 +45,12 @@ interface Settings {
  * While the group is out of reach, requests fail at once, or pass if the limiter has `skipOnError`.
  *
  * A refused request is only a read, except with `continueExceeding`, `exponentialBackoff`, a `max`
- * that is a function, or options for `createRateLimit` or `rateLimit`, and once the limiter has
- * refunded a request. This store differs from the plugin's own in three ways:
+ * that is a function, a `ban` that is not a route's own, or options for `createRateLimit` or
+ * `rateLimit`, and once the limiter has refunded a request. This store differs from the plugin's
+ * own in two ways:
  *
  * - A window keeps the length that `timeWindow` gave for its first request, as it does with Redis.
  * - The option `cache` has no effect.
- * - `exponentialBackoff` doubles the wait that `Retry-After` announces, but a visitor is let in
- *   again after one `timeWindow` without a request.
  *
  * @example
  * ```ts
@@ -98,17 +98,21 @@ class Limiter implements FastifyLimitStore {
     this.#settings = settings;
     this.#folder = folder;
     this.#nameCounts = names;
-    const { max, routeInfo } = settings;
+    const { max, ban, routeInfo } = settings;
     const isCalledByHand = routeInfo !== undefined && routeInfo.url === undefined;
-    this.#countsAll = typeof max === "function" || isCalledByHand;
+    // `createRateLimit()` refunds the plugin's own counts, in any instance and at any time.
+    const mayLiftBan = routeInfo === undefined && (ban ?? -1) >= 0;
+    this.#countsAll = typeof max === "function" || isCalledByHand || mayLiftBan;
   }
 
   readonly incr: FastifyLimitCall = (key, callback, first, second) => {
-    const { timeWindow } = this.#settings;
+    const { timeWindow, exponentialBackoff } = this.#settings;
     const [windowMs = NaN, max = countMax] = omitsWindow(this.#settings, first, second)
       ? [Number(timeWindow), first]
       : [first, second];
-    if (typeof timeWindow === "number") this.#windows.declare(this.#folder, timeWindow);
+    if (typeof timeWindow === "number" && exponentialBackoff !== true) {
+      this.#windows.declare(this.#folder, timeWindow);
+    }
     answer(callback, this.#hit(this.#pathOf(key), windowMs, max));
   };
 
@@ -146,11 +150,16 @@ class Limiter implements FastifyLimitStore {
     const window = await this.#windows.hit(path, windowMs, countedMax, allowedMax, max);
     const { count } = window;
     if (!punishes || count <= max || count === 1) return window;
-    const restart = await this.#windows.restart(path, windowMs, { by: 0, min: 1, max: countMax });
-    if (restart?.succeeded !== true) return window;
-    // A backoff lengthens only the wait that is announced, as the plugin's own store did up to 11.3.0.
-    const leftMs = continueExceeding ? windowMs : windowMs * 2 ** (count - max - 1);
-    return { count, leftMs: Math.min(leftMs, Number.MAX_SAFE_INTEGER) };
+    const waitMsAt = (hits: number): number =>
+      Math.min(windowMs * (continueExceeding ? 1 : 2 ** (hits - max - 1)), Number.MAX_SAFE_INTEGER);
+    // A later refusal may have overtaken this one, and its wait must not be cut short.
+    for (let waitMs = waitMsAt(count); ;) {
+      const restart = await this.#windows.restart(path, waitMs, { by: 0, min: 1, max: countMax });
+      if (restart?.succeeded !== true) return window;
+      const latestMs = waitMsAt(restart.value ?? count);
+      if (Math.min(latestMs, ttlMsMax) <= waitMs) return { count, leftMs: waitMsAt(count) };
+      waitMs = latestMs;
+    }
   }
 
   #pathOf(key: string): string {

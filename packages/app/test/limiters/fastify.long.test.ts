@@ -3,7 +3,7 @@ import type { FastifyInstance } from "fastify";
 import { expect, test } from "vitest";
 import { fastifyLimitStore } from "../../src/index.ts";
 import { fastifyApp } from "./apps.ts";
-import { Beside, visit } from "./beside.ts";
+import { Beside } from "./beside.ts";
 
 function beside(
   options: RateLimitPluginOptions,
@@ -79,19 +79,32 @@ test("with continueExceeding, each refusal begins the window's time anew", async
   expect(await both.statuses(2)).toBe("200 429");
 });
 
-test("with exponentialBackoff, each refusal doubles the wait that is announced", async () => {
+test("with exponentialBackoff, each refusal doubles the wait", async () => {
   const both = await beside({ max: 1, exponentialBackoff: true });
   await both.one();
   for (const seconds of ["60", "120", "240", "480"]) {
     await both.group.advance("45s");
     expect((await both.one()).headers["retry-after"]).toBe(seconds);
   }
-  await both.statuses(40);
-  // The plugin's own store keeps the visitor out for all of that wait. The adapter's comment says that it does not.
-  await both.group.advance("62s");
-  const statuses = [];
-  for (const url of both.urls) statuses.push((await visit(url)).status);
-  expect(statuses).toEqual([200, 429, 429]);
+  await both.group.advance("470s");
+  expect((await both.one()).headers["retry-after"]).toBe("960");
+  await both.group.advance("965s");
+  expect(await both.statuses(2)).toBe("200 429");
+  await both.statuses(60);
+  await both.group.advance("1h");
+  expect(await both.statuses(1)).toBe("429");
+});
+
+test("refunds do not lift a ban that further refusals have earned", async () => {
+  const both = await beside({ max: 1, ban: 1 }, (app) => {
+    const check = app.createRateLimit();
+    app.get("/refund", { config: { rateLimit: false } }, async (request) => {
+      await check(request, { refund: true });
+      return "";
+    });
+  });
+  await both.statuses(8);
+  expect(await both.statuses(["/refund", "/refund", "/"])).toBe("200 200 403");
 });
 
 test.for([[{ max: 2 }], [undefined]])(
@@ -132,8 +145,8 @@ test("of concurrent requests to several instances, exactly the limit passes", as
   expect(await (await beside({ max: 7 })).passedOf(30)).toBe(7);
 });
 
-test.for([-1, 2])("a flood of refused requests writes nothing, with ban %d", async (ban) => {
-  const both = await beside({ max: 1, ban });
+test("a flood of refused requests writes nothing", async () => {
+  const both = await beside({ max: 1 });
   await both.statuses(3);
   expect(await both.entriesOfFlood()).toBe(0);
 });
