@@ -6,7 +6,7 @@
 #
 # Do not make one service depend on the health of another: none is healthy until two of them run.
 #
-# Fixed members need a signal handler (docs/guides/deploy.md), and do not use QUORATE_BACKUP, so save
+# Fixed members need a signal handler (docs/guides/deploy.md), and refuse QUORATE_BACKUP, so save
 # snapshots regularly (docs/guides/backups.md).
 
 x-app: &app

@@ -2,7 +2,7 @@
 # They authenticate one another with certificates, so run kubernetes-secret.sh first.
 # This file needs Kubernetes 1.30 or newer. Add your usual Service for port 3000.
 #
-# Fixed members need a signal handler (docs/guides/deploy.md), and do not use QUORATE_BACKUP, so save
+# Fixed members need a signal handler (docs/guides/deploy.md), and refuse QUORATE_BACKUP, so save
 # snapshots regularly (docs/guides/backups.md).
 
 # The members reach each pod through a Service of the same name, whose address outlasts the pod. A

@@ -186,8 +186,6 @@ async function open(here: ProcessEnvironment, plan: StorePlan): Promise<Store> {
   const { tokenFile } = plan;
   warnOfUnplanned(plan, shared.hooks);
   if ("client" in plan) return connectStore({ ...plan.client, onError });
-  const hasBackup = (variable(here, "BACKUP") ?? shared.hooks?.backup) !== undefined;
-  if (hasBackup && "candidates" in plan) onError(backupUnused());
   const configs = "instance" in plan ? [await placed(plan.instance)] : plan.candidates;
   const openOwn: Visitor["openOwn"] = (directory, signal, isStandIn) => {
     const own = configs.filter(({ options }) => options.dataDir === directory);
@@ -241,12 +239,5 @@ async function openFirstFree(
   throw new RaftError(
     "locked",
     `other processes use ${directories}: QUORATE_CLUSTER needs an address for each process`,
-  );
-}
-
-function backupUnused(): RaftError {
-  return misconfigured(
-    "the fixed members of QUORATE_CLUSTER make no backups, and ignore QUORATE_BACKUP: run " +
-      '"quorate snapshot save" regularly, or let the group form itself with QUORATE_DISCOVER',
   );
 }

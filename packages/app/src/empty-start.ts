@@ -4,18 +4,9 @@ import { readdir, readFile, realpath } from "node:fs/promises";
 import { dirname } from "node:path";
 import { RaftError } from "@quorate/core";
 import { watchFileName } from "@quorate/forming";
-import { isLoopback, unlessRefused } from "@quorate/node";
+import { isLoopback, isUndeployed, platformOf } from "@quorate/node";
 import type { MemberConfig } from "./environment.ts";
 import { hostIn, misconfigured, type ProcessEnvironment } from "./variables.ts";
-
-/** Variables that show a platform which runs replicas of a service. */
-const platforms = {
-  KUBERNETES_SERVICE_HOST: "Kubernetes",
-  ECS_CONTAINER_METADATA_URI_V4: "ECS",
-  FLY_MACHINE_ID: "Fly.io",
-  K_SERVICE: "Cloud Run",
-  DYNO: "Heroku",
-};
 
 type Options = Pick<MemberConfig["options"], "id" | "cluster" | "dataDir" | "join">;
 
@@ -24,11 +15,8 @@ export async function emptyStartWarning(
   { variables }: Pick<ProcessEnvironment, "variables">,
   { id, cluster, dataDir, join }: Options,
 ): Promise<RaftError | undefined> {
-  const valueOf = (name: string): string => unlessRefused(() => variables[name]) ?? "";
-  if (valueOf("CI") || ["test", "development"].includes(valueOf("NODE_ENV"))) {
-    return undefined;
-  }
-  const platform = Object.entries(platforms).find(([name]) => valueOf(name))?.[1];
+  if (isUndeployed(variables)) return undefined;
+  const platform = platformOf(variables);
   const isLocal = [...cluster.values()].every((address) => isLoopback(hostIn("CLUSTER", address)));
   if (isLocal && platform === undefined) return undefined;
   const names = await readdir(dataDir).catch(() => []);

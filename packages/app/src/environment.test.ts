@@ -112,11 +112,26 @@ test("an instance gets no cluster id unless one is set, since that would replace
 
 test.for([
   ["", true],
+  ["DISCOVER=local", false],
   ["DATA_DIR=data", false],
   ["DATA_DIR_LASTS=1", false],
   ["DATA_DIR_LASTS=true", false],
 ] as const)("whether an instance with [%s] may use a temporary directory: %s", ([line, may]) => {
   expect(plan(`DISCOVER=a:1 ${line}`)).toMatchObject({ instance: { isAnyDirectoryRight: may } });
+});
+
+test("on a platform, local needs a data directory, except in tests", () => {
+  const pod = { QUORATE_DISCOVER: "local", KUBERNETES_SERVICE_HOST: "192.0.2.1" };
+  const planWith = (more: object): StorePlan =>
+    planOf({ variables: { ...pod, ...more }, hostname: "app-1", addresses: [] });
+  expect(() => planWith({})).toThrow(/each pod .* group of its own.*QUORATE_DATA_DIR/);
+  for (const more of [{ QUORATE_DATA_DIR: "/data" }, { CI: "1" }, { NODE_ENV: "test" }]) {
+    expect(planWith(more)).toHaveProperty("instance");
+  }
+});
+
+test("a fixed member refuses the option backup", () => {
+  expect(() => plan("CLUSTER=localhost:1", "a", { backup: "/mnt" })).toThrow("the option backup");
 });
 
 test.for([
@@ -133,6 +148,7 @@ test.for([
   ["DISCOVER=a:1 EXPECT=three", /QUORATE_EXPECT must be a number/],
   ["DISCOVER=a:1 MAY_FOUND=no", /QUORATE_MAY_FOUND must be 1, 0, true or false/],
   ["DISCOVER=a:1 ON_LOSS=toString", /QUORATE_ON_LOSS must be stop, auto or continue/],
+  ["CLUSTER=localhost:1 BACKUP=/mnt", /remove QUORATE_BACKUP.* snapshot save/],
   ["CLUSTER=3", /must be HOST:PORT/],
   ["CLUSTER=a:1,1=b:1", /twice/],
   ["CLUSTER=a:1,b:1", /cannot tell/],

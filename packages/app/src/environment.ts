@@ -5,10 +5,12 @@ import { decodeText, followingFiles, UsableTls, userIn } from "@quorate/client/i
 import { messageOf, type NodeId, shortened } from "@quorate/core";
 import {
   booleanOf,
+  checkLocalOffPlatform,
   defaultDataDir,
   type DiscoverOptions,
   discoverOptionsIn,
   memberSecretsOf,
+  noBackups,
   refuseExposure,
   secretIn,
   type VariableName,
@@ -42,7 +44,7 @@ export interface MemberConfig {
 /** How to be an instance of a group that forms itself. */
 export interface InstanceConfig extends Pick<MemberConfig, "http"> {
   readonly options: InstanceStoreOptions;
-  /** Whether nobody has said where the data directory is, or that it lasts. */
+  /** Whether nobody has said where the data directory is or that it lasts, and it is not a local group's only copy. */
   readonly isAnyDirectoryRight: boolean;
 }
 
@@ -65,6 +67,8 @@ export function planOf(here: ProcessEnvironment, hooks: FormingHooks = {}): Stor
   const instance = instanceConfigOf(here, hooks);
   if (instance !== undefined) return { tokenFile, instance };
   if (cluster.size > 0) {
+    if (variable(here, "BACKUP") !== undefined) throw noBackups("QUORATE_BACKUP");
+    if (hooks.backup !== undefined) throw noBackups("the option backup");
     const ids = candidatesOf(here, cluster);
     const secret = memberSecretsIn((name) => variable(here, name));
     return { tokenFile, candidates: ids.map((id) => memberConfigOf(here, cluster, id, secret)) };
@@ -216,7 +220,9 @@ function instanceConfigOf(
     tls: peerTlsOf(own),
     formatMax: formatMaxOf(here),
   };
-  const isAnyDirectoryRight = own("DATA_DIR") === undefined && forming.dataDirLasts !== true;
+  const [isLocal, isUnnamed] = [forming.discover === "local", own("DATA_DIR") === undefined];
+  if (isLocal && isUnnamed) checkLocalOffPlatform(here.variables);
+  const isAnyDirectoryRight = isUnnamed && !isLocal && forming.dataDirLasts !== true;
   return { http: httpOf(own), options, isAnyDirectoryRight };
 }
 

@@ -62,16 +62,11 @@ export function warnOfUnplanned(plan: StorePlan, hooks: FormingHooks = {}): void
   const remedy = isFixed
     ? "Such settings need QUORATE_DISCOVER"
     : "Give such settings to the members";
-  // A fixed member has a warning of its own about backups. A client may share the file with its members'
-  // variables, so it names only those that promise safety.
+  // A client may share the file with its members' variables, so it names only those that promise safety.
   warnOfUnusedVariables(subject, remedy, (name) =>
-    isFixed
-      ? name === "BACKUP" || fixedMemberVariables.includes(name)
-      : name !== "BACKUP" && name !== "ON_LOSS",
+    isFixed ? fixedMemberVariables.includes(name) : name !== "BACKUP" && name !== "ON_LOSS",
   );
   for (const [name] of givenIn(hooks)) {
-    if (!isFixed || name !== "backup") {
-      warnOfSetting(`${subject} ignores the option ${name}. ${remedy}`);
-    }
+    warnOfSetting(`${subject} ignores the option ${name}. ${remedy}`);
   }
 }

@@ -39,7 +39,8 @@ export {
   warnOfUnreadVariables,
   warnOfUnusedVariables,
 } from "./forming/unused-variables.ts";
-export { discoverOptionsIn, secretIn } from "./forming/variables.ts";
+export { discoverOptionsIn, noBackups, secretIn } from "./forming/variables.ts";
+export { checkLocalOffPlatform, isUndeployed, platformOf } from "./forming/platforms.ts";
 export { backUpGroup, restoreGroup } from "./host/group-backups.ts";
 export type { HostOptions, RestoreGroupOptions } from "./host/options.ts";
 export {

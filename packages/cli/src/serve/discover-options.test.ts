@@ -36,6 +36,16 @@ test("every variable of an instance has a flag, but for the secret", () => {
   expect(without).toEqual(["SECRET"]);
 });
 
+test("a fixed member refuses a backup target, and says how to back up", () => {
+  expect(() => settled(fixed, { BACKUP: "/mnt" })).toThrow(/QUORATE_BACKUP.* snapshot save/);
+});
+
+test("on a platform, a local server needs a data directory", () => {
+  vi.stubEnv("KUBERNETES_SERVICE_HOST", "192.0.2.1").stubEnv("CI", "").stubEnv("NODE_ENV", "");
+  expect(() => settled("--discover local")).toThrow("each pod");
+  expect(settled("--discover local --data-dir d")).toMatchObject({ dataDir: "d" });
+});
+
 test("variables are all that an instance needs", () => {
   const variables = { DISCOVER: "peers:7001", SECRET: " s\r", MAY_FOUND: "0", INSECURE: "1" };
   expect(settled("", { ...variables, CLUSTER_ID: "shop", FORMAT_MAX: "2" })).toMatchObject({

@@ -1,9 +1,11 @@
 import { RaftError } from "@quorate/core";
 import {
   booleanOf,
+  checkLocalOffPlatform,
   defaultDataDir,
   type DiscoverOptions,
   discoverOptionsIn,
+  noBackups,
   warnOfUnusedVariables,
 } from "@quorate/node";
 import { type Command, InvalidArgumentError, Option } from "commander";
@@ -99,6 +101,8 @@ export function settleOptions(command: Command): DiscoverOptions | undefined {
     requireFixed(command);
     const stray = given(discoverFlags().map(({ long = "" }) => long));
     if (stray !== undefined) command.error(`error: ${stray} needs --discover`);
+    if (variable("BACKUP") !== undefined)
+      throw new CommandError(noBackups("QUORATE_BACKUP").reason);
     warnOfVariablesBesideFlags("a server with --id", command);
     return undefined;
   }
@@ -112,7 +116,11 @@ export function settleOptions(command: Command): DiscoverOptions | undefined {
   );
   for (const flag of sharedFlags) fillIn(command, flag);
   try {
-    return discoverOptionsIn((name) => valueOf(command, name));
+    const options = discoverOptionsIn((name) => valueOf(command, name));
+    if (options?.discover === "local" && valueOf(command, "DATA_DIR") === undefined) {
+      checkLocalOffPlatform(process.env);
+    }
+    return options;
   } catch (error) {
     throw error instanceof RaftError ? new CommandError(error.reason) : error;
   }

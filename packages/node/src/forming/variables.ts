@@ -68,6 +68,15 @@ export function secretIn(
   return file === undefined ? secret : { file };
 }
 
+/** The error for a fixed member that has a backup target in `setting`, which it would not use. */
+export function noBackups(setting: string): RaftError {
+  return new RaftError(
+    "invalid_options",
+    `fixed members make no backups by themselves: remove ${setting}, and run "quorate snapshot save FILE" ` +
+      "regularly, or let the group form itself with QUORATE_DISCOVER",
+  );
+}
+
 function wrong(name: VariableName, expected: string, text: string): RaftError {
   return new RaftError(
     "invalid_options",
