@@ -5,6 +5,7 @@ import {
   encodePlainResult,
 } from "@quorate/store";
 import * as client from "@quorate/client/internal";
+import { decodeText } from "@quorate/core";
 import * as etcd from "@quorate/etcd/internal";
 import * as server from "@quorate/server/internal";
 import {
@@ -86,7 +87,9 @@ const raftAttributes = {
 const ofRequests = { codes: ["invalid_argument"] };
 
 /** All decoders that these packages use internally. If one is missing here, this does not compile. */
-const decoders: Readonly<Record<DecoderOf<typeof client & typeof etcd & typeof server>, Target>> = {
+const decoders: Readonly<
+  Record<DecoderOf<typeof client & typeof etcd & typeof server> | "decodeText", Target>
+> = {
   decodeChange: target(server.decodeChange, bodies, ofRequests),
   decodeTransfer: target(server.decodeTransfer, bodies, ofRequests),
   decodeSnapshotRequest: target(server.decodeSnapshotRequest, bodies, ofRequests),
@@ -138,7 +141,7 @@ const decoders: Readonly<Record<DecoderOf<typeof client & typeof etcd & typeof s
   decodeReport: reportTarget,
   decodeReportQuestion: reportQuestionTarget,
   parseEventId: textTarget(client.parseEventId, ["7", "8.2"], ofRequests),
-  decodeText: target(client.decodeText, [Buffer.from("\uFEFFa", "utf16le")], { codes: [] }),
+  decodeText: target(decodeText, [Buffer.from("\uFEFFa", "utf16le")], { codes: [] }),
   parseLogin: textTarget(server.parseLogin, ["Basic YW5uOnNlY3JldA==", "Bearer a.1"], {
     codes: [],
   }),

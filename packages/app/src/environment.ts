@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { ClientCredentials, ConnectStoreOptions } from "@quorate/client";
-import { decodeText, followingFiles, UsableTls, userIn } from "@quorate/client/internal";
-import { messageOf, type NodeId, shortened } from "@quorate/core";
+import { followingFiles, UsableTls, userIn } from "@quorate/client/internal";
+import { decodeText, messageOf, type NodeId, shortened } from "@quorate/core";
 import {
   booleanOf,
   checkLocalOffPlatform,

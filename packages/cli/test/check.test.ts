@@ -95,7 +95,7 @@ test("check refuses what it cannot read with status 2", async () => {
   const binary = await run(["check", "-"], { cwd: directory, input: Uint8Array.of(0x7b, 0xff) });
   expect([binary.exit.status, binary.stderr]).toEqual([
     2,
-    "quorate: -: is neither UTF-8 nor UTF-16\n",
+    "quorate: standard input is neither UTF-8 nor UTF-16; save it as UTF-8\n",
   ]);
   for (const options of [["--format", "csv"], ["--model", "queue"], ["--budget", "0"], []]) {
     const refused = await runHere(["check", ...options]);

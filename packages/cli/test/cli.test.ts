@@ -104,7 +104,7 @@ longTest("put reads any bytes from standard input, and get writes them", async (
   const tooLarge = await run(["put", "bytes", "-", ...endpoints], { input: input2 });
   expect([tooLarge.exit.status, tooLarge.stderr]).toEqual([
     2,
-    "quorate: the value has more than 1048576 bytes\n",
+    "quorate: cannot read standard input: it has more than 1048576 bytes\n",
   ]);
 });
 

@@ -85,7 +85,6 @@ export {
   type WatchPosition,
 } from "./api/store/watch-events.ts";
 export { decodeWatchList, encodeWatchList, watchIn } from "./api/store/watch-list.ts";
-export { decodeText, encodingOf } from "./api/text.ts";
 export { userIn } from "./api/user.ts";
 export type { ClientReadOptions } from "./calls/client.ts";
 export { checkToken, loginHeader } from "./calls/credentials.ts";

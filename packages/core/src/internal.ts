@@ -33,6 +33,7 @@ export { isHollow, Outline } from "./outline.ts";
 export { committedIndex, voteResult, quorum } from "./quorum.ts";
 export { escaped, limitedMessage, punctuated, shortened, shown } from "./shown.ts";
 export { Continuation } from "./continuation.ts";
+export { decodeText } from "./text.ts";
 export { strictOptions } from "./strict-options.ts";
 export { termMax } from "./ids.ts";
 export { entryBytes, entryOverheadBytes } from "./entry.ts";

@@ -1,6 +1,5 @@
 import { readFileSync } from "node:fs";
-import { decodeText } from "@quorate/client/internal";
-import { messageOf } from "@quorate/core";
+import { decodeText, messageOf } from "@quorate/core";
 import { parseDocument } from "yaml";
 import { kindOf, presentName } from "./flags.ts";
 import { type RawSettings, unusable } from "./raw-settings.ts";

@@ -4,8 +4,10 @@ import { type Command, Option } from "commander";
 import { withClient } from "../shell/client.ts";
 import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
+import { withOutput } from "../shell/files.ts";
 import { replayHelp } from "../shell/help.ts";
 import { addClientOfOneOptions, type ClientOfOneSettings, integer } from "../shell/options.ts";
+import { print } from "../shell/output.ts";
 import type { ReplaySettings } from "./replay-command.ts";
 
 const callTimeoutMs = { usual: 10_000, most: 3_600_000 };
@@ -15,14 +17,14 @@ const stepMax = 1e12;
 export function addFlight(program: Command, done: Done): void {
   addClientOfOneOptions(program.command("flight-record"), callTimeoutMs, { findsNearby: true })
     .description("copy the recent inputs of one node's core, to be replayed")
-    .requiredOption("--out <file>", "the file to create")
+    .requiredOption("--out <file>", "the file to create, or - for standard output")
     .addHelpText(
       "after",
       "\nWithout --endpoints, it asks the application in QUORATE_DATA_DIR or ./quorate-data,\n" +
         "and exits with 2 if no member or several fixed members run there.",
     )
     .action(async (settings: ClientOfOneSettings & { readonly out: string }) =>
-      done(await flightRecordCommand(settings.out, settings)),
+      done(await withOutput(settings.out, (file) => flightRecordCommand(file, settings))),
     );
   program
     .command("replay <file>")
@@ -55,7 +57,7 @@ async function flightRecordCommand(path: string, given: ClientOfOneSettings): Pr
     const bytes = await withClient({ ...given, endpoints: [endpoint] }, (client) =>
       client.copyFlightRecord(endpoint, (chunk) => file.writeFile(chunk)),
     );
-    process.stdout.write(`saved to ${path}: ${bytes} bytes\n`);
+    print(`saved to ${path}: ${bytes} bytes`);
     return exitStatus.ok;
   } catch (error) {
     await rm(path, { force: true });

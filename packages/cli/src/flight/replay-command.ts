@@ -1,11 +1,13 @@
 import { createHash } from "node:crypto";
-import { readFile } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { RaftError, shown } from "@quorate/core";
 import { FlightReplay, type FlightStep } from "@quorate/runtime";
 import { showPage } from "../dashboard/show.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
+import { inputName, readInput } from "../shell/files.ts";
 import { print } from "../shell/output.ts";
+
+const recordBytesMax = 2 ** 31;
 
 /** The settings of `replay`. */
 export interface ReplaySettings {
@@ -21,6 +23,9 @@ export interface ReplaySettings {
 
 /** Replays the flight record in the file at `path`, and reports the result. */
 export async function replayCommand(path: string, settings: ReplaySettings): Promise<number> {
+  if (path === "-" && settings.interactive) {
+    throw new CommandError("--interactive reads its commands from standard input: give a file");
+  }
   const { replay, bytes } = await openReplay(path);
   const { at, from, to = replay.stepCount, json, open } = settings;
   if (settings.interactive) return converse(replay);
@@ -49,12 +54,11 @@ export async function replayCommand(path: string, settings: ReplaySettings): Pro
 }
 
 async function openReplay(path: string): Promise<{ replay: FlightReplay; bytes: Uint8Array }> {
+  const bytes = await readInput(path, recordBytesMax);
   try {
-    const bytes = await readFile(path);
     return { replay: new FlightReplay(bytes), bytes };
   } catch (error) {
-    if (error instanceof RaftError) throw new CommandError(`${path}: ${error.reason}`);
-    if (error instanceof Error && "syscall" in error) throw new CommandError(error.message);
+    if (error instanceof RaftError) throw new CommandError(`${inputName(path)}: ${error.reason}`);
     throw error;
   }
 }

@@ -9,6 +9,7 @@ import {
 import { type KeyRange, prefixRange } from "@quorate/store";
 import { type Command, Option } from "commander";
 import { CommandError } from "../shell/exit-status.ts";
+import { readInput } from "../shell/files.ts";
 import { integer } from "../shell/options.ts";
 
 /** How fresh a read must be. */
@@ -78,22 +79,6 @@ export function keysWith(prefix: string): KeyRange {
 }
 
 /** The bytes of `value`, or standard input if that is `-`. */
-export function readValue(value: string): Promise<Uint8Array> {
-  return readAll(value === "-" ? process.stdin : [Buffer.from(value)], "the value", valueBytesMax);
-}
-
-/** All of `input`, which holds `what`. Throws `CommandError` as soon as it is too long. */
-export async function readAll(
-  input: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  what: string,
-  bytesMax: number,
-): Promise<Uint8Array> {
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of input) {
-    bytes += chunk.length;
-    if (bytes > bytesMax) throw new CommandError(`${what} has more than ${bytesMax} bytes`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
+export async function readValue(value: string): Promise<Uint8Array> {
+  return value === "-" ? readInput(value, valueBytesMax) : Buffer.from(value);
 }

@@ -1,14 +1,12 @@
-import { createReadStream } from "node:fs";
 import { ApiError } from "@quorate/client";
-import { decodeOperation, encodingOf, resultJson } from "@quorate/client/internal";
-import { ignoreError } from "@quorate/core";
+import { decodeOperation, resultJson } from "@quorate/client/internal";
 import { type Operation, type OperationResult, writeSparingReserved } from "@quorate/store";
 import type { Command } from "commander";
 import { callTimeoutMs } from "../shell/client.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
+import { inputName, readText } from "../shell/files.ts";
 import { addClientOptions } from "../shell/options.ts";
 import { printable } from "../shell/printable.ts";
-import { readAll } from "./arguments.ts";
 import { entryLine, keyCountText, report } from "./lines.ts";
 import { type StoreSettings, withStore } from "./with-store.ts";
 
@@ -46,28 +44,13 @@ export function addTransaction(program: Command, done: Done): void {
 }
 
 async function readOperation(path: string): Promise<Operation> {
-  const name = path === "-" ? "standard input" : path;
+  const text = await readText(path, fileBytesMax);
   try {
-    const input = path === "-" ? process.stdin : createReadStream(path);
-    const text = textOf(await readAll(input, "the transaction", fileBytesMax));
     checkSyntax(text);
     return decodeOperation(Buffer.from(text));
   } catch (error) {
-    const isRefusal = error instanceof ApiError || error instanceof CommandError;
-    if (isRefusal || (error instanceof Error && "syscall" in error)) {
-      throw new CommandError(`${name}: ${error.message}`);
-    }
-    throw error;
-  }
-}
-
-/** Never guesses an encoding: the wrong one would store other keys than were meant. */
-function textOf(bytes: Uint8Array): string {
-  try {
-    return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
-  } catch (error) {
-    ignoreError(error);
-    throw new CommandError("this is neither UTF-8 nor UTF-16; save it as UTF-8");
+    if (!(error instanceof ApiError || error instanceof CommandError)) throw error;
+    throw new CommandError(`${inputName(path)}: ${error.message}`);
   }
 }
 

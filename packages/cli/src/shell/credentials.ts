@@ -3,12 +3,11 @@ import { ApiError, type ClientCredentials, type ClientUser } from "@quorate/clie
 import {
   checkToken,
   followingFiles,
-  decodeText,
   loginHeader,
   UsableTls,
   userIn,
 } from "@quorate/client/internal";
-import { messageOf, RaftError, shortened } from "@quorate/core";
+import { decodeText, messageOf, RaftError, shortened } from "@quorate/core";
 import { parseTokens, strongestOf } from "@quorate/server/internal";
 import { type Command, Option } from "commander";
 import { CommandError } from "./exit-status.ts";

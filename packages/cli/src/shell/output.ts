@@ -44,7 +44,16 @@ export function writeOutput(data: string | Uint8Array): Promise<boolean> {
   });
 }
 
+let printer = (text: string): unknown => process.stdout.write(text);
+
 /** Writes a short text and a line end to standard output. */
 export function print(text: string): void {
-  process.stdout.write(`${text}\n`);
+  printer(`${text}\n`);
+}
+
+/** Runs `work`, during which `print` writes through `other`. */
+export function withPrinter<T>(other: typeof printer, work: () => Promise<T>): Promise<T> {
+  const usual = printer;
+  printer = other;
+  return work().finally(() => (printer = usual));
 }

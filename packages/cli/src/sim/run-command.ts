@@ -1,9 +1,7 @@
-import { readFileSync } from "node:fs";
 import process from "node:process";
 import { setImmediate } from "node:timers/promises";
-import { decodeText } from "@quorate/client/internal";
-import { messageOf } from "@quorate/core";
-import { ScenarioError, serviceOfScenario } from "@quorate/sim";
+import { decodeText, messageOf } from "@quorate/core";
+import { historyTextMax, ScenarioError, serviceOfScenario } from "@quorate/sim";
 import { runCampaign, type Tally } from "../campaigns/campaign.ts";
 import { FailureList, isSameRun } from "../campaigns/failure-list.ts";
 import { FailureReport, firstLine } from "../campaigns/failure-report.ts";
@@ -15,7 +13,6 @@ import {
   shrinkSeed,
   type Viewer,
 } from "../campaigns/level.ts";
-import { onFile } from "../campaigns/on-file.ts";
 import {
   isBuiltIn,
   type MoreServices,
@@ -26,6 +23,7 @@ import {
 import { TraceFiles } from "../campaigns/trace-files.ts";
 import { showPage } from "../dashboard/show.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
+import { readInput, withOutput } from "../shell/files.ts";
 import { print } from "../shell/output.ts";
 
 /** Runs one seed, a scenario, or a campaign, and reports the result. */
@@ -37,7 +35,7 @@ export async function simCommand(settings: SimSettings, more?: MoreServices): Pr
     if (settings[name] !== true || isOne) continue;
     throw new CommandError(`--${name} needs a single seed or scenario`, exitStatus.usage);
   }
-  const scenario = replay && onFile(replay, () => decodeText(readFileSync(replay)));
+  const scenario = replay && decodeText(await readInput(replay, historyTextMax));
   const level = scenario === undefined ? settings.level : levelOf(scenario);
   if ((trace ?? tla) !== undefined && (level !== "core" || !isOne)) {
     const what = "--trace and --tla need a single seed or scenario of the core level";
@@ -46,16 +44,21 @@ export async function simCommand(settings: SimSettings, more?: MoreServices): Pr
   if (settings.service !== undefined && level !== "whole") {
     throw new CommandError("--service needs --level whole", exitStatus.usage);
   }
+  if (settings.failures === "-" || (trace === "-" && tla === "-")) {
+    throw new CommandError("standard output takes one of --trace and --tla, and not --failures");
+  }
   if (!isOne) return campaign(simulations, settings, more?.worker);
   if (settings.open === true) return show(simulations, settings, scenario);
-  const files = new TraceFiles(settings);
-  const viewer: Viewer = settings.print === true ? { writer: print, files } : { files };
-  try {
-    if (scenario === undefined) return await runOne(simulations, seed ?? 0, settings, viewer);
-    return await replayScenario(simulations, replay ?? "", scenario, viewer);
-  } finally {
-    files.close();
-  }
+  return withOutput(tla === "-" ? tla : trace, async (path) => {
+    const files = new TraceFiles(tla === "-" ? { trace, tla: path } : { trace: path, tla });
+    const viewer: Viewer = settings.print === true ? { writer: print, files } : { files };
+    try {
+      if (scenario === undefined) return await runOne(simulations, seed ?? 0, settings, viewer);
+      return await replayScenario(simulations, replay ?? "", scenario, viewer);
+    } finally {
+      files.close();
+    }
+  });
 }
 
 /** Leads to the dashboard, which runs a seed by itself. A scenario is tried first. */

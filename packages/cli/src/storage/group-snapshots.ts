@@ -17,6 +17,7 @@ import { allEnded } from "@quorate/runtime";
 import { type HostClient, needHost } from "../group/host-client.ts";
 import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
+import { withOutput } from "../shell/files.ts";
 import { print } from "../shell/output.ts";
 import { printable } from "../shell/printable.ts";
 
@@ -44,6 +45,9 @@ export async function groupSaveCommand(
   if (path === undefined || path === "") {
     throw new CommandError("give the folder or the file to save to");
   }
+  if (path === "-" && group === undefined) {
+    throw new CommandError("--all needs a folder, since standard output takes only one file");
+  }
   const host = await needHost(
     endpoints,
     `snapshot save ${group === undefined ? "--all" : "--group"}`,
@@ -52,8 +56,10 @@ export async function groupSaveCommand(
     if (group === undefined) {
       return await saveAll(host, path.endsWith(sep) ? path : path + sep, settings);
     }
-    await save(host, group, path, settings);
-    return exitStatus.ok;
+    return await withOutput(path, async (file) => {
+      await save(host, group, file, settings);
+      return exitStatus.ok;
+    });
   } catch (error) {
     throw dataDirError(error, ["invalid_argument"]);
   }

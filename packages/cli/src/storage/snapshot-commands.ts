@@ -4,6 +4,7 @@ import { changeTimeoutMs } from "../group/commands.ts";
 import { hostsAmong } from "../group/host-client.ts";
 import { givenTimeoutMs } from "../group/host-commands.ts";
 import { CommandError, type Done } from "../shell/exit-status.ts";
+import { withInput, withOutput } from "../shell/files.ts";
 import { restoreHelp, saveHelp } from "../shell/help.ts";
 import type { ClientSettings } from "../shell/client.ts";
 import { addClientOptions, checked, parseEndpoints, timeoutOption } from "../shell/options.ts";
@@ -28,10 +29,13 @@ export function addSnapshot(program: Command, done: Done): void {
   snapshot
     .command("inspect")
     .description("describe a snapshot and check that it is intact; changes nothing")
-    .argument("<path>", "a file, or the data directory of a node, running or not")
+    .argument(
+      "<path>",
+      "a file, - for standard input, or the data directory of a node, running or not",
+    )
     .option("--json", "print the result as JSON", false)
     .action(async (path: string, settings: { readonly json: boolean }) =>
-      done(await snapshotInspectCommand(path, settings)),
+      done(await withInput(path, (file) => snapshotInspectCommand(file, settings))),
     );
   addRestore(snapshot, done);
 }
@@ -41,7 +45,7 @@ function addSave(snapshot: Command, done: Done): void {
     .description("make a node take a snapshot with every write acknowledged so far, and copy it")
     .argument(
       "[file]",
-      "the file to create, or for hosts a folder; without it, the node only keeps the snapshot and compacts its log",
+      "the file to create, - for standard output, or for hosts a folder; without it, the node only keeps the snapshot and compacts its log",
     )
     .option("--group <name>", "on hosts: the group or the shards to save")
     .addOption(new Option("--all", "on hosts: save every group").conflicts("group"))
@@ -54,7 +58,7 @@ function addSave(snapshot: Command, done: Done): void {
       if ((await hostsAmong(settings.endpoints)).length > 0) {
         throw new CommandError("a host has many groups: give --group NAME or --all");
       }
-      done(await snapshotSaveCommand(path, settings));
+      done(await withOutput(path, (file) => snapshotSaveCommand(file, settings)));
     });
 }
 
@@ -67,7 +71,10 @@ function addRestore(snapshot: Command, done: Done): void {
   snapshot
     .command("restore")
     .description("start a new group from a snapshot: in a new data directory, or on running hosts")
-    .argument("<path>", "a file, the data directory of a node, or for hosts a folder of backups")
+    .argument(
+      "<path>",
+      "a file, - for standard input, the data directory of a node, or for hosts a folder of backups",
+    )
     .option(
       "--id <id>",
       "the id of this node, unless the group is to form itself",
@@ -121,13 +128,15 @@ function addRestore(snapshot: Command, done: Done): void {
         );
       }
       if (dataDir !== undefined) {
-        return done(await snapshotRestoreCommand(path, { ...settings, dataDir }));
+        return done(
+          await withInput(path, (file) => snapshotRestoreCommand(file, { ...settings, dataDir })),
+        );
       }
       if (isForDirectory || source === undefined) {
         command.error(
           "error: required option '--data-dir <dir>' not specified, nor --endpoints for hosts",
         );
       }
-      done(await groupRestoreCommand(path, groupSettingsOf(command)));
+      done(await withInput(path, (file) => groupRestoreCommand(file, groupSettingsOf(command))));
     });
 }

@@ -1,4 +1,4 @@
-import { shown } from "@quorate/core";
+import { decodeText, shown } from "@quorate/core";
 import type { Origin } from "../runs/run.ts";
 import { packed } from "./packing.ts";
 
@@ -25,7 +25,7 @@ export async function opened(file: Blob): Promise<Opened> {
   }
   const bytes = new Uint8Array(await file.arrayBuffer());
   if (String.fromCharCode(...bytes.subarray(0, 7)) === "QFLIGHT") return { kind: "flight", bytes };
-  const text = new TextDecoder(encodingOf(bytes)).decode(bytes);
+  const text = decodeText(bytes);
   if (/^[ \t]*(level|node|expect)[ \t]/m.test(text) && !/^seed \d+:/m.test(text)) {
     const scenario = await packed(text);
     return scenario.length > lettersMax
@@ -38,12 +38,6 @@ export async function opened(file: Blob): Promise<Opened> {
     "this is no flight record (quorate flight-record makes one), " +
       "no scenario of quorate sim, and names no seed",
   );
-}
-
-/** Windows saves texts as UTF-16 in places. */
-function encodingOf([first, second]: Uint8Array): string {
-  if (first === 0xff || (first !== 0 && second === 0)) return "utf-16le";
-  return first === 0xfe || first === 0 ? "utf-16be" : "utf-8";
 }
 
 /** The last seed in a command line, a report or a list of failures of `quorate sim`; or a number alone. */

@@ -45,7 +45,7 @@ export async function saveGroupFiles(
   if (!isFolder && count > 0) {
     throw new RaftError(
       "invalid_argument",
-      `${shown(name)} is a set of shards, and each needs a file of its own: give a folder, such as ${path}/`,
+      `${shown(name)} is a set of shards, and each needs a file of its own: give a folder, such as backups/`,
     );
   }
   const paths: string[] = [];

@@ -1,6 +1,13 @@
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { ConfState, LogIndex, NodeId, Term } from "@quorate/core";
+import {
+  type ConfState,
+  type LogIndex,
+  type NodeId,
+  orElse,
+  RaftError,
+  type Term,
+} from "@quorate/core";
 import {
   type DiskFile,
   newestSnapshotName,
@@ -168,10 +175,23 @@ export async function openFileArchive(path: string): Promise<SnapshotArchive> {
     const opened = await openSnapshotIn(file, path);
     return new FileArchive(path, file, await file.size(), opened);
   } catch (error) {
+    const head = Buffer.from(await file.read(0, 4).catch(orElse(new Uint8Array()))).toString("hex");
     await file.close();
-    throw error;
+    const [tool] = Object.entries(compressions).find(([, mark]) => head.startsWith(mark)) ?? [];
+    if (tool === undefined) throw error;
+    throw new RaftError("malformed", `${path} is compressed with ${tool}: unpack it first`);
   }
 }
+
+/** The bytes with which the files of common compressors begin. */
+const compressions = {
+  gzip: "1f8b08",
+  zstd: "28b52ffd",
+  xz: "fd377a58",
+  bzip2: "425a68",
+  lz4: "04224d18",
+  zip: "504b0304",
+};
 
 function infoOf({ identity, incarnation, reader }: OpenedSnapshot): SnapshotInfo {
   const { snapshot, id, contentBytes, checksum, external, members: bytes } = reader.stored;

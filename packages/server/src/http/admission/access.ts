@@ -1,8 +1,9 @@
 import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
 import { ApiError } from "@quorate/client";
-import { decodeText, onlyReads, splitTarget } from "@quorate/client/internal";
+import { onlyReads, splitTarget } from "@quorate/client/internal";
 import type { RaftError } from "@quorate/core";
+import { decodeText } from "@quorate/core";
 import { certificateProblem, WatchedFiles } from "@quorate/node";
 import { checkHost } from "./host.ts";
 import { parseTokens, TokenSet } from "./tokens.ts";

@@ -1,0 +1,107 @@
+// Where a command takes a file, `-` stands for standard input or output.
+import { createReadStream } from "node:fs";
+import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { decodeText, ignoreError, messageOf } from "@quorate/core";
+import { dataDirError } from "./data-dir-error.ts";
+import { CommandError, exitStatus } from "./exit-status.ts";
+import { withPrinter, writeOutput } from "./output.ts";
+
+/** What messages call the input at `path`. */
+export function inputName(path: string): string {
+  return path === "-" ? "standard input" : path;
+}
+
+function inputOf(path: string): AsyncIterable<Uint8Array> {
+  return path === "-" ? process.stdin : createReadStream(path);
+}
+
+/** Reads all of the input at `path`. Throws `CommandError`. */
+export async function readInput(path: string, bytesMax: number): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  try {
+    for await (const chunk of inputOf(path)) {
+      bytes += chunk.length;
+      if (bytes > bytesMax) throw new RangeError(`it has more than ${bytesMax} bytes`);
+      chunks.push(chunk);
+    }
+  } catch (error) {
+    throw new CommandError(`cannot read ${inputName(path)}: ${messageOf(error)}`);
+  }
+  return Buffer.concat(chunks);
+}
+
+/** Like `readInput`, for a text. Refuses other encodings, since a guess could change a key. */
+export async function readText(path: string, bytesMax: number): Promise<string> {
+  const bytes = await readInput(path, bytesMax);
+  try {
+    return decodeText(bytes, { fatal: true });
+  } catch (error) {
+    ignoreError(error);
+    throw new CommandError(`${inputName(path)} is neither UTF-8 nor UTF-16; save it as UTF-8`);
+  }
+}
+
+/** Calls `work` with `path`, or with a temporary copy if that is a pipe, which can be read only once. */
+export async function withInput(path: string, work: FileWork): Promise<number> {
+  const found = await stat(path).catch(ignoreError);
+  if (path !== "-" && !found?.isFIFO() && !found?.isSocket()) return work(path);
+  return withTemporary(inputName(path), process.stdout, async (file) => {
+    await writeFile(file, inputOf(path));
+    return work(file);
+  });
+}
+
+/**
+ * Lets `work` create the file at `path`. For standard output, that is a temporary one, so that nothing is
+ * sent before it is complete and verified, and `work` prints to standard error.
+ */
+export async function withOutput<Path extends string | undefined>(
+  path: Path,
+  work: (path: Path | string) => Promise<number>,
+): Promise<number> {
+  if (path !== "-") return work(path);
+  if (process.stdout.isTTY) {
+    throw new CommandError("standard output is a terminal: redirect it, or give a file");
+  }
+  return withTemporary("standard output", process.stderr, async (file) => {
+    const status = await work(file);
+    for await (const chunk of inputOf(file)) {
+      if (await writeOutput(chunk)) continue;
+      throw new CommandError("the output is incomplete: its reader has ended", exitStatus.failed);
+    }
+    return status;
+  });
+}
+
+/** A command that uses a file, and resolves with its exit status. */
+type FileWork = (path: string) => Promise<number>;
+
+/** Gives `work` a path in a private folder. What it prints goes to `stream`, and calls that path `name`. */
+async function withTemporary(
+  name: string,
+  stream: NodeJS.WriteStream,
+  work: FileWork,
+): Promise<number> {
+  const folder = await mkdtemp(join(tmpdir(), "quorate-")).catch((error: unknown) => {
+    const remedy = "set TMPDIR to a folder that this user can write to";
+    throw new CommandError(`${name} needs a temporary file: ${remedy} (${messageOf(error)})`);
+  });
+  const file = join(folder, "file");
+  const named = (text: string): string => text.replaceAll(file, () => name);
+  try {
+    return await withPrinter(
+      (text) => stream.write(named(text)),
+      () => work(file),
+    );
+  } catch (cause) {
+    const error = dataDirError(cause, ["invalid_argument"]);
+    throw error instanceof CommandError
+      ? new CommandError(named(error.message), error.status)
+      : error;
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
