@@ -16,6 +16,10 @@ function saved(text: string): Readonly<Record<string, string | Uint8Array>> {
     "as UTF-16": wide,
     "as UTF-16, big endian": Buffer.from(wide).swap16(),
     "as UTF-16, read as UTF-8": wide.toString(),
+    "as UTF-16, with UTF-8 appended": Buffer.concat([
+      wide.subarray(0, 200),
+      Buffer.from(text.slice(99)),
+    ]),
     "with Windows line ends": text.replaceAll("\n", "\r\n"),
     "with line ends of old Macs": text.replaceAll("\n", "\r"),
     "with spaces around each line": text.replaceAll("\n", " \n  "),

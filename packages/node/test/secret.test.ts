@@ -54,6 +54,28 @@ describe("a secret", () => {
     expect(secretsIn({ file: await files.write("secret", content) })).toEqual([one]);
   });
 
+  test.for([
+    [`#${other}\n${one}\n`, /begins with #/],
+    [`${one} #${other}`, /begins with #/],
+    [`QUORATE_SECRET=${one}\n`, /NAME=/],
+    [`export secret="${one}"\n`, /NAME=/],
+  ] as const)("is refused in a file that can be read in two ways: %#", async ([text, message]) => {
+    const files = await SecretFiles.create();
+    expect(refusalOf({ file: await files.write("secret", text) })).toMatch(message);
+  });
+
+  test.for([
+    `a#${one}`,
+    `x7=${one}`,
+    other,
+    `${one.toUpperCase().slice(10)}==`,
+    `"#${one}"`,
+    `'KEY=${one}'`,
+  ])("keeps its # and its = in a file: %s", async (text) => {
+    const file = await (await SecretFiles.create()).write("secret", text);
+    expect(secretsIn({ file })).toEqual([text.replaceAll(/["']/g, "")]);
+  });
+
   test("is read through the links of a mount, which is no file itself", async () => {
     needs("POSIX files");
     const files = await SecretFiles.create();

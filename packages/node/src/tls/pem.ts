@@ -70,7 +70,7 @@ export function usablePem(content: Buffer): Buffer | string {
 
 function blocksOf({ content }: Pem): readonly Block[] {
   const text = typeof content === "string" ? content : Buffer.from(content).toString("latin1");
-  // What matters is ASCII, which UTF-16 pads with zeros.
+  // What matters is ASCII, which UTF-16 pads with zeros. A decoder would lose blocks of a file that joins two encodings.
   const parts = text.replaceAll("\0", "").split("-----BEGIN ").slice(1);
   return parts.map((part) => {
     const label = part.slice(0, Math.max(0, part.indexOf("-----")));

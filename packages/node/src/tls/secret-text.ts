@@ -1,6 +1,6 @@
 // Reads secrets as people save and pass them. No message quotes what was given: it may be the secret.
 import { closeSync, existsSync, openSync, readSync } from "node:fs";
-import { RaftError } from "@quorate/core";
+import { decodeText, RaftError } from "@quorate/core";
 import { systemCode } from "../system/system-code.ts";
 
 /** One secret or two: in a list, in a text with a comma or white space between them, or in such a file. */
@@ -35,8 +35,11 @@ export function isFile(source: unknown): source is { readonly file: string } {
 /** A file of variables keeps its quotes on one platform, and loses them on the next. */
 function wordsOf(text: unknown): string[] {
   if (typeof text !== "string") throw refusal("secret must be a text, two of them, or { file }");
-  const words = text.replaceAll(/^\s*# .*$/gm, "").match(/[^,\s]+/g) ?? [];
-  return words.map((word) => word.replaceAll(/^["']+|["']+$/g, ""));
+  return quotedWordsOf(text).map((word) => word.replaceAll(/^["']+|["']+$/g, ""));
+}
+
+function quotedWordsOf(text: string): string[] {
+  return text.replaceAll(/^\s*# .*$/gm, "").match(/[^,\s]+/g) ?? [];
 }
 
 function problemOf(secret: string, hasOthers: boolean): string | undefined {
@@ -71,11 +74,27 @@ function textIn(path: string): string {
     );
   }
   if (length === bytes.length) throw refusal("the file with the secret is too long to be one");
-  // What matters is ASCII, which UTF-16 pads with zeros.
-  return bytes
-    .toString("latin1", 0, length)
-    .replace(/^(\xEF\xBB\xBF|\xFF\xFE|\xFE\xFF)/, "")
-    .replaceAll("\0", "");
+  const text = decodeText(bytes.subarray(0, length));
+  for (const word of quotedWordsOf(text)) checkPlain(word);
+  return text;
+}
+
+/** Refuses a word of a file that may or may not be meant as a secret: members that chose differently would split. */
+function checkPlain(word: string): void {
+  const otherwise = "If it is part of the secret, put the secret in quotes";
+  if (word.startsWith("#")) {
+    throw new RaftError(
+      "invalid_options",
+      `a word in the file with the secret begins with #: a comment needs a line of its own, and a space after the #. ${otherwise}`,
+    );
+  }
+  // Base64 ends with =, and a generated password may have one after a few letters.
+  if (/^([A-Z][A-Z\d_]{2,}|\w*[Ss]ecret\w*)=(?!=*["']*$)/.test(word)) {
+    throw new RaftError(
+      "invalid_options",
+      `the file with the secret has the form NAME=value: remove the name and the =. ${otherwise}`,
+    );
+  }
 }
 
 const troubles: Readonly<Record<string, string>> = {
