@@ -13,7 +13,10 @@ export interface Row {
  * above, and what must happen after any of them is done by their parent, `raft-node.ts`.
  */
 export const coreRows: readonly Row[] = [
-  { name: "ground", files: ["ids.ts", "bytes.ts", "copies.ts", "shown.ts", "presentation.ts"] },
+  {
+    name: "ground",
+    files: ["ids.ts", "bytes.ts", "copies.ts", "shown.ts", "presentation.ts", "text.ts"],
+  },
   { name: "assertions", files: ["assert.ts"] },
   {
     name: "values",

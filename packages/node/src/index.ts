@@ -114,7 +114,12 @@ export { handOverTo } from "./network/http-handover.ts";
 export { version } from "./system/version.ts";
 export { captureContext } from "./system/context.ts";
 export { isBun, isDeno, warnOfWeakSync } from "./system/host.ts";
-export { hostName, networkInterfaces, openFileCountMax } from "./system/machine.ts";
+export {
+  hostName,
+  networkInterfaces,
+  openFileCountMax,
+  temporaryDirectory,
+} from "./system/machine.ts";
 export { shellWord } from "./system/shell-word.ts";
 export { systemCode } from "./system/system-code.ts";
 export { unlessRefused } from "./system/unless-refused.ts";

@@ -21,6 +21,7 @@ test("the root of a volume is taken, also after an attempt that was killed", asy
   await recoverReplica({ dataDirs: [from], into });
   expect((await inspectDataDir(into)).log).toMatchObject({ last: { index: 1 }, damages: [] });
   expect((await readdir(into)).filter((name) => !/\.(wal|qsnap)$|^closed-/.test(name))).toEqual([
+    ".gitignore",
     "lineage.jsonl",
     "lost+found",
   ]);

@@ -163,7 +163,7 @@ test("a replica on the new directory applies all that was kept, and takes new co
       snapshotIndex === 0 ? ["2 command 2", "4 command 4"] : [`restored ${content.length}`];
     expect(seen).toEqual([...first, "5 command 5", "6 command 6", expect.stringMatching(/after$/)]);
     const others = (await readdir(into)).filter((name) => !/\.(wal|qsnap)$|^closed-/.test(name));
-    expect(others.filter((name) => name !== "reserve")).toEqual(["lineage.jsonl"]);
+    expect(others.filter((name) => name !== "reserve")).toEqual([".gitignore", "lineage.jsonl"]);
   }
 });
 

@@ -98,10 +98,9 @@ test("with exponentialBackoff, each refusal doubles the wait", async () => {
 test("refunds do not lift a ban that further refusals have earned", async () => {
   const both = await beside({ max: 1, ban: 1 }, (app) => {
     const check = app.createRateLimit();
-    app.get("/refund", { config: { rateLimit: false } }, async (request) => {
-      await check(request, { refund: true });
-      return "";
-    });
+    app.get("/refund", { config: { rateLimit: false } }, (request) =>
+      check(request, { refund: true }).then(() => ""),
+    );
   });
   await both.statuses(8);
   expect(await both.statuses(["/refund", "/refund", "/"])).toBe("200 200 403");

@@ -4,7 +4,7 @@ import { RaftError, shown } from "@quorate/core";
 import { FlightReplay, type FlightStep } from "@quorate/runtime";
 import { showPage } from "../dashboard/show.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
-import { inputName, readInput } from "../shell/files.ts";
+import { inputName, readInput } from "../shell/input.ts";
 import { print } from "../shell/output.ts";
 
 const recordBytesMax = 2 ** 31;

@@ -9,7 +9,7 @@ import {
 import { type KeyRange, prefixRange } from "@quorate/store";
 import { type Command, Option } from "commander";
 import { CommandError } from "../shell/exit-status.ts";
-import { readInput } from "../shell/files.ts";
+import { readInput } from "../shell/input.ts";
 import { integer } from "../shell/options.ts";
 
 /** How fresh a read must be. */

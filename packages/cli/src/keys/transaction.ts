@@ -4,7 +4,7 @@ import { type Operation, type OperationResult, writeSparingReserved } from "@quo
 import type { Command } from "commander";
 import { callTimeoutMs } from "../shell/client.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";
-import { inputName, readText } from "../shell/files.ts";
+import { inputName, readText } from "../shell/input.ts";
 import { addClientOptions } from "../shell/options.ts";
 import { printable } from "../shell/printable.ts";
 import { entryLine, keyCountText, report } from "./lines.ts";

@@ -101,8 +101,9 @@ export function settleOptions(command: Command): DiscoverOptions | undefined {
     requireFixed(command);
     const stray = given(discoverFlags().map(({ long = "" }) => long));
     if (stray !== undefined) command.error(`error: ${stray} needs --discover`);
-    if (variable("BACKUP") !== undefined)
+    if (variable("BACKUP") !== undefined) {
       throw new CommandError(noBackups("QUORATE_BACKUP").reason);
+    }
     warnOfVariablesBesideFlags("a server with --id", command);
     return undefined;
   }

@@ -1,48 +1,12 @@
-// Where a command takes a file, `-` stands for standard input or output.
-import { createReadStream } from "node:fs";
+// Temporary files that stand in for pipes, where a command must read a file twice or verify it.
 import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { decodeText, ignoreError, messageOf } from "@quorate/core";
+import { ignoreError, messageOf } from "@quorate/core";
+import { temporaryDirectory } from "@quorate/node";
 import { dataDirError } from "./data-dir-error.ts";
 import { CommandError, exitStatus } from "./exit-status.ts";
+import { inputName, inputOf } from "./input.ts";
 import { withPrinter, writeOutput } from "./output.ts";
-
-/** What messages call the input at `path`. */
-export function inputName(path: string): string {
-  return path === "-" ? "standard input" : path;
-}
-
-function inputOf(path: string): AsyncIterable<Uint8Array> {
-  return path === "-" ? process.stdin : createReadStream(path);
-}
-
-/** Reads all of the input at `path`. Throws `CommandError`. */
-export async function readInput(path: string, bytesMax: number): Promise<Uint8Array> {
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  try {
-    for await (const chunk of inputOf(path)) {
-      bytes += chunk.length;
-      if (bytes > bytesMax) throw new RangeError(`it has more than ${bytesMax} bytes`);
-      chunks.push(chunk);
-    }
-  } catch (error) {
-    throw new CommandError(`cannot read ${inputName(path)}: ${messageOf(error)}`);
-  }
-  return Buffer.concat(chunks);
-}
-
-/** Like `readInput`, for a text. Refuses other encodings, since a guess could change a key. */
-export async function readText(path: string, bytesMax: number): Promise<string> {
-  const bytes = await readInput(path, bytesMax);
-  try {
-    return decodeText(bytes, { fatal: true });
-  } catch (error) {
-    ignoreError(error);
-    throw new CommandError(`${inputName(path)} is neither UTF-8 nor UTF-16; save it as UTF-8`);
-  }
-}
 
 /** Calls `work` with `path`, or with a temporary copy if that is a pipe, which can be read only once. */
 export async function withInput(path: string, work: FileWork): Promise<number> {
@@ -85,10 +49,12 @@ async function withTemporary(
   stream: NodeJS.WriteStream,
   work: FileWork,
 ): Promise<number> {
-  const folder = await mkdtemp(join(tmpdir(), "quorate-")).catch((error: unknown) => {
-    const remedy = "set TMPDIR to a folder that this user can write to";
-    throw new CommandError(`${name} needs a temporary file: ${remedy} (${messageOf(error)})`);
-  });
+  const folder = await mkdtemp(join(temporaryDirectory() ?? ".", "quorate-")).catch(
+    (error: unknown) => {
+      const remedy = "set TMPDIR to a folder that this user can write to";
+      throw new CommandError(`${name} needs a temporary file: ${remedy} (${messageOf(error)})`);
+    },
+  );
   const file = join(folder, "file");
   const named = (text: string): string => text.replaceAll(file, () => name);
   try {

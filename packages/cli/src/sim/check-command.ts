@@ -8,7 +8,7 @@ import {
   historyTextMax,
 } from "@quorate/sim";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
-import { readText } from "../shell/files.ts";
+import { readText } from "../shell/input.ts";
 import type { CheckSettings } from "./check-settings.ts";
 
 const mib = 1024 * 1024;

@@ -23,7 +23,8 @@ import {
 import { TraceFiles } from "../campaigns/trace-files.ts";
 import { showPage } from "../dashboard/show.ts";
 import { CommandError, exitStatus } from "../shell/exit-status.ts";
-import { readInput, withOutput } from "../shell/files.ts";
+import { withOutput } from "../shell/files.ts";
+import { readInput } from "../shell/input.ts";
 import { print } from "../shell/output.ts";
 
 /** Runs one seed, a scenario, or a campaign, and reports the result. */

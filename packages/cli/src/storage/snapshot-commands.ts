@@ -66,8 +66,9 @@ function groupSettingsOf(command: Command): GroupSnapshotSettings {
   return { ...command.opts<GroupSnapshotSettings>(), transferMs: givenTimeoutMs(command) };
 }
 
+const forDirectory = ["dataDir", "id", "cluster", "clusterId"];
+
 function addRestore(snapshot: Command, done: Done): void {
-  const forDirectory = ["dataDir", "id", "cluster", "clusterId"];
   snapshot
     .command("restore")
     .description("start a new group from a snapshot: in a new data directory, or on running hosts")
@@ -116,27 +117,31 @@ function addRestore(snapshot: Command, done: Done): void {
     )
     .addOption(timeoutOption(changeTimeoutMs))
     .addHelpText("after", restoreHelp)
-    .action(async (path: string, settings: Partial<RestoreSettings>, command: Command) => {
-      const { dataDir } = settings;
-      const source = command.getOptionValueSource("endpoints");
-      const isForDirectory = forDirectory.some(
-        (name) => command.getOptionValue(name) !== undefined,
-      );
-      if (isForDirectory && source === "cli") {
-        throw new CommandError(
-          "--endpoints restores into running hosts, and cannot be combined with the options for a new data directory",
-        );
-      }
-      if (dataDir !== undefined) {
-        return done(
-          await withInput(path, (file) => snapshotRestoreCommand(file, { ...settings, dataDir })),
-        );
-      }
-      if (isForDirectory || source === undefined) {
-        command.error(
-          "error: required option '--data-dir <dir>' not specified, nor --endpoints for hosts",
-        );
-      }
-      done(await withInput(path, (file) => groupRestoreCommand(file, groupSettingsOf(command))));
-    });
+    .action(async (path: string, settings: Partial<RestoreSettings>, command: Command) =>
+      done(await restore(path, settings, command)),
+    );
+}
+
+function restore(
+  path: string,
+  settings: Partial<RestoreSettings>,
+  command: Command,
+): Promise<number> {
+  const { dataDir } = settings;
+  const source = command.getOptionValueSource("endpoints");
+  const isForDirectory = forDirectory.some((name) => command.getOptionValue(name) !== undefined);
+  if (isForDirectory && source === "cli") {
+    throw new CommandError(
+      "--endpoints restores into running hosts, and cannot be combined with the options for a new data directory",
+    );
+  }
+  if (dataDir !== undefined) {
+    return withInput(path, (file) => snapshotRestoreCommand(file, { ...settings, dataDir }));
+  }
+  if (isForDirectory || source === undefined) {
+    command.error(
+      "error: required option '--data-dir <dir>' not specified, nor --endpoints for hosts",
+    );
+  }
+  return withInput(path, (file) => groupRestoreCommand(file, groupSettingsOf(command)));
 }

@@ -26,7 +26,8 @@ export function configFileOptions(): string[] | undefined {
     .at(-1);
   if (path === undefined) return [];
   return unlessRefused(() => {
-    const file: Config = JSON.parse(readFileSync(path, "utf8"));
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- Node.js has checked the file
+    const file = JSON.parse(readFileSync(path, "utf8")) as Config;
     const major = Number.parseInt(process.versions.node, 10);
     const config = file.configs?.find(({ nodeVersion }) => nodeVersion === major)?.config ?? file;
     return Object.entries(config.nodeOptions ?? {})

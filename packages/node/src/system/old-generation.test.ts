@@ -61,7 +61,7 @@ const config = { nodeOptions: { "max-old-space-size-percentage": "1" } };
 
 test.for([
   [config, 100],
-  [{ configs: [{ nodeVersion: Number.parseInt(process.versions.node), config }] }, 100],
+  [{ configs: [{ nodeVersion: Number.parseInt(process.versions.node, 10), config }] }, 100],
   // A file that can no longer be read may have given any size.
   ["gone", 49],
 ] as const)("a configuration file of Node.js with %j leaves %d", async ([content, expected]) => {
