@@ -142,6 +142,9 @@ test("save --all goes on after a failure, and skips a group that is removed mean
   expect(outcome).toMatch(/^1 [^]*\n1 saved, 1 removed meanwhile, 1 failed\n/);
   expect(outcome).toMatch(/could not save broken: .*the database is gone/);
   expect(await readdir(folder)).toEqual(["sound.qsnap"]);
+  const piped = await quorate("snapshot", "save", "-", "--group", "sound");
+  expect(piped.stderr).toBe("saved sound to standard output\n");
+  expect(piped.stdoutBytes.length).toBeGreaterThan(0);
 });
 
 test("commands that are not for hosts say what is, and the other way round", async () => {

@@ -183,7 +183,9 @@ test("restoreSnapshot makes directories of a new group that goes on from the sta
   }
   expect(new Set(ids.map(String)).size).toBe(1);
   expect(ids[0]).not.toEqual(new Uint8Array(16).fill(7));
-  expect((await readdir(there)).every((name) => /\.(wal|qsnap)$|^closed-/.test(name))).toBe(true);
+  expect(
+    (await readdir(there)).every((name) => /\.(wal|qsnap|gitignore)$|^closed-/.test(name)),
+  ).toBe(true);
 });
 
 test("another cluster, another snapshot, or another group of one makes another group", async () => {
