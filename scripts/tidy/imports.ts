@@ -136,9 +136,10 @@ export function packageOrder(file: SourceText): readonly Finding[] {
   return findings;
 }
 
-/** Whether the file at `path` is a test helper of a package that `rule` may import, or of all. */
+/** Whether the file at `path` is an example, or a test helper of a package that `rule` may import, or of all. */
 function helpsTestsAbove(rule: PackageRule, path: string): boolean {
-  if (/^scripts\/suite\/(effort|needs|frequency|released-bytes)\.ts$/.test(path)) return true;
+  if (/^examples\/|^scripts\/suite\/(effort|needs|frequency|released-bytes)\.ts$/.test(path))
+    return true;
   const other = packageOf(path);
   if (other === undefined || packageRules.indexOf(other) >= packageRules.indexOf(rule)) {
     return false;
