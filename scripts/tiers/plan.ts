@@ -33,12 +33,15 @@ const longTests = {
   "power-failures": /^packages\/cli\/test\/e2e\/power-failures\.long\./,
   arm64: /^packages\/cli\/test\/e2e\/arm64\.long\./,
   exploration: /^packages\/sim\/test\/searches\.long\./,
+  /** Fixed seeds, which show that the new seeds of the second tier can still meet with everything. */
+  "platform-seeds": /\/platform\/episodes\/coverage\.long\./,
+  benchmarks: /^bench\//,
   "long-days": /^packages\/app\/test\/days\//,
   "long-arbiter": /^packages\/app\/test\/(arbiter|callbacks\/)/,
   "long-app": /^packages\/app\//,
   "long-cli": /^packages\/cli\//,
   "long-node": /^packages\/(node|etcd|server|client|dashboard\/test)\//,
-  "long-tools": /^(fuzz|conformance|bench)\/|\/simulate-your-app\.long\./,
+  "long-tools": /^(fuzz|conformance)\/|\/simulate-your-app\.long\./,
   "long-scripts": /^scripts\//,
   "long-sim": /^packages\/sim\//,
   "long-pure": /^packages\//,
@@ -80,7 +83,7 @@ function firstTier(long: Long): readonly TierStage[] {
 }
 
 function secondTier(long: Long): readonly TierStage[] {
-  const real = ["arbiter", "app", "cli", "node", "tools", "scripts"] as const;
+  const real = ["arbiter", "app", "cli", "tools", "scripts"] as const;
   const tools: readonly Tool[] = ["namespaces", "minio", "redis", "prometheus", "gcc"];
   const services = [
     "core",
@@ -103,10 +106,11 @@ function secondTier(long: Long): readonly TierStage[] {
       stage(`swarm-${name}`, "beside", 15, script("swarm", name, "--minutes=1", "--jobs=1")),
     ),
     stage("mutants", "beside", 60, script("mutants", "--after-test")),
-    computes("mixed", conformance("mixed"), ["go"]),
-    computes("site", script("docs")),
+    stage("long-node", "beside", 45, long("long-node"), tools),
     computes("long-sim", long("long-sim")),
     computes("long-pure", long("long-pure")),
+    computes("mixed", conformance("mixed"), ["go"]),
+    computes("site", script("docs")),
   ];
 }
 
@@ -118,6 +122,8 @@ function specialChecks(long: Long): readonly TierStage[] {
   return [
     computes("models", script("model"), ["spin", "gcc"]),
     computes("exploration", long("exploration")),
+    computes("platform-seeds", long("platform-seeds")),
+    stage("benchmarks", "waits", 30, long("benchmarks"), ["namespaces", "redis", "gcc"]),
     stage("platform-files", "waits", 10, validate, ["schemas", "docker", "systemd"]),
     stage("runtimes", "waits", 30, onPlatforms(/^(node-26|deno|bun|browser|thread-in-.*)$/)),
     stage("next", "waits", 30, onPlatforms(/^next-/)),
