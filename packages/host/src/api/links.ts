@@ -3,6 +3,14 @@ import type { Network, Replica, ReplicaOptions } from "@quorate/runtime";
 import type { GroupId } from "./ids.ts";
 import type { Requests } from "./ports.ts";
 
+type HostGiven = "network" | "clock" | "tickMs";
+
+/** The options of a copy, without those that the links provide. */
+export type CopyOptions<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, HostGiven> & {
+  /** Called when the copy opens its network: to repair its log, or else at the end of its start. */
+  readonly onNetworkOpen?: () => void;
+};
+
 /**
  * The one link to each other host, shared by all groups. While a group is idle, the liveness of the links
  * stands in for its heartbeats.
@@ -19,10 +27,7 @@ export interface Links extends Requests {
    */
   openCopy<Query, Answer>(
     group: GroupId,
-    options: Omit<ReplicaOptions<Query, Answer>, "network" | "clock" | "tickMs"> & {
-      /** Called when the copy opens that network: to repair its log, or else at the end of its start. */
-      readonly onNetworkOpen?: () => void;
-    },
+    options: CopyOptions<Query, Answer>,
   ): Promise<Replica<Query, Answer>>;
   /** For how long `host` must go on being well before it is offered the leaderships that it has lost. */
   returnWaitMs(host: NodeId): number;

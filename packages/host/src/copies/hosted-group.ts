@@ -387,12 +387,8 @@ export class HostedGroup implements GroupPlace {
     const setup = await this.#setup(record, definition, disk, false);
     const leadsFirst = record.leader === host && record.move?.to !== node;
     try {
-      this.#open = await OpenCopy.open(
-        record,
-        { ...setup, leadsFirst, signal },
-        this.#deps,
-        onNetworkOpen,
-      );
+      const options = { ...setup, leadsFirst, signal, onNetworkOpen };
+      this.#open = await OpenCopy.open(record, options, this.#deps);
     } catch (error) {
       this.#release(setup.stateMachine.snapshots !== undefined);
       throw error;

@@ -1,7 +1,7 @@
 import { expected, type NodeId } from "@quorate/core";
-import { allEnded, type Replica, type ReplicaEvent, type ReplicaOptions } from "@quorate/runtime";
+import { allEnded, type Replica, type ReplicaEvent } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
-import type { Links } from "../api/links.ts";
+import type { CopyOptions, Links } from "../api/links.ts";
 import type { GroupRecord } from "../catalog/state.ts";
 import type { Journals } from "../observe/journals.ts";
 import { LeaderReturn, type LeaderReturnDeps } from "../placement/leader-return.ts";
@@ -16,7 +16,7 @@ export interface OpenCopyDeps extends MoverDeps, LeaderReturnDeps {
 }
 
 /** The options of a copy that its host does not provide. */
-export type CopySetup = Omit<ReplicaOptions<unknown, unknown>, "network" | "clock" | "tickMs">;
+export type CopySetup = CopyOptions<unknown, unknown>;
 
 /** The replica of a copy, and what it does for placement while it leads. */
 export class OpenCopy {
@@ -28,12 +28,7 @@ export class OpenCopy {
   #isLeader = false;
 
   /** Rejects like `openReplica`. */
-  static async open(
-    group: GroupRecord,
-    setup: CopySetup,
-    deps: OpenCopyDeps,
-    onNetworkOpen: () => void,
-  ): Promise<OpenCopy> {
+  static async open(group: GroupRecord, setup: CopySetup, deps: OpenCopyDeps): Promise<OpenCopy> {
     const { links, memory, clock, journals } = deps;
     let replica: Replica<unknown, unknown> | undefined;
     const share = memory.share(() => clock.defer(() => void replica?.snapshot().catch(expected)));
@@ -43,7 +38,6 @@ export class OpenCopy {
         links.openCopy(group.id, {
           ...setup,
           observer,
-          onNetworkOpen,
           onMemoryUse: share.onUse,
           isMemoryFull: () => memory.isFull || isMemoryFull?.() === true,
         }),
