@@ -98,7 +98,7 @@ const drivers: readonly Driver[] = [
       await Promise.all(hosts.map((host) => host.close()));
       process.argv[2] = "data/1";
       ${code}
-      // => quorate snapshot restore recovered/1.qsnap --group acme`,
+      // => quorate snapshot restore recovered/1.…snap --group acme`,
   },
   {
     path: frameworks,
