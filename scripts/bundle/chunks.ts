@@ -13,7 +13,7 @@ export const loadedOnCall: readonly string[] = ["measure", "runtime", "wal", "ty
 export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   // Scripts call `quorate put` in loops, so the little that a client needs of a package stands apart.
   errors:
-    /packages\/(core\/src\/(errors|given|ignore-error|presentation|shown)|wire\/src\/shape)\./,
+    /packages\/(core\/src\/(errors|given|ignore-error|presentation|shown|text)|wire\/src\/shape)\./,
   core: /packages\/core\/src\//,
   // The simulator of the core alone.
   "sim-stage":
@@ -24,7 +24,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
   // Small modules that import next to nothing.
   small:
-    /\/(time\/(all-ended|scope|context)|call-queue|line|sequence-window|network\/names|model\/keys|system\/version)\./,
+    /\/(time\/(all-ended|scope|context)|call-queue|if-index|line|sequence-window|network\/names|model\/keys|system\/version)\./,
   "peer-texts": /runtime\/src\/api\/peer-texts\./,
   // Those of them that `quorate put` does without.
   limits: /\/(model\/limits|api\/(duration|version))\./,
@@ -61,7 +61,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   host: /packages\/(host\/src\/|node\/src\/host\/(?!start-host|group-backups))/,
   // The main entry point needs these, and must not load HTTP for them.
   connect:
-    /client\/src\/\w+\/(loopback|relay|text|user|tls|renewal|connect|dir)\.|server\/src\/http\/.*tokens\./,
+    /client\/src\/\w+\/(loopback|relay|user|tls|renewal|connect|dir)\.|server\/src\/http\/.*tokens\./,
   overview: /packages\/server\/src\/overview\//,
   client: /packages\/client\/src\/(index|(calls|api)\/(?!directory|store\/(?!result)))/,
   "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,
@@ -69,9 +69,9 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   metrics: /packages\/server\/src\/metrics\/(?!measure|node)/,
   measure: /packages\/server\/src\/metrics\/measure\./,
   shell:
-    /\/commander\/|cli\/src\/(shell\/(?!address|data|help|native|error-text|near|status-hint)|keys\/(single|arguments|lines|with))/,
+    /\/commander\/|cli\/src\/(shell\/(?!address|data|files|help|native|error-text|near|status-hint)|keys\/(single|arguments|lines|with))/,
   "group-commands":
-    /cli\/src\/(group\/|shell\/(?!error-text|near|status-hint)|campaigns\/settings)/,
+    /cli\/src\/(group\/|shell\/(?!error-text|files|near|status-hint)|campaigns\/settings)/,
   "key-commands": /cli\/src\/keys\//,
   "oversight-commands": /cli\/src\/oversight\//,
   // `--help` loads what describes these commands, but not the simulator.

@@ -53,7 +53,8 @@ export { ProcessHealth } from "./health/process.ts";
 export { ElectionQueue } from "./leadership/election-queue.ts";
 export { decodeNode, encodeNode } from "./leadership/calls.ts";
 export { createLog, openHostedReplica, openInstanceReplica } from "./loop/open-replica.ts";
-export { checkIfIndex, MembersCalls } from "./members/calls.ts";
+export { MembersCalls } from "./members/calls.ts";
+export { checkIfIndex } from "./options/if-index.ts";
 export {
   decodeChanged,
   decodeChangeMembers,

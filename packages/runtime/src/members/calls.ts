@@ -1,4 +1,4 @@
-import { isSafe, type NodeId, RaftError, shownForNumber } from "@quorate/core";
+import type { NodeId } from "@quorate/core";
 import type { MemberPlan } from "../api/member-plan.ts";
 import { type Calls, methods } from "../calls/calls.ts";
 import { decodeChanged, encodeChangeMembers } from "./codec.ts";
@@ -7,6 +7,7 @@ import type { Members } from "./members.ts";
 import type { MembersView } from "../api/members-view.ts";
 import type { ChangeOptions, ReplicaMembers } from "../api/replica.ts";
 import { viewOf } from "./view.ts";
+import { checkIfIndex } from "../options/if-index.ts";
 
 type IndexOption = Pick<ChangeOptions, "ifIndex">;
 
@@ -87,13 +88,4 @@ export class MembersCalls implements ReplicaMembers {
     checkIfIndex(options);
     return this.#source.change(wish, options);
   }
-}
-
-/** Throws `invalid_argument` if `options` have an `ifIndex` that is no index, even one that is undefined. */
-export function checkIfIndex(options: IndexOption): void {
-  if (!("ifIndex" in Object(options)) || isSafe(options.ifIndex)) return;
-  throw new RaftError(
-    "invalid_argument",
-    `ifIndex must be an index: got ${shownForNumber(options.ifIndex)}`,
-  );
 }
