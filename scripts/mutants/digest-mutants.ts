@@ -34,7 +34,8 @@ export const digestMutants: readonly Mutant[] = [
   {
     id: "D15-the-one-that-differs-serves-on",
     property: "SMS",
-    ...whole,
+    level: "unit",
+    tests: ["packages/sim/src/whole/checks/divergence.test.ts"],
     patches: [
       {
         file: digests,

@@ -31,6 +31,12 @@ test("parseOptions chooses mutants by row, by level and by the beginning of thei
   expect(chosen("nothing")).toEqual([]);
 });
 
+test("--except chooses the mutants that --only leaves out", () => {
+  const others = catalogue.filter(parseOptions(["--except", "platforms"]).isChosen);
+  expect(chosen("platforms")).toContain("F4-younger-wins");
+  expect(others.length + chosen("platforms").length).toBe(catalogue.length);
+});
+
 test("parseOptions refuses what makes no sense", () => {
   expect(() => parseOptions(["--jobs", "0"])).toThrow(TypeError);
   expect(() => parseOptions(["--seeds", "x"])).toThrow(TypeError);

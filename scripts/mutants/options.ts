@@ -15,17 +15,21 @@ export interface MutantOptions extends CampaignOptions {
 /**
  * How to use the command.
  *
+ * - `--only` and `--except` also take `platforms`: the mutants that the tests of simulated platforms and hosts catch.
  * - `--jobs` runs so many mutants at a time, and `--seeds` gives up a search after so many seeds.
  * - `--after-test` trusts that the recorded tests and the exhaustive searches pass without a mutant.
  * - `--write` records the outcomes.
  */
 export const usage: string =
-  "usage: node scripts/mutants.ts [--only ROW|LEVEL|NAME,…] [--jobs N] [--seeds N] [--after-test] [--write]";
+  "usage: node scripts/mutants.ts [--only|--except ROW|LEVEL|NAME,…] [--jobs N] [--seeds N] [--after-test] [--write]";
+
+const ofPlatforms = /\/sim\/test\/(platform|services)\//;
 
 /** Parses the command line. Throws `TypeError` if it is invalid. */
 export function parseOptions(args: readonly string[]): MutantOptions {
   const {
     only,
+    except,
     jobs,
     seeds,
     "after-test": afterTest,
@@ -34,15 +38,15 @@ export function parseOptions(args: readonly string[]): MutantOptions {
     args: [...args],
     options: {
       only: { type: "string" },
+      except: { type: "string" },
       jobs: { type: "string", default: "2" },
       seeds: { type: "string", default: String(defaultSeedCountMax) },
       "after-test": { type: "boolean", default: false },
       write: { type: "boolean", default: false },
     },
   }).values;
-  const words = only?.split(",");
   return {
-    isChosen: (mutant) => words === undefined || words.some((word) => matches(mutant, word)),
+    isChosen: (mutant) => (isAmong(mutant, only) ?? true) && isAmong(mutant, except) !== true,
     jobCount: count(jobs),
     seedCountMax: count(seeds),
     afterTest,
@@ -50,7 +54,12 @@ export function parseOptions(args: readonly string[]): MutantOptions {
   };
 }
 
+function isAmong(mutant: Mutant, words: string | undefined): boolean | undefined {
+  return words?.split(",").some((word) => matches(mutant, word));
+}
+
 function matches(mutant: Mutant, word: string): boolean {
+  if (word === "platforms") return mutant.level === "unit" && ofPlatforms.test(mutant.tests.join());
   const isName = word.includes("-") && mutant.id.startsWith(word);
   return isName || mutant.level === word || rowsOf(mutant).includes(word);
 }

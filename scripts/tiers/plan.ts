@@ -105,7 +105,7 @@ function secondTier(long: Long): readonly TierStage[] {
     ...services.map((name) =>
       stage(`swarm-${name}`, "beside", 15, script("swarm", name, "--minutes=1", "--jobs=1")),
     ),
-    stage("mutants", "beside", 60, script("mutants", "--after-test")),
+    stage("mutants", "beside", 60, script("mutants", "--after-test", "--except=platforms")),
     stage("long-node", "beside", 45, long("long-node"), tools),
     computes("long-sim", long("long-sim")),
     computes("long-pure", long("long-pure")),
@@ -123,6 +123,7 @@ function specialChecks(long: Long): readonly TierStage[] {
     computes("models", script("model"), ["spin", "gcc"]),
     computes("exploration", long("exploration")),
     computes("platform-seeds", long("platform-seeds")),
+    computes("platform-mutants", script("mutants", "--after-test", "--only=platforms")),
     stage("benchmarks", "waits", 30, long("benchmarks"), ["namespaces", "redis", "gcc"]),
     stage("platform-files", "waits", 10, validate, ["schemas", "docker", "systemd"]),
     stage("runtimes", "waits", 30, onPlatforms(/^(node-26|deno|bun|browser|thread-in-.*)$/)),
