@@ -116,6 +116,12 @@ test("openStore names options that are misspelt, or that need another", async ()
   );
 });
 
+test.for([openStore, startReplica])("a fixed member refuses the option backup", async (start) => {
+  const fixed = { id: 1, cluster: { 1: await freeAddress() }, dataDir: await temporaryDirectory() };
+  const own = start === openStore ? {} : { stateMachine: { apply: () => [], query() {} } };
+  await expect(run(start, { ...fixed, ...own, backup: "b" })).rejects.toThrow("snapshot save");
+});
+
 test.for([
   ["startReplica", startReplica, { stateMachine: { apply: () => [], query() {} } }],
   ["startHost", startHost, {}],

@@ -4,6 +4,7 @@ import { shown } from "@quorate/core";
 import type { StartOptions } from "../replica/options.ts";
 import { nearestTo, warnOfSetting } from "../system/variables.ts";
 import type { DiscoverOptions } from "./options.ts";
+import { noBackups } from "./variables.ts";
 
 /** The names of all `Options`. An option that is an object of further options has their names. */
 export type OptionNames<Options> = Readonly<Record<keyof NonNullable<Options>, true | object>>;
@@ -136,7 +137,8 @@ const instanceOptionNames: OptionNames<Omit<DiscoverOptions, keyof MemberOptions
 
 /**
  * Warns of each option that a replica ignores. `caller` is the function that was given the `options`, and
- * `own` has the names of those that it adds.
+ * `own` has the names of those that it adds. Throws `invalid_options` for the `backup` of a fixed member,
+ * whose user would rely on backups that are never made.
  */
 export function warnOfUnusedOptions(caller: string, options: object, own: object = {}): void {
   warnOfUnknownOptions(caller, options, { ...memberOptionNames, ...instanceOptionNames, ...own });
@@ -147,6 +149,7 @@ export function warnOfUnusedOptions(caller: string, options: object, own: object
     }
   };
   if (!given.has("discover")) {
+    if (given.has("cluster") && given.has("backup")) throw noBackups("the option backup");
     for (const name of Object.keys(instanceOptionNames)) needs(name, "the option discover");
     if (!given.has("cluster")) {
       for (const name of ["secret", "insecure"]) needs(name, "the option cluster or discover");
