@@ -24,7 +24,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
   // Small modules that import next to nothing.
   small:
-    /\/(time\/(all-ended|scope|context)|call-queue|if-index|line|sequence-window|network\/names|model\/keys|system\/version)\./,
+    /\/(time\/(all-ended|scope|context)|call-queue|line|sequence-window|network\/names|model\/keys|system\/version)\./,
   "peer-texts": /runtime\/src\/api\/peer-texts\./,
   // Those of them that `quorate put` does without.
   limits: /\/(model\/limits|api\/(duration|version))\./,

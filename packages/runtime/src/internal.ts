@@ -6,7 +6,7 @@ export type { BufferPort } from "./api/buffers.ts";
 export { fileCheckMs, type FileTrouble } from "./api/file-watch.ts";
 export { deservesNotice, ranked } from "./api/finding.ts";
 export { type IdlePoint, isSamePoint, type Liveness } from "./api/liveness.ts";
-export { idOf } from "./api/member-wish.ts";
+export { idOf, wishKinds } from "./api/member-wish.ts";
 export {
   errorOfPeer,
   namesBlockedPeer,
@@ -54,7 +54,6 @@ export { ElectionQueue } from "./leadership/election-queue.ts";
 export { decodeNode, encodeNode } from "./leadership/calls.ts";
 export { createLog, openHostedReplica, openInstanceReplica } from "./loop/open-replica.ts";
 export { MembersCalls } from "./members/calls.ts";
-export { checkIfIndex } from "./options/if-index.ts";
 export {
   decodeChanged,
   decodeChangeMembers,
@@ -103,8 +102,10 @@ export {
 } from "./options/command-size.ts";
 export {
   checkCallOptions,
+  checkIfIndex,
   checkTerm,
   defaultCallTimeoutMs,
+  invalid,
   notLeaderOf,
   onRepeat,
   type ProposalOptions,

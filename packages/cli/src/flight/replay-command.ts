@@ -26,7 +26,8 @@ export async function replayCommand(path: string, settings: ReplaySettings): Pro
   if (path === "-" && settings.interactive) {
     throw new CommandError("--interactive reads its commands from standard input: give a file");
   }
-  const { replay, bytes } = await openReplay(path);
+  const bytes = await readInput(path, recordBytesMax);
+  const replay = replayOf(bytes, path);
   const { at, from, to = replay.stepCount, json, open } = settings;
   if (settings.interactive) return converse(replay);
   if (at !== undefined) {
@@ -53,10 +54,9 @@ export async function replayCommand(path: string, settings: ReplaySettings): Pro
   return statusOf(replay);
 }
 
-async function openReplay(path: string): Promise<{ replay: FlightReplay; bytes: Uint8Array }> {
-  const bytes = await readInput(path, recordBytesMax);
+function replayOf(bytes: Uint8Array, path: string): FlightReplay {
   try {
-    return { replay: new FlightReplay(bytes), bytes };
+    return new FlightReplay(bytes);
   } catch (error) {
     if (error instanceof RaftError) throw new CommandError(`${inputName(path)}: ${error.reason}`);
     throw error;

@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import type { NodeId } from "@quorate/core";
-import { type Address, openDataDirectory, writePrivateFile } from "@quorate/node";
+import { messageOf, type NodeId } from "@quorate/core";
+import { type Address, openDataDirectory, systemCode, writePrivateFile } from "@quorate/node";
 import { dataDirError } from "../shell/data-dir-error.ts";
 import { CommandError } from "../shell/exit-status.ts";
 
@@ -123,8 +123,9 @@ export async function claimDataDir(dataDir: string, nodeCount: number): Promise<
   try {
     await writePrivateFile(path, wanted);
   } catch (error) {
-    if (!isSystemError(error)) throw error;
-    if (error.code !== "EEXIST") throw new CommandError(`cannot use ${dataDir}: ${error.message}`);
+    if (systemCode(error) !== "EEXIST") {
+      throw new CommandError(`cannot use ${dataDir}: ${messageOf(error)}`);
+    }
     const found = await readFile(path, "utf8").catch((cause: unknown) => String(cause));
     if (found === wanted) return;
     throw new CommandError(
@@ -132,8 +133,4 @@ export async function claimDataDir(dataDir: string, nodeCount: number): Promise<
         "give the same --nodes as before, or another --data-dir",
     );
   }
-}
-
-function isSystemError(error: unknown): error is NodeJS.ErrnoException {
-  return error instanceof Error && "code" in error;
 }

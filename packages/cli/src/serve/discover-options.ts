@@ -1,4 +1,3 @@
-import { RaftError } from "@quorate/core";
 import {
   booleanOf,
   checkLocalOffPlatform,
@@ -101,9 +100,7 @@ export function settleOptions(command: Command): DiscoverOptions | undefined {
     requireFixed(command);
     const stray = given(discoverFlags().map(({ long = "" }) => long));
     if (stray !== undefined) command.error(`error: ${stray} needs --discover`);
-    if (variable("BACKUP") !== undefined) {
-      throw new CommandError(noBackups("QUORATE_BACKUP").reason);
-    }
+    if (variable("BACKUP") !== undefined) throw noBackups("QUORATE_BACKUP");
     warnOfVariablesBesideFlags("a server with --id", command);
     return undefined;
   }
@@ -116,15 +113,11 @@ export function settleOptions(command: Command): DiscoverOptions | undefined {
     (name) => !["CLUSTER", "ID", "JOIN"].includes(name),
   );
   for (const flag of sharedFlags) fillIn(command, flag);
-  try {
-    const options = discoverOptionsIn((name) => valueOf(command, name));
-    if (options?.discover === "local" && valueOf(command, "DATA_DIR") === undefined) {
-      checkLocalOffPlatform(process.env);
-    }
-    return options;
-  } catch (error) {
-    throw error instanceof RaftError ? new CommandError(error.reason) : error;
+  const options = discoverOptionsIn((name) => valueOf(command, name));
+  if (options?.discover === "local" && valueOf(command, "DATA_DIR") === undefined) {
+    checkLocalOffPlatform(process.env);
   }
+  return options;
 }
 
 /**

@@ -240,13 +240,7 @@ export function httpSecurityOf(settings: SecuritySettings, log: Logger): HttpSer
  */
 export function joinCredentialsOf(settings: SecuritySettings): ClientCredentials {
   const { joinCa, tlsCa, tlsCert: cert, tlsKey: key, tokenFile } = settings;
-  const ca = joinCa ?? tlsCa;
-  return readCredentials({
-    ...(ca === undefined ? {} : { ca }),
-    ...(cert === undefined ? {} : { cert }),
-    ...(key === undefined ? {} : { key }),
-    ...(tokenFile === undefined ? {} : { tokenFile }),
-  });
+  return readCredentials({ ca: joinCa ?? tlsCa, cert, key, tokenFile });
 }
 
 /** Logs what became of new certificates for `use`. */

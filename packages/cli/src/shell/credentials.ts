@@ -7,7 +7,7 @@ import {
   UsableTls,
   userIn,
 } from "@quorate/client/internal";
-import { decodeText, messageOf, RaftError, shortened } from "@quorate/core";
+import { decodeText, messageOf, shortened } from "@quorate/core";
 import { parseTokens, strongestOf } from "@quorate/server/internal";
 import { type Command, Option } from "commander";
 import { CommandError } from "./exit-status.ts";
@@ -15,11 +15,11 @@ import { CommandError } from "./exit-status.ts";
 /** The credentials of a command, and whom it trusts. All but the user are files. */
 export interface CredentialSettings {
   /** The certificate authorities to trust for `https` endpoints. */
-  readonly ca?: string;
-  readonly cert?: string;
-  readonly key?: string;
+  readonly ca?: string | undefined;
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
   /** The first of its tokens that allow the most is used. */
-  readonly tokenFile?: string;
+  readonly tokenFile?: string | undefined;
   /** `NAME` or `NAME:PASSWORD`. */
   readonly user?: string;
 }
@@ -50,7 +50,7 @@ export function addCredentials(command: Command): Command {
 
 /**
  * Reads the files that the settings name, which a client then follows. A token file takes precedence over
- * `QUORATE_TOKEN`. Throws `CommandError`.
+ * `QUORATE_TOKEN`. Throws `CommandError` or `invalid_options`.
  */
 export function readCredentials(settings: CredentialSettings): ClientCredentials {
   const { ca, cert, key, tokenFile } = settings;
@@ -90,13 +90,7 @@ function userOf(text = ""): ClientUser | undefined {
 
 /** The first token of a file among those that allow the most. */
 function firstToken(path: string): string | undefined {
-  try {
-    const tokens = parseTokens(decodeText(read(path) ?? Buffer.of()), path);
-    return strongestOf(tokens)?.text;
-  } catch (error) {
-    if (error instanceof RaftError) throw new CommandError(error.reason);
-    throw error;
-  }
+  return strongestOf(parseTokens(decodeText(read(path) ?? Buffer.of()), path))?.text;
 }
 
 function read(path: string | undefined): Buffer | undefined {

@@ -8,10 +8,17 @@ import { CommandError, exitStatus } from "./exit-status.ts";
 import { inputName, inputOf } from "./input.ts";
 import { withPrinter, writeOutput } from "./output.ts";
 
-/** Calls `work` with `path`, or with a temporary copy if that is a pipe, which can be read only once. */
+/**
+ * Calls `work` with `path`, or with a temporary copy if that is a pipe, which can be read only once. Its errors
+ * about files become those of a command.
+ */
 export async function withInput(path: string, work: FileWork): Promise<number> {
   const found = await stat(path).catch(ignoreError);
-  if (path !== "-" && !found?.isFIFO() && !found?.isSocket()) return work(path);
+  if (path !== "-" && !found?.isFIFO() && !found?.isSocket()) {
+    return work(path).catch((error: unknown) => {
+      throw dataDirError(error, ["invalid_argument"]);
+    });
+  }
   return withTemporary(inputName(path), process.stdout, async (file) => {
     await writeFile(file, inputOf(path));
     return work(file);

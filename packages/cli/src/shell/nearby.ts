@@ -1,7 +1,7 @@
 // Without `--endpoints`, a command may be run inside an instance of an application, or beside one.
 import { resolve } from "node:path";
 import { endpointIn } from "@quorate/client/internal";
-import { hasCode, ignoreError, RaftError } from "@quorate/core";
+import { hasCode, RaftError } from "@quorate/core";
 import { connectInDirectory, defaultDataDir, numberedFoldersIn, temporaryFor } from "@quorate/node";
 import { CommandError, exitStatus } from "./exit-status.ts";
 
@@ -10,24 +10,18 @@ import { CommandError, exitStatus } from "./exit-status.ts";
  * `CommandError` if the members are another user's.
  */
 export async function nearbyEndpoints(): Promise<string[]> {
-  const states = new Map<string, true | RaftError>();
+  const found: string[] = [];
+  let refusal: RaftError | undefined;
   for (const directory of await directoriesOfApplication()) {
     try {
       (await connectInDirectory(directory)).socket.destroy();
-      states.set(directory, true);
+      found.push(endpointIn(directory));
     } catch (error) {
-      ignoreError(error);
-      if (error instanceof RaftError && hasCode(error, "unauthenticated")) {
-        states.set(directory, error);
-      }
+      if (error instanceof RaftError && hasCode(error, "unauthenticated")) refusal ??= error;
     }
   }
-  const found = [...states].flatMap(([directory, state]) => (state === true ? directory : []));
-  const [first] = states.values();
-  if (found.length === 0 && first instanceof RaftError) {
-    throw new CommandError(first.reason, exitStatus.unavailable);
-  }
-  return found.map(endpointIn);
+  if (found.length > 0 || refusal === undefined) return found;
+  throw new CommandError(refusal.reason, exitStatus.unavailable);
 }
 
 /** The data directory that an application would have here, or the temporary one that stands for it. */

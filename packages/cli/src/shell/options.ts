@@ -31,7 +31,6 @@ export function addClientOptions(
   timeoutMs: ClientTimeout,
   statusHelp: string = statuses,
 ): Command {
-  const ports = [0, 1, 2].map((offset) => defaultHttpPort + offset);
   command.hook("preAction", async () => {
     if (command.getOptionValueSource("endpoints") !== "default") return;
     const { nearbyEndpoints } = await import("./nearby.ts");
@@ -42,7 +41,7 @@ export function addClientOptions(
     .addOption(
       new Option("--endpoints <url,...>", "where the nodes serve clients")
         .argParser(checked(parseEndpoints))
-        .default(ports.map((port) => `http://127.0.0.1:${port}`))
+        .default([0, 1, 2].map((offset) => `http://127.0.0.1:${defaultHttpPort + offset}`))
         .env("QUORATE_ENDPOINTS"),
     )
     .addOption(timeoutOption(timeoutMs))

@@ -132,14 +132,10 @@ export async function groupRestoreCommand(
   settings: GroupSnapshotSettings,
 ): Promise<number> {
   const host = await needHost(settings.endpoints, "snapshot restore without --data-dir");
-  try {
-    if (settings.all === true) return await restoreAll(host, path, settings);
-    const group = await findGroupFiles(path, settings.group, "--group");
-    await restore(host, { ...group, name: settings.as ?? group.name }, settings);
-    return exitStatus.ok;
-  } catch (error) {
-    throw dataDirError(error, ["invalid_argument"]);
-  }
+  if (settings.all === true) return await restoreAll(host, path, settings);
+  const group = await findGroupFiles(path, settings.group, "--group");
+  await restore(host, { ...group, name: settings.as ?? group.name }, settings);
+  return exitStatus.ok;
 }
 
 async function restore(

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
-import { access, open, rename, rm } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { ApiError, type Client } from "@quorate/client";
 import type { NodeId } from "@quorate/core";
@@ -41,7 +42,9 @@ export async function snapshotSaveCommand(
   path: string | undefined,
   settings: ClientSettings,
 ): Promise<number> {
-  if (path !== undefined) await refuseExisting(path);
+  if (path !== undefined && existsSync(path)) {
+    throw new CommandError(`${path} already exists; give another name`);
+  }
   return withClient(settings, async (client) => {
     const endpoint = await client.readyEndpoint();
     const others = settings.endpoints.filter((other) => other !== endpoint);
@@ -63,7 +66,6 @@ export async function snapshotSaveCommand(
     try {
       await writeFile(part, (take) => copySnapshot(client, endpoint, take));
       const { archive, store } = await verify(part);
-      await archive.close();
       if (archive.info.external) {
         throw new CommandError(
           `${endpoint} has sent a snapshot without the state, which its state machine keeps itself: ` +
@@ -110,14 +112,9 @@ export async function snapshotInspectCommand(
   path: string,
   settings: { readonly json: boolean },
 ): Promise<number> {
-  try {
-    const { archive, store } = await verify(path);
-    await archive.close();
-    print(settings.json ? jsonOf(archive, store) : render(archive, store));
-    return exitStatus.ok;
-  } catch (error) {
-    throw dataDirError(error);
-  }
+  const { archive, store } = await verify(path);
+  print(settings.json ? jsonOf(archive, store) : render(archive, store));
+  return exitStatus.ok;
 }
 
 /** Creates the data directory of one node of a new group, which starts with the state of the snapshot. */
@@ -129,26 +126,21 @@ export async function snapshotRestoreCommand(
   if (fixed === undefined && (id ?? cluster) !== undefined) {
     throw new CommandError("give --id and --cluster, or for a group that forms itself neither");
   }
-  try {
-    const { archive, store } = await verify(path);
-    await archive.close();
-    if (archive.info.isWitness === true) {
-      throw new CommandError(`${path} is a witness's, and holds no state`);
-    }
-    const common = { snapshot: archive.path, dataDir, clusterId: given };
-    const { clusterId, index } = await restoreSnapshot(
-      fixed === undefined ? common : { ...common, id: fixed.id, cluster: textsOf(fixed.cluster) },
-    );
-    const whose = fixed === undefined ? "one instance" : `node ${fixed.id}`;
-    const keys = store === undefined ? "" : ` with ${store.keyCount} keys`;
-    print(`${dataDir} begins at index ${index}${keys}, for ${whose} of ${clusterId}.`);
-    if (store === undefined) print(replicaSteps(fixed, clusterId, dataDir));
-    else if (fixed === undefined) print(instanceSteps(clusterId, dataDir));
-    else print(fixedSteps(fixed, clusterId, dataDir));
-    return exitStatus.ok;
-  } catch (error) {
-    throw dataDirError(error);
+  const { archive, store } = await verify(path);
+  if (archive.info.isWitness === true) {
+    throw new CommandError(`${path} is a witness's, and holds no state`);
   }
+  const common = { snapshot: archive.path, dataDir, clusterId: given };
+  const { clusterId, index } = await restoreSnapshot(
+    fixed === undefined ? common : { ...common, id: fixed.id, cluster: textsOf(fixed.cluster) },
+  );
+  const whose = fixed === undefined ? "one instance" : `node ${fixed.id}`;
+  const keys = store === undefined ? "" : ` with ${store.keyCount} keys`;
+  print(`${dataDir} begins at index ${index}${keys}, for ${whose} of ${clusterId}.`);
+  if (store === undefined) print(replicaSteps(fixed, clusterId, dataDir));
+  else if (fixed === undefined) print(instanceSteps(clusterId, dataDir));
+  else print(fixedSteps(fixed, clusterId, dataDir));
+  return exitStatus.ok;
 }
 
 function textsOf(cluster: ReadonlyMap<NodeId, Address>): Map<NodeId, string> {
@@ -193,7 +185,7 @@ function replicaSteps(
 }
 
 interface Verified {
-  /** Must be closed. */
+  /** It is already closed. */
   readonly archive: SnapshotArchive;
   /** What the state holds; undefined if it is not that of a key-value store. */
   readonly store: SnapshotSummary | undefined;
@@ -207,9 +199,8 @@ async function verify(path: string): Promise<Verified> {
   }
   try {
     return { archive, store: await summarizeStore(archive.content()) };
-  } catch (error) {
+  } finally {
     await archive.close();
-    throw error;
   }
 }
 
@@ -272,22 +263,9 @@ async function writeFile(
 ): Promise<void> {
   const file = await open(path, "wx", privateFileMode);
   try {
-    await fill(async (chunk) => {
-      for (let rest = chunk; rest.length > 0;) {
-        const { bytesWritten } = await file.write(rest);
-        rest = rest.subarray(bytesWritten);
-      }
-    });
+    await fill((chunk) => file.writeFile(chunk));
     await file.sync();
   } finally {
     await file.close();
   }
-}
-
-async function refuseExisting(path: string): Promise<void> {
-  const exists = await access(path).then(
-    () => true,
-    () => false,
-  );
-  if (exists) throw new CommandError(`${path} already exists; give another name`);
 }

@@ -3,7 +3,6 @@ import type { RawPage, Revision, ScanRequest, StoreReadOptions } from "@quorate/
 import { checkFields, type Fields, invalid, readFields } from "./checks.ts";
 import type { Connection } from "./connection.ts";
 import type { Entries, StoreEntry, Untyped } from "./entries.ts";
-import type { Hooks } from "./hooks.ts";
 import { type KeySelection, rangeOf, type StoreKey } from "./keys.ts";
 
 /** Options of `get` and `count`. */
@@ -51,7 +50,6 @@ const listFields: Fields = { ...shapeFields, keysOnly: "boolean", ...readFields 
 /** A listing that fetches pages as they are needed. */
 export class PagedListing implements Listing<unknown> {
   readonly #connection: Connection;
-  readonly #hooks: Hooks;
   readonly #entries: Entries;
   readonly #request: ScanRequest;
   readonly #options: StoreListOptions;
@@ -67,7 +65,6 @@ export class PagedListing implements Listing<unknown> {
     checkFields("the options of list", options, listFields);
     const { limit, descending, keysOnly, revision, ...rest } = options;
     this.#connection = connection;
-    this.#hooks = connection.hooks;
     this.#entries = entries;
     this.#request = { ...rangeOf(entries.platform, keys, "prefix"), limit, descending, keysOnly };
     this.#options = rest;
@@ -80,7 +77,7 @@ export class PagedListing implements Listing<unknown> {
   }
 
   toArray(): Promise<StoreEntry<unknown>[]> {
-    return this.#hooks.call("list", async () => {
+    return this.#connection.hooks.call("list", async () => {
       const all = [];
       for await (const page of this.#pages()) for (const entry of page) all.push(entry);
       return all;
@@ -92,7 +89,7 @@ export class PagedListing implements Listing<unknown> {
     let end: (() => void) | undefined;
     let fail: ((error: unknown) => void) | undefined;
     const looping = new Promise<void>((...ways) => void ([end, fail] = ways));
-    this.#hooks.call("list", () => looping).catch(ignoreError);
+    this.#connection.hooks.call("list", () => looping).catch(ignoreError);
     try {
       for await (const page of this.#pages()) for (const entry of page) yield entry;
     } catch (error) {

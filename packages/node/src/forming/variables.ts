@@ -1,4 +1,5 @@
-import { RaftError, shortened } from "@quorate/core";
+import { type RaftError, shortened } from "@quorate/core";
+import { refusal } from "../disk/new-directory.ts";
 import { booleanOf, type VariableName } from "../system/variables.ts";
 import type { Discover } from "./discovery.ts";
 import type { DiscoverOptions } from "./options.ts";
@@ -63,23 +64,19 @@ export function secretIn(
 ): DiscoverOptions["secret"] {
   const [secret, file] = [valueOf("SECRET"), valueOf("SECRET_FILE")];
   if (secret !== undefined && file !== undefined) {
-    throw new RaftError("invalid_options", "set QUORATE_SECRET or QUORATE_SECRET_FILE, not both");
+    throw refusal("set QUORATE_SECRET or QUORATE_SECRET_FILE, not both");
   }
   return file === undefined ? secret : { file };
 }
 
 /** The error for a fixed member that has a backup target in `setting`, which it would not use. */
 export function noBackups(setting: string): RaftError {
-  return new RaftError(
-    "invalid_options",
+  return refusal(
     `fixed members make no backups by themselves: remove ${setting}, and run "quorate snapshot save FILE" ` +
       "regularly, or let the group form itself with QUORATE_DISCOVER",
   );
 }
 
 function wrong(name: VariableName, expected: string, text: string): RaftError {
-  return new RaftError(
-    "invalid_options",
-    `QUORATE_${name} must be ${expected}: got ${shortened(text)}`,
-  );
+  return refusal(`QUORATE_${name} must be ${expected}: got ${shortened(text)}`);
 }

@@ -1,7 +1,7 @@
 // The code of `backUpGroup` and `restoreGroup`, which only their first call loads.
-import { type NodeId, RaftError, shown } from "@quorate/core";
+import { type NodeId, shown } from "@quorate/core";
 import type { Host, HostBackups } from "@quorate/host";
-import { type CallOptions, Scope } from "@quorate/runtime";
+import { type CallOptions, invalid, Scope } from "@quorate/runtime";
 import { warnOfUnknownOptions } from "../forming/unused-options.ts";
 import { GuestClock } from "../system/clock.ts";
 import type { RestoreGroupOptions } from "./options.ts";
@@ -54,8 +54,4 @@ function backupsOf(host: Partial<Host> | null | undefined): HostBackups {
 
 function isText(value: unknown): boolean {
   return typeof value === "string" && value !== "";
-}
-
-function invalid(reason: string): RaftError {
-  return new RaftError("invalid_argument", reason);
 }

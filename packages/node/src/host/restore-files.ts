@@ -4,7 +4,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { expected, type NodeId, RaftError, shown } from "@quorate/core";
 import type { HostBackups, RestoredName } from "@quorate/host";
-import type { CallOptions } from "@quorate/runtime";
+import { type CallOptions, invalid } from "@quorate/runtime";
 import { hasSnapshotEnding } from "@quorate/wal";
 import { noState } from "../recovery/restore-snapshot.ts";
 import { openFileArchive, type SnapshotInfo } from "../recovery/snapshot-archive.ts";
@@ -188,8 +188,4 @@ async function* contentOf({ path, info }: GroupFile): AsyncGenerator<Uint8Array,
   } finally {
     await archive.close();
   }
-}
-
-function invalid(reason: string): RaftError {
-  return new RaftError("invalid_argument", reason);
 }

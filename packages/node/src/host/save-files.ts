@@ -4,7 +4,7 @@ import { rm, stat } from "node:fs/promises";
 import { join, sep } from "node:path";
 import { ignoreError, RaftError, shown } from "@quorate/core";
 import type { HostBackups } from "@quorate/host";
-import type { CallOptions, Disk } from "@quorate/runtime";
+import { type CallOptions, type Disk, invalid } from "@quorate/runtime";
 import { fileName, openSnapshot, snapshotEnding } from "@quorate/wal";
 import { decodeGroupLabel, type GroupLabel } from "@quorate/wire";
 import { openDirectory } from "../disk/disk.ts";
@@ -43,8 +43,7 @@ export async function saveGroupFiles(
 ): Promise<string[]> {
   const isFolder = await isFolderPath(path);
   if (!isFolder && count > 0) {
-    throw new RaftError(
-      "invalid_argument",
+    throw invalid(
       `${shown(name)} is a set of shards, and each needs a file of its own: give a folder, such as backups/`,
     );
   }

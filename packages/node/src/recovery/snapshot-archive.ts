@@ -125,38 +125,28 @@ export async function openSnapshotArchive(path: string): Promise<SnapshotArchive
   }
 }
 
-class FileArchive implements SnapshotArchive {
-  readonly path: string;
-  readonly fileBytes: number;
-  readonly info: SnapshotInfo;
-  readonly #file: DiskFile;
-  readonly #opened: OpenedSnapshot;
-
-  constructor(path: string, file: DiskFile, fileBytes: number, opened: OpenedSnapshot) {
-    this.path = path;
-    this.fileBytes = fileBytes;
-    this.info = infoOf(opened);
-    this.#file = file;
-    this.#opened = opened;
-  }
-
-  content(): AsyncIterable<Uint8Array> {
-    return this.#opened.reader.chunks();
-  }
-
-  async *fileChunks(): AsyncGenerator<Uint8Array> {
-    for (let offset = 0; offset < this.fileBytes;) {
-      const bytes = await this.#file.read(offset, Math.min(chunkBytes, this.fileBytes - offset));
-      if (bytes.length === 0) throw storageError(`read ${this.path}`, "it has become shorter");
-      offset += bytes.length;
-      yield bytes;
-    }
-  }
-
-  async close(): Promise<void> {
-    await this.#opened.reader.close();
-    await this.#file.close();
-  }
+async function archiveOf(path: string, file: DiskFile): Promise<SnapshotArchive> {
+  // One descriptor for all reads: the file may be removed before it could be opened again.
+  const opened = await openSnapshotIn(file, path);
+  const fileBytes = await file.size();
+  return {
+    path,
+    fileBytes,
+    info: infoOf(opened),
+    content: () => opened.reader.chunks(),
+    async *fileChunks() {
+      for (let offset = 0; offset < fileBytes;) {
+        const bytes = await file.read(offset, Math.min(chunkBytes, fileBytes - offset));
+        if (bytes.length === 0) throw storageError(`read ${path}`, "it has become shorter");
+        offset += bytes.length;
+        yield bytes;
+      }
+    },
+    async close() {
+      await opened.reader.close();
+      await file.close();
+    },
+  };
 }
 
 async function isDirectory(path: string): Promise<boolean> {
@@ -171,9 +161,7 @@ async function isDirectory(path: string): Promise<boolean> {
 export async function openFileArchive(path: string): Promise<SnapshotArchive> {
   const file = await openFile(path, "r", "open");
   try {
-    // One descriptor for all reads: the file may be removed before it could be opened again.
-    const opened = await openSnapshotIn(file, path);
-    return new FileArchive(path, file, await file.size(), opened);
+    return await archiveOf(path, file);
   } catch (error) {
     const head = Buffer.from(await file.read(0, 4).catch(orElse(new Uint8Array()))).toString("hex");
     await file.close();

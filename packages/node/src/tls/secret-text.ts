@@ -81,20 +81,14 @@ function textIn(path: string): string {
 
 /** Refuses a word of a file that may or may not be meant as a secret: members that chose differently would split. */
 function checkPlain(word: string): void {
-  const otherwise = "If it is part of the secret, put the secret in quotes";
-  if (word.startsWith("#")) {
-    throw new RaftError(
-      "invalid_options",
-      `a word in the file with the secret begins with #: a comment needs a line of its own, and a space after the #. ${otherwise}`,
-    );
-  }
   // Base64 ends with =, and a generated password may have one after a few letters.
-  if (/^([A-Z][A-Z\d_]{2,}|\w*[Ss]ecret\w*)=(?!=*["']*$)/.test(word)) {
-    throw new RaftError(
-      "invalid_options",
-      `the file with the secret has the form NAME=value: remove the name and the =. ${otherwise}`,
-    );
-  }
+  const isNamed = /^([A-Z][A-Z\d_]{2,}|\w*[Ss]ecret\w*)=(?!=*["']*$)/.test(word);
+  if (!isNamed && !word.startsWith("#")) return;
+  const problem = isNamed
+    ? "the file with the secret has the form NAME=value: remove the name and the ="
+    : "a word in the file with the secret begins with #: a comment needs a line of its own, and a space after the #";
+  const otherwise = "If it is part of the secret, put the secret in quotes";
+  throw new RaftError("invalid_options", `${problem}. ${otherwise}`);
 }
 
 const troubles: Readonly<Record<string, string>> = {

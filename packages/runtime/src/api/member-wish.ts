@@ -55,6 +55,17 @@ export type MemberWish =
       readonly priority?: number | undefined;
     };
 
+/** The kinds of wishes. Between nodes, each is sent as its position in this list plus one. */
+export const wishKinds: readonly MemberWish["kind"][] = [
+  "add",
+  "remove",
+  "promote",
+  "demote",
+  "replace",
+  "set",
+  "update",
+];
+
 /** The id that `member` stands for. */
 export function idOf(member: MemberOrNew): NodeId {
   return typeof member === "number" ? member : member.id;

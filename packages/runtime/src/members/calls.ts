@@ -7,7 +7,7 @@ import type { Members } from "./members.ts";
 import type { MembersView } from "../api/members-view.ts";
 import type { ChangeOptions, ReplicaMembers } from "../api/replica.ts";
 import { viewOf } from "./view.ts";
-import { checkIfIndex } from "../options/if-index.ts";
+import { checkIfIndex } from "../options/call.ts";
 
 type IndexOption = Pick<ChangeOptions, "ifIndex">;
 

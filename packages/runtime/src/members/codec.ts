@@ -18,7 +18,13 @@ import {
   type MemberTable,
 } from "@quorate/wire";
 import { emptyMemberTable, type Membership, memberOf, newMember } from "./table.ts";
-import { idOf, type MemberOrNew, type MemberWish, type NewMember } from "../api/member-wish.ts";
+import {
+  idOf,
+  type MemberOrNew,
+  type MemberWish,
+  type NewMember,
+  wishKinds,
+} from "../api/member-wish.ts";
 
 /**
  * The encoding of the call that changes members, as protobuf messages:
@@ -48,17 +54,6 @@ export interface ChangeMembers {
   /** @internal Whether the change has already waited for a learner's restore, under an earlier leader. */
   readonly isResumed?: boolean;
 }
-
-/** The numbers of the kinds: the position in this list plus one. */
-const kinds: readonly MemberWish["kind"][] = [
-  "add",
-  "remove",
-  "promote",
-  "demote",
-  "replace",
-  "set",
-  "update",
-];
 
 /** Add the node as a learner. */
 const asLearner = 1;
@@ -119,7 +114,9 @@ export function encodeChangeMembers(change: ChangeMembers): Uint8Array {
     .map((member) => newMember(member.id, member.address, member.priority))
     .sort((a, b) => a.id - b.id);
   const table = encodeMembersDelta({ set: members, removed: [] });
-  return joinChunks(encodeRecord([kinds.indexOf(wish.kind) + 1, id, flags, table, ifIndex, set]));
+  return joinChunks(
+    encodeRecord([wishKinds.indexOf(wish.kind) + 1, id, flags, table, ifIndex, set]),
+  );
 }
 
 /** Decodes a `ChangeMembers`, whose wish still has to be validated. Throws `malformed`. */
@@ -141,7 +138,7 @@ export function decodeChangeMembers(bytes: Uint8Array): ChangeMembers {
     roles = emptyConfState,
   ] = fields;
   return {
-    wish: wishOf({ kind: kinds[kind - 1], id, flags, table, roles }),
+    wish: wishOf({ kind: wishKinds[kind - 1], id, flags, table, roles }),
     ifIndex,
     ...((flags & fixedTimeout) !== 0 && { isTimeoutFixed: true }),
     ...((flags & resumed) !== 0 && { isResumed: true }),

@@ -1,6 +1,6 @@
 import { isSafe, RaftError, shown, shownForNumber, type Status, type Term } from "@quorate/core";
 import { abortedUntouched, isSignal } from "./abort-signal.ts";
-import type { CallOptions, TermOption } from "../api/replica.ts";
+import type { CallOptions, ChangeOptions, TermOption } from "../api/replica.ts";
 
 /**
  * The key of an option of proposals. It is a symbol, so that a user's proposer can still send its options
@@ -51,6 +51,12 @@ export function checkCallOptions(options: CallOptions & TermOption): RaftError |
   if (signal === undefined) return undefined;
   if (!isSignal(signal)) return invalid("signal must be an AbortSignal");
   return checkNotAborted(options);
+}
+
+/** Throws `invalid_argument` if `options` have an `ifIndex` that is no index, even one that is undefined. */
+export function checkIfIndex(options: Pick<ChangeOptions, "ifIndex">): void {
+  if (!("ifIndex" in Object(options)) || isSafe(options.ifIndex)) return;
+  throw invalid(`ifIndex must be an index: got ${shownForNumber(options.ifIndex)}`);
 }
 
 /** Returns the error for a call whose signal has aborted before it began. */

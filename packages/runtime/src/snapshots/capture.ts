@@ -43,7 +43,8 @@ export function withoutContent({ snapshot, members }: StoredSnapshot, random: Ra
   return { metadata: { snapshot, members, id: newSnapshotId(random), external: true }, chunks: [] };
 }
 
-function failed(detail: string): RaftError {
+/** The error for a state machine that has failed to save or restore its state. */
+export function failed(detail: string): RaftError {
   return new RaftError("snapshot_failed", detail);
 }
 

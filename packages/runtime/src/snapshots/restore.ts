@@ -11,6 +11,7 @@ import { isPassingDiskError, type SnapshotStore, type StoredSnapshot } from "@qu
 import type { Restorable } from "../state/apply-queue.ts";
 import type { Scope } from "../time/scope.ts";
 import type { StateMachine } from "../api/state-machine.ts";
+import { failed } from "./capture.ts";
 
 /** Resolves when a read that has met a transient error may be tried again. */
 type UntilRetry = (error: RaftError) => Promise<void>;
@@ -119,8 +120,4 @@ export async function restoreAtStart(
   // It may know where the state ends, and not ask whether there is more.
   await chunks.return();
   return index;
-}
-
-function failed(detail: string): RaftError {
-  return new RaftError("snapshot_failed", detail);
 }

@@ -2,7 +2,7 @@ import { ApiError } from "@quorate/client";
 import { adminTimeoutMsMax, JsonFields } from "@quorate/client/internal";
 import { type LogIndex, type NodeId, shown } from "@quorate/core";
 import { isPeerAddress } from "@quorate/node";
-import type { MemberOrNew, MemberWish, NewMember } from "@quorate/runtime";
+import { type MemberOrNew, type MemberWish, type NewMember, wishKinds } from "@quorate/runtime";
 
 /** What the body of `POST /v1/members` asks for. */
 export interface ChangeRequest {
@@ -87,20 +87,10 @@ function decodeWish(body: JsonFields): MemberWish {
     default:
       throw new ApiError(
         "invalid_argument",
-        `kind is ${shown(kind)}, must be one of ${kinds.join(", ")}`,
+        `kind is ${shown(kind)}, must be one of ${wishKinds.join(", ")}`,
       );
   }
 }
-
-const kinds: readonly MemberWish["kind"][] = [
-  "add",
-  "remove",
-  "promote",
-  "demote",
-  "replace",
-  "set",
-  "update",
-];
 
 function roleIn(body: JsonFields): "voter" | "learner" | undefined {
   const role = body.text("as");

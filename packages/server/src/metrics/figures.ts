@@ -1,5 +1,5 @@
 import type { ReplicaStatus } from "@quorate/runtime";
-import type { FigureMetric } from "./metric.ts";
+import { type FigureMetric, gauge } from "./metric.ts";
 
 /** The metrics of what a replica counts and measures by itself. */
 export const figureMetrics: readonly FigureMetric<ReplicaStatus>[] = [
@@ -70,13 +70,12 @@ export const figureMetrics: readonly FigureMetric<ReplicaStatus>[] = [
       [snapshots.restored, "restored"],
     ],
   },
-  {
-    name: "quorate_log_bytes",
-    type: "gauge",
-    help: "Total size of the log's files, including preallocated space.",
-    labels: [],
-    read: ({ logBytes }) => [[logBytes]],
-  },
+  gauge(
+    "quorate_log_bytes",
+    "Total size of the log's files, including preallocated space.",
+    [],
+    ({ logBytes }) => [[logBytes]],
+  ),
   {
     name: "quorate_certificate_expiry_seconds",
     type: "gauge",
@@ -97,28 +96,25 @@ export const figureMetrics: readonly FigureMetric<ReplicaStatus>[] = [
     read: ({ links, connected }) =>
       links.map(({ id }) => [Number(connected.includes(id)), String(id)]),
   },
-  {
-    name: "quorate_peer_queue_bytes",
-    type: "gauge",
-    help: "Bytes queued for the connection to the peer.",
-    labels: ["peer"],
-    read: ({ links }) => links.map(({ id, queuedBytes }) => [queuedBytes, String(id)]),
-  },
-  {
-    name: "quorate_peer_match_index",
-    type: "gauge",
-    help: "Index of the last entry that this leader knows the peer to have.",
-    labels: ["peer"],
-    read: ({ progress }) => progress.map(({ id, matchIndex }) => [matchIndex, String(id)]),
-  },
-  {
-    name: "quorate_peer_lag_bytes",
-    type: "gauge",
-    help: "Bytes of applied entries that the peer is not known to have, rounded up.",
-    labels: ["peer"],
-    read: ({ role, links }) =>
+  gauge(
+    "quorate_peer_queue_bytes",
+    "Bytes queued for the connection to the peer.",
+    ["peer"],
+    ({ links }) => links.map(({ id, queuedBytes }) => [queuedBytes, String(id)]),
+  ),
+  gauge(
+    "quorate_peer_match_index",
+    "Index of the last entry that this leader knows the peer to have.",
+    ["peer"],
+    ({ progress }) => progress.map(({ id, matchIndex }) => [matchIndex, String(id)]),
+  ),
+  gauge(
+    "quorate_peer_lag_bytes",
+    "Bytes of applied entries that the peer is not known to have, rounded up.",
+    ["peer"],
+    ({ role, links }) =>
       role === "leader" ? links.map(({ id, lagBytes }) => [lagBytes, String(id)]) : [],
-  },
+  ),
 ];
 
 /** A counter without labels. */

@@ -1,4 +1,5 @@
-import { RaftError, shown } from "@quorate/core";
+import { shown } from "@quorate/core";
+import { refuse } from "@quorate/runtime";
 import type { Labels } from "./metric.ts";
 
 /** Where `metricsOf` sends the metrics. Quorate imports neither library, and uses the objects that you pass. */
@@ -102,8 +103,4 @@ export function checkedLabels({ labels = {} }: MetricsOptions, taken: readonly s
 
 function hasMethods(given: unknown, names: readonly string[]): boolean {
   return names.every((name) => typeof Reflect.get(Object(given), name) === "function");
-}
-
-function refuse(message: string): never {
-  throw new RaftError("invalid_options", message);
 }
