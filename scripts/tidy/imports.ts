@@ -138,8 +138,9 @@ export function packageOrder(file: SourceText): readonly Finding[] {
 
 /** Whether the file at `path` is an example, or a test helper of a package that `rule` may import, or of all. */
 function helpsTestsAbove(rule: PackageRule, path: string): boolean {
-  if (/^examples\/|^scripts\/suite\/(effort|needs|frequency|released-bytes)\.ts$/.test(path))
+  if (/^examples\/|^scripts\/suite\/(effort|needs|frequency|released-bytes)\.ts$/.test(path)) {
     return true;
+  }
   const other = packageOf(path);
   if (other === undefined || packageRules.indexOf(other) >= packageRules.indexOf(rule)) {
     return false;

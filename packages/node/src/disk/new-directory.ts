@@ -7,7 +7,6 @@ import { despiteReaders } from "./busy-files.ts";
 import { openDataDirectory, openDirectory } from "./disk.ts";
 import { gitIgnoreName } from "./git-ignore.ts";
 import { socketsFolderName } from "./member-sockets.ts";
-import { validateDataDir } from "../replica/validate.ts";
 import { storageError } from "../system/storage-error.ts";
 import { systemCode } from "../system/system-code.ts";
 
@@ -21,7 +20,9 @@ const harmless = ["lost+found", gitIgnoreName, socketsFolderName, watchFileName]
  * every volume contains and what an interrupted attempt left behind.
  */
 export async function isEmptyDirectory(dataDir: string): Promise<boolean> {
-  validateDataDir(dataDir);
+  if (typeof dataDir !== "string" || dataDir === "") {
+    throw refusal("dataDir must name a directory");
+  }
   try {
     const names = await readdir(dataDir);
     const name = names.find((found) => !harmless.includes(found) && !unfinished.test(found));

@@ -9,11 +9,9 @@ import type { ChangeOptions, ReplicaMembers } from "../api/replica.ts";
 import { viewOf } from "./view.ts";
 import { checkIfIndex } from "../options/call.ts";
 
-type IndexOption = Pick<ChangeOptions, "ifIndex">;
-
 /** The calls from which all others follow. */
 export interface MembersSource extends Pick<ReplicaMembers, "list"> {
-  plan(wish: MemberWish, options: IndexOption): MemberPlan;
+  plan(wish: MemberWish, options: Pick<ChangeOptions, "ifIndex">): MemberPlan;
   change(wish: MemberWish, options: ChangeOptions): Promise<MembersView>;
 }
 
@@ -44,7 +42,7 @@ export class MembersCalls implements ReplicaMembers {
     return this.#source.list();
   }
 
-  plan(wish: MemberWish, options: IndexOption = {}): MemberPlan {
+  plan(wish: MemberWish, options: Pick<ChangeOptions, "ifIndex"> = {}): MemberPlan {
     checkIfIndex(options);
     return this.#source.plan(wish, options);
   }
