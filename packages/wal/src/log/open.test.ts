@@ -266,6 +266,13 @@ test("openWal gives the snapshot of an earlier release the present ending, durab
   expect(snapshots.newestName).toBe(left[0]);
 });
 
+test("openWal keeps the earlier name of a snapshot if the disk is too full to rename it", async () => {
+  const disk = await diskWith(1, 1, { term: 1, index: 1 });
+  await disk.rename(firstSnapshot, "0000000000000001.snap");
+  disk.intercept = ({ kind }) => (kind === "rename" ? "full" : undefined);
+  expect((await reopen(disk)).snapshots.newestName).toBe("0000000000000001.snap");
+});
+
 test.for([
   [1, 2],
   [2, 1],

@@ -100,19 +100,26 @@ export async function findSnapshot(
 
 /**
  * Renames those of `files` that have the ending of an earlier release, and resolves with all of them. Either
- * name is valid after a crash. A file is never replaced, even one that an earlier release has overlooked.
+ * name is valid after a crash, and on a full disk. A file is never replaced, even one that an earlier release has overlooked.
  */
 export async function withPresentNames(
-  disk: Pick<Disk, "rename">,
+  disk: Pick<Disk, "list" | "rename">,
   files: readonly SnapshotFile[],
   reserve: Pick<Reserve, "lend">,
 ): Promise<readonly SnapshotFile[]> {
   const named: SnapshotFile[] = [];
   for (const file of files) {
     const name = snapshotName(file.sequence);
-    const isTaken = files.some((other) => other.name === name);
-    if (!isTaken) await reserve.lend(() => disk.rename(file.name, name));
-    named.push(isTaken ? file : { ...file, name });
+    if (files.some((other) => other.name === name)) {
+      named.push(file);
+      continue;
+    }
+    try {
+      await reserve.lend(() => disk.rename(file.name, name));
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+    }
+    named.push((await disk.list()).includes(name) ? { ...file, name } : file);
   }
   return named;
 }
