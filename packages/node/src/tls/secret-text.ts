@@ -39,7 +39,7 @@ function wordsOf(text: unknown): string[] {
 }
 
 function quotedWordsOf(text: string): string[] {
-  return text.replaceAll(/^\s*# .*$/gm, "").match(/[^,\s]+/g) ?? [];
+  return text.replaceAll(/^\s*# [^\r\n]*/gm, "").match(/[^,\s]+/g) ?? [];
 }
 
 function problemOf(secret: string, hasOthers: boolean): string | undefined {
