@@ -19,7 +19,7 @@ function treeOf(version: string, changelog: string): { path: string; text: strin
       peerDependencies: { quorate: version },
       devDependencies: { "@quorate/core": version },
     }),
-    "packages/node/src/system/version.ts": `export const version = "${version}";`,
+    "packages/runtime/src/inner/version.ts": `export const version = "${version}";`,
   }).map(([path, text]) => ({ path, text }));
 }
 

@@ -34,7 +34,7 @@ export function planRelease(tree: readonly SourceText[], day: string, next?: str
 
 function withVersion({ path, text }: SourceText, version: string): readonly SourceText[] {
   const isManifest = /(^|\/)package\.json$/.test(path);
-  if (!isManifest && path !== "packages/node/src/system/version.ts") return [];
+  if (!isManifest && path !== "packages/runtime/src/inner/version.ts") return [];
   const place = /(?<=(?:"(?:version|quorate|@quorate\/[\w-]+)":|version =) ")[\d.]+(?=")/g;
   return [{ path, text: text.replace(place, version) }];
 }

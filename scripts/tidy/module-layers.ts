@@ -26,6 +26,8 @@ export const moduleLayers: ModuleLayers = {
     "time/":
       "holds timeouts, ticks, backoff, background tasks, alerts and asynchronous " +
       "contexts, and lengthens the intervals of an idle group.",
+    "inner/":
+      "declares what the packages above the runtime need of a replica beyond `api/`. They reach it with `innerOf`.",
     "queues/":
       "applies backpressure to writes, with a queue, a delay-based congestion window and a model of latency. " +
       "Replicas, sessions, threads, hosts and clients share it (`docs/internals/overload.md`).",

@@ -1,7 +1,7 @@
 import { hooksOf, invalid, type Store } from "@quorate/coordinate";
 import { shown } from "@quorate/core";
 import type { Host } from "@quorate/host";
-import { observeOf, type Replica, type ReplicaObserver } from "@quorate/runtime";
+import { innerOf, type Replica, type ReplicaObserver } from "@quorate/runtime";
 import { measure, type MetricsOptions, type Subject } from "@quorate/server/internal";
 import { memberOf, storeOver } from "./measured-member.ts";
 
@@ -52,7 +52,7 @@ function subjectOf(given: Store | Replica<never, unknown> | Host): Subject {
   if (isHost(given)) {
     const observe = (observer: ReplicaObserver): void =>
       given.inspector.followCopies(({ replica }) => {
-        observeOf(replica)?.(observer);
+        innerOf(replica).observe?.(observer);
         return () => {};
       });
     return { identity: given, member: { replica: given, observe } };
@@ -64,7 +64,7 @@ function subjectOf(given: Store | Replica<never, unknown> | Host): Subject {
   // Otherwise a registry that has both would count the member twice.
   const store = storeOver(given);
   if (store !== undefined) return subjectOf(store);
-  const observe = observeOf(given ?? {});
+  const observe = innerOf(given).observe;
   if (observe !== undefined) return { identity: observe, member: { replica: given, observe } };
   const remedy =
     given instanceof Promise ? "await the promise first" : "for a group of a host, pass the host";

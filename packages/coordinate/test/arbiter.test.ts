@@ -1,5 +1,5 @@
 import { at } from "@quorate/core";
-import { lifeOf } from "@quorate/runtime";
+import { innerOf } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
@@ -16,7 +16,7 @@ const quick = { backupIntervalMs: 2000, onLoss: "auto", lossWaitMs: 5000 } as co
 const lasting = { ttlMs: 3_600_000 };
 
 function appOf(world: Stores, { pid, replica, store }: Stored): Store {
-  const instance = replica && lifeOf(replica);
+  const instance = replica && innerOf(replica).life;
   return storeOn({ ...platformOf(world.clock, new SeededRandom(pid)), instance }, store);
 }
 

@@ -1,5 +1,5 @@
 import { assert, at } from "@quorate/core";
-import { type InstanceLife, lifeOf } from "@quorate/runtime";
+import { innerOf, type InstanceLife } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { describe, expect, test } from "vitest";
 import { Stores } from "../../store/test/instances.ts";
@@ -19,7 +19,7 @@ async function open(hasThread: boolean) {
   let life: InstanceLife | undefined;
   const start = async (program: StoreProgram) => {
     const replica = await world.spawn({ ...program, tickMs: 250, expect: 1 }).instance.joined;
-    life = lifeOf(replica);
+    life = innerOf(replica).life;
     return replica;
   };
   const { store } = hasThread

@@ -1,5 +1,5 @@
 import { at } from "@quorate/core";
-import { lifeOf } from "@quorate/runtime";
+import { innerOf } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
@@ -22,7 +22,7 @@ class World extends Stores {
         encodeText: String,
         decodeText: String,
         newAbortController: () => new AbortController(),
-        instance: replica && lifeOf(replica),
+        instance: replica && innerOf(replica).life,
         jobs: {
           process: address,
           slotsOf: (period) => (time) => (Math.floor(time / Number(period)) + 1) * Number(period),

@@ -1,5 +1,5 @@
 // An instance of a group that forms itself, behind a link.
-import { lifeOf } from "@quorate/runtime";
+import { innerOf } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { encodePlainCommand } from "@quorate/store";
 import { expect, test } from "vitest";
@@ -24,12 +24,12 @@ test("an instance refuses a proposal that was made for the group which it has le
   const resume = pair.toApplication.stall();
   world.discover = discover;
   world.split([]);
-  await world.until(() => lifeOf(far.replica)?.originCount === 2, 50);
+  await world.until(() => innerOf(far.replica).life?.originCount === 2, 50);
   const command = encodePlainCommand({ kind: "delete", key: Uint8Array.of(1) });
   const late = replica.propose(command);
   resume();
   await expect(world.done(late)).rejects.toThrow("has joined another group meanwhile");
-  expect([lifeOf(replica)?.originCount, replica.id]).toEqual([2, far.replica.id]);
+  expect([innerOf(replica).life?.originCount, replica.id]).toEqual([2, far.replica.id]);
   await world.done(replica.propose(command));
 });
 

@@ -7,7 +7,14 @@ import {
   RaftError,
   type Term,
 } from "@quorate/core";
-import { type Clock, type InnerHost, isLarge, type ReplicaStatus, Scope } from "@quorate/runtime";
+import {
+  type Clock,
+  type InnerHost,
+  innerOf,
+  isLarge,
+  type ReplicaStatus,
+  Scope,
+} from "@quorate/runtime";
 import { Admissions, lastIdOf } from "./admissions.ts";
 import { Health, type HealthDeps } from "./health.ts";
 import type { LeaseHolder } from "./lease/holder.ts";
@@ -111,7 +118,7 @@ export class Autopilot {
 
   async #runPasses(): Promise<void> {
     const { clock, node } = this.#deps;
-    const task = this.#deps.replica.background?.task("change-members");
+    const task = innerOf(this.#deps.replica).background?.task("change-members");
     while (this.#scope.isRunning) {
       const isUnderWay = await this.#pass().catch(expected);
       // The passes do not back off, since they also watch the health of the members.

@@ -1,5 +1,5 @@
 import { RaftNode } from "@quorate/core";
-import type { LibraryHost } from "@quorate/runtime";
+import type { CompanionHost } from "@quorate/runtime";
 import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import { type FacadeDeps, ReplicaFacade } from "./facade.ts";
@@ -12,7 +12,7 @@ test("a proposal that need not wait for the gate does not pass an earlier one th
   const deps = { clock: new ManualClock(), callTimeoutMs: 5000, isCutOff: () => isCutOff };
   const facade = new ReplicaFacade(deps as unknown as FacadeDeps);
   const link = { node, replica: { propose, subscribe: () => {} } };
-  facade.attach(link as unknown as LibraryHost<unknown, unknown>);
+  facade.attach(link as unknown as CompanionHost<unknown, unknown>);
   facade.gate.attach(node, { kind: "denied", cause: "unread" });
 
   const first = facade.propose("first");

@@ -23,16 +23,14 @@ import {
   type CallOptions,
   checkCallOptions,
   type Clock,
-  commandBytesMaxOf,
-  type Disk,
+  type CompanionHost,
   Events,
   type FormingStatus,
   ForwardingReplica,
+  innerOf,
+  type InnerReplica,
   InstanceLife,
-  TicketQueue,
-  type LibraryHost,
   MembersCalls,
-  observeOf,
   type ProposalOptions,
   type ReadOptions,
   rejoiningReason,
@@ -43,11 +41,9 @@ import {
   type ReplicaObserver,
   type ReplicaStatus,
   Scope,
-  setCommandBytesMax,
-  setCloseWasCalled,
-  setLife,
-  setObserve,
+  setInner,
   type SnapshotTaken,
+  TicketQueue,
   WaitQueue,
   withoutLeadership,
 } from "@quorate/runtime";
@@ -103,7 +99,7 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
   readonly #ledTerms = new LedTerms();
   /** The observers that were added, which each later replica gets too. */
   readonly #observers: ReplicaObserver[] = [];
-  #link: LibraryHost<Query, Answer> | undefined;
+  #link: CompanionHost<Query, Answer> | undefined;
   #links: Links | undefined;
   /** The calls that wait for the next replica. Undefined while the facade is serving. */
   #waiting: WaitQueue | undefined;
@@ -124,12 +120,7 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
       change: (wish, options) =>
         this.#call(options, (replica, left) => replica.members.change(wish, left)),
     });
-    setLife(this, this.life);
-    setCloseWasCalled(this, () => this.#closeWasCalled);
-    setObserve(this, (observer) => {
-      this.#observers.push(observer);
-      if (this.#link !== undefined) observeOf(this.#link.replica)?.(observer);
-    });
+    setInner(this, this.#newInner());
   }
 
   override propose(command: Uint8Array | string, options: ProposalOptions = {}): Promise<Applied> {
@@ -174,14 +165,6 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
     return { ...status, state: "running", role: "follower", leader: none, progress: [] };
   }
 
-  override backUpTo(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
-    return this.#gatedCall(
-      options,
-      (replica, left) => backUpTo(replica, disk, left),
-      this.#mustWait,
-    );
-  }
-
   override subscribe(listener: (event: ReplicaEvent) => void): () => void {
     return this.#events.subscribe(listener);
   }
@@ -197,11 +180,10 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
   }
 
   /** Makes a newly started replica the current one, and forwards its events. */
-  attach(link: LibraryHost<Query, Answer>): void {
+  attach(link: CompanionHost<Query, Answer>): void {
     this.#link = link;
     this.forwardTo(link.replica);
-    setCommandBytesMax(this, commandBytesMaxOf(link.replica));
-    for (const observer of this.#observers) observeOf(link.replica)?.(observer);
+    for (const observer of this.#observers) innerOf(link.replica).observe?.(observer);
     this.#ledTerms.onReplaced();
     const links = (this.#links = new Links(this.#deps.clock, link.node.id));
     links.onMembers(link.node.confState);
@@ -247,8 +229,8 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
   }
 
   /** Returns the interface for the instance's companion, which always leads to the current replica. */
-  companionHost(): LibraryHost<Query, Answer> {
-    const current = (): LibraryHost<Query, Answer> => this.#current;
+  companionHost(): CompanionHost<Query, Answer> {
+    const current = (): CompanionHost<Query, Answer> => this.#current;
     return {
       replica: this,
       node: {
@@ -272,9 +254,35 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
         },
       },
       reserveBytes: current().reserveBytes,
-      restoredIndex: () => current().restoredIndex?.(),
       ask: (to, request, timeoutMs) => current().ask(to, request, timeoutMs).catch(this.#rethrow),
+    };
+  }
+
+  /** The inner interface, which leads to the current replica wherever the facade has nothing to add. */
+  #newInner(): InnerReplica {
+    const current = (): InnerReplica => innerOf(this.#link?.replica);
+    return {
+      life: this.life,
+      callTimeoutMs: this.#deps.callTimeoutMs,
+      get commandBytesMax() {
+        return current().commandBytesMax;
+      },
+      get background() {
+        return current().background;
+      },
+      get fileWatch() {
+        return current().fileWatch;
+      },
+      noteOverload: (refusingMs) => current().noteOverload?.(refusingMs),
+      restoredIndex: () => current().restoredIndex?.(),
+      observe: (observer) => {
+        this.#observers.push(observer);
+        current().observe?.(observer);
+      },
+      closeWasCalled: () => this.#closeWasCalled,
       leave: () => this.#deps.leave(),
+      backUpTo: (disk, options) =>
+        this.#gatedCall(options, (replica, left) => backUpTo(replica, disk, left), this.#mustWait),
     };
   }
 
@@ -282,7 +290,7 @@ export class ReplicaFacade<Query, Answer> extends ForwardingReplica<Query, Answe
     return !this.gate.isOpen && !this.#isOver && !this.#deps.isCutOff();
   }
 
-  get #current(): LibraryHost<Query, Answer> {
+  get #current(): CompanionHost<Query, Answer> {
     assert(this.#link !== undefined, "an instance is used only once it has a replica");
     return this.#link;
   }

@@ -1,11 +1,11 @@
 import { asError, assert, hasCode, inSection, RaftError } from "@quorate/core";
 import {
   allEnded,
-  type ContinuationPlan,
   defaultCallTimeoutMs,
   type FormingEvent,
   type FormingStatus,
   guarded,
+  innerOf,
   type Replica,
   Scope,
   StopSignal,
@@ -33,6 +33,7 @@ import { ServiceNames } from "./rules/service-names.ts";
 import { Reconciler } from "./reconciler.ts";
 import { Prober } from "./prober.ts";
 import { arbiterStatusOf, backupStatusOf, rewordedStatus } from "./status.ts";
+import type { ContinuationPlan } from "./rules/continuation-plan.ts";
 
 /** What the status says an instance waits for in each phase, if there is no particular obstacle. */
 const usualWaits = {
@@ -223,7 +224,7 @@ export class Instance<Query, Answer> {
    */
   async finish(): Promise<void> {
     await this.#departure.finish();
-    await this.#replicas.member?.replica.fileWatch?.finish();
+    await innerOf(this.#replicas.member?.replica).fileWatch?.finish();
   }
 
   /** Leaves the group and frees all resources. It is safe to call again. */
@@ -271,7 +272,8 @@ export class Instance<Query, Answer> {
       this.#backups?.run().catch((error: unknown) => this.#fail(error));
       while (this.#scope.isRunning) {
         // A member whose log was deleted must not continue its group, or join another.
-        const isDeleted = this.#replicas.member?.replica.fileWatch?.trouble?.isDeleted === true;
+        const isDeleted =
+          innerOf(this.#replicas.member?.replica).fileWatch?.trouble?.isDeleted === true;
         if (isDeleted) await this.#replicas.checkFiles();
         const pauseMs = await reconciler.next();
         await this.#observe(working, onJoined);

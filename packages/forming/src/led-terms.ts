@@ -1,5 +1,5 @@
 import type { RaftError, Term } from "@quorate/core";
-import { checkTerm, type LibraryHost, notLeaderOf } from "@quorate/runtime";
+import { checkTerm, type CompanionHost, innerOf, notLeaderOf } from "@quorate/runtime";
 
 /** An instance remembers this many terms. Work from before so many leaderships has long ended. */
 const termCountMax = 1024;
@@ -25,14 +25,14 @@ export class LedTerms {
 
   /** Returns why the replica of `link` must not be given a command with `ifTerm`. */
   check(
-    link: Pick<LibraryHost<never, unknown>, "node" | "stepDown">,
+    link: Pick<CompanionHost<never, unknown>, "node" | "replica">,
     isRejoining: boolean,
     ifTerm: Term,
   ): RaftError | undefined {
     const { node } = link;
     const isRepeated = node.term === ifTerm && this.#earlier.includes(ifTerm);
     // The work of this leadership could never succeed. An election gives the next one a number of its own.
-    if (isRepeated) link.stepDown?.();
+    if (isRepeated) innerOf(link.replica).stepDown?.();
     return isRepeated || isRejoining ? notLeaderOf(node, ifTerm) : checkTerm(node, ifTerm);
   }
 }

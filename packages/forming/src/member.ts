@@ -1,5 +1,5 @@
 import { type NodeId, none, quorum, type RaftError } from "@quorate/core";
-import { type InnerHost, isOneOfMany, type Replica, Scope } from "@quorate/runtime";
+import { type InnerHost, innerOf, isOneOfMany, type Replica, Scope } from "@quorate/runtime";
 import { Autopilot, notLeading } from "./autopilot.ts";
 import type { Gate } from "./lease/gate.ts";
 import { MemberLease, type MemberLeaseDeps } from "./lease/member.ts";
@@ -175,7 +175,7 @@ export class Member<Query, Answer> {
     const { id, leader, commitIndex, confState } = this.#link.node;
     // Founders accept no command before their first commit, and every later entry arrives with a commit
     // index. So a founder that knows of no commit has nothing worth keeping.
-    const isUnfounded = commitIndex === none && this.#link.restoredIndex?.() === 1;
+    const isUnfounded = commitIndex === none && innerOf(this.#link.replica).restoredIndex?.() === 1;
     const address = this.addressOf(leader);
     return {
       origin: this.network.origin,

@@ -1,9 +1,8 @@
 import { isSafe, type RaftError, shown } from "@quorate/core";
 import {
   type FormingEvent,
-  type FormingOptions,
   type FormingStatus,
-  type LibraryCompanion,
+  type InnerCompanion,
   refuse,
   registryOf,
   type ReplicaOptions,
@@ -14,6 +13,7 @@ import type { BackupTarget } from "./backup/target.ts";
 import type { Endpoint, FolderPool } from "./ports.ts";
 import { instanceCountMax, times } from "./rules/limits.ts";
 import { type Policy, policyOf } from "./rules/policy.ts";
+import type { FormingOptions } from "./user-options.ts";
 
 /** The options that all replicas of an instance share. The instance supplies the id, peers and network. */
 export type SharedOptions<Query, Answer> = Omit<
@@ -24,7 +24,7 @@ export type SharedOptions<Query, Answer> = Omit<
 /** The options of `Instance`. */
 export interface InstanceOptions<Query, Answer>
   extends SharedOptions<Query, Answer>, FormingOptions {
-  readonly companion?: LibraryCompanion<Query, Answer> | undefined;
+  readonly companion?: InnerCompanion<Query, Answer> | undefined;
   /** Where the instance listens and asks its questions. The instance opens and closes the endpoint. */
   readonly endpoint: Endpoint;
   /** What people call this instance, as `host:pid`. */

@@ -1,11 +1,12 @@
 // A person's order to continue a group that waits. The instance only announces the order, or reports it to
 // its leader. The usual rules then carry it out.
 import { type NodeId, none, RaftError } from "@quorate/core";
-import { type ContinuationPlan, type FormingStatus, Scope } from "@quorate/runtime";
+import { type FormingStatus, Scope } from "@quorate/runtime";
 import { lossOf } from "./founding.ts";
 import type { InstanceParts } from "./parts.ts";
 import { times } from "./rules/limits.ts";
 import { inaction, planOfLoss, planOfPause } from "./rules/order.ts";
+import type { ContinuationPlan } from "./rules/continuation-plan.ts";
 
 /**
  * Says what an order would do. `parts` is undefined while the instance opens its folder, and after its end.

@@ -1,6 +1,7 @@
 import { assert, type NodeId, none, RaftError } from "@quorate/core";
 import {
-  type LibraryCompanion,
+  type InnerCompanion,
+  innerOf,
   type Missing,
   noCompanion,
   openInstanceReplica,
@@ -92,7 +93,7 @@ export class Replicas<Query, Answer> {
    * and warns if that is repeated. Any other error stops the instance.
    */
   async amend(folder: Folder, owner: LogOwner, change?: StoredLease): Promise<boolean> {
-    const task = this.member?.replica.background?.task("write-instance-state");
+    const task = innerOf(this.member?.replica).background?.task("write-instance-state");
     try {
       const isStored = await folder.amend(owner, change);
       task?.clear();
@@ -110,12 +111,13 @@ export class Replicas<Query, Answer> {
    */
   checkFiles(): Promise<void> | undefined {
     const replica = this.member?.replica;
-    if (replica?.fileWatch === undefined) return undefined;
+    const { fileWatch } = innerOf(replica);
+    if (replica === undefined || fileWatch === undefined) return undefined;
     // A log that is discarded for being empty must not get the time to take entries.
     const { state, commitIndex } = replica.status();
     if (state === "failed" || commitIndex === none) return undefined;
     const { clock, signal } = this.#options;
-    return new Scope(clock, signal).wait("the files of the log", replica.fileWatch.check());
+    return new Scope(clock, signal).wait("the files of the log", fileWatch.check());
   }
 
   /** Closes the current replica, and makes calls wait for the next one. */
@@ -150,14 +152,15 @@ export class Replicas<Query, Answer> {
     const replica = this.member?.replica;
     // The instance has ended for another reason, so nobody else says what has become of the state.
     replica?.subscribe((event) => {
-      if (event.kind !== "failed" || replica.fileWatch?.trouble?.isDeleted !== true) return;
+      if (event.kind !== "failed" || innerOf(replica).fileWatch?.trouble?.isDeleted !== true)
+        return;
       if (event.error instanceof RaftError) this.#options.warn(event.error);
     });
     await replica?.close();
     if (this.#facade.isAttached) this.#options.companion?.stop();
   }
 
-  #companion(): LibraryCompanion<Query, Answer> {
+  #companion(): InnerCompanion<Query, Answer> {
     const { companion } = this.#options;
     const facade = this.#facade;
     return {

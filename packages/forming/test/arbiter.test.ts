@@ -1,5 +1,5 @@
 import { at } from "@quorate/core";
-import { lifeOf } from "@quorate/runtime";
+import { innerOf } from "@quorate/runtime";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { describe, expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
@@ -56,7 +56,10 @@ describe("the lease", () => {
         "unavailable",
         "unavailable",
       ]);
-      expect([lifeOf(replicaOf(second))?.isHeldBack, kindsOf(third).length]).toEqual([true, 2]);
+      expect([innerOf(replicaOf(second)).life?.isHeldBack, kindsOf(third).length]).toEqual([
+        true,
+        2,
+      ]);
       expect(second.instance.status().waitsFor).toMatch(
         /cannot renew its claim.*npx --no-install quorate continue/,
       );
@@ -128,7 +131,7 @@ describe("the lease", () => {
       backupIntervalMs: 60_000,
     });
     let changeCount = 0;
-    lifeOf(replicaOf(second))?.heldBackListeners.add(() => (changeCount += 1));
+    innerOf(replicaOf(second)).life?.heldBackListeners.add(() => (changeCount += 1));
     await world.done(replicaOf(leader).transferLeadership());
     const beganAt = world.clock.now();
     expect([await attempt(second), await attempt(leader)]).toEqual(["ok", "ok"]);

@@ -1,6 +1,7 @@
 // The log of an instance is deleted, and the instance ends before it has saved its state.
 import { assert } from "@quorate/core";
 import type { MemoryDisk } from "@quorate/wal/testing";
+import { innerOf } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { DeletableDisk } from "../../runtime/test/deletable-disk.ts";
 import { replicaOf, World } from "./world.ts";
@@ -13,8 +14,8 @@ async function rescuing(world: World) {
   await world.write(one, "a");
   disk.turn = new Promise((resolve) => world.clock.setTimer(50_000, resolve));
   disk.delete(...disk.names.filter((name) => name.endsWith(".wal")));
-  void replicaOf(one).fileWatch?.check();
-  await world.until(() => replicaOf(one).fileWatch?.trouble?.isDeleted === true);
+  void innerOf(replicaOf(one)).fileWatch?.check();
+  await world.until(() => innerOf(replicaOf(one)).fileWatch?.trouble?.isDeleted === true);
   return { one, disk };
 }
 

@@ -1,5 +1,5 @@
 import { at } from "@quorate/core";
-import { lifeOf, type ReplicaStatus } from "@quorate/runtime";
+import { innerOf, type ReplicaStatus } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { Watched } from "../../runtime/test/cluster.ts";
@@ -66,12 +66,12 @@ longTest(
     const { term } = replica.status();
     world.split([third.address]);
     for (const one of [leader, second]) wayOf(one).fail();
-    await world.until(() => lifeOf(replica)?.isHeldBack === true, 100);
+    await world.until(() => innerOf(replica).life?.isHeldBack === true, 100);
     await world.run(500);
     expect(states()).toEqual(["aborted", "aborted"]);
     for (const one of [leader, second]) wayOf(one).repair();
     world.split([]);
-    await world.until(() => lifeOf(replica)?.isHeldBack === false, 100);
+    await world.until(() => innerOf(replica).life?.isHeldBack === false, 100);
     await world.run(200);
     expect(states()).toEqual(["aborted,live", "aborted,live"]);
     expect(replica.status()).toMatchObject({ role: "leader", term });

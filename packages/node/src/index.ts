@@ -111,7 +111,7 @@ export { ReplicaWarnings } from "./replica/warnings.ts";
 export { GuestClock, NodeClock } from "./system/clock.ts";
 export { nextIteration, UnfakedClock } from "./system/unfaked-clock.ts";
 export { handOverTo } from "./network/http-handover.ts";
-export { version } from "./system/version.ts";
+export { version } from "@quorate/runtime";
 export { captureContext } from "./system/context.ts";
 export { isBun, isDeno, warnOfWeakSync } from "./system/host.ts";
 export {

@@ -1,10 +1,10 @@
 import net from "node:net";
 import { at, RaftError } from "@quorate/core";
 import { decodeHello, decodeWelcome, FrameReader, type Hello } from "@quorate/wire";
+import { version } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
 import { needs } from "../../../scripts/suite/needs.ts";
 import { readRefusal, refusalFrame, welcomeFrame } from "../src/network/handshake.ts";
-import { version } from "../src/system/version.ts";
 import { withStoppedClock } from "./stopped-clock.ts";
 import {
   connectStranger,

@@ -10,7 +10,7 @@ import {
   SimpleSpanProcessor,
 } from "@opentelemetry/sdk-trace";
 import { RaftError } from "@quorate/core";
-import { type Replica, retryingTimeoutMsOf } from "@quorate/runtime";
+import { innerOf, type Replica, retryingTimeoutMsOf } from "@quorate/runtime";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { startReplica } from "../src/forming/start-replica.ts";
 import { registeredTracer } from "../src/tracing/registered-tracer.ts";
@@ -82,13 +82,12 @@ test("the replicas of startReplica and withTracing pass on what a store reports"
     stateMachine: new MemoryLedger(),
     callTimeoutMs: 7000,
   });
-  const mark = Symbol.for("quorate.localCopy");
-  Object.defineProperty(started, mark, { value: "a host's" });
   const traced = withTracing(started, provider.getTracer("test"));
   onTestFinished(() => traced.close());
   expect(traced.id).toBe(started.id);
-  expect([retryingTimeoutMsOf(traced), Reflect.get(traced, mark)]).toEqual([7000, "a host's"]);
-  traced.background?.task("release-state").fail(new RaftError("busy", "no room"));
+  expect(innerOf(traced)).toBe(innerOf(started));
+  expect(retryingTimeoutMsOf(traced)).toBe(7000);
+  innerOf(traced).background?.task("release-state").fail(new RaftError("busy", "no room"));
   expect(started.status().failingTasks).toMatchObject([{ name: "release-state" }]);
 });
 

@@ -1,7 +1,18 @@
 // `@quorate/runtime` within this repository: what users get, and what only our own packages may use.
 export * from "./index.ts";
 
-export type { InnerHost, LibraryCompanion, LibraryHost } from "./api/companion.ts";
+export type { InnerCompanion, InnerHost } from "./inner/companion.ts";
+export { InstanceLife, rejoiningReason, rejoiningRefusal } from "./inner/life.ts";
+export {
+  backUpTo,
+  setInner,
+  innerOf,
+  type InnerReplica,
+  type LocalCopy,
+  type Observe,
+  retryingTimeoutMsOf,
+} from "./inner/replica.ts";
+export { version } from "./inner/version.ts";
 export type { BufferPort } from "./api/buffers.ts";
 export { fileCheckMs, type FileTrouble } from "./api/file-watch.ts";
 export { deservesNotice, ranked } from "./api/finding.ts";
@@ -26,7 +37,7 @@ export { RequestTable } from "./calls/request-table.ts";
 export { noCompanion } from "./calls/companion-link.ts";
 export { optionFor, withOptionNames } from "./api/option-names.ts";
 export { reworded } from "./api/reworded.ts";
-export { backUpTo, noQuery } from "./disk/backups.ts";
+export { noQuery } from "./disk/backups.ts";
 export { instancesOf, type NextLoss, nextLoss, type InstanceWithRole } from "./explain/loss.ts";
 export { blockedPeerHint } from "./network/contacts.ts";
 export { spareVoters } from "./base/majority.ts";
@@ -87,19 +98,12 @@ export {
   withHandover,
 } from "./observe/event-words.ts";
 export { Events, isPassive, passive } from "./base/events.ts";
-export { type Observe, observeOf, setObserve } from "./observe/added-observers.ts";
-export { closeWasCalled, setCloseWasCalled } from "./observe/close-calls.ts";
 export { loadObserver, LoadRing, sampleCountMax } from "./observe/load.ts";
 export { Recent } from "./observe/recent.ts";
 export { lastEventsOfLeader } from "./observe/role-monitor.ts";
 export { checkWanted, isSignal, listen, whenAborted } from "./options/abort-signal.ts";
 export { bytesOf } from "./options/bytes.ts";
-export { retryingTimeoutMsOf, setCallTimeout } from "./options/call-timeout.ts";
-export {
-  checkCommandBytes,
-  commandBytesMaxOf,
-  setCommandBytesMax,
-} from "./options/command-size.ts";
+export { checkCommandBytes } from "./options/command-size.ts";
 export {
   checkCallOptions,
   checkIfIndex,
@@ -128,13 +132,6 @@ export {
 } from "./options/state-machine.ts";
 export { applyAsPromised } from "./state/lent-commands.ts";
 export { Envelope, stampOf } from "./sessions/command.ts";
-export {
-  InstanceLife,
-  lifeOf,
-  rejoiningReason,
-  rejoiningRefusal,
-  setLife,
-} from "./sessions/life.ts";
 export { decodeSessionRecord, encodeSessionRecord } from "./sessions/records.ts";
 export { SequenceWindow } from "./sessions/sequence-window.ts";
 export { idempotencyKeyOf, onceTtlMs, outcomeOfNamed, proposeWithKey } from "./sessions/once.ts";
@@ -184,8 +181,7 @@ export {
   withRegistry,
 } from "./versions/registry.ts";
 export { voterRefusal } from "./versions/words.ts";
-export type { ContinuationPlan } from "./api/forming.ts";
-export type { BackgroundTask, TaskName } from "./api/background.ts";
+export type { BackgroundTask, TaskName } from "./time/background-task.ts";
 export { OverwritingBuffers } from "./testing/overwriting-buffers.ts";
 export { bottlenecks } from "./api/observations.ts";
 export { Overtaking } from "./network/overtaking.ts";
@@ -202,6 +198,5 @@ export { type FlightGlance, FlightReplay, type FlightStep } from "./flight/repla
 export { onceKeyBytesMax } from "./sessions/limits.ts";
 export { pipeBackup } from "./disk/piped-backup.ts";
 export { Pipe } from "./time/pipe.ts";
-export { setTarget, targetOf } from "./sessions/target.ts";
 export { newSnapshotId } from "./snapshots/source.ts";
 export { randomUint52 } from "./base/random.ts";

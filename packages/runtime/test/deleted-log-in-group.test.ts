@@ -1,5 +1,5 @@
 // What a member does after the deletion of its log, if other members may have the data.
-import { backUpTo } from "@quorate/runtime";
+import { backUpTo, innerOf } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { describe, expect, test, vi } from "vitest";
 import { ElectionQueue } from "../src/leadership/election-queue.ts";
@@ -35,7 +35,7 @@ describe("a member of three", () => {
   test("fails only when the idle members that have lost their files too have saved", async () => {
     const scene = await Scene.of(3);
     for (const id of [1, 2, 3]) scene.disk(id).delete();
-    void scene.cluster.node(2).replica.fileWatch?.check();
+    void innerOf(scene.cluster.node(2).replica).fileWatch?.check();
     await scene.untilFailed(2);
     for (const id of [1, 2, 3]) expect(await scene.saved(id)).toEqual(["before"]);
   });

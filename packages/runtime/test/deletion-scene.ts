@@ -1,5 +1,5 @@
 import { at, type NodeId } from "@quorate/core";
-import { explain } from "@quorate/runtime";
+import { explain, innerOf } from "@quorate/runtime";
 import { newestSnapshotName, openSnapshot } from "@quorate/wal";
 import { expect } from "vitest";
 import { Cluster, type Member, type Watched } from "./cluster.ts";
@@ -52,7 +52,7 @@ export class Scene {
   /** Writes once, and lets time pass until node `id` has the proof. */
   async untilProof(id: NodeId, writer: NodeId = id): Promise<void> {
     await this.cluster.write(this.cluster.node(writer), "after");
-    const { fileWatch } = this.cluster.node(id).replica;
+    const { fileWatch } = innerOf(this.cluster.node(id).replica);
     await this.cluster.within(2500, () => fileWatch?.trouble?.isDeleted === true, 1);
   }
 

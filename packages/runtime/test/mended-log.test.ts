@@ -1,6 +1,6 @@
 // A replica whose open segment still exists replaces other deleted files with a new snapshot.
 import { at, RaftError } from "@quorate/core";
-import { explain } from "@quorate/runtime";
+import { explain, innerOf } from "@quorate/runtime";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test, vi } from "vitest";
 import type { DeletableDisk } from "./deletable-disk.ts";
@@ -70,7 +70,7 @@ test.for<[string, (disk: DeletableDisk) => string[]]>([
       );
       return undefined;
     };
-    await cluster.done(cluster.node(1).replica.fileWatch?.check());
+    await cluster.done(innerOf(cluster.node(1).replica).fileWatch?.check());
     memory.intercept = () => undefined;
     await cluster.stop(1);
 
@@ -200,7 +200,11 @@ test.for(["fails", "hangs"])("a member whose new snapshot %s withdraws", async (
   scene.disk(1).delete(snapshotOf(scene.disk(1)));
   await scene.writeFor(2600);
   const write = cluster.propose(member, "held", 600_000);
-  await cluster.within(61_000, () => member.replica.fileWatch?.trouble?.isDeleted === true, 500);
+  await cluster.within(
+    61_000,
+    () => innerOf(member.replica).fileWatch?.trouble?.isDeleted === true,
+    500,
+  );
   await cluster.run(3000, 100);
   expect(write.code).not.toBe("resolved");
 });
@@ -213,7 +217,7 @@ test("a member withdraws if a lost segment has entries that it has not applied",
   const lost = segmentsOf(scene.disk(1)).slice(1, 2);
   expect(segmentsOf(scene.disk(1)).length).toBeGreaterThan(3);
   scene.disk(1).delete(...lost);
-  await cluster.done(cluster.node(1).replica.fileWatch?.check());
+  await cluster.done(innerOf(cluster.node(1).replica).fileWatch?.check());
   expect(stateOf(cluster.node(1))).toBe("failed");
   expect(segmentsOf(scene.disk(1)).filter((name) => lost.includes(name))).toEqual([]);
 });
@@ -232,7 +236,7 @@ test.for(["fails", "hangs"])(
       else vi.spyOn(disk, "list").mockRejectedValue(new RaftError("storage_failed", "EMFILE"));
     });
     disk.delete(at(segmentsOf(disk), 1));
-    void cluster.node(1).replica.fileWatch?.check();
+    void innerOf(cluster.node(1).replica).fileWatch?.check();
     await cluster.run(70_000, 500);
     expect(stateOf(cluster.node(1))).toBe("failed");
   },

@@ -1,5 +1,5 @@
 import { assert, at, RaftError } from "@quorate/core";
-import { decodeSessionCommand, lifeOf } from "@quorate/runtime";
+import { decodeSessionCommand, innerOf } from "@quorate/runtime";
 import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { decodeStoreCommand } from "../src/format/command.ts";
@@ -165,7 +165,7 @@ test("a write that waits for a read does not carry its session into another grou
   assert(replica !== undefined, "it has joined");
   const propose = vi.spyOn(replica, "propose");
   await world.done(store.write(put("old")));
-  for (const isHeldBack of [true, false]) lifeOf(replica)?.setHeldBack(isHeldBack);
+  for (const isHeldBack of [true, false]) innerOf(replica).life?.setHeldBack(isHeldBack);
   const { promise: resumed, resolve: resume } = Promise.withResolvers<void>();
   const lateRead: typeof replica.read = (query) => resumed.then(() => replica.read(query));
   vi.spyOn(replica, "read").mockImplementationOnce(lateRead).mockImplementationOnce(lateRead);

@@ -16,4 +16,3 @@ export { decodeTypedResult } from "./machine/result.ts";
 export { readImage, readSaved } from "./machine/snapshot.ts";
 export { decodeData } from "./values/decoder.ts";
 export { encodeData } from "./values/encoder.ts";
-export { type LocalCopy, withLocalCopy } from "./machine/local-copy.ts";

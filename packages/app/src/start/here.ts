@@ -19,7 +19,7 @@ import {
   storeObjectBytesMax,
   type Warn,
 } from "@quorate/node";
-import { type Clock, type Observe, observeOf, Scope } from "@quorate/runtime";
+import { type Clock, innerOf, type Observe, Scope } from "@quorate/runtime";
 import { GroupOverview } from "@quorate/server/internal";
 import { startAlone } from "./alone.ts";
 import type { AnyStoreOptions, ReplicaSettings } from "./options.ts";
@@ -42,7 +42,7 @@ export interface ApplicationPorts {
   readonly proxies?: Proxies | undefined;
   /** Called as soon as there is an instance, before it has joined. */
   readonly onInstance?: (instance: Departing) => void;
-  /** Present if the application runs on another thread: see `Companion`. */
+  /** Present if the application runs on another thread: see `InnerCompanion`. */
   readonly afterProposers?: (then: () => void) => void;
 }
 
@@ -75,12 +75,11 @@ export async function runHere(
   const running = await runMember(
     { platform, applicationId, uptime: machineUptime(), ...limits, signal },
     async (program) => {
+      const { afterProposers } = ports;
+      const companion = { ...overview.companion(program.companion), afterProposers };
       const started = await start(options, ports, {
         stateMachine: program.stateMachine,
-        companion: {
-          ...overview.companion(program.companion),
-          afterProposers: ports.afterProposers,
-        },
+        companion,
         observer: overview.observer(options.observer),
         leadsAlone: options.leadsAlone ?? program.leadsAlone,
         isMemoryFull: options.isMemoryFull ?? program.isMemoryFull,
@@ -91,7 +90,7 @@ export async function runHere(
   );
   assert(directories !== undefined, "a member that runs was started");
   const { ownDirectory, currentDirectory } = directories;
-  const observe = observeOf(running.replica);
+  const observe = innerOf(running.replica).observe;
   assert(observe !== undefined, "the replica runs on this thread");
   return {
     ...running,

@@ -17,7 +17,7 @@ import {
   secretsIn,
   type Warn,
 } from "@quorate/node";
-import { allEnded, checkWanted, setCallTimeout } from "@quorate/runtime";
+import { allEnded, checkWanted } from "@quorate/runtime";
 import type { ApplicationMember, ApplicationPorts } from "../start/here.ts";
 import type { AnyStoreOptions } from "../start/options.ts";
 import { RemoteOverview } from "./overview.ts";
@@ -89,7 +89,6 @@ export async function runOnThread(
     claimedPath: claimed?.path,
   };
   const running = await connection.open(request, signal);
-  setCallTimeout(running.replica, options.callTimeoutMs);
   return {
     ...running,
     overview: new RemoteOverview(thread.link),

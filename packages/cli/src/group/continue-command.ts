@@ -1,6 +1,6 @@
 import { hasCode, RaftError } from "@quorate/core";
 import { askInDirectory, type ControlReport } from "@quorate/node";
-import type { ContinuationPlan } from "@quorate/runtime";
+import type { ContinuationPlan } from "@quorate/forming";
 import type { Command } from "commander";
 import { ask } from "../shell/ask.ts";
 import { CommandError, type Done, exitStatus } from "../shell/exit-status.ts";

@@ -1,4 +1,9 @@
-import { type Companion, type Replica, type StateMachine, whenAborted } from "@quorate/runtime";
+import {
+  type InnerCompanion,
+  type Replica,
+  type StateMachine,
+  whenAborted,
+} from "@quorate/runtime";
 import {
   Activities,
   type KvAnswer,
@@ -28,7 +33,7 @@ export interface MemberPorts extends Omit<StoreMemberOptions, "clock" | "warn" |
 /** The options that make a replica, or an instance, run a member of a store. */
 export interface MemberProgram {
   readonly stateMachine: StateMachine<KvQuery, KvAnswer>;
-  readonly companion: Companion<KvQuery, KvAnswer>;
+  readonly companion: InnerCompanion<KvQuery, KvAnswer>;
   readonly isMemoryFull: () => boolean;
 }
 

@@ -1,5 +1,5 @@
 import { ignoreError } from "@quorate/core";
-import { type AbortSignalLike, checkWanted, lifeOf, type Replica } from "@quorate/runtime";
+import { type AbortSignalLike, checkWanted, innerOf, type Replica } from "@quorate/runtime";
 import {
   type Activities,
   counterMemoryOf,
@@ -118,7 +118,7 @@ export async function runMember(
     const started = await start({ ...program, leadsAlone: true }, member);
     const { replica, isAlone = false } = started;
     attach(replica);
-    if ((isAlone || lifeOf(replica) !== undefined) && ports.formatMax !== 1) {
+    if ((isAlone || innerOf(replica).life !== undefined) && ports.formatMax !== 1) {
       // After one read, the status and local reads are current, even in a group that was just
       // founded. If the member cannot serve, the application's own calls will report why.
       const consistency = isAlone ? "linearizable" : "local";
@@ -155,7 +155,7 @@ export async function storeOverMember(
         const memory = await counterMemoryOf(member, ports.platform.random.uint32());
         return memory && new CounterTable(memory);
       },
-      instance: lifeOf(replica),
+      instance: innerOf(replica).life,
     };
     return front(platform, member);
   } catch (error) {

@@ -242,6 +242,7 @@ export class MemberConnection<Request> {
       remote: link.remote(),
       facts,
       commandBytesMax,
+      callTimeoutMs: this.#ports.callTimeoutMs,
       events: this.#events,
       life: this.#outline.life && this.#life,
       id: () => this.#outline.id,

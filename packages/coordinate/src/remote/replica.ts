@@ -12,7 +12,7 @@ import {
   type ReplicaEvent,
   type ReplicaMembers,
   type ReplicaStatus,
-  setLife,
+  setInner,
   type SnapshotTaken,
 } from "@quorate/runtime";
 import type { KvAnswer, KvQuery } from "@quorate/store";
@@ -25,6 +25,7 @@ export interface RemoteReplicaDeps {
   readonly remote: Remote<ReplicaProtocol>;
   readonly facts: RemoteFacts;
   readonly commandBytesMax: number;
+  readonly callTimeoutMs: number | undefined;
   readonly events: Events;
   /** This thread's copy of the state of the instance. Undefined for a fixed member. */
   readonly life: InstanceLife | undefined;
@@ -38,7 +39,7 @@ export class RemoteReplica implements Replica<KvQuery, KvAnswer> {
   readonly #deps: RemoteReplicaDeps;
 
   constructor(deps: RemoteReplicaDeps) {
-    const { remote, facts, life } = deps;
+    const { remote, facts, life, callTimeoutMs } = deps;
     this.#deps = deps;
     this.members = new MembersCalls({
       list: () => facts.current("members"),
@@ -50,7 +51,7 @@ export class RemoteReplica implements Replica<KvQuery, KvAnswer> {
           options.signal,
         ),
     });
-    if (life !== undefined) setLife(this, life);
+    setInner(this, { life, callTimeoutMs });
   }
 
   get id(): NodeId {

@@ -1,5 +1,5 @@
 import { none, RaftError } from "@quorate/core";
-import { lifeOf } from "@quorate/runtime";
+import { innerOf } from "@quorate/runtime";
 import {
   counterMemoryOf,
   encodeStoreSnapshot,
@@ -89,7 +89,7 @@ function serveState(link: Link, member: StoreMember): void {
 }
 
 function serveReplica(link: Link, { replica, callTimeoutMs }: RunningMember): void {
-  const life = lifeOf(replica);
+  const life = innerOf(replica).life;
   const inGroup = (originCount: number): RunningMember["replica"] => {
     if (originCount === (life?.originCount ?? 1)) return replica;
     throw new RaftError("unavailable", "this instance has joined another group meanwhile");
@@ -97,7 +97,7 @@ function serveReplica(link: Link, { replica, callTimeoutMs }: RunningMember): vo
   link.serve<ReplicaProtocol>({
     propose: ([count, command, sent], call) =>
       inGroup(count).propose(command, writeOptions(sent, call, callTimeoutMs)),
-    noteOverload: ([refusingMs]) => replica.noteOverload?.(refusingMs),
+    noteOverload: ([refusingMs]) => innerOf(replica).noteOverload?.(refusingMs),
     readKey: ([count, query, sent], call) => {
       const fitsAnyGroup = (sent?.atLeast ?? none) === none;
       return (fitsAnyGroup ? replica : inGroup(count)).read(query, servedOptions(sent, call));

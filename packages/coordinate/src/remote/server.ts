@@ -2,8 +2,8 @@ import { asError, assert, expected, ignoreError, none, RaftError } from "@quorat
 import {
   type AbortSignalLike,
   type Clock,
+  innerOf,
   type InstanceLife,
-  lifeOf,
   type ReplicaEvent,
   Scope,
   whenAborted,
@@ -115,7 +115,7 @@ export class MemberServer<Request> {
 
   #serve(running: RunningMember): Facts {
     const { member, replica, stopped } = running;
-    const life = lifeOf(replica);
+    const life = innerOf(replica).life;
     const facts = serveCalls(this.#link, running);
     this.#running = { ...running, life, facts };
     this.#memberCount = replica.members.list().members.length;
@@ -222,7 +222,7 @@ export class MemberServer<Request> {
     await instance?.finish();
     const replica = this.#running?.replica;
     // A member whose log was deleted may be saving the last copy of the data.
-    await replica?.fileWatch?.finish();
+    await innerOf(replica).fileWatch?.finish();
     const status = replica?.status();
     if (status?.role !== "leader" || status.voters.length < 2) return;
     await replica?.transferLeadership(undefined, { timeoutMs: handOverMs }).catch(expected);

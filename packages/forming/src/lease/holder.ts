@@ -28,7 +28,7 @@
 // docs/internals/forming.md, which also lists the exceptions: above all an operator's `quorate continue`, and a
 // takeover by new instances while no named voter can be reached.
 import { expected, type NodeId, none, RaftError } from "@quorate/core";
-import { type Clock, type InnerHost, type Random, Scope } from "@quorate/runtime";
+import { type Clock, type InnerHost, innerOf, type Random, Scope } from "@quorate/runtime";
 import type { ClaimRequest, Written } from "../backup/claims.ts";
 import { lastNumberIn } from "../backup/layout.ts";
 import { hasClaim, type TargetScan } from "../backup/rights.ts";
@@ -59,7 +59,7 @@ export interface HolderDeps {
   readonly random: Random;
   readonly policy: Policy;
   readonly gate: Gate;
-  readonly link: Pick<InnerHost<never, unknown>, "node" | "ask" | "proposeLease" | "restoredIndex">;
+  readonly link: Pick<InnerHost<never, unknown>, "node" | "ask" | "proposeLease" | "replica">;
   /**
    * The group's origin, which is its unique id, and its `standing`: what the member knows of its past claims. There,
    * `confirmed` is the latest claim that a leader is known to have written, and has nothing to do with the
@@ -283,7 +283,7 @@ export class LeaseHolder {
     } = this.#deps;
     this.#refresh();
     const permit = sentPermitOf(this.#permit(isDraining), gate.clock.now());
-    const restoredIndex = link.restoredIndex?.() ?? none;
+    const restoredIndex = innerOf(link.replica).restoredIndex?.() ?? none;
     return (
       permit && {
         permit,

@@ -1,10 +1,11 @@
 // What `quorate continue` shows before it asks.
 import { type NodeId, punctuated } from "@quorate/core";
-import { type ContinuationPlan, shortOrigin, span } from "@quorate/runtime";
+import { shortOrigin, span } from "@quorate/runtime";
 import { electorIn, type Loss, logsIn, type Newest, newestIn } from "./loss.ts";
 import { canResume, pauseOf, type Permit } from "./permit.ts";
 import { stepOfSeeker } from "./seeker.ts";
 import { type Announcement, isOneGroup, joinsIn, membersIn, refusalIn, type View } from "./view.ts";
+import type { ContinuationPlan } from "./continuation-plan.ts";
 
 type AddressOf = (id: NodeId) => string | undefined;
 

@@ -1,5 +1,5 @@
 import { expected, none } from "@quorate/core";
-import { type CallOptions, type Clock, type Replica, Scope } from "@quorate/runtime";
+import { type CallOptions, type Clock, innerOf, type Replica, Scope } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
 import type { Change } from "./changes.ts";
 import { encodeChanges } from "./format.ts";
@@ -153,7 +153,7 @@ export class Catalog {
   }
 
   async #propose(): Promise<void> {
-    const task = this.replica.background?.task("change-catalog");
+    const task = innerOf(this.replica).background?.task("change-catalog");
     const retryMs = this.#electionMs / 10;
     let batch: Submission[] = [];
     while (this.#scope.isRunning && (batch = this.#filled(batch)).length > 0) {

@@ -1,5 +1,5 @@
 import { RaftError, shown } from "@quorate/core";
-import { fileCheckMs, Scope, StopSignal } from "@quorate/runtime";
+import { fileCheckMs, innerOf, Scope, StopSignal } from "@quorate/runtime";
 import type { GroupLimits } from "../api/host.ts";
 import type { GroupId } from "../api/ids.ts";
 import { copyOn, groupIdsOf, type NameRecord } from "../catalog/state.ts";
@@ -158,7 +158,7 @@ export class Copies {
   /** Resolves once each copy has its files, or has ended. A copy without them first saves its state. */
   async checkFiles(): Promise<unknown> {
     await this.#followDeletion();
-    return Promise.all([...this.all()].map(async ({ copy }) => copy?.fileWatch?.check()));
+    return Promise.all([...this.all()].map(async ({ copy }) => innerOf(copy).fileWatch?.check()));
   }
 
   /** Hands over the leaderships, and closes all copies. */
@@ -179,7 +179,7 @@ export class Copies {
     for (let count = -1; deleted.size > count && scope.isRunning;) {
       count = deleted.size;
       const replicas = [catalog.replica, ...[...this.all()].map(({ copy }) => copy)];
-      const watches = replicas.flatMap((replica) => replica?.fileWatch ?? []);
+      const watches = replicas.flatMap((replica) => innerOf(replica).fileWatch ?? []);
       for (const watch of watches) if (!deleted.has(watch)) void watch.check();
       await scope.sleep(fileCheckMs);
       for (const watch of watches) if (watch.trouble?.isDeleted === true) deleted.add(watch);

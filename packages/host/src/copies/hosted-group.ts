@@ -5,6 +5,7 @@ import {
   createLog,
   type Disk,
   type FileTrouble,
+  innerOf,
   type LogContent,
   newIncarnation,
   type Random,
@@ -282,7 +283,7 @@ export class HostedGroup implements GroupPlace {
 
   /** A copy that is being opened has no status yet, so the catalog's replica reports it if that hangs. */
   #watched(opening: Promise<void>): Promise<void> {
-    const task = this.#deps.catalog.replica.background?.task("open-copy");
+    const task = innerOf(this.#deps.catalog.replica).background?.task("open-copy");
     const what = `the state machine or the log of the group ${JSON.stringify(this.name)}`;
     return task?.watch(what, openingMsMax, opening) ?? opening;
   }
@@ -394,7 +395,7 @@ export class HostedGroup implements GroupPlace {
       throw error;
     }
     this.pauseFactor = 1;
-    const { fileWatch } = this.#open.replica;
+    const { fileWatch } = innerOf(this.#open.replica);
     this.#open.replica.subscribe((event) => this.#onEvent(event, fileWatch?.trouble));
     // The whole data directory may be going, and take a saved state with it.
     if (fileWatch) fileWatch.onDeleted = () => this.#deps.followDeletion();

@@ -3,6 +3,7 @@ import {
   type Clock,
   explain,
   type Finding,
+  innerOf,
   ranked,
   type Replica,
   type ReplicaStatus,
@@ -127,7 +128,8 @@ export class Inspector implements HostInspector {
   }
 
   isReady(isLocal: boolean): boolean {
-    if (this.#deps.isClosed() || this.catalog.fileWatch?.trouble?.isDeleted === true) return false;
+    if (this.#deps.isClosed() || innerOf(this.catalog).fileWatch?.trouble?.isDeleted === true)
+      return false;
     return isLocal || this.#deps.startup.isReady();
   }
 

@@ -4,6 +4,7 @@ import {
   explain,
   type Finding,
   type FindingCode,
+  innerOf,
   type Replica,
   type ReplicaStatus,
   sectionOfFinding,
@@ -28,11 +29,11 @@ const electionCodes: readonly FindingCode[] = [
  * reports. The copy belongs to the group `name`, or else to the catalog.
  */
 export function noteFailing(
-  replica: Pick<Replica<never, unknown>, "mayBeStrained" | "status">,
+  replica: Pick<Replica<never, unknown>, "status">,
   name: string | undefined,
   warnings: HostWarnings,
 ): void {
-  if (name !== undefined && replica.mayBeStrained !== true) return;
+  if (name !== undefined && innerOf(replica).mayBeStrained?.() !== true) return;
   const status = replica.status();
   for (const finding of explain(status)) {
     if (finding.code === "member_slow") {

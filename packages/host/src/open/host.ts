@@ -11,12 +11,13 @@ import {
   allEnded,
   type CallOptions,
   type Finding,
+  innerOf,
   type Random,
   refuse,
   type Replica,
   type ReplicaEvent,
   type Scope,
-  setCloseWasCalled,
+  setInner,
   StopSignal,
 } from "@quorate/runtime";
 import type { GroupOptions, Host, HostMembers, Shards, ShardsOptions } from "../api/host.ts";
@@ -75,7 +76,7 @@ export class RunningHost implements Host {
   constructor(parts: HostParts) {
     this.id = parts.id;
     this.#parts = { ...parts, signal: new StopSignal() };
-    setCloseWasCalled(this, () => this.#closeWasCalled);
+    setInner(this, { closeWasCalled: () => this.#closeWasCalled });
     this.members = new Members(this.#parts);
     this.#watch = new Watch(parts);
     this.inspector = new Inspector({
@@ -92,7 +93,7 @@ export class RunningHost implements Host {
     });
     parts.router.serve((id) => parts.copies.find(id));
     parts.catalog.replica.subscribe((event) => this.#onEvent(event));
-    const { fileWatch } = parts.catalog.replica;
+    const { fileWatch } = innerOf(parts.catalog.replica);
     // The host ends with its catalog. Idle copies have not noticed yet if their logs were deleted too.
     if (fileWatch !== undefined) fileWatch.onDeleted = () => parts.copies.checkFiles();
     const unlisten = parts.catalog.onChange(() => {

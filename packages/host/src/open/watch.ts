@@ -1,5 +1,5 @@
 import { isMember, membersOf, type NodeId, none, RaftError } from "@quorate/core";
-import { type Clock, explain, routinely, type Timer } from "@quorate/runtime";
+import { type Clock, explain, innerOf, routinely, type Timer } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
 import type { Links } from "../api/links.ts";
 import type { Catalog } from "../catalog/catalog.ts";
@@ -122,7 +122,9 @@ export class Watch {
       this.#planner.wake();
       const copy = copies.find(id)?.copy;
       if (isAnySilent || copy === undefined) continue;
-      const failing = copy.background?.failing()?.find(({ name }) => name === "move-copy");
+      const failing = innerOf(copy)
+        .background?.failing()
+        ?.find(({ name }) => name === "move-copy");
       warnings.note("overdue", nameOf(group), (groups) => overdue(groups, failing?.reason));
     }
     // Whatever was under way during a pause seems stalled, until it has had the time to finish.

@@ -2,6 +2,7 @@ import type { NodeId, RoleKind, Term } from "@quorate/core";
 import {
   backoffMs,
   type Clock,
+  innerOf,
   leadershipWaits,
   type Replica,
   type ReplicaEvent,
@@ -161,7 +162,7 @@ export class LeaderReturn {
       const isReady = progress.some(({ id, kind }) => id === to && kind === "replicate");
       const count = isReady ? ++this.#offerCount : 1;
       this.#notBeforeMs = clock.now() + backoffMs(count, { firstMs: electionMs, longestMs });
-      if (isReady) await this.#replica.offerLeadership?.(to);
+      if (isReady) await innerOf(this.#replica).offerLeadership?.(to);
     }
     this.#isTrying = false;
     // If the target cannot be reached, `onBack` schedules the next attempt.

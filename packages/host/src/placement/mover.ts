@@ -3,6 +3,7 @@ import {
   type BackgroundTask,
   type CallOptions,
   type Clock,
+  innerOf,
   type Replica,
   type ReplicaMembers,
   Scope,
@@ -31,8 +32,9 @@ export class Mover {
   readonly #deps: MoverDeps;
   #work: { readonly key: string; readonly stop: StopSignal } | undefined;
 
-  constructor({ members, background }: Replica<never, unknown>, deps: MoverDeps) {
-    this.#task = background?.task("move-copy");
+  constructor(replica: Replica<never, unknown>, deps: MoverDeps) {
+    const { members } = replica;
+    this.#task = innerOf(replica).background?.task("move-copy");
     this.#members = members;
     this.#deps = deps;
   }

@@ -1,5 +1,5 @@
 import { expected, membersOf, type NodeId, RaftError } from "@quorate/core";
-import type { Clock } from "@quorate/runtime";
+import { type Clock, innerOf } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { plan } from "./rules.ts";
@@ -123,7 +123,8 @@ export class Planner {
 
   async #changeVoters(): Promise<void> {
     const { catalog } = this.#deps;
-    const { id, members, background } = catalog.replica;
+    const { id, members } = catalog.replica;
+    const { background } = innerOf(catalog.replica);
     const { confState, index } = members.list();
     const isFit = (host: NodeId): boolean =>
       this.#deps.isAlive(host) && catalog.state.drains.get(host) !== "leaving";

@@ -14,6 +14,7 @@ import {
   type Disk,
   Events,
   lastEventsOfLeader,
+  type LocalCopy,
   MembersCalls,
   notLeaderOf,
   type ReadOptions,
@@ -23,14 +24,12 @@ import {
   type ReplicaMembers,
   type ReplicaStatus,
   Scope,
-  setCallTimeout,
-  setCommandBytesMax,
+  setInner,
   type SharedPath,
   type SnapshotTaken,
   type TermOption,
   withoutLeadership,
 } from "@quorate/runtime";
-import { type LocalCopy, withLocalCopy } from "@quorate/typed";
 import type { GroupLimits } from "../api/host.ts";
 import type { ValueBytes } from "../api/ports.ts";
 import { absentMembers, absentStatus } from "./absent.ts";
@@ -62,7 +61,6 @@ type CallKind = "proposals" | "reads" | "calls";
 export class Handle implements Replica<unknown, unknown> {
   readonly members: ReplicaMembers;
   readonly localCopy: LocalCopy;
-  readonly callTimeoutMs: number | undefined;
   readonly #deps: HandleDeps;
   readonly #route: Route;
   readonly #events: Events;
@@ -100,9 +98,6 @@ export class Handle implements Replica<unknown, unknown> {
       onChange: () => this.#onChange(),
       onEvent: (event) => this.#onEvent(event),
     });
-    this.callTimeoutMs = deps.limits.callTimeoutMs;
-    setCallTimeout(this, this.callTimeoutMs);
-    setCommandBytesMax(this, deps.limits.raft?.commandBytesMax ?? commandBytesDefault);
     this.localCopy = {
       name: route.place.name,
       current: () => (this.#end === undefined ? route.copy : undefined),
@@ -115,7 +110,13 @@ export class Handle implements Replica<unknown, unknown> {
         return () => void this.#watchers.delete(watcher);
       },
     };
-    withLocalCopy(this, this.localCopy);
+    setInner(this, {
+      localCopy: this.localCopy,
+      callTimeoutMs: deps.limits.callTimeoutMs,
+      commandBytesMax: deps.limits.raft?.commandBytesMax ?? commandBytesDefault,
+      waitsForLeader: () => this.#waitsForLeader(),
+      backUpTo: (disk, options) => this.#backUpTo(disk, options),
+    });
   }
 
   get id(): NodeId {
@@ -191,23 +192,6 @@ export class Handle implements Replica<unknown, unknown> {
     return this.#end === undefined ? status : { ...withoutLeadership(status), state: this.#end };
   }
 
-  /** See `Proposer.waitsForLeader`. Without a copy, a command may be with a leader that is not known here. */
-  waitsForLeader(): boolean {
-    if (this.#queue?.isCongested === true) return true;
-    for (const search of this.#searches) if (search.isElsewhere) return false;
-    return this.#route.leader === none;
-  }
-
-  async backUpTo(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
-    this.#check("calls", options);
-    const { copy } = this.#route;
-    if (copy !== undefined) return backUpTo(copy, disk, options).catch(this.#rethrow);
-    throw new RaftError(
-      "unavailable",
-      "this host has no voting copy of the group: use backUpGroup, which works on every host",
-    );
-  }
-
   flightRecord(): Uint8Array | undefined {
     return this.#route.place.copy?.flightRecord();
   }
@@ -219,6 +203,23 @@ export class Handle implements Replica<unknown, unknown> {
   /** Ends this handle only. The other hosts rely on the copy here, which runs until the host is closed. */
   async close(): Promise<void> {
     this.#stop("closed");
+  }
+
+  /** Without a copy, a command may be with a leader that is not known here. */
+  #waitsForLeader(): boolean {
+    if (this.#queue?.isCongested === true) return true;
+    for (const search of this.#searches) if (search.isElsewhere) return false;
+    return this.#route.leader === none;
+  }
+
+  async #backUpTo(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
+    this.#check("calls", options);
+    const { copy } = this.#route;
+    if (copy !== undefined) return backUpTo(copy, disk, options).catch(this.#rethrow);
+    throw new RaftError(
+      "unavailable",
+      "this host has no voting copy of the group: use backUpGroup, which works on every host",
+    );
   }
 
   async #proposeAnywhere(

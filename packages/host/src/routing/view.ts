@@ -1,13 +1,11 @@
 import {
-  commandBytesMaxOf,
+  backUpTo,
   ForwardingReplica,
+  innerOf,
   type ReplicaEvent,
   type ReplicaMembers,
-  setCallTimeout,
-  setCommandBytesMax,
-  setTarget,
+  setInner,
 } from "@quorate/runtime";
-import { withLocalCopy } from "@quorate/typed";
 import type { Handle } from "./handle.ts";
 
 /**
@@ -29,14 +27,17 @@ export class HandleView extends ForwardingReplica<unknown, unknown> {
     this.members = shared.members;
     this.#target = shared;
     this.#newHandle = newHandle;
-    setTarget(this, () => this.#target);
-    setCallTimeout(this, shared.callTimeoutMs);
-    setCommandBytesMax(this, commandBytesMaxOf(shared));
-    withLocalCopy(this, {
-      name: shared.localCopy.name,
-      current: () => this.#target.localCopy.current(),
-      plan: () => this.#target.localCopy.plan(),
-      onChange: (watcher) => this.#listen((handle) => handle.localCopy.onChange(watcher)),
+    setInner(this, {
+      ...innerOf(shared),
+      target: () => this.#target,
+      waitsForLeader: () => innerOf(this.#target).waitsForLeader?.() === true,
+      backUpTo: (disk, options) => backUpTo(this.#target, disk, options),
+      localCopy: {
+        name: shared.localCopy.name,
+        current: () => this.#target.localCopy.current(),
+        plan: () => this.#target.localCopy.plan(),
+        onChange: (watcher) => this.#listen((handle) => handle.localCopy.onChange(watcher)),
+      },
     });
   }
 

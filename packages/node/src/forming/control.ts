@@ -6,8 +6,8 @@
 import type { Socket } from "node:net";
 import { resolve } from "node:path";
 import { isErrorCode, messageOf, RaftError } from "@quorate/core";
-import type { Instance } from "@quorate/forming";
-import { type ContinuationPlan, Scope, shortListOf } from "@quorate/runtime";
+import type { ContinuationPlan, Instance } from "@quorate/forming";
+import { Scope, shortListOf } from "@quorate/runtime";
 import {
   decodeJson,
   kindOf,

@@ -1,5 +1,4 @@
-import type { BackupTarget } from "@quorate/forming";
-import type { FormingOptions } from "@quorate/runtime";
+import type { BackupTarget, FormingOptions } from "@quorate/forming";
 import type { AnyStartOptions } from "../replica/options.ts";
 import type { Discover } from "./discovery.ts";
 

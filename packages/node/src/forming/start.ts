@@ -1,12 +1,6 @@
 import { ignoreError } from "@quorate/core";
-import { type BackupTarget, Instance } from "@quorate/forming";
-import {
-  checkWanted,
-  type Disk,
-  type FormingOptions,
-  registryOf,
-  setCallTimeout,
-} from "@quorate/runtime";
+import { type BackupTarget, type FormingOptions, Instance } from "@quorate/forming";
+import { checkWanted, type Disk, registryOf } from "@quorate/runtime";
 import { type Address, isWildcard, parseAddress } from "../addresses/address.ts";
 import type { Proxies } from "../backup/proxies.ts";
 import { backupSettingOf, backupTargetOf } from "../backup/target-of.ts";
@@ -182,7 +176,6 @@ function newInstance<Query, Answer>(
   if (discovery !== undefined) warnOfLostSignal(warn);
   instance.joined.then((replica) => {
     hasJoined = true;
-    setCallTimeout(replica, options.callTimeoutMs);
     recorded = recordFailure(replica, home.path, guardedListener(options.onFlightRecord, warn));
     if (warnsOfFindings) new ReplicaWarnings(warn).watch(replica);
   }, ignoreError);

@@ -5,6 +5,7 @@ import {
   type Introduction,
   type PeerBook,
   probeBytesMin,
+  version as release,
 } from "@quorate/runtime";
 import {
   decodeRefusal,
@@ -21,7 +22,6 @@ import {
   protocolVersion,
 } from "@quorate/wire";
 import { isPeerAddress } from "../addresses/address.ts";
-import { version as release } from "../system/version.ts";
 
 /** The largest frame during a handshake, in bytes. Nothing larger is read before it is complete. */
 export const handshakeFrameBytesMax = 4096;

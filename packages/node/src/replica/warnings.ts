@@ -15,6 +15,7 @@ import {
   type Finding,
   type FindingCode,
   findingKey,
+  innerOf,
   namesWrongRecipient,
   nodeWithOtherLog,
   type Replica,
@@ -105,7 +106,7 @@ const rules: { readonly [Code in FindingCode]?: Rule } = {
 const onlyAsErrors: ReadonlySet<FindingCode> = new Set(["memory_low", "certificate_expires"]);
 
 /** What `ReplicaWarnings` uses of a replica. */
-type Watched = Pick<Replica<never, unknown>, "status" | "subscribe" | "fileWatch">;
+type Watched = Pick<Replica<never, unknown>, "status" | "subscribe">;
 
 /** Warns of what keeps a replica from making progress, and names the remedy. */
 export class ReplicaWarnings {
@@ -204,7 +205,7 @@ export class ReplicaWarnings {
       const watched = replica.deref();
       if (watched === undefined) return;
       const isDue = this.#calmCount <= calmPolls || this.#calmCount % calmPolls === 0;
-      if (isDue || watched.fileWatch?.trouble !== undefined) this.#poll(watched.status());
+      if (isDue || innerOf(watched).fileWatch?.trouble !== undefined) this.#poll(watched.status());
       if (!this.#hasEnded) this.#keepPolling(replica);
     });
     timer.keepAlive?.(false);
@@ -230,7 +231,10 @@ export class ReplicaWarnings {
     if (event.kind === "peer-connected") this.#onConnected(event.peer);
     else if (event.kind === "removed") this.#end(replica.status());
     else if (event.kind === "failed") this.#end(replica.status(), event.error);
-    else if (event.kind === "snapshot-taken" && replica.fileWatch?.trouble?.isMended === true) {
+    else if (
+      event.kind === "snapshot-taken" &&
+      innerOf(replica).fileWatch?.trouble?.isMended === true
+    ) {
       // A replica that mends its log while it is being closed does not live until the next poll.
       this.#poll(replica.status());
     }

@@ -1,7 +1,4 @@
 import type { LogIndex, NodeId, Term } from "@quorate/core";
-import type { Background } from "./background.ts";
-import type { FileWatch } from "./file-watch.ts";
-import type { Disk } from "@quorate/wal";
 import type { MemberPlan } from "./member-plan.ts";
 import type { MemberOrNew, MemberWish, NewMember } from "./member-wish.ts";
 import type { MembersView } from "./members-view.ts";
@@ -276,28 +273,6 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
 
   /** The members of the group, and how to change them. */
   readonly members: ReplicaMembers;
-  /** Where the store or the host around this replica reports work that has no caller. @internal */
-  readonly background?: Background | undefined;
-  /** Present if the disk is one on which deleted files are noticed. @internal */
-  readonly fileWatch?: FileWatch | undefined;
-  /**
-   * False if the status has no finding about the state machine, `background`, a stuck disk, missing files
-   * or a long election. Much cheaper than the status. @internal
-   */
-  readonly mayBeStrained?: boolean;
-  /**
-   * Tells the replica that commands pile up in a queue in front of it, so that it reports an overload. The
-   * effect lasts for half a second. With `refusingMs`, that queue has kept refusing many commands for so
-   * long, which affects only the report. @internal
-   */
-  noteOverload?(refusingMs?: number): void;
-  /**
-   * Hands the leadership to `to` if this replica leads, and that voter is sound. Resolves in either case.
-   * @internal
-   */
-  offerLeadership?(to: NodeId): Promise<void>;
-  /** See `Proposer.waitsForLeader`. @internal */
-  waitsForLeader?(): boolean | undefined;
 
   /**
    * Replicates `command` and resolves with the state machine's result, once it is committed and the leader
@@ -333,12 +308,6 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
    */
   snapshot(options?: CallOptions): Promise<SnapshotTaken>;
 
-  /**
-   * Writes a snapshot with content, which has all acknowledged writes, to the empty `disk`.
-   * @internal
-   */
-  backUpTo?(disk: Disk, options: BackupOptions): Promise<SnapshotTaken>;
-
   /** The current status of the replica. */
   status(): ReplicaStatus;
 
@@ -363,10 +332,4 @@ export interface Replica<Query, Answer> extends ReplicaLeadership {
    * In a group of one, a pending write may be rejected with an unknown outcome, so await writes first.
    */
   close(): Promise<void>;
-}
-
-/** The options of `Replica.backUpTo`, which is not published. */
-export interface BackupOptions extends CallOptions {
-  /** The result of `encodeGroupLabel`, for the backup of a group on hosts. */
-  readonly label?: Uint8Array | undefined;
 }

@@ -1,7 +1,7 @@
 import type { Entry } from "@quorate/core";
-import type { InnerCompanion } from "../api/companion.ts";
 import type { Liveness } from "../api/liveness.ts";
 import type { CompleteReplicaOptions } from "../options/replica.ts";
+import type { InnerCompanion, InnerHost } from "../inner/companion.ts";
 
 /**
  * The options of a replica, with the additions for a member of a group that forms itself
@@ -11,7 +11,7 @@ export interface BaseOptions<Query = unknown, Answer = unknown> extends Complete
   Query,
   Answer
 > {
-  readonly instance?: InnerCompanion<Query, Answer> | undefined;
+  readonly instance?: InnerCompanion<Query, Answer, InnerHost<Query, Answer>> | undefined;
   readonly liveness?: Liveness | undefined;
   readonly isWitness?: boolean | undefined;
 }

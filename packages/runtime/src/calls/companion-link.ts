@@ -1,12 +1,12 @@
 import { type NodeId, none, RaftError } from "@quorate/core";
 import { type Call, wholeTimeout } from "@quorate/wire";
-import type { InnerCompanion, InnerHost } from "../api/companion.ts";
 import type { ComponentsWith } from "../base/components.ts";
 import { type CallReply, replyTo } from "./call.ts";
 import type { Asker } from "./request-table.ts";
 import { guarded } from "../time/guarded.ts";
+import type { InnerCompanion, InnerHost } from "../inner/companion.ts";
 
-type Linked<Query, Answer> = Omit<InnerCompanion<Query, Answer>, "isCalm">;
+type Linked<Query, Answer> = InnerCompanion<Query, Answer, InnerHost<Query, Answer>>;
 
 /** How many questions may wait for one member. */
 const questionCountMax = 256;

@@ -1,7 +1,7 @@
 import { assert, joinChunks, RaftError } from "@quorate/core";
 import { type Disk, DiskSnapshotStore } from "@quorate/wal";
 import type { ComponentsWith } from "../base/components.ts";
-import type { BackupOptions, CallOptions, Replica, SnapshotTaken } from "../api/replica.ts";
+import type { CallOptions, SnapshotTaken } from "../api/replica.ts";
 import { type DurableSnapshots, type PinnedState, withRestore } from "../api/state-machine.ts";
 import { type Capture, captureState, writeSnapshot } from "../snapshots/capture.ts";
 import { orFailed } from "../snapshots/content.ts";
@@ -11,6 +11,7 @@ import { Scope } from "../time/scope.ts";
 import { StopSignal } from "../time/stop-signal.ts";
 import { allEnded } from "../time/all-ended.ts";
 import { closeWaitMs } from "../state/close-wait.ts";
+import type { BackupOptions } from "../inner/replica.ts";
 
 type UsedComponents = ComponentsWith<"state" | "snapshots" | "calls" | "members">;
 
@@ -55,7 +56,7 @@ export class Backups {
     };
   }
 
-  /** See `Replica.backUpTo`. */
+  /** See `InnerReplica.backUpTo`. */
   async write(disk: Disk, options: BackupOptions): Promise<SnapshotTaken> {
     const refusal = this.#components.loop.refusalOf(options);
     if (refusal !== undefined) throw refusal;
@@ -229,18 +230,4 @@ function labelled(held: HeldState, label: Uint8Array | undefined): HeldState {
 /** Calls `chunks` only when the state is read, so that the state is released even if that call throws. */
 async function* chunksOf(pinned: PinnedState): AsyncGenerator<Uint8Array, void> {
   yield* pinned.chunks();
-}
-
-/** Calls `replica.backUpTo`. Rejects with `invalid_argument` if `replica` has no such method. */
-export async function backUpTo(
-  replica: Pick<Replica<never, unknown>, "backUpTo">,
-  disk: Disk,
-  options: BackupOptions,
-): Promise<SnapshotTaken> {
-  if (typeof replica?.backUpTo === "function") return replica.backUpTo(disk, options);
-  throw new RaftError(
-    "invalid_argument",
-    "a backup needs a replica of startReplica, of openReplica or of a host; " +
-      "for a store, run quorate snapshot save",
-  );
 }

@@ -15,9 +15,9 @@ import {
 import { isPassingDiskError } from "@quorate/wal";
 import type { CoreOf } from "../api/core.ts";
 import type { ComponentsWith } from "../base/components.ts";
-import type { BackgroundTask } from "../api/background.ts";
 import { LogMeter } from "../state/log-meter.ts";
 import { LazyMap, LazySet } from "../time/lazy-collections.ts";
+import type { BackgroundTask } from "../time/background-task.ts";
 
 type UsedComponents = ComponentsWith<
   "network" | "state" | "snapshots" | "borrower" | "fileWatch",

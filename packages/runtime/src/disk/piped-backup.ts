@@ -2,18 +2,14 @@
 // disk, and the receiver would hear nothing until the copy was complete.
 import { assert } from "@quorate/core";
 import type { Disk, DiskFile } from "@quorate/wal";
-import type { BackupOptions, Replica } from "../api/replica.ts";
 import { Pipe } from "../time/pipe.ts";
-import { backUpTo } from "./backups.ts";
+import { type BackupOptions, backUpTo } from "../inner/replica.ts";
 
 /**
  * Begins a backup of `replica`, and returns the pipe from which the bytes of its file are read. A read rejects
  * as `backUpReplica` does. Failing the pipe ends the backup.
  */
-export function pipeBackup(
-  replica: Pick<Replica<never, unknown>, "backUpTo">,
-  options: BackupOptions,
-): Pipe {
+export function pipeBackup(replica: object, options: BackupOptions): Pipe {
   const pipe = new Pipe();
   backUpTo(replica, diskInto(pipe), options).then(
     () => pipe.end(),

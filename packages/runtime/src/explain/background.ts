@@ -1,9 +1,10 @@
 import { none, punctuated } from "@quorate/core";
-import type { FailingTask, TaskName } from "../api/background.ts";
+import type { FailingTask } from "../api/background.ts";
 import type { Finding, FindingCode } from "../api/finding.ts";
 import { beginsWithCode, pinWait } from "../api/peer-texts.ts";
 import type { ReplicaStatus } from "../api/status.ts";
 import { contactOf, counted, span } from "./words.ts";
+import type { TaskName } from "../time/background-task.ts";
 
 /** What a task does, what its failure costs, and where to look. */
 type Words = readonly [action: string, cost: string, remedy?: string];

@@ -8,6 +8,7 @@ import { FirstCampaign } from "./first-campaign.ts";
 import { GracefulShutdown } from "./graceful-shutdown.ts";
 import { LeaderMonitor } from "./leader-monitor.ts";
 import { Leadership } from "./leadership.ts";
+import type { InnerCompanion } from "../inner/companion.ts";
 
 type UsedComponents = ComponentsWith<
   | "network"
@@ -40,7 +41,7 @@ export class LeadershipComponents {
 
   constructor(components: UsedComponents) {
     const { options, clock, node, loop } = components;
-    const { companion } = options;
+    const companion: InnerCompanion<unknown, unknown> | undefined = options.companion;
     this.own = new Leadership(components);
     this.firstCampaign = new FirstCampaign(components);
     this.failover = new FastFailover(components);

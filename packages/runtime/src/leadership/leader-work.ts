@@ -10,9 +10,10 @@ import type { ReplicaEvent } from "../api/replica-event.ts";
 import type { Replica } from "../api/replica.ts";
 import type { ReplicaStatus } from "../api/status.ts";
 import { passive, takingWarn } from "../base/events.ts";
-import { type InstanceLife, lifeOf } from "../sessions/life.ts";
+import type { InstanceLife } from "../inner/life.ts";
 import { type Backoff, backoffMs } from "../time/backoff.ts";
 import { Scope } from "../time/scope.ts";
+import { innerOf } from "../inner/replica.ts";
 
 /**
  * The pause before work that has thrown starts again. It is short again after a long run. The values are
@@ -83,7 +84,7 @@ export class LeaderWork<Signal> {
     this.#work = work;
     this.#deps = deps;
     this.#warn = deps.warn;
-    this.#life = lifeOf(replica);
+    this.#life = innerOf(replica).life;
     this.#scope = new Scope(deps.clock);
     const listener = passive(({ kind }) => {
       if (ofLeadership.has(kind)) this.#onChange();

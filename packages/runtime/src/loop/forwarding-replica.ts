@@ -1,7 +1,4 @@
 import type { NodeId } from "@quorate/core";
-import type { Disk } from "@quorate/wal";
-import type { Background } from "../api/background.ts";
-import type { FileWatch } from "../api/file-watch.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 import type {
   Answered,
@@ -13,25 +10,21 @@ import type {
   SnapshotTaken,
 } from "../api/replica.ts";
 import type { ReplicaStatus } from "../api/status.ts";
-import { backUpTo } from "../disk/backups.ts";
+import { innerOf, setInner } from "../inner/replica.ts";
 
 /**
  * A replica that passes everything on to another one. A wrapper extends it, and overrides what it does
- * differently. The compiler demands the optional members of `Replica` here too, so no wrapper can lose one.
+ * differently.
  */
-export abstract class ForwardingReplica<Query, Answer> implements Required<Replica<Query, Answer>> {
+export abstract class ForwardingReplica<Query, Answer> implements Replica<Query, Answer> {
   abstract readonly members: ReplicaMembers;
   #replica!: Replica<Query, Answer>;
 
-  /** A wrapper whose replica changes passes none, and calls `forwardTo` before it is used. */
+  /** A wrapper whose replica changes passes none, has its own inner interface, and calls `forwardTo`. */
   constructor(replica?: Replica<Query, Answer>) {
     if (replica === undefined) return;
     this.#replica = replica;
-    // Functions such as `lifeOf` find what they need under registered symbols.
-    for (const key of Object.getOwnPropertySymbols(replica)) {
-      if (Symbol.keyFor(key)?.startsWith("quorate.") !== true) continue;
-      Object.defineProperty(this, key, { value: Reflect.get(replica, key) });
-    }
+    setInner(this, innerOf(replica));
   }
 
   forwardTo(replica: Replica<Query, Answer>): void {
@@ -40,18 +33,6 @@ export abstract class ForwardingReplica<Query, Answer> implements Required<Repli
 
   get id(): NodeId {
     return this.#replica.id;
-  }
-
-  get background(): Background | undefined {
-    return this.#replica.background;
-  }
-
-  get fileWatch(): FileWatch | undefined {
-    return this.#replica.fileWatch;
-  }
-
-  get mayBeStrained(): boolean {
-    return this.#replica.mayBeStrained ?? true;
   }
 
   propose(command: Uint8Array | string, options?: CallOptions): Promise<Applied> {
@@ -66,28 +47,12 @@ export abstract class ForwardingReplica<Query, Answer> implements Required<Repli
     return this.#replica.snapshot(options);
   }
 
-  backUpTo(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
-    return backUpTo(this.#replica, disk, options);
-  }
-
   transferLeadership(to?: NodeId, options?: CallOptions): Promise<NodeId> {
     return this.#replica.transferLeadership(to, options);
   }
 
-  async offerLeadership(to: NodeId): Promise<void> {
-    await this.#replica.offerLeadership?.(to);
-  }
-
   forgetLeader(): NodeId {
     return this.#replica.forgetLeader();
-  }
-
-  waitsForLeader(): boolean | undefined {
-    return this.#replica.waitsForLeader?.();
-  }
-
-  noteOverload(refusingMs?: number): void {
-    this.#replica.noteOverload?.(refusingMs);
   }
 
   status(): ReplicaStatus {

@@ -32,7 +32,6 @@ import { CountedNetwork } from "../network/counted.ts";
 import { isOfWitness, newIncarnation, newWitnessIncarnation } from "../network/incarnation.ts";
 import { PacedNetwork } from "../network/paced.ts";
 import { openLog } from "../start/open-log.ts";
-import type { InnerCompanion } from "../api/companion.ts";
 import type { Liveness } from "../api/liveness.ts";
 import type { Replica } from "../api/replica.ts";
 import { ReplicaLoop } from "./loop.ts";
@@ -58,6 +57,7 @@ import { entriesOf, type LoopOptions, type Opened } from "./opened.ts";
 import { allEnded } from "../time/all-ended.ts";
 import { replicaOptionsOf, type WitnessOptions } from "../witness/options.ts";
 import { RunningReplica, WitnessReplica } from "./replica.ts";
+import type { InnerCompanion, InnerHost } from "../inner/companion.ts";
 
 /** The options of a replica, whose state machine may also be a definition of typed state. */
 type OpenReplicaOptions<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, "stateMachine"> &
@@ -148,7 +148,7 @@ function hasMachine<Query, Answer>(
  */
 export async function openInstanceReplica<Query, Answer>(
   options: ReplicaOptions<Query, Answer>,
-  instance: InnerCompanion<Query, Answer>,
+  instance: InnerCompanion<Query, Answer, InnerHost<Query, Answer>>,
 ): Promise<Replica<Query, Answer>> {
   return open({ ...validateReplicaOptions(options), instance });
 }

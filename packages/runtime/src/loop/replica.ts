@@ -1,7 +1,4 @@
 import { hasCode, type NodeId, RaftError } from "@quorate/core";
-import type { Disk } from "@quorate/wal";
-import type { Background } from "../api/background.ts";
-import type { FileWatch } from "../api/file-watch.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 import type {
   Answered,
@@ -16,16 +13,13 @@ import type { ReplicaStatus } from "../api/status.ts";
 import { flightRecordOf } from "../flight/recorded-node.ts";
 import { transferLeadership } from "../leadership/calls.ts";
 import { membersCallsOf } from "../members/calls.ts";
-import { setObserve } from "../observe/added-observers.ts";
-import { setCloseWasCalled } from "../observe/close-calls.ts";
-import { setCallTimeout } from "../options/call-timeout.ts";
-import { setCommandBytesMax } from "../options/command-size.ts";
 import type { ProposalOptions } from "../options/call.ts";
 import { Scope } from "../time/scope.ts";
 import { lacksState } from "../witness/options.ts";
 import type { ReplicaLoop } from "./loop.ts";
 import type { Components } from "./components.ts";
 import { isOver, refusalIn } from "./state.ts";
+import { setInner, type InnerReplica } from "../inner/replica.ts";
 
 const noOptions: ProposalOptions = {};
 
@@ -33,22 +27,17 @@ const noOptions: ProposalOptions = {};
 export class RunningReplica implements Replica<unknown, unknown> {
   readonly id: NodeId;
   readonly members: ReplicaMembers;
-  readonly background: Background;
   readonly #loop: ReplicaLoop;
   readonly #components: Components;
   #closeWasCalled = false;
 
   constructor(loop: ReplicaLoop) {
-    const { options, node, background, members, peers } = loop.components;
+    const { options, node, members, peers } = loop.components;
     this.id = node.id;
     this.members = membersCallsOf(members, peers.calls, options.memberTimeoutMs);
-    this.background = background;
     this.#loop = loop;
     this.#components = loop.components;
-    setCallTimeout(this, options.callTimeoutMs);
-    setCommandBytesMax(this, options.commandBytesMax);
-    setObserve(this, (observer) => loop.components.observe(observer));
-    setCloseWasCalled(this, () => this.#closeWasCalled);
+    setInner(this, { ...innerOfLoop(loop), closeWasCalled: () => this.#closeWasCalled });
   }
 
   propose(command: Uint8Array | string, options: ProposalOptions = noOptions): Promise<Applied> {
@@ -65,11 +54,6 @@ export class RunningReplica implements Replica<unknown, unknown> {
   transferLeadership(to?: NodeId, options: CallOptions = {}): Promise<NodeId> {
     const { callTimeoutMs } = this.#components.options;
     return transferLeadership(this.#components.peers.calls, to, options, callTimeoutMs);
-  }
-
-  async offerLeadership(to: NodeId): Promise<void> {
-    if (isOver(this.#loop.state)) return;
-    await this.#loop.context(() => this.#components.leadership.own.offer(to));
   }
 
   forgetLeader(): NodeId {
@@ -104,31 +88,6 @@ export class RunningReplica implements Replica<unknown, unknown> {
     return this.#loop.status();
   }
 
-  backUpTo(disk: Disk, options: CallOptions): Promise<SnapshotTaken> {
-    return this.#components.backups.write(disk, options);
-  }
-
-  get fileWatch(): FileWatch | undefined {
-    return this.#components.fileWatch;
-  }
-
-  get mayBeStrained(): boolean {
-    const { state, calls, leadership, observer, fileWatch } = this.#components;
-    if (fileWatch?.trouble !== undefined) return true;
-    if (leadership.own.history.shownSlow !== undefined) return true;
-    if (leadership.own.health.disk.isStuck || observer.lacksLeader) return true;
-    const isSlow = calls.admission.load.state !== "calm" || state.pace.repeatedBlockMs > 0;
-    return (
-      isSlow ||
-      state.queue.running !== undefined ||
-      this.#components.background.failing() !== undefined
-    );
-  }
-
-  noteOverload(refusingMs?: number): void {
-    this.#components.calls.admission.onOverloadAhead(refusingMs);
-  }
-
   flightRecord(): Uint8Array | undefined {
     const state = this.#loop.state;
     return flightRecordOf(this.#components.node, state.kind === "failed" ? state.error : undefined);
@@ -144,6 +103,38 @@ export class RunningReplica implements Replica<unknown, unknown> {
   }
 }
 
+function innerOfLoop(loop: ReplicaLoop): InnerReplica {
+  const { components } = loop;
+  const { options, background, fileWatch, leadership, members, calls } = components;
+  return {
+    callTimeoutMs: options.callTimeoutMs,
+    commandBytesMax: options.commandBytesMax,
+    background,
+    fileWatch,
+    observe: (observer) => components.observe(observer),
+    mayBeStrained: () => mayBeStrained(components),
+    noteOverload: (refusingMs) => calls.admission.onOverloadAhead(refusingMs),
+    async offerLeadership(to) {
+      if (!isOver(loop.state)) await loop.context(() => leadership.own.offer(to));
+    },
+    stepDown: () => leadership.own.resign(undefined),
+    restoredIndex: () => members.membership.table.restoredIndex,
+    backUpTo: (disk, given) =>
+      options.isWitness === true
+        ? Promise.reject(lacksState())
+        : components.backups.write(disk, given),
+  };
+}
+
+function mayBeStrained(components: Components): boolean {
+  const { state, calls, leadership, observer, fileWatch, background } = components;
+  if (fileWatch?.trouble !== undefined) return true;
+  if (leadership.own.history.shownSlow !== undefined) return true;
+  if (leadership.own.health.disk.isStuck || observer.lacksLeader) return true;
+  const isSlow = calls.admission.load.state !== "calm" || state.pace.repeatedBlockMs > 0;
+  return isSlow || state.queue.running !== undefined || background.failing() !== undefined;
+}
+
 /** The replica of a witness. It changes members and transfers leadership like any other. */
 export class WitnessReplica extends RunningReplica {
   override propose(): Promise<never> {
@@ -155,10 +146,6 @@ export class WitnessReplica extends RunningReplica {
   }
 
   override snapshot(): Promise<never> {
-    return Promise.reject(lacksState());
-  }
-
-  override backUpTo(): Promise<never> {
     return Promise.reject(lacksState());
   }
 }

@@ -97,10 +97,8 @@ export function startCompanions(components: Components, replica: Replica<unknown
     companion.start({
       replica,
       reserveBytes: options.reserveBytes,
-      restoredIndex: () => members.membership.table.restoredIndex,
       lease: () => members.membership.table.lease,
       proposeLease: (lease, index) => members.proposeLease(lease, index),
-      stepDown: () => components.leadership.own.resign(undefined),
       connected: () => network.contacts.connected,
       isUnfit: (id) => members.checkVoter(id) instanceof RaftError,
       prepareSnapshot: () => prepareForJoiner(components),

@@ -53,7 +53,7 @@ export class ReplicaTicks {
 
   #isCalm(): boolean {
     const { options, members } = this.#components;
-    return options.instance?.isCalm() === true && members.change === undefined;
+    return options.instance?.isCalm?.() === true && members.change === undefined;
   }
 
   #onTicks(count: Ticks, lateMs: number): void {

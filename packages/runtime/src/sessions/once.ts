@@ -4,7 +4,6 @@ import type { Clock } from "../api/ports.ts";
 import type { Applied, CallOptions, TermOption } from "../api/replica.ts";
 import { subcodeOf } from "../api/subcode.ts";
 import { bytesOf } from "../options/bytes.ts";
-import { retryingTimeoutMsOf } from "../options/call-timeout.ts";
 import { invalid } from "../options/call.ts";
 import { Scope } from "../time/scope.ts";
 import { encodeSessionCommand, stampOf } from "./command.ts";
@@ -19,8 +18,8 @@ import {
   type Submitter,
   throwNotApplied,
 } from "./submission.ts";
-import { targetOf } from "./target.ts";
 import { uint48Max } from "./uint48.ts";
+import { innerOf, retryingTimeoutMsOf } from "../inner/replica.ts";
 
 /** How long an idempotency key is remembered after its last use, in milliseconds: a day. */
 export const onceTtlMs: number = 24 * 60 * 60 * 1000;
@@ -52,7 +51,7 @@ export async function proposeWithKey(
   if (typeof view?.propose !== "function") {
     throw invalid("proposeOnce needs a replica: await startReplica(…) first");
   }
-  const replica = targetOf(view);
+  const replica = innerOf(view).target?.() ?? view;
   const key = idempotencyKeyOf(idempotencyKey);
   const command = bytesOf("a command", given);
   if (command instanceof RaftError) throw command;

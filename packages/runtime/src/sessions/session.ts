@@ -1,6 +1,5 @@
 import { type LogIndex, none, RaftError } from "@quorate/core";
 import { bytesOf } from "../options/bytes.ts";
-import { retryingTimeoutMsOf } from "../options/call-timeout.ts";
 import { callTimeoutMsMax, type ProposalOptions } from "../options/call.ts";
 import { within } from "../options/check.ts";
 import type { Clock } from "../api/ports.ts";
@@ -14,7 +13,7 @@ import { StopSignal } from "../time/stop-signal.ts";
 import { WaitQueue } from "../time/wait-queue.ts";
 import { SequenceWindow } from "./sequence-window.ts";
 import { encodeSessionCommand, Envelope, stampOf } from "./command.ts";
-import { type InstanceLife, lifeOf } from "./life.ts";
+import type { InstanceLife } from "../inner/life.ts";
 import { sessionResultCountMax } from "./limits.ts";
 import { EffectOrder } from "./order.ts";
 import type { SessionResult } from "./result.ts";
@@ -27,6 +26,7 @@ import {
   type Turn,
 } from "./submission.ts";
 import { uint48Max } from "./uint48.ts";
+import { innerOf, retryingTimeoutMsOf } from "../inner/replica.ts";
 
 /** Options of a session. */
 export interface SessionOptions {
@@ -101,7 +101,7 @@ export async function openSession(replica: Proposer, options: SessionOptions): P
       "a session needs a replica: await startReplica(…) first",
     );
   }
-  return new ReplicaSession(replica, lifeOf(replica), options).open();
+  return new ReplicaSession(replica, innerOf(replica).life, options).open();
 }
 
 /** How long a group remembers the session of an instance that was killed, in milliseconds. */

@@ -9,6 +9,7 @@ import { retrying, routinely } from "../time/routine.ts";
 import { Scope } from "../time/scope.ts";
 import type { EffectOrder } from "./order.ts";
 import { decodeSessionResult, type SessionResult } from "./result.ts";
+import { innerOf } from "../inner/replica.ts";
 
 /**
  * What a session proposes its commands to: a replica whose state machine is wrapped in
@@ -21,11 +22,6 @@ export interface Proposer {
    * Without this method, a leader is assumed to exist.
    */
   status?(): { readonly leader: NodeId };
-  /**
-   * Whether commands wait for a leader, for a proposer that hands them on without knowing who leads.
-   * If it returns undefined, the status decides. @internal
-   */
-  waitsForLeader?(): boolean | undefined;
 }
 
 /** Where attempts go, and how they are timed. */
@@ -262,7 +258,7 @@ interface Caller {
 
 /** Whether a command that has had no answer for `silentMs` is more likely to be on its way than to be lost. */
 function isKnownToWait(replica: Proposer, silentMs: number): boolean {
-  const waitsForLeader = replica.waitsForLeader?.();
+  const waitsForLeader = innerOf(replica).waitsForLeader?.();
   if (waitsForLeader === true) return true;
   const status: Partial<ReplicaStatus> | undefined = replica.status?.();
   const { isCongested = false, commandDelayMs = 0 } = status?.strain ?? {};

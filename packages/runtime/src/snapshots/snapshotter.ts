@@ -16,7 +16,6 @@ import {
 import { isPassingDiskError, type SnapshotStore, type StoredSnapshot } from "@quorate/wal";
 import type { CoreOf } from "../api/core.ts";
 import type { ComponentsWith } from "../base/components.ts";
-import type { BackgroundTask } from "../api/background.ts";
 import { failureOf } from "../api/failure.ts";
 import { Scope } from "../time/scope.ts";
 import { LogCompactor } from "./log-compactor.ts";
@@ -25,6 +24,7 @@ import { type Capture, captureState, withoutContent, writeSnapshot } from "./cap
 import { orFailed, type Watch } from "./content.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 import { closeWaitMs } from "../state/close-wait.ts";
+import type { BackgroundTask } from "../time/background-task.ts";
 
 type UsedComponents = ComponentsWith<
   "state" | "snapshots" | "disk" | "members" | "witnesses",

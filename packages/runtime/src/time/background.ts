@@ -1,8 +1,9 @@
 import type { NodeId, RaftError } from "@quorate/core";
-import type { Background, BackgroundTask, FailingTask, TaskName } from "../api/background.ts";
+import type { FailingTask } from "../api/background.ts";
 import type { Clock } from "../api/ports.ts";
 import { backoffMs } from "./backoff.ts";
 import { LazyMap, LazySet } from "./lazy-collections.ts";
+import type { Background, BackgroundTask, TaskName } from "./background-task.ts";
 
 /** When the failures of a task are worth telling, and when they are over. */
 interface Rule {

@@ -1,11 +1,11 @@
 import { type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
 import type { ComponentsWith } from "../base/components.ts";
-import type { BackgroundTask } from "../api/background.ts";
 import type { Applied } from "../api/replica.ts";
 import { Alerts } from "../time/alerts.ts";
 import { type CommandRegistry, type CommandReport, isReportedToLack } from "./registry.ts";
 import type { PeerAnswer, PeerVersions } from "./peer-versions.ts";
 import { addedWarning, lackedWarning } from "./words.ts";
+import type { BackgroundTask } from "../time/background-task.ts";
 
 /** How long to wait after a proposal has first failed, in milliseconds. */
 const retryMs = 500;

@@ -8,7 +8,6 @@ import {
   type Term,
   type Ticks,
 } from "@quorate/core";
-import type { LibraryCompanion } from "../api/companion.ts";
 import type { WitnessTrouble } from "../api/status.ts";
 import type { BaseOptions } from "../base/resources.ts";
 import type { ComponentsWith } from "../base/components.ts";
@@ -25,6 +24,7 @@ import {
 } from "./offers.ts";
 import type { PausingTerms } from "./pausing-terms.ts";
 import { VoterChanges } from "./voter-changes.ts";
+import type { InnerCompanion } from "../inner/companion.ts";
 
 type UsedComponents = ComponentsWith<
   "network" | "state" | "snapshots" | "peers" | "calls" | "members"
@@ -440,7 +440,7 @@ export class WitnessKeeper {
  * here, since a host does not talk to a plain replica at all.
  */
 function groupRefusalOf(options: BaseOptions): string | undefined {
-  const companion: LibraryCompanion<unknown, unknown> | undefined = options.companion;
+  const companion: InnerCompanion<unknown, unknown> | undefined = options.companion;
   if (options.instance === undefined) return companion?.witnessRefusal;
   return "a group that forms itself has its backup target as an arbiter instead";
 }

@@ -1,13 +1,13 @@
 import { none } from "@quorate/core";
 import type { GroupTrouble, Host, HostStatus, InspectedCopy } from "@quorate/host";
 import {
-  closeWasCalled,
   explain,
   type Finding,
+  innerOf,
   type ReplicaCounters,
   type ReplicaEvent,
   type ReplicaStatus,
-  setCloseWasCalled,
+  setInner,
 } from "@quorate/runtime";
 import { type FigureMetric, gauge, type Sample } from "./metric.ts";
 
@@ -49,7 +49,7 @@ export class MeasuredHost {
   constructor(host: Host, named: readonly string[], onEvent: (event: ReplicaEvent) => void) {
     this.#host = host;
     this.#named = named;
-    setCloseWasCalled(this, () => closeWasCalled(host));
+    setInner(this, innerOf(host));
     host.inspector.followCopies((copy) => {
       this.#open.add(copy);
       copy.replica.subscribe(onEvent);

@@ -2,7 +2,7 @@ import { storeStatusOf } from "@quorate/coordinate";
 import { membersOf, type NodeId, none } from "@quorate/core";
 import type { Host } from "@quorate/host";
 import {
-  closeWasCalled,
+  innerOf,
   passive,
   type Replica,
   type ReplicaObserver,
@@ -76,7 +76,7 @@ export class ReplicaMetrics implements MetricSource {
     if (this.#replica === undefined) return false;
     const { state } = this.#replica.status();
     const hasStopped = state === "failed" || state === "removed";
-    return hasStopped ? closeWasCalled(this.#replica) : state === "closed";
+    return hasStopped ? innerOf(this.#replica).closeWasCalled?.() === true : state === "closed";
   }
 
   read(status: ReplicaStatus | undefined = this.#replica?.status()): readonly Family[] {

@@ -4,9 +4,9 @@ import {
   type Clock,
   type Companion,
   type CompanionHost,
-  type LibraryCompanion,
+  type InnerCompanion,
+  innerOf,
   loadObserver,
-  observeOf,
   passive,
   type ReplicaObserver,
   type ReplicaStatus,
@@ -53,8 +53,8 @@ export class GroupOverview {
    * first byte is not 127.
    */
   companion<Query, Answer>(other?: Companion<Query, Answer>): Companion<Query, Answer> {
-    const inner: LibraryCompanion<Query, Answer> | undefined = other;
-    const companion: LibraryCompanion<Query, Answer> = {
+    const inner: InnerCompanion<Query, Answer> | undefined = other;
+    const companion: InnerCompanion<Query, Answer> = {
       awaitsCommits: inner?.awaitsCommits ?? false,
       start: (deps) => {
         this.#start(deps);
@@ -132,7 +132,7 @@ export class GroupOverview {
   #report(question: ReportQuestion): MemberReport {
     const { replica } = this.#running.deps;
     // A replica that was started without the observer pays for no measurements until somebody looks.
-    if (!this.#journal.measuresLoad) observeOf(replica)?.(this.observer());
+    if (!this.#journal.measuresLoad) innerOf(replica).observe?.(this.observer());
     const status = this.#status?.() ?? replica.status();
     return this.#journal.report(question, status, replica.members.list().members);
   }

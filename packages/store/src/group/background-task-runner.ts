@@ -1,5 +1,5 @@
 import { expected } from "@quorate/core";
-import { routinely, type TaskName, type Timer } from "@quorate/runtime";
+import { innerOf, routinely, type TaskName, type Timer } from "@quorate/runtime";
 import type { Group } from "./group.ts";
 
 /**
@@ -85,7 +85,7 @@ export class BackgroundTaskRunner {
     // Yield first, so that the work does not run inside the state machine or an event of the replica.
     await Promise.resolve();
     while (this.#dueAt() <= this.#group.clock.now()) {
-      const task = this.#group.replica.background?.task(this.#definition.name);
+      const task = innerOf(this.#group.replica).background?.task(this.#definition.name);
       let pauseMs = this.#definition.retryMs;
       try {
         const isDone = (await this.#definition.pass()) !== false;

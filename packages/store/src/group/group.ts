@@ -11,9 +11,8 @@ import {
   type Clock,
   type CompanionHost,
   explain,
+  innerOf,
   type InstanceLife,
-  type LibraryHost,
-  lifeOf,
   type ProposalOptions,
   type ReadOptions,
   type Routine,
@@ -66,7 +65,7 @@ export class Group {
    * then be anywhere between its beginning and the current state.
    */
   isRejoining = false;
-  readonly #deps: LibraryHost<KvQuery, KvAnswer>;
+  readonly #deps: CompanionHost<KvQuery, KvAnswer>;
   readonly #scope: Scope;
   #memoryBytesMax: number | undefined;
 
@@ -76,7 +75,7 @@ export class Group {
     this.#scope = new Scope(clock);
     this.replica = deps.replica;
     this.node = deps.node;
-    this.life = lifeOf(deps.replica);
+    this.life = innerOf(deps.replica).life;
     this.timeoutMs = timeoutMs;
   }
 
@@ -92,7 +91,7 @@ export class Group {
    */
   isLinkedTo(id: NodeId): boolean {
     const { id: own, confState } = this.node;
-    if (id === own || this.#deps.leave === undefined) return true;
+    if (id === own || this.life === undefined) return true;
     return !(confState.learners.includes(own) && confState.learners.includes(id));
   }
 
@@ -114,7 +113,7 @@ export class Group {
 
   /** The last entry that a restore or a recovery took over from another group, or `none`. */
   get restoredIndex(): LogIndex {
-    return this.#deps.restoredIndex?.() ?? none;
+    return innerOf(this.replica).restoredIndex?.() ?? none;
   }
 
   /** How many bytes the state and the log of this member may take in memory. @internal */
@@ -150,7 +149,7 @@ export class Group {
    * done. Returns undefined in any other group.
    */
   leave(): Promise<void> | undefined {
-    return this.#deps.leave?.();
+    return innerOf(this.replica).leave?.();
   }
 
   /** Resolves once this member's state is fresh enough for a read with `options`, by default a linearizable one. */

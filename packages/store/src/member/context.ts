@@ -1,5 +1,5 @@
 import { assert, expected, RaftError } from "@quorate/core";
-import type { Companion, LibraryCompanion } from "@quorate/runtime";
+import type { Companion, InnerCompanion } from "@quorate/runtime";
 import { isFounding, restoreOf } from "../admin/restore.ts";
 import { CounterPublisher } from "../counters/publisher.ts";
 import { KeyTimes } from "../leases/key-times.ts";
@@ -71,7 +71,7 @@ export class MemberContext {
       view: () => this.running.views.atHand({ consistency: "local" }),
       wallOffsetMs: () => this.parts?.groupClock.wallOffsetMs(),
     });
-    const companion: LibraryCompanion<KvQuery, KvAnswer> = {
+    const companion: InnerCompanion<KvQuery, KvAnswer> = {
       awaitsCommits: true,
       start: (host) => {
         assert(this.parts === undefined, "a member of a store has one replica");

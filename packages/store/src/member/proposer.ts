@@ -4,12 +4,13 @@ import {
   type AppliedOnce,
   decodeSessionCommand,
   type Envelope,
+  innerOf,
   onceTtlMs,
   onRepeat,
   outcomeOfNamed,
+  OverloadReporter,
   type ProposalOptions,
   rejoiningRefusal,
-  OverloadReporter,
   ReplicaSession,
   type Scope,
   stampOf,
@@ -39,7 +40,9 @@ export class MemberSession extends ReplicaSession {
 
   constructor(group: Group, views: Views) {
     const { replica, life, clock, timeoutMs } = group;
-    const reporter = new OverloadReporter((refusingMs) => replica.noteOverload?.(refusingMs));
+    const reporter = new OverloadReporter((refusingMs) =>
+      innerOf(replica).noteOverload?.(refusingMs),
+    );
     super(replica, life, { clock, timeoutMs }, { isOwn: true, inFlightCountMax, reporter });
     this.#group = group;
     this.#views = views;

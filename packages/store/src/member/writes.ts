@@ -3,11 +3,11 @@ import {
   type AppliedOnce,
   checkCallOptions,
   checkCommandBytes,
-  commandBytesMaxOf,
   Envelope,
-  TicketQueue,
+  innerOf,
   Scope,
   subcodeOf,
+  TicketQueue,
 } from "@quorate/runtime";
 import {
   checkStep,
@@ -183,7 +183,7 @@ export class Writes {
       if (step.kind === "write" && step.operation.kind === "transaction") {
         checkCommandBytes(
           valueBytesOf(step.operation),
-          commandBytesMaxOf(this.#parts.group.replica),
+          innerOf(this.#parts.group.replica).commandBytesMax,
         );
       }
       const format = formatOf(step);

@@ -4,12 +4,12 @@ import {
   type CallOptions,
   checkCommandBytes,
   type Clock,
-  commandBytesMaxOf,
   demandTerm,
   idempotencyKeyOf,
+  innerOf,
   type InstanceLife,
   issuesText,
-  lifeOf,
+  type LocalCopy,
   type Proposer,
   proposeWithKey,
   type ReadOptions,
@@ -25,7 +25,6 @@ import { copyOf, isObject, itemsOf } from "../values/plain.ts";
 import { encodeTypedCommand } from "./command.ts";
 import type { Definition } from "./definition.ts";
 import type { Formats } from "./format.ts";
-import { type LocalCopy, localCopyOf } from "./local-copy.ts";
 import type { DistantQuery, NewFieldsQuery, ReplicatedQuery } from "./machine.ts";
 import { decodeTypedResult } from "./result.ts";
 
@@ -67,11 +66,11 @@ export class Caller {
   constructor(definition: Definition, replica: ReplicatedReplica, clock: Clock, formats: Formats) {
     this.#definition = definition;
     this.#replica = replica;
-    this.#life = lifeOf(replica);
+    this.#life = innerOf(replica).life;
     this.#clock = clock;
     this.#timeoutMs = retryingTimeoutMsOf(replica);
     this.#formats = formats;
-    this.#local = localCopyOf(replica);
+    this.#local = innerOf(replica).localCopy;
   }
 
   async command(
@@ -82,7 +81,7 @@ export class Caller {
     const scope = Scope.ofCall(this.#clock, options, this.#timeoutMs);
     const { idempotencyKey, ifTerm } = options;
     const key = idempotencyKey === undefined ? undefined : idempotencyKeyOf(idempotencyKey);
-    const args = await this.#arguments(name, given, scope, commandBytesMaxOf(this.#replica));
+    const args = await this.#arguments(name, given, scope, innerOf(this.#replica).commandBytesMax);
     const { format, result } = await this.#inAnyGroup(() =>
       this.#propose(name, args, { key, ifTerm }, scope),
     );
@@ -174,7 +173,7 @@ export class Caller {
     name: string,
     given: readonly unknown[],
     scope: Scope,
-    bytesMax: number,
+    bytesMax = Infinity,
   ): unknown[] | Promise<unknown[]> {
     const schemas = this.#definition.schemas.get(name);
     if (schemas === undefined) return ownArguments(name, given, bytesMax);

@@ -1,8 +1,7 @@
 import { hasCode, ignoreError, RaftError } from "@quorate/core";
-import { type Clock, lifeOf, retryingTimeoutMsOf, Scope } from "@quorate/runtime";
+import { type Clock, innerOf, type LocalCopy, retryingTimeoutMsOf, Scope } from "@quorate/runtime";
 import type { ReplicatedReplica } from "./caller.ts";
 import type { Platform } from "./definition.ts";
-import { type LocalCopy, localCopyOf } from "./local-copy.ts";
 import type { ReplicatedQuery, UntypedListener } from "./machine.ts";
 
 /** How long a listener waits before it tries again to follow a new replica, in milliseconds. */
@@ -16,7 +15,7 @@ export function listen(
   platform: Platform,
   listener: UntypedListener,
 ): Promise<() => void> {
-  const local = localCopyOf(replica);
+  const local = innerOf(replica).localCopy;
   return local === undefined
     ? listenOn(replica, platform.clock, listener)
     : listenOnCopies(local, retryingTimeoutMsOf(replica), platform, listener);
@@ -33,7 +32,7 @@ async function listenOn(
     isOver = true;
     remove?.();
   };
-  const life = lifeOf(replica);
+  const life = innerOf(replica).life;
   const query: ReplicatedQuery = {
     kind: "listen",
     listener: (change, state) => {

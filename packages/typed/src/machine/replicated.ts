@@ -2,12 +2,12 @@ import { type LogIndex, RaftError } from "@quorate/core";
 import {
   exactlyOnce,
   inCurrentContext,
+  innerOf,
+  makersKeepingNoCommands,
   type ReadOptions,
   type StateMachineMaker,
-  targetOf,
   type TermOption,
   withRegistry,
-  makersKeepingNoCommands,
 } from "@quorate/runtime";
 import type { StatePath } from "../drafts/transaction.ts";
 import { Caller, ownArguments, type ReplicatedReplica } from "./caller.ts";
@@ -161,7 +161,7 @@ export function replicatedWith<State extends object, Commands, Queries>(
       checked(replica);
       return typed(
         methods((name, args) => {
-          const caller = callerOf(targetOf(replica));
+          const caller = callerOf(innerOf(replica).target?.() ?? replica);
           return caller[definition.commands.has(name) ? "command" : "query"](
             name,
             args,

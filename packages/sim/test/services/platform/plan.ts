@@ -1,4 +1,3 @@
-import type { FormingOptions } from "@quorate/runtime";
 import {
   flag,
   integerFrom,
@@ -11,6 +10,7 @@ import {
   text,
   whole,
 } from "@quorate/wire";
+import type { FormingOptions } from "@quorate/forming";
 import { Draw } from "../../../src/engine/draw.ts";
 import { platformDefaultsFor } from "../../../src/whole/plan/defaults.ts";
 import {

@@ -55,28 +55,6 @@ export class InstanceLife {
   }
 }
 
-/**
- * The key under which a replica carries its `InstanceLife`. Published functions such as `openSession`
- * are given only a replica, which another loaded copy or version of this library may have started. So
- * neither this key nor the names of the members of `InstanceLife` may change.
- */
-const key = Symbol.for("quorate.instanceLife");
-
-/** Marks `replica` as that of the instance with `life`. */
-export function setLife(replica: object, life: InstanceLife): void {
-  Object.defineProperty(replica, key, { value: life });
-}
-
-/**
- * Returns the state of the instance behind `replica`, or undefined for a fixed member. Call this once,
- * where a replica is handed in, and pass the result on: a wrapper of the replica does not carry it.
- */
-export function lifeOf(replica: object): InstanceLife | undefined {
-  const property: TypedPropertyDescriptor<InstanceLife> | undefined =
-    Object.getOwnPropertyDescriptor(replica, key);
-  return property?.value;
-}
-
 /** Why a call fails while its instance replaces its replica. */
 export const rejoiningReason: string =
   "this instance is rejoining its group, for example because the group has lost its majority, or has " +
