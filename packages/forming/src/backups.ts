@@ -116,7 +116,7 @@ export class Backups<Query, Answer> {
       const member = this.#deps.member();
       pauseMs = this.#isLeaving ? leavingMs : member?.isLeader === true ? leaderMs : calmMs;
       if (member?.isReplaced === false) this.#poll(member);
-      if (member?.isInTouch === true || member?.awaitsLeader === true) this.watcher.forget();
+      if (member?.isInTouch === true || member?.contact === "admitted") this.watcher.forget();
       else if (clock.now() >= watchAt) {
         watchAt = Infinity;
         this.#watch(member).then(

@@ -103,7 +103,8 @@ export class Departure<Query, Answer> {
     for (const beganAt = clock.now(); scope.isRunning; await new Scope(clock).sleep(10)) {
       // The instance may have joined again meanwhile.
       const member = this.#deps.member() ?? first;
-      const { replica, lease, reporter, isVoter, isLeaderless, reachesMajority } = member;
+      const { replica, lease, reporter, isVoter, reachesMajority } = member;
+      const isLeaderless = member.contact === "leaderless";
       const step = stepOfLeaver({
         waitedMs: clock.now() - beganAt,
         mayGo: reporter.mayGo,

@@ -166,7 +166,10 @@ export class Instance<Query, Answer> {
     const hasJoined = this.#state.kind === "ready" && this.#state.member === member;
     let phase: FormingStatus["phase"] = hasJoined || this.#newlyJoined ? "joined" : "joining";
     if (member === undefined) phase = "seeking";
-    else if (member.isLeaderless || (this.#facade.life.isHeldBack && member.reporter.isCaughtUp)) {
+    else if (
+      member.contact === "leaderless" ||
+      (this.#facade.life.isHeldBack && member.reporter.isCaughtUp)
+    ) {
       phase = "stranded";
     }
     const status: FormingStatus = {

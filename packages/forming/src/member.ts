@@ -25,16 +25,21 @@ export interface MemberDeps
 }
 
 /**
- * An instance's life under one node id. The member reports to the leader, and runs the autopilot while it
- * is the leader itself. Its contact with the leader is in one of these states:
+ * The state of a member's contact with its leader.
  *
- * - **admitted** (`awaitsLeader`): a leader has just given out the id, and has yet to answer a report.
- *   Without a receipt, the member is *out of touch* after `times.leaderless`.
- * - **in touch** (`isInTouch`): a receipt has arrived within `times.leaderless`. Any receipt leads here.
- * - **out of touch:** the instance probes the candidates, and `count` adds up the time. A founder or a
+ * - `admitted`: a leader has just given out the id, and has yet to answer a report, so probing is needless.
+ *   Without a receipt, the member is out of touch after `times.leaderless`.
+ * - `in-touch`: a receipt has arrived within `times.leaderless`. Any receipt leads here.
+ * - `out-of-touch`: the instance probes the candidates, and `count` adds up the time. A founder or a
  *   restarted member begins here.
- * - **leaderless** (`isLeaderless`): more than `times.step` has been counted. A member that is stopped, or
- *   whose group was replaced, stays here.
+ * - `leaderless`: more than `times.step` has been counted, for which one pause of the process is not enough. A
+ *   member that is stopped, or whose group was replaced, stays here.
+ */
+type Contact = "admitted" | "in-touch" | "out-of-touch" | "leaderless";
+
+/**
+ * An instance's life under one node id. The member reports to the leader, and runs the autopilot while it
+ * is the leader itself.
  */
 export class Member<Query, Answer> {
   readonly replica: Replica<Query, Answer>;
@@ -121,11 +126,18 @@ export class Member<Query, Answer> {
     return this.isCalm && (isOneOfMany(confState, id) || isOneOfMany(confState, peer));
   }
 
-  /** Whether a leader has answered this member lately. */
+  get contact(): Contact {
+    if (!this.#scope.isRunning) return "leaderless";
+    const { answeredAt } = this.reporter;
+    if (this.#deps.clock.now() - (answeredAt ?? this.#admittedAt) < times.leaderless) {
+      if (answeredAt === undefined) return "admitted";
+      if (!this.isReplaced) return "in-touch";
+    }
+    return this.#leaderlessMs > times.step ? "leaderless" : "out-of-touch";
+  }
+
   get isInTouch(): boolean {
-    const { answeredAt = Number.NEGATIVE_INFINITY } = this.reporter;
-    const isRecent = this.#deps.clock.now() - answeredAt < times.leaderless;
-    return isRecent && this.#scope.isRunning && !this.isReplaced;
+    return this.contact === "in-touch";
   }
 
   /** Whether another group has taken the place of this member's. Its leader then counts for nothing. */
@@ -137,19 +149,6 @@ export class Member<Query, Answer> {
   get outOfTouchMs(): number | undefined {
     const { answeredAt } = this.reporter;
     return answeredAt === undefined ? undefined : Math.ceil(this.#deps.clock.now() - answeredAt);
-  }
-
-  /** Whether a leader has just admitted this member and has yet to answer it, so that probing is needless. */
-  get awaitsLeader(): boolean {
-    const isNew = this.#deps.clock.now() - this.#admittedAt < times.leaderless;
-    return isNew && this.#scope.isRunning && this.reporter.answeredAt === undefined;
-  }
-
-  /**
-   * Whether this member has run without a leader for some seconds. One pause of its process is not enough.
-   */
-  get isLeaderless(): boolean {
-    return !this.#scope.isRunning || this.#leaderlessMs > times.step;
   }
 
   /** Whether this member is a voter, according to its own configuration. */

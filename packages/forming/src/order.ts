@@ -30,7 +30,7 @@ export function planOf<Query, Reply>(
     if (!member.gate.isOpen) return planOfPause(member.gate.permit, addressOf);
     return inaction("none", "The group has a leader, and serves.");
   }
-  if (member?.isLeaderless === false) {
+  if (member !== undefined && member.contact !== "leaderless") {
     return inaction(
       "impossible",
       "This instance is still looking for a leader. Try again in a few seconds.",

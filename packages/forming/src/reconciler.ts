@@ -87,7 +87,7 @@ export class Reconciler<Query, Reply> {
     const isSettled = member?.isInTouch === true;
     if (isSettled) this.#waitingSince = now;
     const pauseMs = isSettled || now - this.#waitingSince > longWaitMs ? calmMs : eagerMs;
-    if (this.#work !== undefined || member?.awaitsLeader === true) return eagerMs;
+    if (this.#work !== undefined || member?.contact === "admitted") return eagerMs;
     this.#poll(member, pauseMs);
     if (!prober.hasDiscovered) return pauseMs;
     for (const { watch } of isSettled ? [] : announcementsIn(prober.view())) {
