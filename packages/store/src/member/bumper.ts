@@ -7,12 +7,16 @@ import type { StoreMachine } from "../machine/machine.ts";
 import type { Revision } from "../model/keys.ts";
 import type { FormatUpgrader } from "./format-upgrader.ts";
 import type { CompleteMemberOptions } from "./options.ts";
+import { PeerFormats } from "../group/peer-formats.ts";
 
 /**
  * How long to wait before another attempt, in milliseconds. An event in the group ends the wait
  * early.
  */
 const retryMs = 20;
+
+/** How long to wait for the first answer about a format, in milliseconds. */
+const answerMs = 500;
 /** Members that can read this format, or a newer one, understand a bump. */
 const bumpFormat = 3;
 const awaited = "the group to begin: is a majority of it running?";
@@ -47,11 +51,7 @@ export class Bumper {
    * known to have gone beyond it.
    */
   #foreignRevision: Revision = 0;
-  /**
-   * How long a member may take to say which format it reads, in milliseconds. The time grows if too
-   * few members answer.
-   */
-  #answerMs = 500;
+  readonly #peers: PeerFormats;
   /** The `restoredIndex` of a group that has all writes of this member's former one, and so needs no bump. */
   #losslessIndex: LogIndex | undefined;
   /**
@@ -71,6 +71,7 @@ export class Bumper {
     this.#onDone = onDone;
     this.#warn = warn;
     this.#group = group;
+    this.#peers = new PeerFormats(group, answerMs);
     this.#machine = machine;
     this.#formats = formats;
     this.#runner = new BackgroundTaskRunner(group, {
@@ -171,7 +172,7 @@ export class Bumper {
       const beyondMs = this.#foreignRevision === 0 ? 0 : this.#foreignRevision / 1000 + 1;
       const wallMs = Math.floor(Math.max(beyondMs, group.clock.wall()));
       await group.propose([{ kind: "bump", index, wallMs }]);
-    } else this.#answerMs = Math.max(this.#answerMs, Math.min(2 * this.#answerMs, group.timeoutMs));
+    }
   }
 
   /**
@@ -184,10 +185,8 @@ export class Bumper {
     if (format >= bumpFormat) return new Map(ids.map((id) => [id, format]));
     const known = new Map<NodeId, number>();
     const hear = async (id: NodeId): Promise<void> => {
-      const answer = await this.#group
-        .ask(id, { kind: "format", ids: [] }, this.#answerMs)
-        .catch(expected);
-      if (!(answer instanceof RaftError)) known.set(id, answer[1] ?? 0);
+      const answer = await this.#peers.ask(id);
+      if (!(answer instanceof RaftError)) known.set(id, answer.readable);
     };
     await Promise.all(ids.map(hear));
     return known;

@@ -5,6 +5,7 @@ import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
 import { historyDefault, type HistoryLimits } from "../model/limits.ts";
 import type { CompleteMemberOptions } from "./options.ts";
+import { PeerFormats } from "../group/peer-formats.ts";
 
 /**
  * How long to wait before asking the members again, in milliseconds. An event in the group ends the
@@ -27,6 +28,7 @@ export class FormatUpgrader {
   readonly #group: Group;
   readonly #machine: StoreMachine;
   readonly #options: CompleteMemberOptions;
+  readonly #peers: PeerFormats;
   readonly #runner: BackgroundTaskRunner;
   readonly #alerts = new Alerts<"refusal">();
   #waitsFor: FormatStatus["waitsFor"] = [];
@@ -40,16 +42,12 @@ export class FormatUpgrader {
    * ran.
    */
   #eventCount = 0;
-  /**
-   * How long to wait for an answer, in milliseconds. The time is short at first, because an answer
-   * is lost if its sender has not yet connected back to this member.
-   */
-  #answerMs = pollMs;
 
   constructor(group: Group, machine: StoreMachine, options: CompleteMemberOptions) {
     this.#group = group;
     this.#machine = machine;
     this.#options = options;
+    this.#peers = new PeerFormats(group, pollMs);
     this.#runner = new BackgroundTaskRunner(group, {
       name: "upgrade-format",
       dueAt: () => (this.#isBehind() || this.#owesLimits() ? -Infinity : Infinity),
@@ -159,11 +157,9 @@ export class FormatUpgrader {
    */
   async #newestOf({ id, incarnation }: MemberView, isBlank: boolean): Promise<number | undefined> {
     if (!this.#group.isLinkedTo(id)) return undefined;
-    const answerMs = Math.min(this.#answerMs, this.#group.timeoutMs);
-    const answer = await this.#group.ask(id, { kind: "format", ids: [] }, answerMs).catch(expected);
-    if (!(answer instanceof RaftError)) return answer[0] ?? 0;
+    const answer = await this.#peers.ask(id);
+    if (!(answer instanceof RaftError)) return answer.agreed;
     if (answer.code === "unknown_message") return 1;
-    if (answer.code === "deadline_exceeded") this.#answerMs = 2 * answerMs;
     // A new group must work with a bare majority, and an absent member has no keys yet that it
     // could lose.
     const isAbsent = answer.code === "unavailable";

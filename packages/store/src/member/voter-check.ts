@@ -1,18 +1,10 @@
-import { expected, type NodeId, RaftError } from "@quorate/core";
+import { type NodeId, RaftError } from "@quorate/core";
 import { voterRefusal } from "@quorate/runtime";
 import type { Group } from "../group/group.ts";
 import type { StoreMachine } from "../machine/machine.ts";
+import { formatUnsaid, PeerFormats } from "../group/peer-formats.ts";
 
-/**
- * The newest format that version 0.2.0 reads. That version says only which format it agrees to,
- * whereas later versions also say which format they can read.
- */
-const formatUnsaid = 2;
-
-/**
- * How long to wait for the first answer, in milliseconds. An answer is lost if its sender has not
- * yet connected back to this member.
- */
+/** How long to wait for the first answer, in milliseconds. */
 const answerMs = 250;
 
 /**
@@ -23,15 +15,17 @@ const answerMs = 250;
 export class VoterCheck {
   readonly #group: Group;
   readonly #machine: StoreMachine;
+  readonly #formats: PeerFormats;
   /**
    * What each learner has said on its current connection. `newest` is the newest format that the
    * learner can read, and is absent until it has answered.
    */
-  readonly #peers = new Map<NodeId, { newest?: number; isAsked: boolean; waitMs: number }>();
+  readonly #peers = new Map<NodeId, { newest?: number; isAsked: boolean }>();
 
   constructor(group: Group, machine: StoreMachine) {
     this.#group = group;
     this.#machine = machine;
+    this.#formats = new PeerFormats(group, answerMs);
   }
 
   /**
@@ -41,16 +35,15 @@ export class VoterCheck {
   check(id: NodeId): RaftError | "wait" | undefined {
     const { format } = this.#machine;
     if (format <= formatUnsaid) return undefined;
-    const peer = this.#peers.getOrInsertComputed(id, () => ({ isAsked: false, waitMs: answerMs }));
+    const peer = this.#peers.getOrInsertComputed(id, () => ({ isAsked: false }));
     if (peer.newest !== undefined) {
       return peer.newest >= format ? undefined : voterRefusal(id, `format ${format}`, "Quorate");
     }
     if (peer.isAsked) return "wait";
     peer.isAsked = true;
-    void this.#newestOf(id, peer.waitMs).then((newest) => {
+    void this.#newestOf(id).then((newest) => {
       if (newest !== undefined) peer.newest = newest;
       peer.isAsked = false;
-      peer.waitMs = Math.min(2 * peer.waitMs, this.#group.timeoutMs);
     });
     return "wait";
   }
@@ -69,11 +62,11 @@ export class VoterCheck {
     for (const id of this.#peers.keys()) if (!learners.includes(id)) this.#peers.delete(id);
   }
 
-  async #newestOf(id: NodeId, waitMs: number): Promise<number | undefined> {
+  async #newestOf(id: NodeId): Promise<number | undefined> {
     // Yield first, so that the question is not sent from inside an event of the replica.
     await Promise.resolve();
-    const answer = await this.#group.ask(id, { kind: "format", ids: [] }, waitMs).catch(expected);
-    if (!(answer instanceof RaftError)) return answer[1] ?? formatUnsaid;
+    const answer = await this.#formats.ask(id);
+    if (!(answer instanceof RaftError)) return answer.readable;
     // A bare state machine of an older release does not understand the question, but can read every format of its version.
     return answer.code === "unknown_message" ? Number.POSITIVE_INFINITY : undefined;
   }
