@@ -6,10 +6,10 @@ const ofFinder = { level: "unit", tests: ["packages/wal/src/log/missing.test.ts"
 const ofReplica = {
   level: "unit",
   tests: [
-    "packages/runtime/test/deleted-log.test.ts",
-    "packages/runtime/test/deleted-log-in-group.test.ts",
-    "packages/runtime/test/file-watch.test.ts",
-    "packages/runtime/test/mended-log.test.ts",
+    "packages/runtime/test/disk/deleted-log.test.ts",
+    "packages/runtime/test/disk/deleted-log-in-group.test.ts",
+    "packages/runtime/test/disk/file-watch.test.ts",
+    "packages/runtime/test/disk/mended-log.test.ts",
   ],
 } as const;
 

@@ -71,7 +71,10 @@ export const evictionMutants: readonly Mutant[] = [
     id: "D16-dies-where-overwriting-needs-room",
     property: "CRASH",
     level: "unit",
-    tests: ["packages/runtime/test/full-disk.test.ts", "packages/runtime/test/full-disks.test.ts"],
+    tests: [
+      "packages/runtime/test/disk/full-at-one-member.test.ts",
+      "packages/runtime/test/disk/full-at-all-members.test.ts",
+    ],
     patches: [
       {
         file: "packages/wal/src/log/wal.ts",

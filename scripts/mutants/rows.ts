@@ -46,11 +46,11 @@ const elections: readonly Row[] = [
   row("E24", "a group of one does not elect itself"),
   row("E25", "a candidate's time is up before slow disks have stored the votes"),
   row("E26", "a rumor that the leader is gone does harm", {
-    file: "packages/runtime/test/fast-failover.test.ts",
+    file: "packages/runtime/test/leadership/fast-failover.test.ts",
     name: "leases run out first, and then nobody waits any longer",
   }),
   row("E27", "an overload, or a slow or hanging member, stops a group", {
-    file: "packages/runtime/test/overload.test.ts",
+    file: "packages/runtime/test/admission/overload.test.ts",
     name: "held commands of a leader keep their order in a handover",
   }),
 ];
@@ -109,14 +109,14 @@ const storage: readonly Row[] = [
   row("D12", "the durable index is not rolled back with the log"),
   row("D13", "entries kept in memory differ from those stored"),
   row("D14", "a node whose disk hangs leads on, or campaigns", {
-    file: "packages/runtime/test/leadership-monitors.test.ts",
+    file: "packages/runtime/test/leadership/monitors.test.ts",
     name: "a leader whose disk is stuck hands over, and keeps still until the disk goes on",
   }),
   row("D15", "a state that is not the group's is served, or one that is stops its node"),
   row("D16", "a disk that is full of log stays full, or takes more than it has room for"),
   row("D17", "groups that began apart become one, and one loses its log"),
   row("D18", "a buffer is freed while somebody still reads it", {
-    file: "packages/runtime/test/freed-buffers.test.ts",
+    file: "packages/runtime/test/state/freed-buffers.test.ts",
     name: "with a tail of 100000 bytes, all get whole commands",
   }),
   row("D19", "a node whose log was deleted goes on, or ends with the last copy of the data"),
@@ -154,14 +154,14 @@ const membership: readonly Row[] = [
   row("M16", "a dead node that is added blocks the leader"),
   row("M17", "a half replicated change blocks elections"),
   row("M18", "a learner votes before it has restored its snapshot", {
-    file: "packages/runtime/test/restoring-learner.test.ts",
+    file: "packages/runtime/test/members/restoring-learner.test.ts",
     name: "an add on the leader waits for a restore that outlasts its timeout",
   }),
   row("M19", "a witness drops or skips entries that a voter with state needs"),
   row("M20", "the disk of a witness stops a group"),
   row("M21", "a witness leads when it need not, or does not when it must"),
   row("M22", "a witness is taken for a member with state, or joins a group that cannot take it", {
-    file: "packages/runtime/test/witness.test.ts",
+    file: "packages/runtime/test/witness/witness.test.ts",
     name: "a witness and snapshots it sends none to a member that is behind its log",
   }),
 ];
@@ -190,7 +190,7 @@ const clients: readonly Row[] = [
     name: "a member that goes back after the first use says what it lacks, and stops nobody else",
   }),
   row("L17", "a command passes an earlier one of the same caller", {
-    file: "packages/runtime/test/order.test.ts",
+    file: "packages/runtime/test/calls/order.test.ts",
     name: "the commands of a session keep their order when its leader falls silent",
   }),
   row("L18", "a command of a deposed leader takes effect in a later term"),

@@ -12,5 +12,5 @@ export const simulated: Pick<SimulatedMutant, "level" | "explored"> = {
 /** A test of who leads must find the mutant. */
 export const leading: Pick<TestedMutant, "level" | "tests"> = {
   level: "unit",
-  tests: ["packages/runtime/test/witness-leadership.test.ts"],
+  tests: ["packages/runtime/test/witness/leadership.test.ts"],
 };
