@@ -1,4 +1,4 @@
-import type { Replica } from "@quorate/runtime";
+import { type Replica, setInner } from "@quorate/runtime";
 import { ManualClock } from "@quorate/runtime/testing";
 import { expect, test, vi } from "vitest";
 import type { GroupRecord } from "../catalog/state.ts";
@@ -22,7 +22,7 @@ test.each([
   ],
 ])("a leadership %s", async (_, handOver, transfers) => {
   const clock = new ManualClock();
-  const offerLeadership = vi.fn(() => new Promise(() => {}));
+  const offerLeadership = vi.fn(() => new Promise<never>(() => {}));
   const status = () => ({
     leaderHeard: { leader: 1, agoMs: 10 },
     handOver,
@@ -30,7 +30,8 @@ test.each([
     connected: [1, 3],
     progress: [{ id: 1, kind: "replicate" }],
   });
-  const replica = { id: 2, status, offerLeadership } as unknown as Replica<unknown, unknown>;
+  const replica = { id: 2, status } as unknown as Replica<unknown, unknown>;
+  setInner(replica, { offerLeadership });
   const deps = {
     clock,
     electionMs,
