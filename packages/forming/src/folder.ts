@@ -1,4 +1,4 @@
-import { hasCode, RaftError } from "@quorate/core";
+import { assert, hasCode, RaftError } from "@quorate/core";
 import { type Disk, parseFileName, type ReadableDisk, SerialQueue, syncNames } from "@quorate/wal";
 import type { StoredLease } from "./lease/member.ts";
 import { type LogOwner, readLogOwner } from "./logs.ts";
@@ -96,6 +96,7 @@ export class Folder {
     } else if (hasFiles) {
       await this.set({ kind: "member", ...(await readLogOwner(disk)), address: "" });
     } else this.#state = { kind: "empty" };
+    assert(this.#state.kind !== "retiring", "a reload completes what a crash has interrupted");
   }
 
   get state(): FolderState {
@@ -123,6 +124,7 @@ export class Folder {
   async set(state: FolderState): Promise<void> {
     await this.#writes.take(() => this.#write(state));
     if (state.kind !== "empty") return;
+    assert(!this.hasLog, "I26: a log is deleted only once the state file has given it up");
     await this.#remove((name) => parseFileName(name) !== undefined);
     await this.#remove((name) => name === stateName);
   }
@@ -131,6 +133,10 @@ export class Folder {
   async becomeMember<Owner extends LogOwner & Pick<StoredLease, "standing">>(
     write: () => Promise<Owner>,
   ): Promise<Owner> {
+    assert(
+      this.#state.kind !== "member" && this.#state.kind !== "retiring",
+      "I27: a new log never replaces a valid one",
+    );
     // Without a state file, a half-written log would be mistaken for a fixed member's after a crash.
     if (this.#state.kind === "empty") await this.#write(this.#state);
     await this.#remove((name) => parseFileName(name) !== undefined);
@@ -172,6 +178,7 @@ export class Folder {
    * group that is to continue the log.
    */
   async retire(reason: Reason, next: NextGroup = {}): Promise<void> {
+    assert(this.hasLog, "only a folder with a log sets one aside");
     await this.#remove((name) => name.endsWith(suffixes[reason]));
     await this.set({ kind: "retiring", reason, ...next });
     await this.#setAside(reason, next);
@@ -183,6 +190,7 @@ export class Folder {
   }
 
   async #setAside(reason: Reason, { origin, standing }: NextGroup): Promise<void> {
+    assert(this.#state.kind === "retiring", "the state file announces that a log is set aside");
     const disk = this.#disk;
     for (const name of await disk.list()) {
       if (isOfLog(name)) await disk.rename(name, name + suffixes[reason]);

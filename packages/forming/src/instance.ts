@@ -336,6 +336,7 @@ export class Instance<Query, Answer> {
     // The log of a removed member only takes up disk space, and is deleted with the next one at the latest.
     await working.parts.folder.dropRemoved().catch(ignorePassingDiskError);
     if (this.#state.kind === "stopped") return;
+    assert(this.#state.kind !== "opening", "an instance is ready only after it has started");
     this.#state = { kind: "ready", member, ...working };
     this.#replicas.resume();
     this.#emit("joined");

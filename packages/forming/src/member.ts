@@ -1,4 +1,4 @@
-import { type NodeId, none, quorum, type RaftError } from "@quorate/core";
+import { assert, type NodeId, none, quorum, type RaftError } from "@quorate/core";
 import { type InnerHost, innerOf, isOneOfMany, type Replica, Scope } from "@quorate/runtime";
 import { Autopilot, notLeading } from "./autopilot.ts";
 import type { Gate } from "./lease/gate.ts";
@@ -260,6 +260,10 @@ export class Member<Query, Answer> {
     const { replica, node, isUnfit, prepareSnapshot } = this.#link;
     const leads = node.role === "leader" && this.#scope.isRunning;
     if (leads && this.#autopilot?.term === node.term) return;
+    assert(
+      node.term >= (this.#autopilot?.term ?? none),
+      "I6: the term of a member never goes back",
+    );
     // A former leader knows more than its last receipt has said.
     this.reporter.roster = this.roster;
     this.#autopilot?.stop();

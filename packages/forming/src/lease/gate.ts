@@ -1,4 +1,4 @@
-import { none, RaftError, type Term } from "@quorate/core";
+import { assert, none, RaftError, type Term } from "@quorate/core";
 import { type Clock, type InstanceLife, type Timer, WaitQueue } from "@quorate/runtime";
 import { times } from "../rules/limits.ts";
 import { mayAcknowledge, type Permit } from "../rules/permit.ts";
@@ -84,6 +84,7 @@ export class Gate {
   onMoving(): void {
     this.#isMoving = true;
     this.set({ kind: "ended" });
+    assert(!this.isOpen, "I29: a member that leaves for another group acknowledges nothing");
   }
 
   /** Call this when a member has caught up, and is about to serve. */
@@ -98,6 +99,7 @@ export class Gate {
   }
 
   #take(permit: Permit): void {
+    assert(permit.kind !== "ended" || this.#hasEnded, "no permit follows the end of a member");
     // The data directories may have been rolled back. A waiting write must not get ahead of the entry that raises the
     // fencing tokens after the restore.
     if (isOutdated(permit) && !isOutdated(this.#permit)) this.waiting.fail(restoring());
@@ -110,6 +112,8 @@ export class Gate {
     const until = permit.kind === "timed" ? permit.until : now;
     this.#abortsAt = permit.kind === "free" ? Infinity : Math.max(until, graceUntil);
     const leftMs = this.#abortsAt - now;
+    assert(leftMs <= 0 || !this.isReplaced, "I29: the locks of a replaced group end at once");
+    assert(leftMs <= 0 || !isOutdated(permit), "I28: the locks of an outdated group end at once");
     this.#timer?.cancel();
     if (leftMs > 0 && leftMs < Infinity) {
       this.#timer = this.#timers.setTimer(leftMs, () => this.#life.setHeldBack(true));

@@ -27,7 +27,7 @@
 // sending of the request, so they end here before they end for anybody who waits for them. See
 // docs/internals/forming.md, which also lists the exceptions: above all an operator's `quorate continue`, and a
 // takeover by new instances while no named voter can be reached.
-import { expected, type NodeId, none, RaftError } from "@quorate/core";
+import { assert, expected, type NodeId, none, RaftError } from "@quorate/core";
 import { type Clock, type InnerHost, innerOf, type Random, Scope } from "@quorate/runtime";
 import type { ClaimRequest, Written } from "../backup/claims.ts";
 import { lastNumberIn } from "../backup/layout.ts";
@@ -164,6 +164,7 @@ export class LeaseHolder {
 
   constructor(deps: HolderDeps) {
     const { term, lastIndex } = deps.link.node;
+    assert(deps.link.node.role === "leader", "only a leader holds the lease");
     const { permit } = deps.gate;
     this.#deps = deps;
     this.#scope = new Scope(deps.clock);
@@ -295,8 +296,9 @@ export class LeaseHolder {
     );
   }
 
-  /** Compares the newest claim in a scan of the target with the group's log. Call this only if `mayClaim`. */
+  /** Compares the newest claim in a scan of the target with the group's log. */
   onScan(scan: TargetScan): void {
+    assert(this.mayClaim, "a leader judges claims only by a record of its own term");
     const { origin, standing } = this.#deps.succession;
     // A local group only keeps backups in its target. File locks are its arbiter.
     if (this.#deps.policy.obeysTarget) this.#recognize(scan);
@@ -333,6 +335,7 @@ export class LeaseHolder {
   claimRequest({ claim }: TargetScan): Pick<ClaimRequest, "lease" | "isRestore" | "onWritten"> {
     const deps = this.#deps;
     const [record, { node }] = [deps.record(), deps.link];
+    assert(this.mayClaim, "I29: a leader claims only with a record of its own term");
     if (this.#isOutdated) throw outdated();
     if (this.#awaitsWaivers || this.#needsRound) throw elsewhere();
     const [closing, before] = [record.closing, claim?.lease?.closing];
@@ -530,7 +533,7 @@ export class LeaseHolder {
     const deps = this.#deps;
     const [record, now] = [deps.record(), deps.gate.clock.now()];
     const isOfClosing = record.closing?.voters.includes(deps.link.node.id) === true;
-    return permitOf({
+    const permit = permitOf({
       policy: deps.policy,
       now,
       term: this.#term.term,
@@ -541,6 +544,16 @@ export class LeaseHolder {
       denial: this.#denial(deps.clock.now()),
       mayDrain: isDraining && isOfClosing && deps.isDraining(),
     });
+    assert(
+      permit.kind === "denied" || !deps.gate.isReplaced,
+      "I29: a replaced group gives no permit",
+    );
+    assert(permit.kind !== "timed" || !this.#isOutdated, "I28: an outdated log gives no permit");
+    assert(
+      permit.kind !== "timed" || permit.until <= now || this.#isLeading,
+      "I29: a former leader gives no time",
+    );
+    return permit;
   }
 
   /** Returns why no permit may be given. A group that starts without its target serves after `times.target`. */

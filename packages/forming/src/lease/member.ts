@@ -15,7 +15,7 @@
 //
 // Only a leader chooses a claim's round and names. A follower repeats those of the claim before, so it never
 // gives anybody a right of which the leader does not know.
-import { type NodeId, none, RaftError } from "@quorate/core";
+import { assert, type NodeId, none, RaftError } from "@quorate/core";
 import type { InstanceView } from "@quorate/runtime";
 import type { ClaimRequest } from "../backup/claims.ts";
 import { type Access, hasClaim, type TargetScan } from "../backup/rights.ts";
@@ -127,6 +127,7 @@ export class MemberLease implements Claimant {
 
   /** Begins a term of this member as the leader. The caller runs the holder. */
   lead(members: () => readonly SeenMember[]): LeaseHolder {
+    assert(this.holder === undefined, "a member leads one term at a time");
     const holder = new LeaseHolder({
       ...this.#deps,
       members,
@@ -214,6 +215,7 @@ export class MemberLease implements Claimant {
   /** Stops acknowledging and leading for good, before the last backup. */
   end(): void {
     this.#deps.gate.set({ kind: "ended" });
+    assert(!this.#deps.gate.isOpen, "I27: a member that has ended acknowledges nothing");
     this.resign();
   }
 

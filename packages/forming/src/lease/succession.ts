@@ -10,7 +10,7 @@
 // group gives way to the other. So the leader takes the claim only after the parent's lease has expired, and a
 // majority of the child's voters has since reported that it has stored `isBidding`. Such a voter joins only a
 // group whose lease holds. See "After an order" in docs/internals/forming.md.
-import { type ConfState, isJoint, type NodeId, quorum } from "@quorate/core";
+import { assert, type ConfState, isJoint, type NodeId, quorum } from "@quorate/core";
 import type { Clock } from "@quorate/runtime";
 import { holdMsOf } from "../backup/claims.ts";
 import { lastNumberIn } from "../backup/layout.ts";
@@ -92,6 +92,10 @@ export class Succession implements Group {
    */
   learn(told: ClaimHistory | undefined): void {
     const standing = merged(this.standing, told ?? this.standing);
+    assert(
+      standing.confirmed !== undefined || this.standing.confirmed === undefined,
+      "a group never forgets that it has had a claim",
+    );
     if (!this.#isActive || standing === this.#stored) return;
     this.standing = standing;
     const { gate, store } = this.#deps;
@@ -120,6 +124,7 @@ export class Succession implements Group {
     }
     this.lostClaim = lostClaim;
     gate.set({ kind: "denied", cause: "replaced" });
+    assert(!gate.isOpen, "I29: a replaced group acknowledges nothing");
     void store({ isReplaced: true, lostClaim });
   }
 
