@@ -1,4 +1,4 @@
-import { expected, none } from "@quorate/core";
+import { assert, expected, none } from "@quorate/core";
 import { type CallOptions, type Clock, innerOf, type Replica, Scope } from "@quorate/runtime";
 import type { GroupId } from "../api/ids.ts";
 import type { Change } from "./changes.ts";
@@ -174,6 +174,7 @@ export class Catalog {
 
   /** What is still wanted of a batch that has failed, or else the next one. */
   #filled(failed: readonly Submission[]): Submission[] {
+    assert(this.#isProposing, "only the one loop that proposes takes changes");
     const batch = failed.filter(isStillWanted);
     if (batch.length > 0) return batch;
     for (const [key, submission] of this.#submissions) {

@@ -1,4 +1,4 @@
-import { type NodeId, none, quorum, unreachable } from "@quorate/core";
+import { assert, type NodeId, none, quorum, unreachable } from "@quorate/core";
 import { type GroupId, hostOf, nodeIdOf } from "../api/ids.ts";
 import { isRetired } from "./retirement.ts";
 import {
@@ -73,6 +73,12 @@ export function applyChange(state: CatalogState, change: Change): readonly Group
   if ("generation" in change && change.generation !== group.generation) return [];
   const changed = changedGroup(state, group, change);
   if (changed === undefined) return [];
+  assert(changed.generation >= group.generation, "the id of a copy is never given out again");
+  assert(!group.hasBegun || changed.hasBegun, "a group that has begun stays so");
+  assert(
+    !group.hasBegun || changed.founders === group.founders,
+    "a group that has begun keeps its founders",
+  );
   const wasRetired = isRetired(state, group.named);
   state.groups.set(group.id, changed);
   return isRetired(state, group.named) === wasRetired ? [group.id] : groupIdsOf(group.named);

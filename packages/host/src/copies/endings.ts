@@ -1,3 +1,5 @@
+import { assert } from "@quorate/core";
+
 /** The removed groups of one name that are still being closed and deleted on this host. */
 interface Ending {
   count: number;
@@ -19,6 +21,10 @@ export class Endings {
     this.#byName.set(name, ending);
     ending.count += 1;
     return () => {
+      assert(
+        this.#byName.get(name) === ending,
+        "a name is held back until all its groups have ended",
+      );
       ending.count -= 1;
       if (ending.count > 0) return;
       this.#byName.delete(name);

@@ -1,4 +1,4 @@
-import { asError, isDiskFull, type NodeId, none, RaftError } from "@quorate/core";
+import { asError, assert, isDiskFull, type NodeId, none, RaftError } from "@quorate/core";
 import { isPassingDiskError } from "@quorate/wal";
 import {
   type Context,
@@ -246,6 +246,11 @@ export class HostedGroup implements GroupPlace {
   }
 
   async #step(): Promise<void> {
+    assert(this.#opening === undefined, "a group takes one step at a time");
+    assert(
+      this.#open === undefined || this.#machine !== undefined,
+      "a copy that runs holds its state machine",
+    );
     const { id: host, catalog, endings, diskWork, signal } = this.#deps;
     const { record } = this;
     const own = this.#own;
@@ -315,6 +320,7 @@ export class HostedGroup implements GroupPlace {
    * replica that restarts, the host takes an earlier process to have had the options of this one.
    */
   #reportLost({ named }: GroupRecord, node: NodeId): void {
+    assert(this.#open === undefined, "I11: a copy is reported as lost only while none runs here");
     const { catalog, clock } = this.#deps;
     const limits = this.definition?.limits ?? this.#deps.limitsOf(named);
     const waitMs = this.#stoppedMs + this.#deps.leaseMsMax(limits) - clock.now();
@@ -341,6 +347,7 @@ export class HostedGroup implements GroupPlace {
 
   /** Gives a new copy its log. It takes part only once the catalog knows that it has one. */
   async #create(record: GroupRecord, definition: Definition): Promise<void> {
+    assert(this.#open === undefined, "no log is created beside a copy that runs");
     const { catalog, directories, diskWork, clock, signal } = this.#deps;
     // An earlier run may have seen it ready, and have voted with a log that is lost.
     if (!catalog.isCurrent || !this.#is("new")) return;
@@ -371,6 +378,7 @@ export class HostedGroup implements GroupPlace {
   ): Promise<void> {
     const { id: host, catalog, directories, warnings } = this.#deps;
     if (this.#deps.signal.aborted || !this.#is("ready")) return;
+    assert(this.#open === undefined, "a host runs one copy of a group at a time");
     const signal = (this.#opening = new StopSignal());
     const node = this.#node;
     const disk = await directories.find(this.id, node);
@@ -410,6 +418,7 @@ export class HostedGroup implements GroupPlace {
     disk: Disk,
     isNew: boolean,
   ): Promise<CopySetup> {
+    assert(this.#node !== none, "only a copy that the catalog has named is set up");
     const { clusterId, clock, random, machines, warnings, signal } = this.#deps;
     // A state machine that hangs here must not keep the host from closing.
     this.#machine ??= await new Scope(clock, signal).wait(
@@ -434,6 +443,7 @@ export class HostedGroup implements GroupPlace {
   }
 
   async #remove(node: NodeId): Promise<void> {
+    assert(node !== this.#node, "the directory of the present copy is never removed");
     const { id: host, catalog, directories, warnings, signal } = this.#deps;
     if (signal.aborted) return;
     await directories.remove(this.id, node).catch(async (cause: unknown) => {
@@ -521,12 +531,14 @@ export class HostedGroup implements GroupPlace {
   }
 
   #release(isUsed: boolean): void {
+    assert(this.#open === undefined, "a state machine is released only once its copy has closed");
     if (this.#machine !== undefined) this.#deps.machines.release(this.#machine, isUsed);
     this.#machine = undefined;
   }
 
   #wait(what: HostedGroup["waitsFor"]): void {
     const { waiting, clock } = this.#deps;
+    assert(waiting.has(this) === (this.waitsFor !== undefined), "the host knows which groups wait");
     if (what === this.waitsFor) return;
     this.waitsFor = what;
     if (what === undefined) waiting.delete(this);

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { assert, RaftError } from "@quorate/core";
 import { checkStateMachine, type Clock, isMaker, type StateMachine } from "@quorate/runtime";
 import type { GroupMachine, NewGroupMachine } from "../api/host.ts";
 
@@ -45,6 +45,7 @@ export class Machines {
 
   /** The copy has ended. `isUsed` says whether it may have applied anything. */
   release(machine: Machine, isUsed: boolean): void {
+    assert(this.#held.has(machine), "only a state machine that was taken is released");
     this.#held.delete(machine);
     if (isUsed) this.#used.add(machine);
   }

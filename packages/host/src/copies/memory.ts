@@ -1,3 +1,4 @@
+import { assert } from "@quorate/core";
 import type { GroupLimits } from "../api/host.ts";
 
 const kibi = 1024;
@@ -50,6 +51,7 @@ export class SharedMemory {
       if (this.#logBytes <= budget) return;
       // A snapshot of a large state is not worth a few entries.
       if (log - compacted < Math.max(budget / this.#count, growthBytesMin, state / 4)) return;
+      assert(this.#count > 0, "a copy that uses memory is counted");
       compacted = log;
       compact();
     };
@@ -57,6 +59,7 @@ export class SharedMemory {
     return {
       onUse,
       end: () => {
+        assert(!hasEnded, "a share ends once");
         onUse(0, 0);
         hasEnded = true;
         this.#count -= 1;

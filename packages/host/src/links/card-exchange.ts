@@ -1,4 +1,4 @@
-import { joinChunks } from "@quorate/core";
+import { assert, joinChunks } from "@quorate/core";
 import { malformed } from "@quorate/wire";
 import type { GroupId } from "../api/ids.ts";
 import type { CardBatch } from "./bundle.ts";
@@ -55,6 +55,7 @@ export class CardExchange {
     if (!this.isDue) return undefined;
     this.#isDueAgain = false;
     this.#unconfirmed ??= { number: ++this.#sentCount, bytes: this.#encodeWaiting() };
+    assert(this.#unconfirmed.number === this.#sentCount, "only the latest batch is unconfirmed");
     return this.#unconfirmed;
   }
 

@@ -1,3 +1,4 @@
+import { assert } from "@quorate/core";
 import { type Clock, PieceQueue, type SendWindow } from "@quorate/runtime";
 import { bytesOf } from "@quorate/wire";
 import { type Parcel, parcelHeadBytesMax } from "./bundle.ts";
@@ -97,6 +98,7 @@ export class FairQueue {
   update(flow: Flow): void {
     this.#waitingBytes += flow.bytes - flow.countedBytes;
     flow.countedBytes = flow.bytes;
+    assert(this.#waitingBytes >= flow.bytes, "the bytes of a flow are part of all that wait");
     if (flow.bytes > 0) this.#activeFlows.add(flow);
     else this.#retire(flow);
   }
@@ -108,6 +110,7 @@ export class FairQueue {
 
   /** Removes and returns the parcels that may be sent now, in order. */
   take(): Parcel[] {
+    if (this.#clock.isForTests === true) this.#checkCounts();
     // A flow that is added again comes up again in this loop.
     for (const flow of this.#activeFlows) {
       if (this.#freeBytes <= 0) break;
@@ -119,6 +122,18 @@ export class FairQueue {
     this.#leaving = [];
     this.#leavingBytes = 0;
     return leaving;
+  }
+
+  #checkCounts(): void {
+    const flows = [...this.#activeFlows];
+    const waitingBytes = flows.reduce((sum, flow) => sum + flow.countedBytes, 0);
+    const leavingBytes = this.#leaving.reduce((sum, parcel) => sum + sizeOf(parcel), 0);
+    assert(waitingBytes === this.#waitingBytes, "each flow in which something waits gets its turn");
+    assert(leavingBytes === this.#leavingBytes, "the parcels that leave count against the window");
+    assert(
+      flows.every((flow) => flow.offset === 0 || flow === this.#splitting),
+      "one frame is fragmented at a time",
+    );
   }
 
   get #freeBytes(): number {
@@ -192,6 +207,7 @@ export class FairQueue {
     const { route, type } = parcel;
     const count = Math.ceil(parcel.bytes / this.#fragmentBytes);
     const fragment = { whole: this.#splitCount, index: flow.offset / this.#fragmentBytes, count };
+    assert(fragment.index < count, "a fragment lies within its frame");
     const chunks = flow.pieceOf(parcel, this.#fragmentBytes);
     return { route, type, fragment, chunks, skippedBytes: 0, bytes: bytesOf(chunks) };
   }

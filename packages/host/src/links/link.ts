@@ -1,4 +1,4 @@
-import { expected, type NodeId, type Ticks } from "@quorate/core";
+import { assert, expected, type NodeId, type Ticks } from "@quorate/core";
 import type { Random } from "@quorate/runtime";
 import { type Bundle, decodeBundle, frameBundle } from "./bundle.ts";
 import { Session, type SessionDeps } from "./session.ts";
@@ -112,6 +112,7 @@ export class Link {
 
   #begin(other: number): void {
     this.#endSession("its host has connected anew");
+    assert(this.#session === undefined, "a link has one session at a time");
     const session = new Session(this.peer, this.#next, other, this.#deps);
     this.#session = session;
     this.#next = newNumber(this.#deps.random);

@@ -1,4 +1,4 @@
-import { asError, type NodeId, type Outcome, RaftError } from "@quorate/core";
+import { asError, assert, type NodeId, type Outcome, RaftError } from "@quorate/core";
 import { type Clock, Deadlines, encodeAnswer, replyTo, RequestTable } from "@quorate/runtime";
 import {
   type Call,
@@ -130,6 +130,7 @@ export class HostRequests {
       pending.handledCount++ < requestCountMax
         ? await this.#handle(session.peer, call)
         : new RaftError("busy", `host ${this.#id} handles too many requests: try again later`);
+    assert(pending.handledCount > 0, "a request that is answered was counted");
     pending.handledCount--;
     const mark = result instanceof RaftError && result.outcome === "not-applied" ? 1 : 0;
     this.#post(session, "call-result", method, encodeAnswer(requestId, result), mark);

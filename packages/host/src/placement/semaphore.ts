@@ -1,3 +1,5 @@
+import { assert } from "@quorate/core";
+
 /** A counting semaphore: at most `count` tasks run at a time, and the others wait in FIFO order. */
 export class Semaphore {
   #freeCount: number;
@@ -47,6 +49,7 @@ export class Semaphore {
 
   #release(): void {
     const [next] = this.#waiting;
+    assert(next === undefined || this.#freeCount === 0, "no task waits while a place is free");
     if (next === undefined) this.#freeCount += 1;
     else this.#waiting.delete(next);
     next?.();
