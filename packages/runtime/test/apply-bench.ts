@@ -9,6 +9,7 @@ export const result: Uint8Array = Uint8Array.of(9);
 export function newBench(
   machine: Partial<StateMachine<string, string>>,
   restEveryCount = 0,
+  appliedIndex = 0,
 ): {
   queue: ApplyQueue<string, string>;
   told: string[];
@@ -32,7 +33,7 @@ export function newBench(
       onMachineFailed: (error) => told.push(`failed ${String(error)}`),
       resume: (work) => work(),
     },
-    0,
+    appliedIndex,
     restEveryCount,
   );
   const ask = (query: string, readIndex: number): Requester<string, string> => {

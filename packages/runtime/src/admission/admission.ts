@@ -1,4 +1,4 @@
-import { type NodeId, none, RaftError, type Term } from "@quorate/core";
+import { assert, type NodeId, none, RaftError, type Term } from "@quorate/core";
 import type { ForwardResult } from "@quorate/wire";
 import { causeOfWaiting } from "./bottleneck-words.ts";
 import { BandwidthTest } from "./bandwidth-test.ts";
@@ -216,6 +216,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
         `a command must have at most ${commandBytesMax} bytes: got ${length}`,
       );
     }
+    assert(this.heldCount <= pending.count, "a held command is pending");
     const count = pending.count - (overtakes ? this.heldCount : 0);
     const bytes = pending.bytes - (overtakes ? this.#heldBytes() : 0);
     const isTooMany = count >= this.#components.options.proposalCountMax;
@@ -257,7 +258,13 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     const open = this.#open;
     if (open !== undefined && open.costBytes * batchCount < window.costBytes) {
       window.join(open, costBytes, index);
-    } else this.#open = window.enter(costBytes, this.#components.clock.now(), index);
+    } else {
+      assert(
+        index > (window.last?.position ?? none),
+        "the flights of a leader are in the order of its log",
+      );
+      this.#open = window.enter(costBytes, this.#components.clock.now(), index);
+    }
   }
 
   /** A command was forwarded in the request with that `id`. The result is for `onAnswered`. */
@@ -290,6 +297,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   delete(candidate: Command): boolean {
     if (!this.#queue.waiting.delete(candidate)) return false;
     this.#freeing.delete(candidate);
+    assert(this.#freeing.size <= this.heldCount, "only held commands wait to free memory");
     if (this.heldCount === 0) this.#update(this.#components.clock.now());
     return true;
   }
@@ -458,7 +466,9 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   }
 
   #heldBytes(): number {
-    return this.#queue.waiting.costBytes - overheadBytes * this.heldCount;
+    const bytes = this.#queue.waiting.costBytes - overheadBytes * this.heldCount;
+    assert(bytes >= 0, "each held command costs at least its overhead");
+    return bytes;
   }
 
   /** Describes the backlog that is beyond its limit in bytes, if one is. */

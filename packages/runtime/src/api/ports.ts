@@ -27,7 +27,7 @@ export interface Clock {
    * context of any caller. On Node.js, write `captureContext: () => AsyncLocalStorage.snapshot()`.
    */
   captureContext?(): <Result>(work: () => Result) => Result;
-  /** Whether this is the clock of a test, in which a replica makes costly checks. @internal */
+  /** Whether this is the clock of a test or a simulation, in which costly checks run. @internal */
   readonly isForTests?: boolean;
 }
 

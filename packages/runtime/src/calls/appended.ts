@@ -1,4 +1,4 @@
-import { type LogIndex, sliceOf } from "@quorate/core";
+import { assert, lastOf, type LogIndex, sliceOf } from "@quorate/core";
 import type { Proposal } from "./proposal.ts";
 
 /**
@@ -10,8 +10,12 @@ export class AppendedProposals {
   /** How many of them have been taken, counted from the first. */
   #takenCount = 0;
 
-  /** Adds `proposal`, whose index must be beyond all others. */
   push(proposal: Proposal): void {
+    const last = this.#takenCount < this.#proposals.length ? lastOf(this.#proposals) : undefined;
+    assert(
+      last === undefined || last.index < proposal.index,
+      "commands are kept in the order of the log",
+    );
     this.#proposals.push(proposal);
   }
 
@@ -30,6 +34,7 @@ export class AppendedProposals {
   takeUpTo(index: LogIndex): readonly Proposal[] {
     const all = this.#proposals;
     const from = this.#takenCount;
+    assert(from <= all.length, "no more commands are taken than there are");
     let end = from;
     while (end < all.length && (all[end]?.index ?? index) <= index) end++;
     if (end === from) return none;

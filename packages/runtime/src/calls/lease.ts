@@ -1,4 +1,4 @@
-import { at, type LogIndex, type Term } from "@quorate/core";
+import { assert, at, type LogIndex, type Term } from "@quorate/core";
 import type { ComponentsWith } from "../base/components.ts";
 import type { Moment, ReadIndexCache } from "./read-index-cache.ts";
 
@@ -48,6 +48,7 @@ export class Lease {
   }
 
   onConfirmed(start: LeaseStart): void {
+    assert(start.term <= this.#components.node.term, "I11: no lease begins in a future term");
     const { ownMs } = this.#components.network.promises;
     const first = this.#growing.findIndex((older) => this.#ageMs(older) < ownMs);
     this.#growing.splice(0, first < 0 ? this.#growing.length : first);

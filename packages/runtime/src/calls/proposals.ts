@@ -1,6 +1,6 @@
 // Forwarded commands take only their ids from the `RequestTable`. They are on the hot path, and the log can
 // settle them as well as an answer.
-import { at, type Entry, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
+import { assert, at, type Entry, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
 import type { ForwardResult } from "@quorate/wire";
 import type { ComponentsWith } from "../base/components.ts";
 import { listen } from "../options/abort-signal.ts";
@@ -134,6 +134,8 @@ export class Proposals {
    * core.
    */
   startDeadline(): void {
+    assert(this.#forwarded.size <= this.#count, "a forwarded command is pending");
+    assert(this.#count > 0 || this.#bytes === 0, "only pending commands count as bytes");
     this.#deadline?.start(this.#components.clock);
     this.#deadline = undefined;
     this.admission.endBatch();
@@ -320,6 +322,7 @@ export class Proposals {
 
   /** Hands over a waiting command, if it can. */
   dispatch(proposal: Proposal): void {
+    assert(proposal.place === waiting, "I12: only a command that waits is handed over");
     // The timer for deadlines may fire late, and a command that has expired must not hold up others.
     if (proposal.leftMs(this.#components.clock) <= 0) return this.#onExpired(proposal);
     const refusal = this.admission.refusalOfWaiting(proposal);
@@ -375,6 +378,7 @@ export class Proposals {
   }
 
   #onAppended(proposal: Proposal, index: LogIndex): void {
+    assert(proposal.place === waiting, "I12: an attempt is appended once");
     const { term } = this.#components.node;
     // Another leader may have cut this node's earlier commands from the log. A term's first append checks
     // that.
@@ -439,9 +443,26 @@ export class Proposals {
   #retrySoon(): void {
     this.#retry ??= this.#components.loop.after(this.#components.options.retryMs, () => {
       this.#retry = undefined;
+      if (this.#components.clock.isForTests === true) this.#checkCounts();
       this.retry();
     });
     routinely(this.#retry, retrying);
+  }
+
+  /** Compares the counters with the tables. They agree only between events. */
+  #checkCounts(): void {
+    const queued = [...this.#waiting.all(), ...this.admission.held()];
+    const all = [...queued, ...this.#proposed.pending(), ...this.#forwarded.values()];
+    const bytes = all.reduce((sum, proposal) => sum + proposal.bytes, 0);
+    assert(
+      queued.every(({ place }) => place === waiting),
+      "a queue holds only commands that wait",
+    );
+    assert(new Set(all).size === all.length, "a command is in one place");
+    assert(
+      all.length === this.#count && bytes === this.#bytes,
+      "each pending command is in a table",
+    );
   }
 
   /** Ends `proposal` with `result`, unless it has ended. */

@@ -1,4 +1,5 @@
 import {
+  assert,
   type LogIndex,
   type Message,
   none,
@@ -57,6 +58,7 @@ class Read implements Requester<unknown, unknown>, Expiring {
   }
 
   onAnswer(index: LogIndex, answer: unknown): void {
+    assert(index >= this.readIndex, "I11: a read is answered only once its index is applied");
     if (!this.#table.stands(this)) return;
     if (!this.#table.release(this)) return;
     this.#table.outcomes.answered++;
@@ -185,6 +187,8 @@ export class Reads {
       // The core cannot take a read yet. The loop calls this method again whenever the core has changed.
       return;
     }
+    assert(!this.#asked.has(readId), "I11: each request for a read index has an id of its own");
+    assert(this.#arrived.size <= this.#pending.size, "only pending reads wait for a read index");
     for (const read of this.#arrived) read.readId = readId;
     const leaseStart = this.#lease?.startAt(began);
     this.#asked.set(readId, { began, term: node.term, leaseStart, reads: this.#arrived });
@@ -333,6 +337,7 @@ export class Reads {
   #leaseTerm(): Term {
     const lease = this.#lease?.held();
     if (lease === undefined) return none;
+    assert(this.#components.node.role === "leader", "I11: only a leader has a lease");
     if (this.#components.leadership.own.hasTransferred) return none;
     this.#renewAfter(lease.ageMs, lease.lengthMs);
     return this.#components.node.term;
@@ -368,6 +373,7 @@ export class Reads {
   }
 
   #await(read: Read, index: LogIndex): void {
+    assert(!read.isSettled, "a read that has settled does not reach the state machine");
     read.readIndex = Math.max(read.readIndex, index);
     this.#components.state.queue.ask(read);
   }

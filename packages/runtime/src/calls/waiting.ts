@@ -1,4 +1,4 @@
-import { none, type Term } from "@quorate/core";
+import { assert, none, type Term } from "@quorate/core";
 import type { ComponentsWith } from "../base/components.ts";
 import { LazySet } from "../time/lazy-collections.ts";
 import type { AppendedProposals } from "./appended.ts";
@@ -75,6 +75,7 @@ export class WaitingProposals {
 
   /** `proposal` was refused or lost, and is about to wait again. */
   onReturned(proposal: Proposal): void {
+    assert(proposal.place.kind !== "settled", "a command that has settled does not come back");
     proposal.hasComeBack = true;
     this.#awaitsReturns = true;
   }
@@ -107,6 +108,7 @@ export class WaitingProposals {
   }
 
   #onNewTerm(): void {
+    assert(this.#components.node.term > this.#term, "I6: the term never goes back");
     this.#term = this.#components.node.term;
     for (const proposal of this.#proposed.pending()) {
       if (!this.#isRepeatableFromEarlierTerm(proposal)) continue;

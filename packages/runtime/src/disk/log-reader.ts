@@ -165,6 +165,7 @@ export class LogReader {
     }
     this.#fetchCount++;
     const onRead = (whole?: readonly Entry[]): void => {
+      assert(this.#fetchCount > 0, "a fetch that ends was begun");
       this.#fetchCount--;
       then(whole);
     };
@@ -263,6 +264,8 @@ export class LogReader {
         assert(at(committed, 0).index < firstIndex, "only a snapshot takes what is not applied");
         return;
       }
+      assert(lane.waiting[0] === committed, "I5: the state machine has one read at a time");
+      assert(entries.length === committed.length, "I5: a read leaves out no entry");
       lane.waiting.shift();
       this.#applyNext(lane);
       this.#components.state.queue.push(entries);

@@ -88,6 +88,7 @@ export class DiskQueue {
 
   /** Accepts a Ready, in order. Nothing is written before `flush`. */
   accept(ready: Ready): void {
+    assert(ready.snapshot === undefined || ready.mustSync, "I14: a snapshot waits for a write");
     if (ready.hardState !== undefined) this.#hardState = ready.hardState;
     if (ready.entries.length > 0 || ready.mustSync) {
       this.#queued ??= newBatch(ready.number);
@@ -98,6 +99,7 @@ export class DiskQueue {
       this.#components.loop.onPersisted(ready.number, ready.messagesAfterPersist);
       return;
     }
+    assert(ready.number >= batch.number, "Readys arrive in order");
     batch.number = ready.number;
     hold(batch, ready.messagesAfterPersist);
   }
@@ -138,6 +140,9 @@ export class DiskQueue {
   }
 
   #begin(batch: Batch, hardState: HardState | undefined): void {
+    assert(this.#writing === undefined, "there is one write at a time");
+    assert(!this.#stopped, "a queue that has stopped writes nothing");
+    assert(isGapless(batch), "I3: a write leaves no gap in the log");
     this.#writing = batch;
     batch.hardState = hardState;
     const { entries, reset } = batch;
@@ -154,6 +159,10 @@ export class DiskQueue {
     if (this.#stopped) return;
     const batch = this.#writing;
     assert(batch !== undefined, "a write that ends was begun");
+    assert(
+      batch.number < (this.#queued?.number ?? Infinity),
+      "I10: Readys become durable in order",
+    );
     this.#writing = undefined;
     this.#full = false;
     this.#components.fileWatch?.schedule();
@@ -173,6 +182,7 @@ export class DiskQueue {
     // The refused batch is queued again, in front of whatever has arrived meanwhile.
     const later = this.#queued;
     if (later !== undefined) {
+      assert(later.number > batch.number, "a refused batch is older than the queued one");
       addWork(batch, later.reset, later.entries);
       batch.number = later.number;
       hold(batch, later.messages);
@@ -187,12 +197,21 @@ export class DiskQueue {
   }
 
   #tryAgain(): void {
-    if (!this.#stopped) this.#write();
+    if (this.#stopped) return;
+    assert(this.#full && this.#queued !== undefined, "a refused batch waits for its retry");
+    this.#write();
   }
 }
 
 function newBatch(number: number): Batch {
   return { number, reset: undefined, entries: [], messages: [], bytes: 0, hardState: undefined };
+}
+
+/** Whether the entries of a batch are successive, and follow its `reset` if it has one. */
+function isGapless({ entries, reset }: Batch): boolean {
+  if (entries.length === 0) return true;
+  const before = reset?.index ?? at(entries, 0).index - 1;
+  return at(entries, entries.length - 1).index === before + entries.length;
 }
 
 /** Adds work to the next write. If the log starts again, earlier entries are no longer written. */

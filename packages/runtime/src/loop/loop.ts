@@ -1,5 +1,6 @@
 import {
   asError,
+  assert,
   at,
   type ConfState,
   type Entry,
@@ -165,6 +166,11 @@ export class ReplicaLoop {
    */
   onEntriesApplied(entries: readonly Entry[], results: readonly (Uint8Array | undefined)[]): void {
     const { members, snapshots, disk, calls, digests, gate } = this.components;
+    assert(results.length === entries.length, "each entry has its place among the results");
+    assert(
+      at(entries, 0).index === this.#node.appliedIndex + 1,
+      "I5: the core hears of each entry",
+    );
     this.#wereCommands = !results.includes(undefined);
     if (!this.#wereCommands) members.onEntriesApplied(entries);
     const bytes = totalEntryBytes(entries);
@@ -182,16 +188,22 @@ export class ReplicaLoop {
    * learn the results of entries that had not been applied before. `onApplied` follows.
    */
   onRestored(from: Restorable): void {
+    assert(this.#restored === undefined, "the core hears of each restore before the next");
     this.#restored = from;
   }
 
   /** Tells the core, and then the modules, that the state machine has applied everything up to `index`. */
   onApplied(index: LogIndex): void {
     const { members, snapshots, disk, calls, leadership, gate } = this.components;
+    assert(index <= this.#node.commitIndex, "I9: only what is committed is applied");
     this.#node.applied(index);
     disk.reader.evict();
     const restored = this.#restored;
     this.#restored = undefined;
+    assert(
+      restored === undefined || restored.snapshot.index === index,
+      "I14: a restore ends at its snapshot",
+    );
     if (restored === undefined) members.onApplied();
     else tellRestored(this.components, restored);
     snapshots.onApplied(index);
@@ -209,8 +221,10 @@ export class ReplicaLoop {
    */
   #beginPump(): boolean {
     const { calls, members, leadership } = this.components;
+    assert(this.#pumpIsDue, "a pump runs only if it is due");
     this.#pumpIsDue = false;
     if (isOver(this.#state)) return false;
+    assert(this.#pumping === undefined, "there is one pump at a time");
     this.#pumping = "hands out";
     calls.proposals.startDeadline();
     if (this.#state.kind !== "withdrawn") {
@@ -223,6 +237,7 @@ export class ReplicaLoop {
   }
 
   #endPump(): void {
+    assert(this.#pumping === "flushes", "a pump flushes before it ends");
     this.components.calls.admission.onApplied();
     if (!hasWithdrawn(this.#state)) this.#ticks.adjust();
     this.#pumping = undefined;
@@ -427,6 +442,7 @@ export class ReplicaLoop {
    */
   start(replica: Replica<unknown, unknown>): void {
     if (isOver(this.#state)) return;
+    assert(this.#pumpIsDue && this.#pumping === undefined, "no pump runs before the start");
     this.#ticks.start();
     this.#pumpIsDue = false;
     this.components.disk.guard.start();

@@ -330,6 +330,10 @@ export class Members {
 
   /** `entries` were applied to the state machine; the core has not been told yet. */
   onEntriesApplied(entries: readonly Entry[]): void {
+    assert(
+      this.#passed.length === 0,
+      "I15: the changes of a batch take effect before the next batch",
+    );
     for (const entry of entries) if (entry.kind === "conf-change") this.#passed.push(entry);
   }
 
@@ -337,6 +341,10 @@ export class Members {
   onApplied(): void {
     if (this.#passed.length === 0) return;
     for (const { data, index } of this.#passed) {
+      assert(
+        index <= this.#components.node.appliedIndex,
+        "I15: a change takes effect only once it is applied",
+      );
       const after = membershipAfter(this.#membership, data, index);
       if (!looksAlike(this.#membership, after)) this.#changedIndex = index;
       // A group that forms itself gives out ids in order, so it need remember only the last few of the

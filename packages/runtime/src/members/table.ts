@@ -1,6 +1,7 @@
 import {
   applyConfChange,
   ascending,
+  assert,
   type ConfChange,
   type ConfState,
   confStateAfter,
@@ -146,7 +147,16 @@ function membershipIn(before: Membership, confState: ConfState, context: Uint8Ar
   const present = new Set(membersOf(confState));
   const known = ascending([...membersOf(before.confState), ...told.members.map(({ id }) => id)]);
   const left = known.filter((id) => !present.has(id) && !isRemoved(told, id));
-  return { confState, table: afterLeaving(told, left) };
+  const table = afterLeaving(told, left);
+  assert(
+    table.members.every(({ id }) => present.has(id)),
+    "I15: the table has only members of the configuration",
+  );
+  assert(
+    before.table.removed.every((id) => isRemoved(table, id)),
+    "no change brings a removed node back",
+  );
+  return { confState, table };
 }
 
 /**

@@ -1,3 +1,4 @@
+import { assert } from "@quorate/core";
 import {
   bytesOf,
   decodeForward,
@@ -134,6 +135,10 @@ export class PieceQueue<Frame extends OutgoingFrame> {
     else previous.next = next;
     if (next === undefined) this.#last = previous;
     this.bytes -= overheadBytes + frame.bytes;
+    assert(
+      (this.#first === undefined) === (this.bytes === 0),
+      "only frames that wait count as bytes",
+    );
     return frame;
   }
 }

@@ -1,3 +1,4 @@
+import { assert } from "@quorate/core";
 import { BaseRoundTrip } from "./base-round-trip.ts";
 
 /** The bounds of a window. */
@@ -131,6 +132,10 @@ export class SendWindow {
     // A host delays the confirmation of a few bytes until it next sends, which says nothing about the link.
     const wasLoaded = 2 * this.#sentBytes >= bytesMin;
     this.#sentBytes -= bytes;
+    assert(
+      this.#sent.length > 0 || this.#sentBytes === 0,
+      "only what is unconfirmed fills the window",
+    );
     const roundTripMs = nowMs - last.atMs;
     const opposingBytes = this.#heardBytes - last.heardBytes;
     const { atMs, flightBytes } = last;

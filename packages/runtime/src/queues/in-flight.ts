@@ -111,6 +111,7 @@ export class InFlight {
     else next.previous = previous;
     flight.previous = flight.next = undefined;
     assert((this.first === undefined) === (this.count === 0), "each command is in a flight");
+    assert(this.count > 0 || this.costBytes === 0, "only commands in flight count as bytes");
   }
 
   #change(costBytes: number, count: number): void {

@@ -83,6 +83,7 @@ export class Lanes<Command extends InLane> {
     command.link = undefined;
     this.#costBytes -= command.costBytes;
     if (--this.#count === 0) this.#lanes.clear();
+    assert(this.#count > 0 || this.#costBytes === 0, "only commands that wait count as bytes");
     return true;
   }
 
@@ -92,6 +93,7 @@ export class Lanes<Command extends InLane> {
     for (const lane of this.#lanes.values()) {
       if (lane.first !== undefined && lane.served < (next?.served ?? Infinity)) next = lane;
     }
+    assert((next === undefined) === (this.#count === 0), "each command that waits is in a lane");
     return next?.first?.command;
   }
 

@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { assert, RaftError } from "@quorate/core";
 import type { Clock } from "../api/ports.ts";
 import { Refusals } from "../time/refusals.ts";
 import type { Scope } from "../time/scope.ts";
@@ -54,6 +54,7 @@ export class TicketQueue {
 
   /** Makes later calls wait until `place` is released. */
   hold(place: number): void {
+    assert(place <= this.#lastPlace, "only a place that was drawn is held");
     const before = this.#held.findLastIndex((other) => other <= place);
     if (this.#held[before] !== place) this.#held.splice(before + 1, 0, place);
   }

@@ -1,3 +1,4 @@
+import { assert } from "@quorate/core";
 import { resultBytesMax, sessionResultBytesMax } from "./limits.ts";
 import type { SessionName } from "./table.ts";
 import { UseOrder } from "./use-order.ts";
@@ -72,10 +73,15 @@ export class ResultCache {
   }
 
   #drop(results: Results, sequence: number): void {
-    const bytes = results.bySequence.get(sequence)?.length ?? 0;
+    const bytes = results.bySequence.get(sequence)?.length;
+    assert(bytes !== undefined, "only a result that is kept is dropped");
     results.bySequence.delete(sequence);
     results.bytes -= bytes;
     this.#bytes -= bytes;
+    assert(
+      results.bytes >= 0 && results.bytes <= this.#bytes,
+      "the results of a session are part of all",
+    );
     if (results.bySequence.size === 0) this.#sessions.delete(results.name);
   }
 }

@@ -1,3 +1,4 @@
+import { assert } from "@quorate/core";
 import { sessionResultCountMax } from "./limits.ts";
 
 /**
@@ -44,5 +45,9 @@ export class SequenceWindow {
       do this.#floor += 1;
       while (this.#ended.delete(this.#floor));
     }
+    assert(
+      this.#floor + this.#ended.size <= this.#next,
+      "I17: only commands that were begun have ended",
+    );
   }
 }

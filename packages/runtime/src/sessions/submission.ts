@@ -1,4 +1,12 @@
-import { type ErrorCode, hasCode, type NodeId, none, RaftError, type Term } from "@quorate/core";
+import {
+  assert,
+  type ErrorCode,
+  hasCode,
+  type NodeId,
+  none,
+  RaftError,
+  type Term,
+} from "@quorate/core";
 import type { Clock, Timer } from "../api/ports.ts";
 import type { Applied, CallOptions, TermOption } from "../api/replica.ts";
 import type { ReplicaStatus } from "../api/status.ts";
@@ -193,6 +201,7 @@ class Submission {
 
   #onError(error: unknown): void {
     if (this.#isAnswered) return;
+    assert(this.#pendingCount > 0, "an attempt that fails was begun");
     this.#pendingCount -= 1;
     this.#next?.cancel();
     if (error instanceof RaftError && error.outcome === "unknown") this.#unknown = error;

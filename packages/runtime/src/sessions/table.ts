@@ -284,13 +284,15 @@ export class SessionTable {
 
   #forgetOldest(): void {
     const { oldest } = this.#sessions;
-    if (oldest !== undefined) this.#forget(oldest.name);
+    assert(oldest !== undefined, "a table beyond its limits has a session");
+    this.#forget(oldest.name);
   }
 
   #forget(name: SessionName): void {
     const session = this.#sessions.get(name);
     this.#bytes -= session?.bytes ?? 0;
     if (session !== undefined && typeof name === "string") this.#keyCount -= 1;
+    assert(this.#bytes >= 0 && this.#keyCount >= 0, "only what was counted is forgotten");
     this.#sessions.delete(name);
     this.onForgotten?.(name);
   }
@@ -309,6 +311,7 @@ export class SessionTable {
   #release(session: Session, bytes: number): void {
     session.bytes -= bytes;
     this.#bytes -= bytes;
+    assert(session.bytes >= 0, "a session releases only the results that it has kept");
   }
 }
 

@@ -1,3 +1,5 @@
+import { assert } from "@quorate/core";
+
 /** A value, and its neighbours in the order. */
 interface Place<Value> {
   value: Value;
@@ -94,6 +96,7 @@ export class UseOrder<Name, Value> {
       place = place.newer;
     }
     this.#oldestRecent = place;
+    assert((place === undefined) === (this.#recentCount === 0), "the recent values are the newest");
   }
 
   delete(name: Name): void {
@@ -101,6 +104,8 @@ export class UseOrder<Name, Value> {
     if (place === undefined) return;
     this.#places.delete(name);
     this.#unlink(place);
+    assert((this.#oldest === undefined) === (this.size === 0), "each value is in the order");
+    assert(this.#recentCount <= this.size, "only values that are kept count as recent");
   }
 
   clear(): void {

@@ -43,7 +43,7 @@ export class IncomingSnapshot {
   readonly #deps: IncomingSnapshotDeps;
   #phase: Phase = "opening";
   #writer: SnapshotWriter | undefined;
-  /** How much is on the disk, and how much was accepted. Invariant: received ≤ taken. */
+  /** How much is on the disk, and how much was accepted. */
   #receivedBytes = 0;
   #takenBytes = 0;
   /** Chunks after a gap, by ascending offset. They lie within the window, and do not overlap. */
@@ -113,8 +113,10 @@ export class IncomingSnapshot {
 
   #write(chunk: SnapshotChunk): void {
     const writer = this.#writer;
-    if (writer === undefined || this.#phase !== "receiving") return;
+    if (this.#phase !== "receiving") return;
+    assert(writer !== undefined, "chunks are taken only once the file is open");
     const known = this.#takenBytes - chunk.offset;
+    assert(known >= 0, "a snapshot is written without gaps");
     if (known > chunk.data.length) return;
     const data = known === 0 ? chunk.data : chunk.data.subarray(known);
     const waiting = this.#takenBytes - this.#receivedBytes;
@@ -142,7 +144,8 @@ export class IncomingSnapshot {
   }
 
   #onOpened(): void {
-    if (this.#phase !== "opening") return;
+    if (this.#phase === "over") return;
+    assert(this.#phase === "opening", "the file is opened once");
     this.#phase = "receiving";
     this.#deps.onOpened();
   }
@@ -165,6 +168,8 @@ export class IncomingSnapshot {
 
   #onStored(stored: StoredSnapshot): void {
     if (this.#phase === "over") return;
+    assert(this.#phase === "ending", "a snapshot is stored only after its last chunk");
+    assert(this.#receivedBytes === this.#takenBytes, "a stored snapshot has all that was taken");
     this.#phase = "over";
     this.#deps.onStored(stored);
   }

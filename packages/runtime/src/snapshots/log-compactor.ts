@@ -1,4 +1,4 @@
-import { type Entry, type LogIndex, none } from "@quorate/core";
+import { assert, type Entry, type LogIndex, none } from "@quorate/core";
 import { isPassingDiskError } from "@quorate/wal";
 import { allEnded } from "../time/all-ended.ts";
 import type { ComponentsWith } from "../base/components.ts";
@@ -79,6 +79,7 @@ export class LogCompactor {
     if (this.#isStopped || snapshot === undefined || snapshot.index === none) return;
     if (snapshot.index > node.appliedIndex) return;
     const index = Math.max(leastIndex, this.#compactionIndex(this.droppableIndex(snapshot.index)));
+    assert(index <= snapshot.index, "I14: a durable snapshot covers all that is compacted");
     node.compact(snapshot, index);
     this.#meter.forget(index);
     this.#nextIndex = index;

@@ -1,4 +1,5 @@
 import {
+  assert,
   type InstallSnapshot,
   type LogIndex,
   type NodeId,
@@ -202,6 +203,14 @@ export class SnapshotReceiver {
   }
 
   #begin(stream: Stream, { snapshotId, snapshot, members, bytes }: SnapshotOffer): void {
+    assert(
+      this.#incoming === undefined && this.#timer === undefined,
+      "one snapshot is received at a time",
+    );
+    assert(
+      this.#installing === undefined,
+      "no snapshot is received while one waits to be restored",
+    );
     const { clock, store } = this.#components;
     const beganAt = clock.now();
     // Copied: the bytes of the offer are part of a frame, which would otherwise be kept in memory.
@@ -215,10 +224,12 @@ export class SnapshotReceiver {
         this.#answerMore(incoming);
       },
       onStored: (stored) => {
+        assert(this.#incoming === incoming, "a snapshot that was dropped is not installed");
         this.#forget();
         this.#install(incoming.stream, stored, beganAt);
       },
       onFailed: (error) => {
+        assert(this.#incoming === incoming, "a snapshot that was dropped reports nothing");
         this.#forget();
         this.#onFailed(incoming.stream, error);
       },

@@ -138,6 +138,10 @@ export class SnapshotSender {
     // The follower waits for a leader with state, to which a witness hands over as soon as it can.
     if (this.#isStopped || this.#components.witnesses.own !== undefined) return;
     const { to: peer, term, snapshot } = message;
+    assert(
+      snapshot.index <= this.#components.node.commitIndex,
+      "I14: only what is committed is sent as a snapshot",
+    );
     this.#pauses.get(peer)?.cancel();
     this.#pauses.delete(peer);
     const before = this.#streams.get(peer);
@@ -164,6 +168,8 @@ export class SnapshotSender {
   }
 
   #begin(peer: NodeId, term: Term, index: LogIndex): void {
+    assert(!this.#streams.has(peer), "a follower has one stream at a time");
+    assert(!this.#pauses.has(peer), "no stream begins during a pause");
     const streamId = ++this.#lastStreamId;
     const purpose = { peer, streamId, term, index };
     const stream = new SnapshotStream(purpose, this.#components, {
@@ -221,6 +227,7 @@ export class SnapshotSender {
 
   #onEnded(stream: SnapshotStream, ending: StreamEnding): void {
     const { peer, term } = stream.purpose;
+    assert(this.#streams.get(peer) === stream, "a stream that was replaced reports nothing");
     const { index } = stream;
     this.#cancel(stream);
     const task = this.#components.background.task("send-snapshot", peer);

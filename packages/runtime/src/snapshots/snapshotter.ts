@@ -281,6 +281,7 @@ export class Snapshotter {
   }
 
   #setLastCommand(term: Term, index: LogIndex): void {
+    assert(index >= this.#lastCommand.index, "I8: the last command never goes back");
     this.#lastCommand.term = term;
     this.#lastCommand.index = index;
   }
@@ -332,6 +333,8 @@ export class Snapshotter {
   }
 
   #begin(): void {
+    assert(!this.#isBusy, "one snapshot is taken at a time");
+    assert(this.#served.length === 0, "the callers of the last snapshot have their answers");
     this.#isBusy = true;
     this.#components.state.interrupt({
       run: () => this.#onTurn(),
@@ -352,8 +355,16 @@ export class Snapshotter {
       this.#onNoTurn();
       return;
     }
+    assert(
+      this.#isBusy && this.#progress === undefined,
+      "a snapshot gets one turn, before it is written",
+    );
     const copy = this.#waiting.length === 0 ? this.#secondCopy() : undefined;
     const point = this.#point();
+    assert(
+      (point?.index ?? none) <= this.#components.node.appliedIndex,
+      "I14: a snapshot covers only what is applied",
+    );
     this.#wasPossible = (copy ?? point) !== undefined;
     if (copy !== undefined) {
       this.#store(() => withoutContent(copy, this.#components.options.random));
@@ -459,6 +470,7 @@ export class Snapshotter {
   }
 
   #onTaken(stored: StoredSnapshot, isNew: boolean): void {
+    assert(this.#isBusy, "a snapshot that is taken was begun");
     this.#progress = undefined;
     this.#isBusy = false;
     const served = this.#served;
@@ -480,6 +492,7 @@ export class Snapshotter {
   }
 
   #onFailed(error: unknown): void {
+    assert(this.#isBusy, "a snapshot that fails was begun");
     this.#progress = undefined;
     this.#isBusy = false;
     const isHarmless =

@@ -1,4 +1,4 @@
-import { type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core";
+import { assert, type LogIndex, type NodeId, RaftError, type Term } from "@quorate/core";
 import {
   encodeFrame,
   encodeSnapshotChunk,
@@ -166,13 +166,15 @@ export class SnapshotStream {
 
   #onOpened(): void {
     if (this.#phase === "over") return;
+    assert(this.#phase === "opening", "a stream is opened once");
     this.#progressAt = this.#components.clock.now();
     this.#offer();
   }
 
   #offer(): void {
     const source = this.#source;
-    if (source === undefined) return;
+    assert(source !== undefined, "only a snapshot that is open is offered");
+    assert(this.#phase !== "over", "a stream that is over stays so");
     this.#phase = "offered";
     this.#startPass(this.#ackedBytes);
     this.#sendOffer(source);
@@ -217,6 +219,7 @@ export class SnapshotStream {
     if (source === undefined || this.#phase !== "streaming" || this.#isEndSent) return;
     const isWaiting = this.#ticket !== undefined || this.#blockedTimer !== undefined;
     if (this.#isReading || isWaiting) return;
+    assert(this.#ackedBytes <= this.#sentBytes, "a stream never lags behind its receipts");
     if (this.#sentBytes + chunkBytes - this.#ackedBytes > windowBytes) return;
     this.#isReading = true;
     const pass = this.#passCount;
@@ -228,6 +231,7 @@ export class SnapshotStream {
   }
 
   #onRead(source: SnapshotSource, outgoing: OutgoingChunk, pass: number): void {
+    assert(this.#isReading, "a stream has one read at a time");
     this.#isReading = false;
     if (pass !== this.#passCount) {
       this.#pump();
@@ -321,6 +325,7 @@ export class SnapshotStream {
   }
 
   #end(ending: StreamEnding): void {
+    assert(this.#phase !== "over", "a stream ends once");
     void this.cancel();
     this.#owner.onEnded(this, ending);
   }

@@ -1,4 +1,4 @@
-import { type LogIndex, none, type RaftNode, totalEntryBytes } from "@quorate/core";
+import { assert, type LogIndex, none, type RaftNode, totalEntryBytes } from "@quorate/core";
 import { LogMeter } from "./log-meter.ts";
 
 /** How far the log has advanced, and what it holds. */
@@ -35,7 +35,8 @@ export class ApplyBacklog {
    */
   count(): void {
     const { commitIndex } = this.#node;
-    if (commitIndex <= this.#countedIndex) return;
+    if (commitIndex === this.#countedIndex) return;
+    assert(commitIndex > this.#countedIndex, "I8: the commit index never goes back");
     const { appliedIndex, snapshot } = this.#node;
     const doneIndex = Math.max(appliedIndex, snapshot?.index ?? none);
     if (doneIndex >= this.#countedIndex) this.#meter.reset(doneIndex);

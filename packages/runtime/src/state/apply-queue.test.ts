@@ -156,6 +156,7 @@ test("ApplyQueue rests at every index that it is to rest at, for exclusive tasks
       },
     },
     4,
+    2,
   );
   const { queue, told } = bench;
   queue.push(newEntries(3, "command", "command", "command"));

@@ -141,6 +141,7 @@ export class ApplyQueue<Query, Answer> {
   /** Queues a snapshot that replaces the log up to its index, after everything that was queued before. */
   install(from: Restorable): void {
     assert(this.#stateMachine.snapshots !== undefined, "the state machine can be restored");
+    assert(from.snapshot.index > this.#appliedIndex, "I8: a snapshot is ahead of the state");
     this.#steps.push({ kind: "restore", from });
   }
 
@@ -225,6 +226,7 @@ export class ApplyQueue<Query, Answer> {
 
   /** The state machine is no longer busy. Returns whether the queue goes on. */
   #rest(): boolean {
+    assert(this.#isBusy(), "a call of the state machine that ends was begun");
     this.#busy = undefined;
     if (this.#stopped) this.#settleIdle();
     return !this.#stopped;
@@ -260,6 +262,8 @@ export class ApplyQueue<Query, Answer> {
   }
 
   #onRestored(from: Restorable): void {
+    assert(from.snapshot.index > this.#appliedIndex, "I8: a restore never takes the state back");
+    assert(this.#askingCount === 0, "no query runs during a restore");
     this.#appliedIndex = from.snapshot.index;
     this.#isTelling = true;
     this.#loop.onRestored(from);
@@ -278,12 +282,21 @@ export class ApplyQueue<Query, Answer> {
       this.#pace?.limit(entries.length) ?? entries.length,
     );
     this.#replayIndex ??= this.#pace === undefined ? none : index + entries.length - 1;
+    assert(count >= 1, "each batch makes progress");
     if (count >= entries.length) return entries;
     this.#steps.unshift({ kind: "apply", entries: entries.slice(count) });
     return entries.slice(0, count);
   }
 
   #apply(entries: readonly Entry[]): void {
+    assert(
+      !this.#stopped && this.running === undefined,
+      "an apply has the state machine to itself",
+    );
+    assert(
+      at(entries, 0).index === this.#appliedIndex + 1,
+      "I5: each entry is applied once, in order",
+    );
     const commands = commandsOf(entries);
     this.#busy = "apply";
     if (commands.length > 0) this.#pace?.begin();
@@ -337,7 +350,10 @@ export class ApplyQueue<Query, Answer> {
       this.#fail(error, applying(commands));
       return;
     }
-    this.#appliedIndex = at(entries, entries.length - 1).index;
+    const { index } = at(entries, entries.length - 1);
+    assert(index === this.#appliedIndex + entries.length, "I5: a batch has no gap");
+    assert(this.#askingCount === 0, "no query runs during an apply");
+    this.#appliedIndex = index;
     this.#isTelling = true;
     this.#loop.onEntriesApplied(entries, alignedWith(entries, results));
     this.#loop.onApplied(this.#appliedIndex);
@@ -370,6 +386,7 @@ export class ApplyQueue<Query, Answer> {
   }
 
   #ask(requester: Requester<Query, Answer>): void {
+    assert(this.#busy !== "apply" && this.#busy !== "restore", "a query sees a state at rest");
     const index = this.#appliedIndex;
     let answer: Answer | PromiseLike<Answer>;
     // The query is counted first, since `query` may call its replica, and so re-enter this queue.

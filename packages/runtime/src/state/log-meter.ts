@@ -74,12 +74,14 @@ export class LogMeter {
 
   /** Counts only the entries after `index`, which `indexLeaving` has returned. */
   restartAfter(index: LogIndex): void {
+    assert(index <= this.#lastIndex, "counting restarts at an entry that was counted");
     const bytes = this.#bytes - this.bytesAfter(index);
     const later = this.#marks.filter((mark) => mark.index > index);
     for (const mark of later) mark.bytes -= bytes;
     this.#marks = [{ index, bytes: 0 }, ...later];
     this.#bytes -= bytes;
     this.#markedBytes = later.at(-1)?.bytes ?? 0;
+    assert(this.#markedBytes <= this.#bytes, "no mark lies beyond what is counted");
   }
 
   /** Starts counting again, after `index`. */

@@ -28,6 +28,7 @@ const settlingEventCountMax = 1000;
  * the time of day continues while the machine is suspended, and somebody may set it.
  */
 export class SkewedClock implements Clock {
+  readonly isForTests = true;
   /** By how many milliseconds `setWall` has moved the time of day ahead in all. */
   wallSetMs = 0;
   readonly #timeline: Timeline;
