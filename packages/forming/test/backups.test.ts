@@ -29,7 +29,7 @@ describe("saving", () => {
     const list = one.disk.list.bind(one.disk);
     const hiding = vi
       .spyOn(one.disk, "list")
-      .mockImplementation(async () => (await list()).filter((name) => !name.endsWith(".snap")));
+      .mockImplementation(async () => (await list()).filter((name) => !name.endsWith(".qsnap")));
     await world.write(one, "a");
     await world.run(3000);
     expect(replicaOf(one).status().forming?.backup?.failure).toContain(
