@@ -1,10 +1,11 @@
 import { assert, type NodeId, none, RaftError } from "@quorate/core";
 import {
   type InnerCompanion,
+  type InnerHost,
   innerOf,
   type Missing,
   noCompanion,
-  openInstanceReplica,
+  openInnerReplica,
   repairWarning,
   Scope,
   type StateMachine,
@@ -69,7 +70,7 @@ export class Replicas<Query, Answer> {
       companion: this.#companion(),
       onMissing: onMissing ?? ((missing: Missing) => warn(repairWarning(`node ${id}`, missing))),
     };
-    await openInstanceReplica(options, {
+    const instance: InnerCompanion<Query, Answer, InnerHost<Query, Answer>> = {
       start: (link) => {
         this.member = member = new Member(link, network, { stored, store, ...this.#deps });
         link.replica.subscribe((event) => {
@@ -80,7 +81,8 @@ export class Replicas<Query, Answer> {
       stop: () => member?.stop(),
       isCalm: () => member?.isCalm === true,
       isLeaving: () => this.#deps.about().isLeaving,
-    }).catch(async (error: unknown) => {
+    };
+    await openInnerReplica(options, { instance }).catch(async (error: unknown) => {
       await network.close();
       throw error;
     });

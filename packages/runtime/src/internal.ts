@@ -63,7 +63,7 @@ export { inBackground } from "./state/background-digest.ts";
 export { ProcessHealth } from "./health/process.ts";
 export { ElectionQueue } from "./leadership/election-queue.ts";
 export { decodeNode, encodeNode } from "./leadership/calls.ts";
-export { createLog, openHostedReplica, openInstanceReplica } from "./loop/open-replica.ts";
+export { createLog, openInnerReplica } from "./loop/open-replica.ts";
 export { MembersCalls } from "./members/calls.ts";
 export {
   decodeChanged,

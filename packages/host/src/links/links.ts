@@ -1,4 +1,4 @@
-import { DigestBudget, ElectionQueue, openHostedReplica } from "@quorate/runtime";
+import { DigestBudget, ElectionQueue, openInnerReplica } from "@quorate/runtime";
 import type { Links } from "../api/links.ts";
 import { CatalogNetwork } from "./catalog-network.ts";
 import { CopyNetwork } from "./copy-network.ts";
@@ -25,7 +25,10 @@ export function openLinks(options: LinksOptions): Links {
     catalogNetwork: new CatalogNetwork(options.network, board),
     openCopy: (group, { onNetworkOpen, ...copy }) => {
       const network = new CopyNetwork(group, copy.id, board, onNetworkOpen);
-      return openHostedReplica({ ...copy, network, clock, tickMs }, network, shared);
+      return openInnerReplica(
+        { ...copy, network, clock, tickMs },
+        { liveness: network, ...shared },
+      );
     },
     ask: (to, kind, request, timeoutMs) => board.requests.ask(to, kind, request, timeoutMs),
     serve: (kind, handler) => board.requests.serve(kind, handler),

@@ -32,7 +32,6 @@ import { CountedNetwork } from "../network/counted.ts";
 import { isOfWitness, newIncarnation, newWitnessIncarnation } from "../network/incarnation.ts";
 import { PacedNetwork } from "../network/paced.ts";
 import { openLog } from "../start/open-log.ts";
-import type { Liveness } from "../api/liveness.ts";
 import type { Replica } from "../api/replica.ts";
 import { ReplicaLoop } from "./loop.ts";
 import {
@@ -57,7 +56,6 @@ import { entriesOf, type LoopOptions, type Opened } from "./opened.ts";
 import { allEnded } from "../time/all-ended.ts";
 import { replicaOptionsOf, type WitnessOptions } from "../witness/options.ts";
 import { RunningReplica, WitnessReplica } from "./replica.ts";
-import type { InnerCompanion, InnerHost } from "../inner/companion.ts";
 
 /** The options of a replica, whose state machine may also be a definition of typed state. */
 type OpenReplicaOptions<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, "stateMachine"> &
@@ -143,26 +141,14 @@ function hasMachine<Query, Answer>(
 }
 
 /**
- * Opens a replica as `openReplica` does, for a member of a group that forms itself. `instance` is
- * the companion through which the instance takes part.
+ * Opens a replica as `openReplica` does, for an instance or a host, which holds the lock on the disk. `inner`
+ * has the options that only those two give.
  */
-export async function openInstanceReplica<Query, Answer>(
+export async function openInnerReplica<Query, Answer>(
   options: ReplicaOptions<Query, Answer>,
-  instance: InnerCompanion<Query, Answer, InnerHost<Query, Answer>>,
+  inner: Omit<LoopOptions<Query, Answer>, keyof CompleteReplicaOptions<Query, Answer>>,
 ): Promise<Replica<Query, Answer>> {
-  return open({ ...validateReplicaOptions(options), instance });
-}
-
-/**
- * Opens a replica as `openReplica` does, for a copy on a host. The replica takes no ticks while
- * `liveness` stands in for its heartbeats, and `shared` has what all copies of the host use together.
- */
-export async function openHostedReplica<Query, Answer>(
-  options: ReplicaOptions<Query, Answer>,
-  liveness: Liveness,
-  shared: Pick<LoopOptions, "hostHealth" | "digestBudget" | "elections">,
-): Promise<Replica<Query, Answer>> {
-  return open({ ...validateReplicaOptions(options), liveness, ...shared });
+  return open({ ...validateReplicaOptions(options), ...inner });
 }
 
 /** The modules only pass queries and answers on, so they do not carry the types of those. */
