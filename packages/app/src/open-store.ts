@@ -21,7 +21,6 @@ import { offerMember } from "./measured-member.ts";
 import { MemberListener } from "./scripts/listener.ts";
 import { afterStandIn } from "./scripts/stand-in.ts";
 import { show } from "./shown-member.ts";
-import type { ApplicationMember } from "./start/here.ts";
 import {
   type AnyStoreOptions,
   checkStoreOptions,
@@ -29,7 +28,7 @@ import {
   type OpenStoreOptions,
   warnOfUnusedSettings,
 } from "./start/options.ts";
-import { runOnThread, runWithoutThread, wantsThread } from "./thread/open.ts";
+import { runOnThread, wantsThread, withSecretRead } from "./thread/open.ts";
 
 export type { InstanceStoreOptions, OpenStoreOptions };
 
@@ -92,18 +91,47 @@ export async function openStore(
  * and runs on a thread of its own unless the options say otherwise.
  */
 export async function openMemberStore(
-  options: AnyStoreOptions,
+  given: AnyStoreOptions,
   isOfService: boolean,
 ): Promise<MemberStore> {
-  if (!isOfService) return (await openOver(options, false)).store;
-  const listener = new MemberListener(options);
+  const listener = isOfService ? new MemberListener(given) : undefined;
+  let options = listener === undefined ? given : { ...given, onError: listener.warn };
   try {
-    const { store, running } = await openOver({ ...options, onError: listener.warn }, true);
-    await listener.attach(running);
-    beforeClose(store.raw, () => listener.close());
-    return store;
+    const warn = warnThrough(options.onError);
+    const isInMemory = "inMemory" in options && options.inMemory === true;
+    const platform = storePlatform({
+      clock: isInMemory ? new UnfakedClock() : new GuestClock(),
+      warn,
+    });
+    const ports = { platform, warn, applicationId };
+    const hasThread = wantsThread(options, isOfService);
+    const exitPolicy = exitPolicyOf(isOfService || options.cluster !== undefined);
+    const spanHook = options.tracer && (await loadSpanHook(options.tracer, warn));
+    noteOpening();
+    if (hasThread) options = withSecretRead(options);
+    let running = hasThread ? await runOnThread(options, ports) : undefined;
+    if (running === undefined) {
+      // This thread loads the code of a replica only if it runs the member itself.
+      const { runHere } = await import("./start/here.ts");
+      running = await runHere(options, ports);
+    }
+    const { member, replica, ownDirectory, observe } = running;
+    const processes =
+      ownDirectory === undefined ? undefined : () => memberProcesses(replica, ownDirectory);
+    const store = await storeOverMember({ platform, processes }, running);
+    // A script reaches its store through a client, which outlasts the member that stands in.
+    if (options.isStandIn !== true) exitAtFailure(store, running, exitPolicy);
+    show(member, { ...running, warn });
+    offerMember(store, { replica, store: member, observe });
+    hooksOf(store).place = placeOf(replica);
+    if (spanHook !== undefined) hooksOf(store).set("spans", spanHook);
+    if (listener !== undefined) {
+      await listener.attach(running);
+      beforeClose(member, () => listener.close());
+    }
+    return Object.assign(store, { raw: member, replica, status: () => storeStatusOf(member) });
   } catch (error) {
-    await listener.close();
+    await listener?.close();
     throw error;
   }
 }
@@ -111,32 +139,4 @@ export async function openMemberStore(
 function placeOf(replica: MemberStore["replica"]): () => { readonly clusterId: string } {
   let clusterId: string | undefined;
   return () => ({ clusterId: (clusterId ??= replica.status().clusterId) });
-}
-
-async function openOver(
-  options: AnyStoreOptions,
-  isOfService: boolean,
-): Promise<{ store: MemberStore; running: ApplicationMember }> {
-  const warn = warnThrough(options.onError);
-  const clock =
-    "inMemory" in options && options.inMemory === true ? new UnfakedClock() : new GuestClock();
-  const platform = storePlatform({ clock, warn });
-  const ports = { platform, warn, applicationId };
-  const run = wantsThread(options, isOfService) ? runOnThread : runWithoutThread;
-  const exitPolicy = exitPolicyOf(isOfService || options.cluster !== undefined);
-  const spanHook = options.tracer && (await loadSpanHook(options.tracer, warn));
-  noteOpening();
-  const running = await run(options, ports);
-  const { member, replica, stopped, overview, ownDirectory, currentDirectory } = running;
-  const processes =
-    ownDirectory === undefined ? undefined : () => memberProcesses(replica, ownDirectory);
-  const store = await storeOverMember({ platform, processes }, running);
-  // A script reaches its store through a client, which outlasts the member that stands in.
-  if (options.isStandIn !== true) exitAtFailure(store, running, exitPolicy);
-  show(member, { replica, overview, warn, stopped, currentDirectory });
-  offerMember(store, { replica, store: member, observe: running.observe });
-  hooksOf(store).place = placeOf(replica);
-  if (spanHook !== undefined) hooksOf(store).set("spans", spanHook);
-  const parts = { raw: member, replica, status: () => storeStatusOf(member) };
-  return { store: Object.assign(store, parts), running };
 }

@@ -1,12 +1,9 @@
 // What other packages of this repository use. What users may import is in packages/app/src/index.ts.
 export { assembleMember, type MemberAssembly } from "./assembly/member.ts";
 export {
-  assembleStore,
   runMember,
-  storeOverMember,
   type RunningMember,
-  type StartedReplica,
-  type StoreAssembly,
+  storeOverMember,
   type StoreProgram,
 } from "./assembly/store.ts";
 export type { QuorateStore, Store } from "./facade/store.ts";

@@ -3,7 +3,7 @@ import { innerOf, type InstanceLife } from "@quorate/runtime";
 import { SeededRandom } from "@quorate/runtime/testing";
 import { describe, expect, test } from "vitest";
 import { Stores } from "../../store/test/instances.ts";
-import { assembleStore, type StoreProgram } from "../src/assembly/store.ts";
+import { runMember, storeOverMember, type StoreProgram } from "../src/assembly/store.ts";
 import { storeOn } from "../src/facade/view.ts";
 import type { Tenure } from "../src/locks/coordination.ts";
 import { openLinked, platformOf } from "./linked-stores.ts";
@@ -22,13 +22,15 @@ async function open(hasThread: boolean) {
     life = innerOf(replica).life;
     return replica;
   };
-  const { store } = hasThread
-    ? await world.done(openLinked(platform, start))
-    : await world.done(
-        assembleStore({ platform, applicationId: 1 }, async (program) => ({
-          replica: await start(program),
-        })),
-      );
+  const openHere = async () => {
+    const running = await runMember({ platform, applicationId: 1 }, async (program) => ({
+      replica: await start(program),
+    }));
+    return storeOverMember({ platform }, running);
+  };
+  const store = hasThread
+    ? (await world.done(openLinked(platform, start))).store
+    : await world.done(openHere());
   assert(life !== undefined, "it is an instance");
   const setHeldBack = life.setHeldBack.bind(life);
   life.setHeldBack = () => {};

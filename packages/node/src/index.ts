@@ -104,7 +104,7 @@ export {
   type SocketServer,
 } from "./disk/directory-listener.ts";
 export type { AnyStartOptions, StartOptions, WitnessStartOptions } from "./replica/options.ts";
-export { openInDirectory, openOnDisk, startGuest, startMember } from "./replica/start.ts";
+export { openInDirectory, startMember, withinProcess } from "./replica/start.ts";
 export { memberSecretsOf, memberTlsOf } from "./replica/protection.ts";
 export { refuseWitness } from "./replica/validate.ts";
 export { ReplicaWarnings } from "./replica/warnings.ts";

@@ -1,16 +1,23 @@
 import { type NodeId, RaftError } from "@quorate/core";
 import {
   type ClaimedDirectory,
-  guardedListener,
   GuestClock,
   openInDirectory,
-  openOnDisk,
   ReplicaWarnings,
   type StartOptions,
   warnOfWeakSync,
   warnThrough,
+  withinProcess,
 } from "@quorate/node";
-import type { Clock, Network, Replica } from "@quorate/runtime";
+import {
+  type Clock,
+  ForwardingReplica,
+  MembersCalls,
+  type Network,
+  openReplica,
+  type Replica,
+  type ReplicaMembers,
+} from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { loggedMembers } from "./logged-members.ts";
 
@@ -22,17 +29,20 @@ const noNetwork: Network = {
   close: () => Promise.resolve(),
 };
 
+const smallLog = { segmentBytes: 256 * 1024, reserveBytes: 0 };
+
 /** Starts a group of one that opens no port: in `dataDir`, or without one in memory. */
 export async function startAlone<Query, Answer>(
-  dataDir: string | ClaimedDirectory | undefined,
+  dataDir: string | undefined,
   options: Omit<StartOptions<Query, Answer>, "cluster" | "dataDir">,
   clock: Clock = new GuestClock(),
+  claimed?: ClaimedDirectory,
 ): Promise<Replica<Query, Answer>> {
   for (const name of ["join", "listen", "advertise", "tls"] as const) {
     if (options[name] === undefined || options[name] === false) continue;
     throw new RaftError("invalid_options", `${name} needs cluster: without it, no port is opened`);
   }
-  const { id, clusterId = "default", onFlightRecord } = options;
+  const { id, clusterId = "default" } = options;
   const warn = warnThrough(options.onError);
   const alone = {
     ...options,
@@ -43,8 +53,8 @@ export async function startAlone<Query, Answer>(
     onFunctionError: warn,
   };
   const replica = await (dataDir === undefined
-    ? openOnDisk(new MemoryDisk(), { segmentBytes: 256 * 1024, reserveBytes: 0, ...alone })
-    : openInDirectory(dataDir, guardedListener(onFlightRecord, warn), alone));
+    ? openReplica({ ...smallLog, ...withinProcess(alone), disk: new MemoryDisk() })
+    : openInDirectory(dataDir, alone, { claimed }));
   try {
     checkAlone(await loggedMembers(replica, options.signal));
   } catch (error) {
@@ -53,14 +63,24 @@ export async function startAlone<Query, Answer>(
   }
   if (dataDir !== undefined) warnOfWeakSync(warn);
   new ReplicaWarnings(warn, clock).watch(replica);
-  // A new member could never be reached, and would stay as a learner.
-  Object.assign(replica.members, { add: refuse, replace: refuse, set: refuse, change: refuse });
-  return replica;
+  return new AloneReplica(replica);
 }
 
-function refuse(): Promise<never> {
-  const message = "this store has no port: open it with id and cluster to change its members";
-  return Promise.reject(new RaftError("invalid_change", message));
+/** A replica that refuses every change of members. A new one could never be reached, and would stay as a learner. */
+class AloneReplica<Query, Answer> extends ForwardingReplica<Query, Answer> {
+  readonly members: ReplicaMembers;
+
+  constructor(replica: Replica<Query, Answer>) {
+    super(replica);
+    this.members = new UnchangingMembers(replica.members);
+  }
+}
+
+class UnchangingMembers extends MembersCalls {
+  override change(): Promise<never> {
+    const message = "this store has no port: open it with id and cluster to change its members";
+    return Promise.reject(new RaftError("invalid_change", message));
+  }
 }
 
 function checkAlone(ids: readonly NodeId[]): void {

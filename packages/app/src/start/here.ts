@@ -1,11 +1,9 @@
 import { resolve } from "node:path";
 import {
-  type Departing,
+  type MemberStart,
   runMember,
   type RunningMember,
-  type StartedReplica,
   type StorePlatform,
-  type StoreProgram,
 } from "@quorate/coordinate";
 import { assert } from "@quorate/core";
 import type { Instance } from "@quorate/forming";
@@ -14,8 +12,8 @@ import {
   discovers,
   machineUptime,
   type Proxies,
-  startGuest,
   startInstance,
+  startMember,
   storeObjectBytesMax,
   type Warn,
 } from "@quorate/node";
@@ -29,7 +27,9 @@ import { statusCommand } from "./status-command.ts";
 const tellMs = 500;
 
 /** What the member of an application needs from the thread on which it runs. */
-export interface ApplicationPorts {
+export interface ApplicationPorts extends Partial<
+  Pick<MemberStart, "onInstance" | "afterProposers">
+> {
   readonly platform: StorePlatform;
   readonly warn: Warn;
   /** A positive integer that identifies the application's process. */
@@ -40,10 +40,6 @@ export interface ApplicationPorts {
   readonly programPath?: string | undefined;
   /** The application's proxies, if it runs on another thread. */
   readonly proxies?: Proxies | undefined;
-  /** Called as soon as there is an instance, before it has joined. */
-  readonly onInstance?: (instance: Departing) => void;
-  /** Present if the application runs on another thread: see `InnerCompanion`. */
-  readonly afterProposers?: (then: () => void) => void;
 }
 
 /** The member of an application, on whichever thread it runs. */
@@ -59,74 +55,56 @@ export interface ApplicationMember extends RunningMember {
   readonly currentDirectory: () => Promise<string | undefined>;
 }
 
-/** Where a member keeps its files. */
-type Directories = Pick<ApplicationMember, "ownDirectory" | "currentDirectory">;
-
 /** Starts the member that `options` describe on the current thread. Rejects as `openStore` does. */
 export async function runHere(
   options: AnyStoreOptions,
   ports: ApplicationPorts,
 ): Promise<ApplicationMember> {
   const { history, formatMax, callTimeoutMs, signal } = options;
-  const { platform, applicationId } = ports;
+  const { platform, applicationId, afterProposers } = ports;
   const overview = new GroupOverview(platform.clock);
   const limits = { objectBytesMax: storeObjectBytesMax(), history, formatMax, callTimeoutMs };
-  let directories: Directories | undefined;
   const running = await runMember(
     { platform, applicationId, uptime: machineUptime(), ...limits, signal },
-    async (program) => {
-      const { afterProposers } = ports;
-      const companion = { ...overview.companion(program.companion), afterProposers };
-      const started = await start(options, ports, {
+    (program) => {
+      const own = {
         stateMachine: program.stateMachine,
-        companion,
+        companion: { ...overview.companion(program.companion), afterProposers },
         observer: overview.observer(options.observer),
         leadsAlone: options.leadsAlone ?? program.leadsAlone,
         isMemoryFull: options.isMemoryFull ?? program.isMemoryFull,
-      });
-      directories = started;
-      return started;
+      };
+      return start({ ...options, ...own }, ports);
     },
   );
-  assert(directories !== undefined, "a member that runs was started");
-  const { ownDirectory, currentDirectory } = directories;
-  const observe = innerOf(running.replica).observe;
+  const { observe } = innerOf(running.replica);
   assert(observe !== undefined, "the replica runs on this thread");
-  return {
-    ...running,
-    overview,
-    observe,
-    ownDirectory,
-    currentDirectory,
-  };
+  return { ...running, overview, observe };
 }
 
-/** Starts the kind of replica that `options` ask for, with the store's `own` options on top. */
+/** Starts the kind of replica that `options` ask for. */
 async function start(
-  options: AnyStoreOptions,
-  { platform, claimed, programPath, proxies, onInstance }: ApplicationPorts,
-  own: StoreProgram & Pick<ReplicaSettings, "observer">,
-): Promise<StartedReplica & Directories> {
+  options: AnyStoreOptions & Pick<ReplicaSettings, "stateMachine">,
+  ports: ApplicationPorts,
+) {
+  const { platform, claimed } = ports;
   const { onWaiting } = options;
   if (discovers(options)) {
-    const setting = { claimed, programPath, proxies, statusCommand };
-    const started = await startInstance({ ...options, ...own }, setting);
+    const started = await startInstance(options, { ...ports, statusCommand });
     const { instance, dataDir } = started;
-    onInstance?.(instance);
+    ports.onInstance?.(instance);
     if (onWaiting !== undefined) void tellUntilJoined(instance, onWaiting, platform.clock);
     const replica = await instance.joined;
     const ownDirectory = options.discover === "local" ? undefined : dataDir;
     return { replica, ownDirectory, currentDirectory: async () => started.dataDir };
   }
   const { id = 1, cluster, dataDir } = options;
-  const absolute = dataDir && resolve(dataDir);
-  const settings = { ...options, ...own, id };
+  const absolute = claimed?.path ?? (dataDir && resolve(dataDir));
+  const onClaimed = (): void => onWaiting?.("it is opening its log");
   const replica = await (cluster === undefined
-    ? startAlone(claimed ?? dataDir, settings, platform.clock)
-    : startGuest({ ...settings, cluster, dataDir }, claimed, () =>
-        onWaiting?.("it is opening its log"),
-      ));
-  const currentDirectory = async (): Promise<string | undefined> => claimed?.path ?? absolute;
+    ? startAlone(dataDir, { ...options, id }, platform.clock, claimed)
+    : startMember({ ...options, id, cluster, dataDir }, { claimed, onClaimed, isGuest: true }));
+  const currentDirectory = async (): Promise<string | undefined> => absolute;
   return { replica, ownDirectory: dataDir, currentDirectory, isAlone: cluster === undefined };
 }
 

@@ -1,9 +1,8 @@
 import {
-  assembleStore,
   type Processes,
-  type StartedReplica,
+  runMember,
   type Store,
-  type StoreAssembly,
+  storeOverMember,
   type StoreProgram,
 } from "@quorate/coordinate";
 import { assert, ignoreError, type NodeId, SeededRandom } from "@quorate/core";
@@ -29,12 +28,15 @@ export interface ProcessPlan {
   readonly onEnded: () => void;
 }
 
+/** The member of an instance, and the `Store` over it. */
+type Opened = Awaited<ReturnType<typeof runMember>> & { readonly store: Store };
+
 /** One run of an instance: what `openStore` makes, on ports in memory. */
 export class TestProcess {
   readonly instance: number;
   readonly clock: ProcessClock;
   readonly #plan: ProcessPlan;
-  #opened: StoreAssembly | undefined;
+  #opened: Opened | undefined;
   #hasCrashed = false;
 
   constructor(plan: ProcessPlan) {
@@ -80,7 +82,8 @@ export class TestProcess {
       // The timer of that watch would keep the clock from skipping more than 30 s at once.
       watchesJobs: false,
     };
-    this.#opened = await assembleStore(ports, (program) => this.#start(program, random));
+    const running = await runMember(ports, (program) => this.#start(program, random));
+    this.#opened = { ...running, store: await storeOverMember(ports, running) };
   }
 
   /**
@@ -97,7 +100,7 @@ export class TestProcess {
     this.clock.resume();
   }
 
-  async #start(program: StoreProgram, random: SeededRandom): Promise<StartedReplica> {
+  async #start(program: StoreProgram, random: SeededRandom): Promise<Pick<Opened, "replica">> {
     const { instance, voters, clock, disk, network, onEnded } = this.#plan;
     const stop = (): void => {
       program.companion.stop();
@@ -121,7 +124,7 @@ export class TestProcess {
     return { replica };
   }
 
-  get #parts(): StoreAssembly {
+  get #parts(): Opened {
     assert(this.#opened !== undefined, "a process is used only once it is open");
     return this.#opened;
   }

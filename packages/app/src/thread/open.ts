@@ -50,13 +50,12 @@ function isAllowedByVariable(): boolean {
 
 /**
  * Starts the member that `options` describe on a thread of its own. If no thread can start, it warns, and
- * starts the member on this one. Rejects as `openStore` does.
+ * resolves with undefined. `options` are a result of `withSecretRead`. Rejects as `openStore` does.
  */
 export async function runOnThread(
-  given: AnyStoreOptions,
+  options: AnyStoreOptions,
   ports: ApplicationPorts,
-): Promise<ApplicationMember> {
-  const options = withSecretRead(given);
+): Promise<ApplicationMember | undefined> {
   const { signal } = options;
   checkWanted(signal);
   const program = loadProgram();
@@ -78,7 +77,7 @@ export async function runOnThread(
     if (hasCode(started.reason, "aborted")) checkWanted(signal);
     if (options.isStandIn === true) throw started.reason;
     warnOfNoThread(ports.warn, started.reason);
-    return runWithoutThread(options, ports);
+    return undefined;
   }
   const thread = started.value;
   const connection = connect(thread, options, { ...ports, claimed });
@@ -98,15 +97,6 @@ export async function runOnThread(
   };
 }
 
-/** Runs the member on this thread, which only then loads the code of a replica. */
-export async function runWithoutThread(
-  options: AnyStoreOptions,
-  ports: ApplicationPorts,
-): Promise<ApplicationMember> {
-  const { runHere } = await import("../start/here.ts");
-  return runHere(options, ports);
-}
-
 async function loadProgram(): Promise<string> {
   const { storeProgram } = await import("./program.ts");
   return storeProgram;
@@ -116,7 +106,7 @@ async function loadProgram(): Promise<string> {
  * Returns `options` with their secret as texts, since its file may be a pipe, which can be read only once.
  * Throws `invalid_options`.
  */
-function withSecretRead(options: AnyStoreOptions): AnyStoreOptions {
+export function withSecretRead(options: AnyStoreOptions): AnyStoreOptions {
   if (options.secret === undefined) return options;
   if (discovers(options)) return { ...options, secret: secretsIn(options.secret) };
   return options.cluster === undefined ? options : { ...options, secret: memberSecretsOf(options) };

@@ -105,7 +105,7 @@ async function runWitness(settings: WitnessSettings): Promise<number> {
       // The log has all this, as events and findings.
       onError: () => {},
     };
-    replica = await startMember(options, () => socket.close());
+    replica = await startMember(options, { onEnded: () => socket.close() });
   } catch (error) {
     if (hasCode(error, "aborted")) return stoppedEarly(self);
     throw dataDirError(error, ["wrong_identity"]);

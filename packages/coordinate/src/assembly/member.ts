@@ -57,7 +57,7 @@ export interface MemberAssembly {
 
 /**
  * Assembles the half of a store that takes part in the group. A server needs only this half, and
- * `assembleStore` adds the half that an application calls. Throws `invalid_options`.
+ * `storeOverMember` adds the half that an application calls. Throws `invalid_options`.
  */
 export function assembleMember(ports: MemberPorts): MemberAssembly {
   const { platform, applicationId, objectBytesMax = Infinity, watchesJobs = true, ...rest } = ports;

@@ -8,12 +8,22 @@ import {
   replicaOptionsOf,
 } from "../../../runtime/test/memory-group.ts";
 import { platformOf } from "../../test/linked-stores.ts";
+import type { Store } from "../facade/store.ts";
 import { storeOn } from "../facade/view.ts";
 import { beforeClose } from "../front/close-hooks.ts";
-import { assembleStore, type StoreAssembly, type StorePorts, type StoreProgram } from "./store.ts";
+import {
+  runMember,
+  type RunningMember,
+  storeOverMember,
+  type StorePorts,
+  type StoreProgram,
+} from "./store.ts";
+
+type Ports = Partial<StorePorts & Parameters<typeof storeOverMember>[0]>;
+type StoreAssembly = RunningMember & { readonly store: Store };
 
 /** A process whose store is a group of one. A job's expression is its period in milliseconds. */
-class Process extends MemoryGroup<StoreAssembly, [Partial<StorePorts>]> {
+class Process extends MemoryGroup<StoreAssembly, [Ports]> {
   /** The warnings and the steps of the shutdown, in order. */
   readonly log: string[] = [];
   program: StoreProgram | undefined;
@@ -22,16 +32,16 @@ class Process extends MemoryGroup<StoreAssembly, [Partial<StorePorts>]> {
     super((process, ports) => this.#assemble(process, ports));
   }
 
-  open(ports: Partial<StorePorts> = {}): Promise<StoreAssembly> {
+  open(ports: Ports = {}): Promise<StoreAssembly> {
     return this.start(1, ports);
   }
 
-  #assemble(process: MemoryProcess, ports: Partial<StorePorts>): Promise<StoreAssembly> {
+  async #assemble(process: MemoryProcess, { front, ...ports }: Ports): Promise<StoreAssembly> {
     const { log } = this;
     const { clock, random } = process;
     const warn = (error: unknown): void => void log.push(String(error));
     const platform = platformOf(clock, random, warn);
-    return assembleStore({ platform, applicationId: 1, ...ports }, async (program) => {
+    const running = await runMember({ platform, applicationId: 1, ...ports }, async (program) => {
       this.program = program;
       const inner = await openReplica({
         ...program,
@@ -43,6 +53,7 @@ class Process extends MemoryGroup<StoreAssembly, [Partial<StorePorts>]> {
       const wrapper = { id: 1, status: () => inner.status(), close };
       return { replica: wrapper as typeof inner, isAlone: true };
     });
+    return { ...running, store: await storeOverMember({ platform, front }, running) };
   }
 }
 

@@ -18,18 +18,11 @@ import {
   type MemberProgram,
 } from "./member.ts";
 
-/** What a store needs from a process that is both a member of the group and an application. */
+/** What a member needs from a process that is also an application. */
 export interface StorePorts extends MemberPorts {
   readonly applicationId: number;
-  /** Gives up the first read, so that the assembly rejects with `aborted`. */
+  /** Gives up the first read, so that the start rejects with `aborted`. */
   readonly signal?: AbortSignalLike | undefined;
-  /**
-   * Creates the `Store` that the application calls. The two arguments are all that connects it to
-   * the member, so a simulator can observe or delay whatever passes between the two.
-   *
-   * @default storeOn
-   */
-  readonly front?: ((platform: StorePlatform, member: StoreMember) => Store) | undefined;
 }
 
 /** The options that make a replica, or an instance, run the store of an application. */
@@ -39,15 +32,12 @@ export interface StoreProgram extends MemberProgram {
 }
 
 /** The replica of a store, and what is known only once it has started. */
-export interface StartedReplica {
+interface StartedReplica {
   /** The replica of a fixed member, or the one with which `Instance.joined` resolves. */
   readonly replica: Replica<KvQuery, KvAnswer>;
   /** Whether the group can never have another member. @default false */
   readonly isAlone?: boolean | undefined;
 }
-
-/** Starts a replica or an instance with `program`. */
-type StartReplica = (program: StoreProgram, member: StoreMember) => Promise<StartedReplica>;
 
 /** A member that runs, on this thread or on another. This is all that the `Store` over it depends on. */
 export interface RunningMember {
@@ -64,54 +54,18 @@ export interface RunningMember {
   readonly callTimeoutMs?: number | undefined;
 }
 
-/** What the `Store` over a member needs. */
-interface FrontPorts extends Pick<StorePorts, "platform" | "front"> {
-  /** Finds out what this member knows about other processes, in place of `platform.processes`. */
-  readonly processes?: (() => Promise<Processes>) | undefined;
-}
-
-/** An open store with all its parts. */
-export interface StoreAssembly extends Omit<MemberAssembly, "program" | "attach"> {
-  readonly replica: Replica<KvQuery, KvAnswer>;
-  readonly store: Store;
-}
-
 /**
- * Opens the store of an application: a member of the group, its replica, and the `Store` over them.
- * `testGroup` and the simulator differ only in the two arguments. `openStore` calls the two halves itself,
- * since a thread may lie between them.
+ * The first half of the store of an application: starts a member of the group and its replica. A member with a
+ * thread of its own does this there, as the `start` of a `MemberServer`. `openStore`, `testGroup` and the
+ * simulator differ only in the arguments that they give to this function and to `storeOverMember`.
  *
- * `start` is called synchronously, and starts a replica or an instance with `program`. If that or a
- * later step fails, the member is closed and the promise rejects.
- *
- * The store shuts down in this order. `store.close()` begins with step 1, `store.raw.close()` with
- * step 2, and `replica.close()` with step 4.
- *
- * 1. The `Store` ends its jobs, locks, leases and watches, while the member can still write.
- * 2. The hooks that were given to `beforeClose` run, the latest first.
- * 3. The member leaves, once no other member needs it for a majority.
- * 4. The replica stops. Pending calls reject, `stopped` aborts, and the watch of jobs ends.
- * 5. The replica that `start` returned releases what it holds, such as its directory.
+ * `start` is called synchronously, and starts a replica or an instance with `program`. Its result becomes part
+ * of this function's. If it or a later step fails, the member is closed and the promise rejects.
  */
-export async function assembleStore(
+export async function runMember<Started extends StartedReplica>(
   ports: StorePorts,
-  start: StartReplica,
-): Promise<StoreAssembly> {
-  const { front, ...memberPorts } = ports;
-  const running = await runMember(memberPorts, start);
-  const { member, replica, activities, stopped, abort } = running;
-  const store = await storeOverMember({ platform: ports.platform, front }, running);
-  return { store, member, replica, activities, stopped, abort };
-}
-
-/**
- * The first half of `assembleStore`: starts the member and its replica. A member with a thread of its own
- * does this there, as the `start` of a `MemberServer`.
- */
-export async function runMember(
-  ports: Omit<StorePorts, "front">,
-  start: StartReplica,
-): Promise<RunningMember & Omit<StoreAssembly, "store">> {
+  start: (program: StoreProgram, member: StoreMember) => Promise<Started>,
+): Promise<Started & RunningMember & Pick<MemberAssembly, "activities" | "abort">> {
   const { signal, ...memberPorts } = ports;
   const { member, program, activities, stopped, abort, attach } = assembleMember(memberPorts);
   try {
@@ -127,16 +81,38 @@ export async function runMember(
     }
     const { callTimeoutMs } = ports;
     const { hold } = activities;
-    return { member, replica, activities, hold, stopped, abort, callTimeoutMs };
+    return { ...started, member, activities, hold, stopped, abort, callTimeoutMs };
   } catch (error) {
     await member.close();
     throw error;
   }
 }
 
+/** What the `Store` over a member needs. */
+interface FrontPorts extends Pick<MemberPorts, "platform"> {
+  /** Finds out what this member knows about other processes, in place of `platform.processes`. */
+  readonly processes?: (() => Promise<Processes>) | undefined;
+  /**
+   * Creates the `Store` that the application calls. The two arguments are all that connects it to
+   * the member, so a simulator can observe or delay whatever passes between the two.
+   *
+   * @default storeOn
+   */
+  readonly front?: ((platform: StorePlatform, member: StoreMember) => Store) | undefined;
+}
+
 /**
- * The second half of `assembleStore`: creates the `Store` over a member, which comes from `runMember` on
- * this thread, or from a `MemberConnection` to another. If that fails, the member is closed.
+ * The second half: creates the `Store` over a member, which comes from `runMember` on this thread, or from a
+ * `MemberConnection` to another. If that fails, the member is closed.
+ *
+ * The store shuts down in this order. `store.close()` begins with step 1, `store.raw.close()` with
+ * step 2, and `replica.close()` with step 4.
+ *
+ * 1. The `Store` ends its jobs, locks, leases and watches, while the member can still write.
+ * 2. The hooks that were given to `beforeClose` run, the latest first.
+ * 3. The member leaves, once no other member needs it for a majority.
+ * 4. The replica stops. Pending calls reject, `stopped` aborts, and the watch of jobs ends.
+ * 5. The replica that `start` returned releases what it holds, such as its directory.
  */
 export async function storeOverMember(
   ports: FrontPorts,

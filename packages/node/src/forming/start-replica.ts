@@ -3,7 +3,7 @@ import type { AnyStartOptions, WitnessStartOptions } from "../replica/options.ts
 import { startMember } from "../replica/start.ts";
 import { discovers } from "./before-start.ts";
 import type { InstanceStartOptions } from "./options.ts";
-import { type InstanceSetting, startInstance } from "./start.ts";
+import { startInstance } from "./start.ts";
 import { warnOfUnusedOptions } from "./unused-options.ts";
 import { warnOfUnreadVariables } from "./unused-variables.ts";
 
@@ -19,10 +19,10 @@ type AnyReplicaOptions<Query, Answer> =
  */
 export async function startReplica<Query, Answer>(
   options: AnyReplicaOptions<Query, Answer>,
-  setting: Pick<InstanceSetting, "onEnded" | "statusCommand" | "reword"> = {},
+  setting: Parameters<typeof startInstance>[1] = {},
 ): Promise<Replica<Query, Answer>> {
   warnOfUnusedOptions("startReplica", options, { witness: true, adminSocket: true });
   warnOfUnreadVariables("startReplica", options);
-  if (!discovers(options)) return startMember(options, setting.onEnded);
+  if (!discovers(options)) return startMember(options, setting);
   return (await startInstance(options, setting)).instance.joined;
 }

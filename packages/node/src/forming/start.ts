@@ -1,6 +1,6 @@
 import { ignoreError } from "@quorate/core";
 import { type BackupTarget, type FormingOptions, Instance } from "@quorate/forming";
-import { checkWanted, type Disk, registryOf } from "@quorate/runtime";
+import { checkWanted, type Disk } from "@quorate/runtime";
 import { type Address, isWildcard, parseAddress } from "../addresses/address.ts";
 import type { Proxies } from "../backup/proxies.ts";
 import { backupSettingOf, backupTargetOf } from "../backup/target-of.ts";
@@ -11,7 +11,7 @@ import { recordFailure } from "../disk/flight-files.ts";
 import { refusal } from "../disk/new-directory.ts";
 import { remainsWarning } from "../disk/remains.ts";
 import { parsePeerAddress } from "../network/options.ts";
-import { withinProcess } from "../replica/start.ts";
+import { type StartSetting, withinProcess } from "../replica/start.ts";
 import { ReplicaWarnings } from "../replica/warnings.ts";
 import { stateMachineOf, validateFrameBytesMax } from "../replica/validate.ts";
 import { nodeBuffers } from "../network/buffers.ts";
@@ -19,7 +19,6 @@ import { NodeClock } from "../system/clock.ts";
 import { warnOfWeakSync } from "../system/host.ts";
 import { warnOfLostSignal } from "../system/launchers.ts";
 import { hostName, processName } from "../system/machine.ts";
-import { NodeRandom } from "../system/random.ts";
 import { guardedListener, warnThrough } from "../system/warnings.ts";
 import { tlsOfSecrets } from "../tls/secret.ts";
 import { withCommandHint } from "./command-hint.ts";
@@ -45,11 +44,9 @@ export interface StartedInstance<Query, Answer> {
 }
 
 /** How an instance fits into the program that starts it. */
-export interface InstanceSetting {
+interface InstanceSetting extends Pick<StartSetting, "claimed" | "onEnded"> {
   /** A caller that logs findings itself turns this off. @default true */
   readonly warnsOfFindings?: boolean;
-  /** The result of `claimFolder`, if the caller has made that call itself. */
-  readonly claimed?: ClaimedDirectory | undefined;
   /** The application's main file, which a thread cannot see for itself: see `backupTargetOf`. */
   readonly programPath?: string | undefined;
   /** The application's proxies, if it runs on another thread. */
@@ -58,8 +55,6 @@ export interface InstanceSetting {
   readonly statusCommand?: ((dataDir: string) => string) | undefined;
   /** Gives the texts of the status other words. */
   readonly reword?: ((text: string) => string) | undefined;
-  /** Is awaited when the instance has ended, before its folder is released. Must not reject. */
-  readonly onEnded?: (() => Promise<void>) | undefined;
 }
 
 /**
@@ -68,9 +63,10 @@ export interface InstanceSetting {
  */
 export async function startInstance<Query, Answer>(
   options: InstanceStartOptions<Query, Answer>,
-  { claimed, programPath, proxies, ...setting }: InstanceSetting = {},
+  setting: InstanceSetting = {},
 ): Promise<StartedInstance<Query, Answer>> {
   const { dataDir, signal } = options;
+  const { claimed, programPath, proxies } = setting;
   const { discovery, tls } = checkInstanceOptions(options);
   const backupTarget = backupTargetOf(options.backup, programPath, proxies);
   checkWanted(signal);
@@ -82,15 +78,12 @@ export async function startInstance<Query, Answer>(
       : homeIn(claimed ?? (await claimFolder(dataDir, signal)));
   const control = new ControlSocket(dataDir);
   try {
-    const endpoint = await endpointOf(options, { discovery, tls, home });
+    const endpoint = await endpointOf(options, { discovery, tls }, home);
     await control.listen(warnThrough(options.onError));
     const warning = await remainsWarning(dataDir, "instance", home.path);
     if (warning !== undefined) warnThrough(options.onError)(warning);
     return {
-      instance: newInstance(
-        { ...options, backupTarget },
-        { ...setting, home, endpoint, control, discovery },
-      ),
+      instance: newInstance(options, setting, { home, endpoint, control, discovery, backupTarget }),
       get dataDir() {
         return home.path;
       },
@@ -114,26 +107,22 @@ function homeIn({ path, release }: ClaimedDirectory): Home {
   return { path, disk: new NodeDisk(path), release };
 }
 
+/** What `startInstance` has made from the options. The home of a local group is a pool. */
+interface Prepared extends Pick<CheckedOptions, "discovery"> {
+  readonly home: Home;
+  readonly endpoint: TcpEndpoint;
+  readonly control: ControlSocket;
+  readonly backupTarget: BackupTarget | undefined;
+}
+
 function newInstance<Query, Answer>(
-  options: InstanceStartOptions<Query, Answer> & {
-    readonly backupTarget: BackupTarget | undefined;
-  },
-  {
-    home,
-    endpoint,
-    control,
-    discovery,
-    warnsOfFindings = true,
-    statusCommand,
-    reword,
-    onEnded,
-  }: Omit<Prepared, "tls"> & InstanceSetting & { endpoint: TcpEndpoint; control: ControlSocket },
+  options: InstanceStartOptions<Query, Answer>,
+  { warnsOfFindings = true, statusCommand, reword, onEnded }: InstanceSetting,
+  { home, endpoint, control, discovery, backupTarget }: Prepared,
 ): Instance<Query, Answer> {
   const { clusterId = "default" } = options;
   const warn = warnThrough(options.onError);
-  const stateMachine = stateMachineOf(options.stateMachine);
-  const registry = registryOf(stateMachine);
-  if (registry !== undefined) registry.warn = warn;
+  const stateMachine = stateMachineOf(options.stateMachine, warn);
   let recorded = async (): Promise<void> => {};
   let hasJoined = false;
   const instance = new Instance({
@@ -141,6 +130,7 @@ function newInstance<Query, Answer>(
     ...(home instanceof LocalPool ? localOptions(options, home) : { pool: undefined }),
     host: options.host ?? hostName(),
     processName: processName(),
+    backupTarget,
     backupSetting: backupSettingOf(options.backup),
     clusterId,
     names: options.clusterId === undefined ? discovery?.names : [],
@@ -150,7 +140,6 @@ function newInstance<Query, Answer>(
     poolWaitMs,
     buffers: nodeBuffers(),
     clock: new NodeClock(),
-    random: new NodeRandom(),
     endpoint,
     onFunctionError: warn,
     reword,
@@ -198,14 +187,10 @@ function localOptions(
   return { pool, expect, mayFound: isAsked ? mayFoundHere : mayFound, givenMayFound: mayFound };
 }
 
-/** What `startInstance` has derived from the options. The home of a local group is a pool. */
-interface Prepared extends CheckedOptions {
-  readonly home: Home;
-}
-
 async function endpointOf(
   options: InstanceStartOptions<never, unknown>,
-  { discovery, tls, home }: Prepared,
+  { discovery, tls }: CheckedOptions,
+  home: Home,
 ): Promise<TcpEndpoint> {
   const { clusterId = "default", listen, advertise, connections, raft } = options;
   const pool = home instanceof LocalPool ? home : undefined;

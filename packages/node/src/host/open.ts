@@ -20,16 +20,9 @@ import {
   warnOfUnknownOptions,
 } from "../forming/unused-options.ts";
 import { warnOfUnreadVariables } from "../forming/unused-variables.ts";
-import { TcpNetwork } from "../network/tcp.ts";
-import { memberTlsOf } from "../replica/protection.ts";
+import { fixedPlaceOf } from "../replica/start.ts";
 import { ReplicaWarnings } from "../replica/warnings.ts";
-import {
-  ownAddressIn,
-  refuseWitness,
-  validateCluster,
-  validateDataDir,
-  validateFrameBytesMax,
-} from "../replica/validate.ts";
+import { refuseWitness } from "../replica/validate.ts";
 import { GuestClock } from "../system/clock.ts";
 import { warnOfWeakSync } from "../system/host.ts";
 import { openFileCountMax } from "../system/machine.ts";
@@ -88,45 +81,30 @@ const groupOptionNames = {
   signal: true,
 };
 
-/** See `startHost`. */
+/**
+ * Starts a host as `startHost` does, but without the socket for the command. `onEnded` is awaited when the host
+ * has ended, before its directory is unlocked, and must not reject.
+ */
 export async function openInProcess(
   options: HostOptions,
-  onEnded: (() => Promise<void>) | undefined,
+  onEnded?: () => Promise<void>,
 ): Promise<Host> {
   if (typeof options !== "object" || options === null) {
     throw new RaftError("invalid_options", `options must be an object: got ${shown(options)}`);
   }
   refuseWitness(options, "hosts place the copies of their groups themselves");
   warnOfUnusedSettings(options);
-  const { id, dataDir, clusterId = "default", join, connections, limits = {} } = options;
-  const addresses = validateCluster(options.cluster);
-  const own = ownAddressIn(addresses, id);
-  const { listen = own, advertise = own, onRefused, onFlightRecord } = options;
-  validateDataDir(dataDir);
+  const { id, dataDir, join, onFlightRecord, limits = {} } = options;
   const warn = warnThrough(options.onError);
   const warnings = new ReplicaWarnings((error) => warn(errorForHosts(error)));
-  const network = new TcpNetwork({
-    ...connections,
-    // The links cut what groups send into fragments.
-    frameBytesMax: validateFrameBytesMax(connections?.frameBytesMax, undefined),
-    id,
-    clusterId,
-    listen,
-    advertise,
-    peers: new Map([...addresses].filter(([peer]) => peer !== id)),
-    tls: memberTlsOf(options),
-    insecure: options.insecure,
-    onRefused: guardedListener(onRefused ?? ((refusal) => warnings.onRefused(refusal)), warn),
-  });
+  // The links cut what groups send into fragments, so the limits of Raft do not bear on the frames.
+  const place = fixedPlaceOf(options, warn, warnings);
   const clock = new GuestClock();
   const { memoryBytesMax, logCountMax, isMemoryFull } = limitsOfProcess();
   const host = await openInDirectory(dataDir, guardedListener(onFlightRecord, warn), {
     id,
-    clusterId,
     join,
-    voters: join === true ? [] : [...addresses.keys()],
-    addresses: join === true ? new Map() : addresses,
-    address: advertise,
+    ...place,
     tickMs: options.tickMs,
     groups: options.groups,
     onGroupOptions: (caller, given) => warnOfUnknownOptions(caller, given, groupOptionNames),
@@ -141,12 +119,11 @@ export async function openInProcess(
     },
     onError: (error) => warn(aboutGroups(error)),
     onClosed: onEnded,
-    network,
     clock,
     random: new NodeRandom(),
     values: { encode: encodeData, decode: decodeData },
   }).catch(async (error: unknown) => {
-    await network.close();
+    await place.network.close();
     throw errorForHosts(error);
   });
   warnOfWeakSync(warn);

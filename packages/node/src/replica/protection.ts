@@ -9,7 +9,8 @@ import { secretsIn } from "../tls/secret-text.ts";
 import type { StartOptions } from "./options.ts";
 import { ownAddressIn, validateCluster } from "./validate.ts";
 
-type Protection = Pick<StartOptions<never, unknown>, "secret" | "tls" | "insecure">;
+/** The options that decide how the port is protected. */
+export type Protection = Pick<StartOptions<never, unknown>, "secret" | "tls" | "insecure">;
 type Place = Pick<StartOptions<never, unknown>, "id" | "cluster" | "listen">;
 
 /**

@@ -1,24 +1,22 @@
-import { RaftError, shown } from "@quorate/core";
+import { type NodeId, RaftError, type RaftOptions, shown } from "@quorate/core";
 import {
   checkWanted,
   type CompleteMemoryOptions,
-  type Disk,
   ForwardingReplica,
   isForWitness,
+  type Missing,
   openReplica,
-  registryOf,
+  type Random,
   repairWarning,
   type Replica,
   type ReplicaMembers,
   type ReplicaOptions,
-  type StateMachine,
   type WitnessOptions,
 } from "@quorate/runtime";
 import { type ClaimedDirectory, claimDirectory } from "../disk/claim.ts";
-import type { DirectoryLock } from "../disk/directory-lock.ts";
 import { NodeDisk } from "../disk/disk.ts";
 import { poolWaitMs } from "../disk/file-calls.ts";
-import { type FlightRecordResult, recordFailure } from "../disk/flight-files.ts";
+import { recordFailure } from "../disk/flight-files.ts";
 import { remainsWarning } from "../disk/remains.ts";
 import { nodeBuffers } from "../network/buffers.ts";
 import { TcpNetwork } from "../network/tcp.ts";
@@ -26,9 +24,9 @@ import { GuestClock, NodeClock } from "../system/clock.ts";
 import { warnOfWeakSync } from "../system/host.ts";
 import { limitsOfProcess } from "../system/process-memory.ts";
 import { NodeRandom } from "../system/random.ts";
-import { guardedListener, warnThrough } from "../system/warnings.ts";
-import type { AnyStartOptions, WitnessStartOptions } from "./options.ts";
-import { memberTlsOf } from "./protection.ts";
+import { guardedListener, type Warn, warnThrough } from "../system/warnings.ts";
+import type { AnyStartOptions, StartOptions, WitnessStartOptions } from "./options.ts";
+import { memberTlsOf, type Protection } from "./protection.ts";
 import { ReplicaWarnings } from "./warnings.ts";
 import {
   ownAddressIn,
@@ -38,173 +36,139 @@ import {
   validateFrameBytesMax,
 } from "./validate.ts";
 
-/** What a caller does while the data directory is locked. */
-interface DirectoryHooks {
-  /** Is called once the directory is locked. */
+/** How a replica fits into the program that starts it. */
+export interface StartSetting {
+  /** The directory of the log, if the caller has already locked it. */
+  readonly claimed?: ClaimedDirectory | undefined;
+  /** Is called once the directory of a fixed member is locked. */
   readonly onClaimed?: (() => void) | undefined;
-  /** Is awaited when the replica has been closed, before the directory is released. Must not reject. */
+  /** Is awaited when the replica has ended, before its directory is released. Must not reject. */
   readonly onEnded?: (() => Promise<void>) | undefined;
+  /** Whether the process may end while a fixed member is idle and alone, both in `cluster` and in its group. */
+  readonly isGuest?: boolean;
 }
 
-/** `startReplica` for a member with a fixed id, which may be a witness. */
-export function startMember<Query, Answer>(
+/** Starts a member with a fixed id, which may be a witness. Rejects as `startReplica` does. */
+export async function startMember<Query, Answer>(
   options: AnyStartOptions<Query, Answer> | WitnessStartOptions,
-  onEnded?: DirectoryHooks["onEnded"],
-): Promise<Replica<Query, Answer>> {
-  return start(options, false, { onEnded });
-}
-
-/**
- * Starts a member as `startMember` does, but lets the process end while the replica is idle and
- * alone, both in `cluster` and in its group. Calls `onClaimed` once the directory is locked.
- */
-export function startGuest<Query, Answer>(
-  options: AnyStartOptions<Query, Answer>,
-  claimed?: ClaimedDirectory,
-  onClaimed?: () => void,
-): Promise<Replica<Query, Answer>> {
-  return start(options, true, { onClaimed }, claimed);
-}
-
-async function start<Query, Answer>(
-  options: AnyStartOptions<Query, Answer> | WitnessStartOptions,
-  isGuest: boolean,
-  hooks: DirectoryHooks,
-  claimed?: ClaimedDirectory,
+  setting: StartSetting = {},
 ): Promise<Replica<Query, Answer>> {
   if (typeof options !== "object" || options === null) {
     throw new RaftError("invalid_options", `options must be an object: got ${shown(options)}`);
   }
-  const {
-    cluster,
-    dataDir,
-    clusterId = "default",
-    listen,
-    advertise,
-    connections,
-    secret,
-    tls,
-    insecure,
-    onRefused,
-    onError,
-    onFlightRecord,
-    ...rest
-  } = options;
-  const { id } = rest;
-  const addresses = validateCluster(cluster);
-  const own = ownAddressIn(addresses, id);
-  validateDataDir(dataDir);
-  const warn = warnThrough(onError);
+  const warn = warnThrough(options.onError);
   const warnings = new ReplicaWarnings(warn);
-  const given = isForWitness(rest)
-    ? rest
-    : { ...rest, stateMachine: machineWarningTo(warn, rest.stateMachine) };
-  const network = new TcpNetwork({
-    ...connections,
-    frameBytesMax: validateFrameBytesMax(connections?.frameBytesMax, options.raft),
-    id,
-    clusterId,
-    listen: listen ?? own,
-    advertise: advertise ?? own,
-    peers: new Map([...addresses].filter(([peer]) => peer !== id)),
-    tls: memberTlsOf({ id, cluster, listen, secret, tls, insecure }),
-    insecure,
-    onRefused: guardedListener(onRefused ?? ((refusal) => warnings.onRefused(refusal)), warn),
-  });
-  const mayEnd = isGuest && addresses.size === 1;
-  const replica = await openInDirectory(claimed ?? dataDir, guardedListener(onFlightRecord, warn), {
+  const place = fixedPlaceOf(options, warn, warnings, options.raft);
+  const mayEnd = setting.isGuest === true && place.isAlone;
+  const given = isForWitness(options)
+    ? options
+    : { ...options, stateMachine: stateMachineOf(options.stateMachine, warn) };
+  const complete = {
     ...given,
-    ...hooks,
+    ...place,
     onFunctionError: warn,
-    onMissing: rest.onMissing ?? ((missing) => warn(repairWarning(`node ${id}`, missing))),
-    voters: rest.join === true ? [] : [...addresses.keys()],
-    addresses: rest.join === true ? new Map() : addresses,
-    address: advertise ?? own,
-    clusterId,
-    network,
+    onMissing:
+      given.onMissing ?? ((missing: Missing) => warn(repairWarning(`node ${given.id}`, missing))),
     buffers: nodeBuffers(),
     clock: mayEnd ? new GuestClock() : new NodeClock(),
-  });
-  if (mayEnd) network.unref();
+  };
+  const replica = await openInDirectory<Query, Answer>(options.dataDir, complete, setting);
+  if (mayEnd) place.network.unref();
   warnOfWeakSync(warn);
   warnings.watch(replica);
   return replica;
 }
 
-/** Returns the state machine that `given` is or makes. Typed state gives its warnings to `warn`. */
-function machineWarningTo<Query, Answer>(
-  warn: (error: unknown) => void,
-  given: AnyStartOptions<Query, Answer>["stateMachine"],
-): StateMachine<Query, Answer> {
-  const stateMachine = stateMachineOf(given);
-  const registry = registryOf(stateMachine);
-  if (registry !== undefined) registry.warn = warn;
-  return stateMachine;
+/** The options that a fixed member and a host have in common. */
+type PlaceOptions = Pick<
+  StartOptions<never, unknown>,
+  "id" | "cluster" | "dataDir" | "listen" | "advertise" | "connections" | "onRefused"
+> &
+  Protection & { readonly clusterId?: string | undefined; readonly join?: boolean | undefined };
+
+/** The place of a fixed member or a host among its peers, in the terms of `openReplica` and `openHost`. */
+interface Place {
+  readonly clusterId: string;
+  readonly voters: readonly NodeId[];
+  readonly addresses: ReadonlyMap<NodeId, string>;
+  readonly address: string;
+  /** It has yet to be opened, and holds no resources until then. */
+  readonly network: TcpNetwork;
+  /** Whether `cluster` names no other node. */
+  readonly isAlone: boolean;
 }
 
-/** `Options`, less what this process provides. */
-type InProcess<Options> = Omit<Options, "disk" | "random" | "memoryBytesMax"> & {
-  readonly memoryBytesMax?: number | undefined;
-};
+/** Throws `invalid_options`. The network accepts the frames that the limits of `raft` need. */
+export function fixedPlaceOf(
+  options: PlaceOptions,
+  warn: Warn,
+  warnings: ReplicaWarnings,
+  raft?: RaftOptions,
+): Place {
+  const { id, clusterId = "default", connections, onRefused } = options;
+  const cluster = validateCluster(options.cluster);
+  const own = ownAddressIn(cluster, id);
+  validateDataDir(options.dataDir);
+  const address = options.advertise ?? own;
+  const network = new TcpNetwork({
+    ...connections,
+    frameBytesMax: validateFrameBytesMax(connections?.frameBytesMax, raft),
+    id,
+    clusterId,
+    listen: options.listen ?? own,
+    advertise: address,
+    peers: new Map([...cluster].filter(([peer]) => peer !== id)),
+    tls: memberTlsOf(options),
+    insecure: options.insecure,
+    onRefused: guardedListener(onRefused ?? ((refusal) => warnings.onRefused(refusal)), warn),
+  });
+  const addresses = options.join === true ? new Map<NodeId, string>() : cluster;
+  const voters = [...addresses.keys()];
+  return { clusterId, voters, addresses, address, network, isAlone: cluster.size === 1 };
+}
 
-type OptionsInProcess<Query, Answer> =
-  | InProcess<ReplicaOptions<Query, Answer>>
-  | InProcess<WitnessOptions>;
-
-/** `options`, with the limits of this process where they have none. */
+/** `options`, with the randomness of this process, and its limits where they have none. The caller locks the disk. */
 export function withinProcess<
-  Options extends Pick<OptionsInProcess<never, unknown>, "memoryBytesMax" | "logCountMax">,
->(options: Options): Options & CompleteMemoryOptions {
+  Options extends Pick<StartOptions<never, unknown>, "memoryBytesMax" | "logCountMax">,
+>(options: Options): Options & CompleteMemoryOptions & { readonly random: Random } {
   const limits = limitsOfProcess();
   return {
     ...limits,
     ...options,
     memoryBytesMax: options.memoryBytesMax ?? limits.memoryBytesMax,
     logCountMax: options.logCountMax ?? limits.logCountMax,
+    random: new NodeRandom(),
+    lockDisk: async () => ({ release: async () => {} }),
   };
 }
 
-/** Opens a replica with the randomness and the memory of this process, on a disk that no other can use. */
-export function openOnDisk<Query, Answer>(
-  disk: Disk,
-  options: OptionsInProcess<Query, Answer>,
-): Promise<Replica<Query, Answer>> {
-  return openReplica({
-    ...withinProcess(options),
-    disk,
-    lockDisk: noLock,
-    random: new NodeRandom(),
-  });
-}
-
-async function noLock(): Promise<DirectoryLock> {
-  return { release: async () => {} };
-}
+/** `Options`, less what `openInDirectory` provides. */
+type InDirectory<Options> = Omit<Options, "disk" | "random" | "memoryBytesMax"> &
+  Pick<StartOptions<never, unknown>, "memoryBytesMax" | "onFlightRecord">;
 
 /**
- * Opens a replica as `openOnDisk` does, in `dataDir`. The directory stays locked until the replica
- * is closed. If it has only the remains of a log, `onFunctionError` gets a warning.
+ * Opens a replica in `dataDir`, which stays locked until the replica is closed. If it has only the remains
+ * of a log, `onFunctionError` gets a warning.
  */
 export async function openInDirectory<Query, Answer>(
-  dataDir: string | ClaimedDirectory,
-  onFlightRecord: (result: FlightRecordResult) => void,
-  { onClaimed, onEnded, ...options }: OptionsInProcess<Query, Answer> & DirectoryHooks,
+  dataDir: string,
+  options: InDirectory<ReplicaOptions<Query, Answer>> | InDirectory<WitnessOptions>,
+  { claimed, onClaimed, onEnded }: StartSetting,
 ): Promise<Replica<Query, Answer>> {
+  const onFlightRecord = guardedListener(options.onFlightRecord, options.onFunctionError);
   checkWanted(options.signal);
-  const lock =
-    typeof dataDir === "string" ? await claimDirectory(dataDir, options.signal) : dataDir;
+  const lock = claimed ?? (await claimDirectory(dataDir, options.signal));
   try {
     onClaimed?.();
     const warning = await remainsWarning(lock.path, "fixed");
     if (warning !== undefined) options.onFunctionError?.(warning);
-    const replica = await openOnDisk(new NodeDisk(lock.path), { ...options, poolWaitMs });
-    const path = typeof dataDir === "string" ? dataDir : lock.path;
-    const recorded = recordFailure(replica, path, onFlightRecord);
-    const release = async (): Promise<void> => {
+    const disk = new NodeDisk(lock.path);
+    const replica = await openReplica({ ...withinProcess(options), disk, poolWaitMs });
+    const recorded = recordFailure(replica, claimed?.path ?? dataDir, onFlightRecord);
+    return new LockedReplica(replica, recorded, async () => {
       await onEnded?.();
       await lock.release();
-    };
-    return new LockedReplica(replica, { release }, recorded);
+    });
   } catch (error) {
     await options.network.close();
     await lock.release();
@@ -215,15 +179,19 @@ export async function openInDirectory<Query, Answer>(
 /** A replica that releases its data directory when it is closed, and writes its flight record if it fails. */
 class LockedReplica<Query, Answer> extends ForwardingReplica<Query, Answer> {
   readonly members: ReplicaMembers;
-  readonly #lock: DirectoryLock;
   readonly #recorded: () => Promise<void>;
+  readonly #release: () => Promise<void>;
   #closing: Promise<void> | undefined;
 
-  constructor(replica: Replica<Query, Answer>, lock: DirectoryLock, recorded: () => Promise<void>) {
+  constructor(
+    replica: Replica<Query, Answer>,
+    recorded: () => Promise<void>,
+    release: () => Promise<void>,
+  ) {
     super(replica);
     this.members = replica.members;
-    this.#lock = lock;
     this.#recorded = recorded;
+    this.#release = release;
   }
 
   override close(): Promise<void> {
@@ -236,7 +204,7 @@ class LockedReplica<Query, Answer> extends ForwardingReplica<Query, Answer> {
       await super.close();
       await this.#recorded();
     } finally {
-      await this.#lock.release();
+      await this.#release();
     }
   }
 }

@@ -3,6 +3,7 @@ import {
   checkStateMachine,
   frameBytesMaxDefault,
   isMaker,
+  registryOf,
   requiredFrameBytes,
   type StateMachine,
   type StateMachineMaker,
@@ -67,12 +68,15 @@ export function refuseWitness(options: object, reason: string): void {
   throw new RaftError("invalid_options", `witness cannot be used here: ${reason}. ${remedy}`);
 }
 
-/** The state machine that `given` is or makes. Throws `invalid_options`. */
+/** The state machine that `given` is or makes. Typed state gives its warnings to `warn`. Throws `invalid_options`. */
 export function stateMachineOf<Query, Answer>(
   given: StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>,
+  warn: (error: unknown) => void,
 ): StateMachine<Query, Answer> {
   const machine = isMaker(given) ? machineFrom(given, new NodeClock()) : given;
   checkStateMachine(machine);
+  const registry = registryOf(machine);
+  if (registry !== undefined) registry.warn = warn;
   return machine;
 }
 

@@ -1,8 +1,9 @@
 import {
-  assembleStore,
   MemberConnection,
   MemberServer,
+  type MemberStart,
   runMember,
+  type RunningMember,
   type Store,
   storeOn,
   storeOverMember,
@@ -54,7 +55,7 @@ export interface OpenStore {
   readonly replica?: Replica<KvQuery, KvAnswer>;
 }
 
-/** The store of one process: what `openStore` assembles, on simulated ports and with checkers attached. */
+/** The store of one process: it starts as in `openStore`, on simulated ports and with checkers attached. */
 export class ProcessStore {
   readonly opened: Promise<OpenStore>;
   /** Undefined unless the group forms itself. */
@@ -80,31 +81,42 @@ export class ProcessStore {
     const { disk, loops } = this.#owner;
     const platform = this.#platformOf(loops.application, (error) => this.#owner.onWarning(error));
     if (disk === undefined) return { store: this.#front(platform, undefined) };
-    if (loops.application !== loops.member) return this.#openOnThread(platform, disk);
-    return assembleStore(
-      {
-        ...this.#memberPorts(platform),
-        front: (assembled) => this.#front(assembled, this.checked),
-      },
-      async (program, member) => ({ replica: await this.#start(program, member, disk) }),
-    );
+    const hasThread = loops.application !== loops.member;
+    const running = await (hasThread
+      ? this.#runOnThread(platform, disk)
+      : this.#runHere(platform, disk));
+    const { member, replica } = running;
+    const own = hasThread ? this.checked?.over({ loop: loops.application, member }) : this.checked;
+    const front = (assembled: StorePlatform): Store => this.#front(assembled, own);
+    const store = await storeOverMember({ platform, front }, running);
+    return { store, member, ...(!hasThread && { replica }) };
+  }
+
+  /** Runs the member on the event loop of `platform`. The server of a link has more to offer it. */
+  #runHere(platform: StorePlatform, disk: Disk, offered?: MemberStart): Promise<RunningMember> {
+    const { number, setup } = this.#owner;
+    const uptime = this.#world.plan.hasUptime ? setup.machine.uptime : undefined;
+    return runMember({ platform, applicationId: number, uptime }, async (program, member) => {
+      const starting = this.#start(program, member, disk, offered?.warn);
+      if (this.instance !== undefined) offered?.onInstance(this.instance);
+      return { replica: await starting };
+    });
   }
 
   /** Runs the member behind a link, as `openStore` does with a worker thread. */
-  async #openOnThread(platform: StorePlatform, disk: Disk): Promise<OpenStore> {
+  #runOnThread(platform: StorePlatform, disk: Disk): Promise<RunningMember> {
     const [world, owner] = [this.#world, this.#owner];
     const { loops } = owner;
     const links = linksBetween(world.timeline, loops, (ms) => {
       world.count("question-unanswered");
       owner.block(ms);
     });
-    void new MemberServer(links.member, loops.member.clock, async (_, { warn, onInstance }) => {
-      const ports = this.#memberPorts(this.#platformOf(loops.member, warn));
-      const running = await runMember(ports, async (program, member) => {
-        const starting = this.#start(program, member, disk, warn);
-        if (this.instance !== undefined) onInstance(this.instance);
-        return { replica: await starting };
-      });
+    void new MemberServer(links.member, loops.member.clock, async (_, offered) => {
+      const running = await this.#runHere(
+        this.#platformOf(loops.member, offered.warn),
+        disk,
+        offered,
+      );
       if (owner.life.isAlive) owner.onRunning(running.replica);
       return running;
     });
@@ -115,11 +127,7 @@ export class ProcessStore {
       mayEnd: false,
       release: async () => owner.endThread(),
     });
-    const running = await this.connection.open(undefined);
-    const { member } = running;
-    const own = this.checked?.over({ loop: loops.application, member });
-    const front = (assembled: StorePlatform): Store => this.#front(assembled, own);
-    return { store: await storeOverMember({ platform, front }, running), member };
+    return this.connection.open(undefined);
   }
 
   #platformOf({ clock }: EventLoop, warn: (error: unknown) => void): StorePlatform {
@@ -135,12 +143,6 @@ export class ProcessStore {
       },
       warn,
     };
-  }
-
-  #memberPorts(platform: StorePlatform): Parameters<typeof runMember>[0] {
-    const { number, setup } = this.#owner;
-    const uptime = this.#world.plan.hasUptime ? setup.machine.uptime : undefined;
-    return { platform, applicationId: number, uptime };
   }
 
   #start(
